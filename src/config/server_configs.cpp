@@ -36,7 +36,7 @@ const std::array<ConfigDef, 87> server_config_table{{
     {"connections.max.idle.ms", long_integer, "600000", any, medium, read_only, works,
      "A connection without traffic for so long is closed."},
     {"connections.max.reauth.ms", long_integer, "0", any, medium, read_only, works,
-     "SASL sessions must authenticate anew within this time; 0 for never."},
+     "SASL sessions must authenticate again within this time; 0 for never."},
     {"controlled.shutdown.enable", boolean, "true", any, medium, read_only, later,
      "Whether leadership moves away before a broker stops."},
     {"controller.listener.names", list, nullptr, non_empty_elements(), high, read_only, works,

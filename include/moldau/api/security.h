@@ -1,5 +1,5 @@
 #pragma once
-// What the services of a node share for logins, ACLs and quotas. Owned by app; used by all shards.
+// The state of logins, ACLs and quotas that a node's services share. Owned by app; used by all shards.
 
 #include <memory>
 #include <optional>

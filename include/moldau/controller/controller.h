@@ -73,7 +73,7 @@ struct Outcome {
     bool is_atomic = true;  ///< the records are one batch, committed as a whole or not at all; else as many as it takes
 };
 
-/// Who asks about a delegation token, and when.
+/// The principal and the time of a request about a delegation token.
 struct TokenCaller {
     std::string principal;
     Timestamp now;

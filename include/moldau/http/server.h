@@ -24,7 +24,7 @@ struct Response {
 /// Runs on the server's shard.
 using Handler = std::function<runtime::Task<Response>()>;
 
-/// Who has sent a request.
+/// The sender of a request.
 struct Caller {
     runtime::Endpoint address;
     std::optional<std::string> subject;  ///< of its verified certificate

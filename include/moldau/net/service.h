@@ -18,7 +18,7 @@
 
 namespace moldau::net {
 
-/// What the next frames of a connection are.
+/// The kind of frames that a connection expects next.
 enum class Framing : std::uint8_t {
     requests,
     login_requests,  ///< before a login: small ones, from a budget of their own

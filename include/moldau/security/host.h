@@ -1,5 +1,5 @@
 #pragma once
-// What security needs from the machine. Tests replace single functions. All may wait, and are called on any thread.
+// Access to files, variables, time and HTTP, which tests replace. Each function may block, and runs on any thread.
 
 #include <cstdint>
 #include <functional>

@@ -1,5 +1,5 @@
 #pragma once
-// What server.properties says about a node's security. A setting that cannot be honoured is an error.
+// A node's security settings from server.properties. A setting that cannot be honoured is an error.
 
 #include <map>
 #include <set>

@@ -1,5 +1,5 @@
 #pragma once
-// What the ssl.* settings of a listener or a client say.
+// The parsed ssl.* settings of a listener or a client.
 
 #include <cstdint>
 #include <string>

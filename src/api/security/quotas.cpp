@@ -9,7 +9,7 @@ namespace {
 constexpr std::array<std::string_view, 4> quota_keys{"producer_byte_rate", "consumer_byte_rate", "request_percentage",
                                                      "controller_mutation_rate"};
 
-/// What a connection has found so far. It is valid as long as the cluster's quotas and its client id stay.
+/// A connection's resolved quotas. They are valid until the cluster's quotas or the client id change.
 struct QuotaCache final : net::PeerState {
     metadata::RawRecords quotas;
     std::string client_id;
@@ -137,13 +137,13 @@ std::optional<Meter> Quotas::find(const metadata::Image& image, const net::Reque
 
 net::Service::Holdup Quotas::on_connection(const metadata::Image& image, const std::string& address, bool is_exempt,
                                            runtime::TimePoint now) {
-    // A connection that would wait longer than `patience` is held for that time and closed. It does not count.
-    const auto admit = [&](std::string key, double rate, runtime::Duration patience, std::string_view limit) {
+    // A connection that would wait longer than `max_wait` is held for that time and closed. It does not count.
+    const auto admit = [&](std::string key, double rate, runtime::Duration max_wait, std::string_view limit) {
         const Meter counter = meter(std::move(key), rate, burst_, now);
         const runtime::Duration wait = counter.charge(1, now);
-        if (wait <= patience) return net::Service::Holdup{wait};
+        if (wait <= max_wait) return net::Service::Holdup{wait};
         counter.charge(-1, now);
-        return net::Service::Holdup{patience, fmt::format("it exceeds {} of {} connections a second", limit, rate)};
+        return net::Service::Holdup{max_wait, fmt::format("it exceeds {} of {} connections a second", limit, rate)};
     };
     net::Service::Holdup holdup;
     if (const auto rate = image.client_quotas.empty() ? std::nullopt : find_address_quota(image, address); rate > 0)

@@ -1,5 +1,5 @@
 #pragma once
-// What the commands user, acl, quota and security are asked to do.
+// The parsed arguments of the commands user, acl, quota and security.
 
 #include <map>
 #include <optional>

@@ -16,7 +16,7 @@ runtime::Task<Result<typename Request::Response>> decide_mutation(Call& call, co
                                                                   std::int16_t first_strict_version, Count count) {
     runtime::Shard& shard = call.shard();
     const bool is_strict = call.version() >= first_strict_version;
-    const runtime::Duration patience = patience_of(request.timeout_ms);
+    const runtime::Duration timeout = patience_of(request.timeout_ms);
     const auto image = call.shell.node.view(shard).image;
     std::optional<Meter> meter;
     if (!image->client_quotas.empty() && call.shell.node.controller().is_here())
@@ -26,12 +26,12 @@ runtime::Task<Result<typename Request::Response>> decide_mutation(Call& call, co
         co_return fail(Errc::would_block, "The client exceeds its controller_mutation_rate.");
     }
 
-    auto answer = co_await decide(call, request, patience);
+    auto answer = co_await decide(call, request, timeout);
     // A remote controller is asked in the newest version, whose error an old client does not know.
     if (answer && !is_strict && !meter && answer->throttle_time_ms > 0 && count(*image, *answer) == 0) {
         co_await runtime::sleep_until(
-            shard, shard.now() + std::min(patience, runtime::duration_of_ms(answer->throttle_time_ms)));
-        answer = co_await decide(call, request, patience);
+            shard, shard.now() + std::min(timeout, runtime::duration_of_ms(answer->throttle_time_ms)));
+        answer = co_await decide(call, request, timeout);
     }
     if (answer && meter)
         throttle(call.request, meter->charge(static_cast<double>(count(*image, *answer)), shard.now()), shard.now());
