@@ -49,8 +49,7 @@ std::expected<DelegationTokenRecord, protocol::ErrorCode> find_own_token(const m
     for (const auto& [id, bytes] : image.delegation_tokens) {
         if (!security::is_same_secret(security::token_hmac(settings.secret, id), text_of(hmac))) continue;
         DelegationTokenRecord token = *metadata::find_token(image, id);
-        if (token.owner != caller.principal && token.requester != caller.principal &&
-            std::ranges::count(token.renewers, protocol::Text(caller.principal)) == 0)
+        if (!metadata::has_part_in(token, caller.principal))
             return std::unexpected(protocol::ErrorCode::delegation_token_owner_mismatch);
         for (protocol::Text* text : {&token.owner, &token.requester, &token.token_id}) *text = text->owned();
         for (protocol::Text& renewer : token.renewers) renewer = renewer.owned();

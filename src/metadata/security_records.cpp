@@ -19,6 +19,11 @@ std::vector<protocol::DelegationTokenRecord> all_tokens(const Image& image) {
     return tokens;
 }
 
+bool has_part_in(const protocol::DelegationTokenRecord& token, const std::string& principal) {
+    return token.owner == principal || token.requester == principal ||
+           std::ranges::count(token.renewers, protocol::Text(principal)) > 0;
+}
+
 std::optional<double> find_quota(const RawRecords& quotas, const protocol::ClientQuotaRecord& quota) {
     const auto record = find_raw<protocol::ClientQuotaRecord>(quotas, raw_key(quota));
     return record ? std::optional(record->value) : std::nullopt;

@@ -8,6 +8,7 @@
 #include <moldau/base/number.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/listeners.h>
+#include <moldau/security/authority.h>
 #include <moldau/security/kerberos.h>
 #include <moldau/security/node_settings.h>
 #include <moldau/security/oauth.h>
@@ -185,7 +186,7 @@ Result<HttpRequest> provider_request(const Scope& scope, std::string_view url_ke
         return read_trust_store(content, tls.trust_store.password);
     });
     if (!store) return std::unexpected(std::move(store).error().within("the JAAS option " + tls.trust_store.setting));
-    for (const Certificate& certificate : store->certificates) request.trusted_pem += to_pem(certificate.get());
+    request.trusted_pem = to_pem(*store);
     return request;
 }
 

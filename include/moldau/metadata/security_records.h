@@ -18,6 +18,8 @@ std::optional<protocol::UserScramCredentialRecord> find_scram_credential(const I
 std::optional<protocol::DelegationTokenRecord> find_token(const Image& image, std::string_view id);
 /// Expired ones included.
 std::vector<protocol::DelegationTokenRecord> all_tokens(const Image& image);
+/// Returns whether `principal` is the token's owner, its requester or one of its renewers.
+bool has_part_in(const protocol::DelegationTokenRecord& token, const std::string& principal);
 
 /// Splits "User:alice" into the two fields of a message.
 inline void split_principal(std::string_view principal, protocol::Text& type, protocol::Text& name) {

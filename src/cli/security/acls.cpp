@@ -72,7 +72,7 @@ CommandTask add_acls(const Context& context, const std::vector<Acl>& acls) {
         const auto& result = (*answer)->results[i];
         if (result.error_code == protocol::ErrorCode::none)
             context.print(visible(fmt::format("Added: {}\n", acls[i].to_string())));
-        if (result.error_code != protocol::ErrorCode::none)
+        else
             failure = acl_failure(result.error_code, result.error_message);
     }
     co_return failure ? context.report(*failure) : ExitCode::ok;

@@ -3,6 +3,7 @@
 #include <moldau/posix/private_files.h>
 #include <moldau/protocol/messages/alter_user_scram_credentials.h>
 #include <moldau/protocol/messages/describe_user_scram_credentials.h>
+#include <moldau/security/authority.h>
 #include <moldau/security/crypto.h>
 #include <moldau/security/stores.h>
 
@@ -57,8 +58,7 @@ Result<> write_user_file(const Context& context, const UserSet& asked) {
     if (settings.tls && settings.tls->trust_store.is_set()) {
         MOLDAU_TRY(content, settings.tls->trust_store.read(make_security_host()));
         MOLDAU_TRY(store, security::read_trust_store(content, settings.tls->trust_store.password));
-        for (const security::Certificate& certificate : store.certificates)
-            trusted += security::to_pem(certificate.get());
+        trusted = security::to_pem(store);
     }
     const auto protocol =
         settings.tls ? metadata::SecurityProtocol::sasl_ssl : metadata::SecurityProtocol::sasl_plaintext;

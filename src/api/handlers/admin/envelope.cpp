@@ -102,8 +102,7 @@ Answer<protocol::EnvelopeResponse> envelope(Call& call, protocol::EnvelopeReques
     // In the envelope's own error code, which makes the broker look for the new controller.
     if (!call.shell.node.controller().is_here()) co_return failed(ErrorCode::not_controller);
     // Clients do not retry after a denial, so they must not get one for ACLs that are still being loaded.
-    if (call.shell.security != nullptr && call.shell.security->settings.acls.is_enforced &&
-        call.image().metadata_version() == 0)
+    if (call.shell.security->settings.acls.is_enforced && call.image().metadata_version() == 0)
         co_return failed(ErrorCode::not_controller);
 
     net::Peer client;

@@ -46,11 +46,6 @@ runtime::Task<net::Response> change_token(Call& call, Request& request) {
     co_return encode_response(call.request, *answer);
 }
 
-bool has_part_in(const protocol::DelegationTokenRecord& token, const std::string& principal) {
-    return token.owner == principal || token.requester == principal ||
-           std::ranges::count(token.renewers, protocol::Text(principal)) > 0;
-}
-
 runtime::Task<net::Response> describe_tokens(Call& call, protocol::DescribeDelegationTokenRequest& request) {
     if (const ErrorCode error = check_token_access(call); error != ErrorCode::none)
         co_return refuse(call.request, {error, ""});
@@ -58,11 +53,11 @@ runtime::Task<net::Response> describe_tokens(Call& call, protocol::DescribeDeleg
     const Timestamp now = call.shard().clock().wall_time();
     for (const protocol::DelegationTokenRecord& token : metadata::all_tokens(call.image())) {
         const auto is_wanted = [&token](const auto& owner) {
-            return has_part_in(token, fmt::format("{}:{}", owner.principal_type, owner.principal_name));
+            return metadata::has_part_in(token, fmt::format("{}:{}", owner.principal_type, owner.principal_name));
         };
         if (token.expiration_timestamp < now || (request.owners && std::ranges::none_of(*request.owners, is_wanted)))
             continue;
-        if (!has_part_in(token, call.peer().principal) &&
+        if (!metadata::has_part_in(token, call.peer().principal) &&
             !call.allows_quietly(Operation::describe, ResourceType::delegation_token, token.token_id) &&
             !call.allows_quietly(Operation::describe_tokens, ResourceType::user, token.owner))
             continue;
@@ -84,17 +79,12 @@ runtime::Task<net::Response> describe_tokens(Call& call, protocol::DescribeDeleg
     co_return encode_response(call.request, response);
 }
 
-template <class Request>
-ServedApi token_change_api() {
-    return api<Request, change_token<Request>>();
-}
-
 }  // namespace
 
 std::vector<ServedApi> token_apis() {
-    return {token_change_api<protocol::CreateDelegationTokenRequest>(),
-            token_change_api<protocol::RenewDelegationTokenRequest>(),
-            token_change_api<protocol::ExpireDelegationTokenRequest>(),
+    return {api<protocol::CreateDelegationTokenRequest, change_token<protocol::CreateDelegationTokenRequest>>(),
+            api<protocol::RenewDelegationTokenRequest, change_token<protocol::RenewDelegationTokenRequest>>(),
+            api<protocol::ExpireDelegationTokenRequest, change_token<protocol::ExpireDelegationTokenRequest>>(),
             api<protocol::DescribeDelegationTokenRequest, describe_tokens>()};
 }
 
