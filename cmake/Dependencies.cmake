@@ -25,14 +25,15 @@ add_library(moldau_xxhash INTERFACE)
 target_include_directories(moldau_xxhash SYSTEM INTERFACE "${XXHASH_INCLUDE_DIRECTORY}")
 
 # Static where possible, because few machines have the shared library. Newer versions need Abseil, and are linked as pkg-config says.
-pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
+pkg_check_modules(RE2 REQUIRED re2)
 find_library(RE2_ARCHIVE libre2.a)
 add_library(moldau_re2 INTERFACE)
+# Without the compiler flags of pkg-config: its -pthread does not match the precompiled headers.
+target_include_directories(moldau_re2 SYSTEM INTERFACE ${RE2_INCLUDE_DIRS})
 if(RE2_ARCHIVE AND NOT RE2_STATIC_LIBRARIES MATCHES "absl")
-  target_include_directories(moldau_re2 SYSTEM INTERFACE ${RE2_INCLUDE_DIRS})
   target_link_libraries(moldau_re2 INTERFACE "${RE2_ARCHIVE}" Threads::Threads)
 else()
-  target_link_libraries(moldau_re2 INTERFACE PkgConfig::RE2)
+  target_link_libraries(moldau_re2 INTERFACE ${RE2_LINK_LIBRARIES})
 endif()
 
 find_package(GTest QUIET)
