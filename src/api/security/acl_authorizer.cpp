@@ -7,6 +7,7 @@ namespace moldau::api {
 namespace {
 
 constexpr std::size_t max_denial_lines_a_minute = 20;
+constexpr std::size_t max_remembered_name_bytes = 256;
 
 struct AclDecision {
     bool is_allowed;
@@ -32,10 +33,24 @@ bool is_administrative(Operation operation) {
 
 }  // namespace
 
+bool AclAuthorizer::Allowed::covers(const std::shared_ptr<const metadata::Image>& current,
+                                    const metadata::Access& access) const {
+    const bool is_same_image = !image.owner_before(current) && !current.owner_before(image);
+    return is_same_image && operation == access.operation && type == access.resource && name == access.name &&
+           principal == access.principal && host == access.host;
+}
+
 bool AclAuthorizer::allows(const net::Peer& peer, Operation operation, ResourceType type, std::string_view name) {
     const metadata::Access access{peer.principal, peer.address.host, operation, type, name};
-    const AclDecision decision = decide_access(settings_, *node_.view(shard_).image, access);
-    if (decision.is_allowed && !(audit_.is_enabled() && is_administrative(operation))) return true;
+    const auto& image = node_.view(shard_).image;
+    Allowed& recent = allowed_[std::hash<std::string_view>{}(name) % allowed_.size()];
+    if (recent.covers(image, access)) return true;
+    const AclDecision decision = decide_access(settings_, *image, access);
+    if (decision.is_allowed && !(audit_.is_enabled() && is_administrative(operation))) {
+        if (decision.acl != nullptr && name.size() <= max_remembered_name_bytes)
+            recent = {image, peer.principal, peer.address.host, operation, type, std::string(name)};
+        return true;
+    }
     const std::string reason = decision.acl != nullptr ? decision.acl->to_string() : std::string(decision.reason);
     audit_.record(shard_, peer,
                   {.type = "authorization",

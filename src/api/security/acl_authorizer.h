@@ -2,6 +2,8 @@
 // Enforces the ACLs of a shard's view as Kafka's StandardAuthorizer does, and reports denials and administrative
 // access. One for each shard.
 
+#include <array>
+#include <memory>
 #include <set>
 
 #include <moldau/api/authorizer.h>
@@ -21,13 +23,26 @@ class AclAuthorizer final : public Authorizer {
     Filter filter(const net::Peer& peer, Operation operation, ResourceType type) override;
 
  private:
+    /// An access that was allowed by `image`. Producers repeat the same few in every request.
+    struct Allowed {
+        std::weak_ptr<const metadata::Image> image;
+        std::string principal;
+        std::string host;
+        Operation operation{};
+        ResourceType type{};
+        std::string name;
+
+        bool covers(const std::shared_ptr<const metadata::Image>& current, const metadata::Access& access) const;
+    };
+
     void log_denial(const net::Peer& peer, const metadata::Access& access, std::string_view reason);
 
     const node::Node& node_;
     runtime::Shard& shard_;
     const security::AclSettings& settings_;
     AuditLog& audit_;
-    std::set<std::string> logged_;  ///< since `logged_since_`
+    std::array<Allowed, 64> allowed_;  ///< by the hash of the resource's name
+    std::set<std::string> logged_;     ///< since `logged_since_`
     runtime::TimePoint logged_since_{};
 };
 
