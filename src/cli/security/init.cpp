@@ -116,6 +116,8 @@ std::string server_file(const SecurityInit& asked, const NewCluster& cluster, co
          {"default.replication.factor", "offsets.topic.replication.factor", "transaction.state.log.replication.factor"})
         add(key, replicas);
     for (const char* key : {"min.insync.replicas", "transaction.state.log.min.isr"}) add(key, replicas < 3 ? 1 : 2);
+    add("broker.heartbeat.interval.ms", 500);
+    add("broker.session.timeout.ms", 3000);
 
     text += "\n# TLS. The node reloads both files when they change.\n";
     add("listener.security.protocol.map", "SASL_SSL:SASL_SSL,CONTROLLER:SASL_SSL");
