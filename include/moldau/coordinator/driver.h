@@ -248,7 +248,7 @@ class Driver : public std::enable_shared_from_this<Driver<Machine>> {
         for (std::span<const Record> left = out.records; !left.empty();) {
             const auto batch = out.is_atomic ? left : left.first(log_.count_that_fits(left));
             const Timestamp now = shard().clock().wall_time();
-            const auto end = log_.append(batch, now, out.transaction);
+            const auto end = log_.append(batch, now, out.transaction, !out.is_repeatable);
             if (state_ != State::active) return;  // its log has failed: everybody was told
             if (!end) return undo(left, out, end.error());
             refusal_ = protocol::ErrorCode::none;
@@ -260,7 +260,7 @@ class Driver : public std::enable_shared_from_this<Driver<Machine>> {
         }
         write_events(out);
         if (on_progress_) await_commit();
-        if (out.waits || !out.records.empty()) {
+        if (out.waits || (!out.records.empty() && !out.is_repeatable)) {
             give_when_committed(std::move(out.answers));
         } else {
             give(std::move(out.answers));
@@ -304,6 +304,7 @@ class Driver : public std::enable_shared_from_this<Driver<Machine>> {
     void give_when_committed(Answers answers) {
         if (answers.empty()) return;
         if (written_end_ <= committed_end_) return give(std::move(answers));
+        log_.flush();
         held_.push_back({written_end_, runtime::after(shard().now(), commit_timeout_), std::move(answers)});
         if (held_.size() == 1) arm_commit_timer();
         await_commit();

@@ -94,6 +94,8 @@ struct Output {
     std::vector<Answer> answers;
     std::vector<Event> events;
     bool waits = true;  ///< not where nothing is written, and no harm is done by answers that a crash makes untrue
+    /// The next coordinator would write these records again, so they need no sync and the answers do not wait for them.
+    bool is_repeatable = false;
 
     void answer(Ticket ticket, Response response) { answers.push_back({ticket, std::move(response)}); }
     template <class... Args>

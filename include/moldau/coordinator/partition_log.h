@@ -40,8 +40,12 @@ class PartitionLog {
     /// How many of the first records fit into one batch; at least one.
     std::size_t count_that_fits(std::span<const Record> records) const;
     /// Returns where they end. `now`: their time. `transaction`: they become part of it. Requires: not empty.
+    /// Without `is_awaited` they become durable with later records, by flush(), or within seconds.
     std::expected<Offset, protocol::ErrorCode> append(std::span<const Record> records, Timestamp now,
-                                                      const std::optional<Producer>& transaction = std::nullopt);
+                                                      const std::optional<Producer>& transaction = std::nullopt,
+                                                      bool is_awaited = true);
+    /// Begins to make records durable that were appended without `is_awaited`.
+    void flush() { partition_->flush_unawaited(); }
     /// Appends the marker that ends a transaction. Returns where it ends.
     std::expected<Offset, protocol::ErrorCode> append_marker(const replication::TransactionEnd& end);
 

@@ -259,6 +259,9 @@ class Partition {
     /// the error that prevents it; at once when it may.
     void when_acknowledged(Offset end, std::move_only_function<void(protocol::ErrorCode)> done);
 
+    /// Begins a flush of the records that were appended without acks=all.
+    void flush_unawaited();
+
     /// when_acknowledged() for coroutines of this shard.
     runtime::Task<protocol::ErrorCode> acknowledged(Offset end);
 
@@ -342,6 +345,7 @@ class Partition {
     Offset replicated_end() const;
 
     PartitionTools& tools_;
+    bool has_unawaited_tail_ = false;  // no flush was asked for since the last append
     std::unique_ptr<storage::Log> log_;
     PartitionConfig config_;
     PartitionCore core_;

@@ -117,7 +117,7 @@ std::size_t PartitionLog::count_that_fits(std::span<const Record> records) const
 }
 
 std::expected<Offset, ErrorCode> PartitionLog::append(std::span<const Record> records, Timestamp now,
-                                                      const std::optional<Producer>& transaction) {
+                                                      const std::optional<Producer>& transaction, bool is_awaited) {
     std::size_t bytes_needed = protocol::batch_layout::records;
     for (const Record& record : records) bytes_needed += most_bytes_of(record);
     // What no batch can hold; the partition knows what it takes below that.
@@ -135,7 +135,7 @@ std::expected<Offset, ErrorCode> PartitionLog::append(std::span<const Record> re
         batch.append(written);
     }
     Bytes bytes = batch.finish();
-    const auto appended = partition_->append(bytes, {.acks_all = true,
+    const auto appended = partition_->append(bytes, {.acks_all = is_awaited,
                                                      .produce_version = protocol::ProduceRequest::max_version,
                                                      .origin = protocol::AppendOrigin::coordinator});
     if (appended.error != ErrorCode::none) return std::unexpected(appended.error);

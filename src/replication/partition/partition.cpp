@@ -250,6 +250,7 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
     const Offset end = log_->log_end();
     core_.on_append(first, end, request.acks_all);
     follower_waiters_.fire(tools_.shard);
+    has_unawaited_tail_ = !core_.wants_flush();
     // As Kafka does: what is not flushed is in a segment or two, whose files stay open until then.
     const bool rolled = log_->segment_count() > segments;
     if (core_.wants_flush() || rolled) {
@@ -268,6 +269,10 @@ void Partition::when_acknowledged(Offset end, std::move_only_function<void(Error
     if (core_.acknowledged_end() >= end) return done(ErrorCode::none);
     if (const ErrorCode error = check_leading(no_leader_epoch); error != ErrorCode::none) return done(error);
     ack_waiters_.emplace(end, std::move(done));
+}
+
+void Partition::flush_unawaited() {
+    if (closed_ == ErrorCode::none && std::exchange(has_unawaited_tail_, false)) tools_.flusher.flush_now(*log_);
 }
 
 runtime::Task<ErrorCode> Partition::acknowledged(Offset end) {

@@ -127,6 +127,7 @@ void TransactionMachine::handle(Ticket ticket, const FinishTransaction& request,
     const bool is_current = current != nullptr && current->is_ending() && current->producer_id == request.producer.id &&
                             current->epoch == request.producer.epoch;
     if (is_current) state_->write(request.transactional_id, completed(*current, context.wall_time), context, out);
+    out.is_repeatable = true;
     out.waits = false;
     out.answer(ticket, Finished{});
 }
