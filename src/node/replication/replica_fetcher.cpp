@@ -34,6 +34,8 @@ constexpr std::int32_t least_response_bytes = 64 << 10;
 constexpr std::int32_t largest_response_bytes = 100 << 20;
 /// The leader or this node learns of an election in a moment.
 constexpr runtime::Duration election_interval = 10ms;
+/// A leader that opens thousands of partitions needs seconds. Retries then slow down to so many election intervals.
+constexpr int max_election_intervals = 20;
 constexpr runtime::Duration longest_throttle_time = 1s;
 constexpr std::int16_t first_version_with_replica_state = 15;
 
@@ -218,8 +220,10 @@ void ReplicaFetcher::take(const PartitionKey& key, const Answer& answer, std::ve
                             "to a broker of Apache Kafka");
         default:
             log::debug("fetching {} from broker {}: {}", name_of(partition), leader_, answer.error_code);
-            return pause(key, election_interval);
+            followed.rejections = std::min(followed.rejections + 1, max_election_intervals);
+            return pause(key, followed.rejections * election_interval);
     }
+    followed.rejections = 0;
     if (answer.diverging_epoch.epoch >= LeaderEpoch(0)) {
         followed.is_busy = true;
         session_.exclude(key);

@@ -59,6 +59,7 @@ class ReplicaFetcher {
         std::shared_ptr<replication::Partition> partition;
         LeaderEpoch epoch;
         bool is_busy = false;      ///< being truncated, or its place in the leader's log is looked for
+        int rejections = 0;        ///< in a row, by a leader that does not serve the partition yet
         std::string problem = {};  ///< the last one that was logged
     };
     using Answer = protocol::FetchResponse::PartitionData;
