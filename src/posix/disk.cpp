@@ -21,6 +21,8 @@ using runtime::OpenMode;
 namespace {
 
 constexpr mode_t file_mode = 0644;  // less the process's umask
+/// syncfs also waits for what other programs have written, so it pays only for many files.
+constexpr std::size_t min_paths_for_syncfs = 128;
 
 class Descriptor {
  public:
@@ -148,6 +150,17 @@ Result<> PosixDisk::sync_directory(const std::string& directory) {
     if (descriptor.get() < 0) return system_failure(errno, "open", directory);
     if (uninterrupted([&] { return ::fsync(descriptor.get()); }) != 0) return sync_failure(errno, "fsync", directory);
     return {};
+}
+
+Result<> PosixDisk::sync_together(const std::string& root, std::span<const std::string> files,
+                                  std::span<const std::string> directories) {
+    if (files.size() + directories.size() < min_paths_for_syncfs) return Disk::sync_together(root, files, directories);
+    const Descriptor descriptor(open_file(root, O_RDONLY | O_DIRECTORY));
+    if (descriptor.get() < 0) return system_failure(errno, "open", root);
+    // The failure may be that of another program's file. Our own files tell.
+    if (::syncfs(descriptor.get()) != 0) return Disk::sync_together(root, files, directories);
+    // Some file systems flush the device's cache only in fsync.
+    return sync_directory(root);
 }
 
 Result<runtime::DiskSpace> PosixDisk::space(const std::string& directory) {

@@ -22,6 +22,13 @@ Result<> File::load(std::uint64_t position, std::uint64_t size) const {
     return {};
 }
 
+Result<> Disk::sync_together(const std::string& root, std::span<const std::string> files,
+                             std::span<const std::string> directories) {
+    for (const std::string& path : files) MOLDAU_CHECK(sync_file(*this, path));
+    for (const std::string& path : directories) MOLDAU_CHECK(sync_directory(path));
+    return sync_directory(root);
+}
+
 Result<Bytes> read_whole(Disk& disk, const std::string& path, std::uint64_t max_size_bytes) {
     MOLDAU_TRY(file, disk.open(path, OpenMode::read));
     MOLDAU_TRY(size, file->size());

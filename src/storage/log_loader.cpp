@@ -63,6 +63,7 @@ bool LogLoader::is_untouched() const {
 }
 
 Result<> LogLoader::prepare_directory() {
+    is_new_ = options_.is_new;
     MOLDAU_TRY(there, log_.disk_.exists(log_.directory_));
     if (there) return {};
     if (required_end() > options_.log_start && required_end().value() > 0)

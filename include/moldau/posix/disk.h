@@ -32,6 +32,8 @@ class PosixDisk final : public runtime::Disk {
     Result<> rename(const std::string& from, const std::string& to) override;
     Result<> remove(const std::string& path) override;
     Result<> sync_directory(const std::string& directory) override;
+    Result<> sync_together(const std::string& root, std::span<const std::string> files,
+                           std::span<const std::string> directories) override;
     Result<runtime::DiskSpace> space(const std::string& directory) override;
     Result<std::unique_ptr<runtime::DirectoryLock>> lock(const std::string& directory) override;
     void post_blocking(runtime::Work& work) override;

@@ -92,6 +92,9 @@ class Disk {
     virtual Result<> rename(const std::string& from, const std::string& to) = 0;  ///< replaces `to`
     virtual Result<> remove(const std::string& path) = 0;                         ///< a file or an empty directory
     virtual Result<> sync_directory(const std::string& directory) = 0;
+    /// Syncs files and directories below `root`, and `root` itself. It may sync the whole file system instead.
+    virtual Result<> sync_together(const std::string& root, std::span<const std::string> files,
+                                   std::span<const std::string> directories);
     virtual Result<DiskSpace> space(const std::string& directory) = 0;  ///< of the file system that holds it
     /// Takes the lock file `.lock` in `directory`; Errc::exists when another process holds it.
     virtual Result<std::unique_ptr<DirectoryLock>> lock(const std::string& directory) = 0;
@@ -126,6 +129,12 @@ auto run_blocking(Disk& disk, Shard& home, F callable) {
 template <class F>
 void post_blocking(Disk& disk, F callable) {
     disk.post_blocking(*new detail::CallableWork<F>(std::move(callable)));
+}
+
+/// As post_blocking, for a callable that makes changes durable.
+template <class F>
+void post_sync(Disk& disk, F callable) {
+    disk.post_sync(*new detail::CallableWork<F>(std::move(callable)));
 }
 
 /// For works on the I/O pool of which only one is to be at something. Shards never wait for it.

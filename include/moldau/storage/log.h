@@ -48,6 +48,7 @@ struct LogOptions {
     Offset high_watermark{0};         ///< checkpointed; 0 in a directory that Kafka wrote last
     bool clean_shutdown = false;      ///< nothing is scanned
     bool written_by_kafka = false;    ///< last; gaps between segments are then Kafka's own
+    bool is_new = false;              ///< its directory was created just now
     bool* sync_failed = nullptr;      ///< set when opening fails of that: the directory is not to be trusted any more
 };
 

@@ -99,6 +99,7 @@ class PartitionManager {
         std::string topic;
         PartitionIndex index;
         replication::Assignment assignment;
+        bool has_new_directory = false;
     };
     static Wanted wanted_of(const metadata::Topic& topic, PartitionIndex index, const metadata::Partition& partition);
 
@@ -144,6 +145,8 @@ class PartitionManager {
     struct Opening;
     using SettingsByTopic = std::map<std::string, TopicSettings>;
     runtime::Task<void> open_all(std::vector<Wanted> wanted, const metadata::Image& image);
+    /// Creates the directories of new partitions together, which saves most of their syncs.
+    runtime::Task<void> create_directories(std::vector<Wanted>& wanted, const metadata::Image& image);
     class Progress;
     runtime::Task<void> open_batch(std::vector<Wanted> wanted, const metadata::Image& image,
                                    const SettingsByTopic& settings, Progress& progress);

@@ -71,6 +71,7 @@ Task<void> PartitionManager::open_all(std::vector<Wanted> wanted, const metadata
     for (const Wanted& each : wanted)
         if (!settings.contains(each.topic)) settings.emplace(each.topic, settings_(image, each.topic));
     Progress progress(shard_, wanted.size());
+    co_await create_directories(wanted, image);
     const std::size_t size =
         std::clamp(wanted.size() / (opened_at_once * batches_a_thread), std::size_t{1}, most_in_a_batch);
     std::vector<std::vector<Wanted>> batches;
@@ -81,6 +82,28 @@ Task<void> PartitionManager::open_all(std::vector<Wanted> wanted, const metadata
     co_await at_once(shard_, opened_at_once, std::move(batches), [this, &image, &settings, &progress](auto next) {
         return open_batch(std::move(next), image, settings, progress);
     });
+}
+
+Task<void> PartitionManager::create_directories(std::vector<Wanted>& wanted, const metadata::Image& image) {
+    std::vector<storage::NewPartition> partitions;
+    std::map<std::string, Wanted*> by_directory;
+    for (Wanted& each : wanted) {
+        const storage::TopicPartition name{each.topic, each.index};
+        storage::LogOptions options = directory_.options_for(name, {}, Timestamp(0));
+        const bool had_records = std::max(options.recovery_point, options.high_watermark) > Offset(0);
+        if (had_records || leaving_.contains(name) || aside_.contains({each.topic_id, each.index}) ||
+            !metadata::check_not_tiered(image, each.topic))
+            continue;
+        by_directory.emplace(options.directory, &each);
+        partitions.push_back({std::move(options.directory), each.topic_id});
+    }
+    if (partitions.size() < 2 || directory_.is_offline()) co_return;
+    const auto created = co_await runtime::run_blocking(world_.disk, shard_, [this, &partitions] {
+        return storage::create_partition_directories(world_.disk, directory_.path(), partitions);
+    });
+    if (!created && !is_shortage(created.error())) directory_.set_offline(created.error());
+    if (!created) co_return;
+    for (const std::string& directory : *created) by_directory.at(directory)->has_new_directory = true;
 }
 
 Task<void> PartitionManager::open_batch(std::vector<Wanted> wanted, const metadata::Image& image,
@@ -128,6 +151,7 @@ storage::LogOptions PartitionManager::options_for(const Wanted& wanted, const To
     storage::LogOptions options =
         directory_.options_for({wanted.topic, wanted.index}, settings.log, shard_.clock().wall_time());
     options.topic_id = wanted.topic_id;
+    options.is_new = wanted.has_new_directory;
     return options;
 }
 
@@ -196,7 +220,7 @@ Task<void> PartitionManager::begin_empty(Opening& opening) {
 }
 
 void PartitionManager::note_offline(const Opening& opening) {
-    const auto& [topic_id, topic, index, assignment] = opening.wanted;
+    const auto& [topic_id, topic, index, assignment, has_new_directory] = opening.wanted;
     const Error& error = opening.log.error();
     // It stays unopened: clients are told that the partition is not here, and nothing of it is touched.
     const runtime::Duration pause = is_shortage(error) ? space_interval : retry_interval;
