@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 105> log_config_table{{
+const std::array<ConfigDef, 106> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -117,6 +117,8 @@ const std::array<ConfigDef, 105> log_config_table{{
      "When acks=all is answered: after the disk has the record, or the page cache."},
     {"moldau.http.listener", string, "", any, medium, read_only, works,
      "Address for monitoring, as host:port: /metrics, /healthz and /readyz. Empty: none."},
+    {"moldau.journal.bytes", integer, "134217728", at_least(0), medium, read_only, works,
+     "Largest size of the journal, by which one sync covers small batches of all partitions; 0 turns it off."},
     {"moldau.shards", integer, "0", between(0, 1024), medium, read_only, works,
      "Threads that own connections and partitions; 0: as many as processors."},
     {"num.recovery.threads.per.data.dir", integer, "2", at_least(1), high, cluster_wide, ignored,

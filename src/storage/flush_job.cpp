@@ -13,6 +13,12 @@ Result<FlushOutcome> FlushJob::run(runtime::Disk& disk) const {
         if (!written) outcome.checkpoint_refused = std::move(written).error();
     }
     for (const std::shared_ptr<runtime::File>& file : files) MOLDAU_CHECK(file->sync());
+    // After the segments, because the journal's copies of their bytes stop counting now.
+    if (marker) {
+        MOLDAU_TRY(token, change_marker(disk, *marker));
+        outcome.token = token;
+        names_changed = true;
+    }
     if (auto left = leave_snapshot(disk); !left) {
         if (!is_shortage(left.error())) return std::unexpected(std::move(left).error());
         outcome.checkpoint_refused = std::move(left).error();
@@ -29,6 +35,20 @@ Result<> FlushJob::leave_snapshot(runtime::Disk& disk) const {
     if (snapshot) MOLDAU_CHECK(runtime::overwrite(disk, snapshot->path, snapshot->content));
     if (snapshot_to_sync.empty()) return {};
     return runtime::sync_file(disk, snapshot_to_sync);
+}
+
+Result<JournalToken> FlushJob::change_marker(runtime::Disk& disk, const MarkerChange& change) const {
+    const std::string to = runtime::join_path(directory, journal_marker_name(change.to));
+    if (change.from != JournalToken::none) {
+        const std::string from = runtime::join_path(directory, journal_marker_name(change.from));
+        if (change.to != JournalToken::none && disk.rename(from, to)) return change.to;
+        auto removed = disk.remove(from);
+        if (!removed && removed.error().code != Errc::not_found) return std::unexpected(std::move(removed).error());
+    }
+    if (change.to == JournalToken::none) return JournalToken::none;
+    auto created = disk.open(to, runtime::OpenMode::create);
+    if (!created && !is_shortage(created.error())) return std::unexpected(std::move(created).error());
+    return created ? change.to : JournalToken::none;
 }
 
 Result<> FlushJob::sync_names(runtime::Disk& disk, bool names_changed) const {

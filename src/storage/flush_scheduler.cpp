@@ -35,6 +35,7 @@ void FlushScheduler::flush_later(Log& log) {
 
 void FlushScheduler::note_change(Log& log, Entry& entry) {
     if (entry.checkpoint_at != runtime::never) return;
+    entry.changed_at = std::min(entry.changed_at, shard_.now());
     entry.checkpoint_at = runtime::after(shard_.now(), config_.checkpoint_delay);
     due_.insert({entry.checkpoint_at, {log.name(), &log}});
     arm();
@@ -47,11 +48,13 @@ void FlushScheduler::enqueue(Log& log, Entry& entry) {
     }
     if (entry.queued) return;
     entry.queued = true;
-    queue_.push_back(&log);
+    if (!may_journal(log, entry)) return queue_.push_back(&log);
+    journal_queue_.push_back(&log);
+    schedule_submission();
 }
 
 void FlushScheduler::start_queued() {
-    while (!queue_.empty() && in_flight_ < config_.max_in_flight) {
+    for (admit_upkeep(); !queue_.empty() && in_flight_ < config_.max_in_flight; admit_upkeep()) {
         Log& log = *queue_.front();
         queue_.pop_front();
         Entry& entry = entries_[&log];
@@ -62,9 +65,12 @@ void FlushScheduler::start_queued() {
 
 void FlushScheduler::start(Log& log, Entry& entry) {
     const bool checkpoint = std::exchange(entry.checkpoint_due, false) && log.needs_checkpoint();
-    if (!checkpoint && !log.needs_flush()) return;
-    auto begun = log.begin_flush(checkpoint ? FlushKind::checkpoint : FlushKind::data);
+    const bool frees_journal = (std::exchange(entry.must_sync, false) || entry.forgotten) && entry.pin;
+    if (!checkpoint && !frees_journal && !log.needs_flush()) return end_upkeep(entry);
+    if (checkpoint) entry.changed_at = runtime::never;
+    auto begun = log.begin_flush(checkpoint ? FlushKind::checkpoint : FlushKind::data, draw_token(log, entry));
     if (!begun) {
+        end_upkeep(entry);
         // On the shard's next turn, as all notifications come.
         shard_.post([this, alive = alive_, &log] {
             if (*alive && entries_.contains(&log)) notify_(log);
@@ -94,10 +100,18 @@ void FlushScheduler::finished(Log& log, FlushJob job, Result<FlushOutcome> outco
     const bool complete = outcome && outcome->complete;
     log.finish_flush(std::move(job), outcome);
     Entry& entry = entries_[&log];
-    entry.running = false;
     --in_flight_;
-    shard_.metrics().flushes.record(shard_.now() - entry.begun_at);
     if (!outcome) shard_.metrics().flush_failures.add();
+    if (!log.failure()) unpin(log, entry);
+    // A log that was admitted during this flush has its turn next.
+    if (!entry.must_sync) end_upkeep(entry);
+    conclude(log, entry, complete);
+    start_queued();
+}
+
+void FlushScheduler::conclude(Log& log, Entry& entry, bool is_complete) {
+    entry.running = false;
+    shard_.metrics().flushes.record(shard_.now() - entry.begun_at);
     const bool again = std::exchange(entry.again, false);
     if (entry.forgotten) {
         settled_.notify_all();
@@ -105,10 +119,9 @@ void FlushScheduler::finished(Log& log, FlushJob job, Result<FlushOutcome> outco
         if (!log.failure() && again) enqueue(log, entry);
         // A checkpoint that found no room, or more that was appended meanwhile.
         if (!log.failure() && log.needs_checkpoint()) note_change(log, entry);
-        if (!log.failure() && (!complete || log.has_unsynced_truncation())) flush_later(log);
+        if (!log.failure() && (!is_complete || log.has_unsynced_truncation())) flush_later(log);
         notify_(log);
     }
-    start_queued();
 }
 
 void FlushScheduler::arm() {
@@ -126,12 +139,19 @@ void FlushScheduler::on_timer() {
         Log& log = *due_.begin()->second.second;
         due_.erase(due_.begin());
         Entry& entry = entries_[&log];
-        if (entry.flush_at <= now) entry.flush_at = runtime::never;
         if (entry.checkpoint_at <= now) {
             entry.checkpoint_at = runtime::never;
-            entry.checkpoint_due = true;
+            if (checkpoint_can_wait(log, entry)) {
+                note_change(log, entry);
+            } else if (log.uses_journal()) {
+                queue_upkeep(log, entry);
+            } else {
+                entry.checkpoint_due = true;
+            }
         }
-        enqueue(log, entry);
+        const bool is_flush_due = entry.flush_at <= now;
+        if (is_flush_due) entry.flush_at = runtime::never;
+        if (is_flush_due || entry.checkpoint_due) enqueue(log, entry);
     }
     start_queued();
     arm();
@@ -142,11 +162,22 @@ runtime::Task<void> FlushScheduler::forget(Log& log) {
     if (found == entries_.end()) co_return;
     Entry& entry = found->second;
     entry.forgotten = true;
-    if (std::exchange(entry.queued, false)) queue_.remove(&log);
+    if (std::exchange(entry.queued, false) && std::erase(journal_queue_, &log) == 0) queue_.remove(&log);
+    if (entry.upkeep == Upkeep::queued) upkeep_queue_.remove(&log);
+    end_upkeep(entry);
     due_.erase({entry.flush_at, {log.name(), &log}});
     due_.erase({entry.checkpoint_at, {log.name(), &log}});
     while (entries_.contains(&log) && entries_[&log].running) static_cast<void>(co_await settled_.wait());
+    if (!entries_.contains(&log)) co_return;
+    if (entries_[&log].pin && !log.failure()) start(log, entries_[&log]);
+    while (entries_.contains(&log) && entries_[&log].running) static_cast<void>(co_await settled_.wait());
+    if (Entry& last = entries_[&log]; last.pin) {
+        if (!log.failure()) log::warn("{} cannot be synced; the journal stays full until a restart", log.directory());
+        abandoned_pins_.push_back(last.pin);
+        unpin(log, last);
+    }
     entries_.erase(&log);
+    start_queued();
 }
 
 }  // namespace moldau::storage

@@ -133,6 +133,8 @@ Result<> Log::append_to_active(std::span<const ByteView> batches, std::uint64_t 
     if (auto written = active().write(batches, bytes, &torn); !written) {
         Error error = std::move(written).error().within(active().path(suffix::log));
         if (torn || error.code == Errc::io) return broken(std::move(error));
+        // The journal cannot record that the write was taken back.
+        directory_dirty_ |= journal_token_ != JournalToken::none;
         return std::unexpected(std::move(error));
     }
     for (const ByteView each : batches) {
@@ -140,6 +142,8 @@ Result<> Log::append_to_active(std::span<const ByteView> batches, std::uint64_t 
         position += each.size();
     }
     bytes_since_snapshot_ += bytes;
+    bytes_since_checkpoint_ += bytes;
+    keep_journal_copy(batches, bytes);
     return {};
 }
 
@@ -239,7 +243,7 @@ void Log::remove_expired_producers(Timestamp now) {
     producers_.remove_expired(now, config_.producer_id_expiration_ms);
 }
 
-Result<FlushJob> Log::begin_flush(FlushKind kind) {
+Result<FlushJob> Log::begin_flush(FlushKind kind, JournalToken next_token) {
     MOLDAU_ASSERT(!flush_in_flight_);
     if (failure_) return std::unexpected(*failure_);
     if (truncation_unsynced_) {
@@ -247,6 +251,7 @@ Result<FlushJob> Log::begin_flush(FlushKind kind) {
     }
     FlushJob job;
     job.covers_to = log_end_;
+    job.end = {active().base(), active().size_bytes()};
     job.kind = kind;
     job.truncations = truncations_;
     job.directory = directory_;
@@ -283,7 +288,12 @@ Result<FlushJob> Log::begin_flush(FlushKind kind) {
         if (segment.transactions_dirty) job.index_paths.push_back(segment.path(suffix::txn_index));
         segment.dirty = segment.index_dirty = segment.transactions_dirty = false;
     }
-    if (job.kind == FlushKind::checkpoint) add_snapshot(job);
+    if (job.kind == FlushKind::checkpoint) {
+        add_snapshot(job);
+        bytes_since_checkpoint_ = 0;
+    }
+    journal_copy_ = Bytes();
+    job.marker = plan_marker_change(kind, next_token);
     if (epochs_dirty_) job.epochs = {path_of(LeaderEpochCache::file_name), bytes_from(epochs_.encode())};
     job.sync_directory = directory_dirty_;
     epochs_dirty_ = directory_dirty_ = false;
@@ -314,6 +324,10 @@ void Log::finish_flush(FlushJob job, const Result<FlushOutcome>& outcome) {
         static_cast<void>(broken(outcome.error()));
         return;
     }
+    if (job.marker) {
+        journal_token_ = outcome->token;
+        has_journal_entries_ = false;
+    }
     const bool is_checkpoint = job.kind == FlushKind::checkpoint && outcome->complete && !outcome->checkpoint_refused;
     if (job.snapshot && (!is_checkpoint || job.truncations != truncations_)) remove_snapshot(job.covers_to);
     if (job.truncations != truncations_) {
@@ -328,7 +342,7 @@ void Log::finish_flush(FlushJob job, const Result<FlushOutcome>& outcome) {
         directory_dirty_ = epochs_dirty_ = true;
         return;
     }
-    durable_end_ = std::max(durable_end_, job.covers_to);
+    advance_durable_end(job.covers_to, job.end);
     if (!outcome->epochs_written) epochs_dirty_ = true;
     if (outcome->epochs_written) truncation_unsynced_ = false;
     if (job.kind == FlushKind::checkpoint) checkpoint_refused_ = outcome->checkpoint_refused;
@@ -373,7 +387,7 @@ Result<> Log::close() {
         if (!settled_) return fail(Errc::no_space, fmt::format("{}: no room to close cleanly", directory_));
     }
     for (const auto& segment : segments_) segment->release_files();
-    return {};
+    return remove_unused_marker();
 }
 
 void Log::join(OpenFiles* files) {

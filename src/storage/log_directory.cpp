@@ -5,6 +5,7 @@
 #include <moldau/base/assert.h>
 #include <moldau/base/crc32c.h>
 #include <moldau/base/log.h>
+#include <moldau/storage/journal_replay.h>
 #include <moldau/storage/log_directory.h>
 #include <moldau/storage/saved_tail.h>
 
@@ -140,6 +141,13 @@ LogOptions LogDirectory::options_for(const TopicPartition& partition, const LogC
 }
 
 Result<> LogDirectory::begin_writing() {
+    if (!was_clean_) {
+        MOLDAU_TRY(replayed, replay_journal(disk_, path_));
+        if (replayed.partitions > 0)
+            log::info("{}: replayed {} bytes of {} partitions from the journal; {} were missing in their segments",
+                      path_, replayed.bytes, replayed.partitions, replayed.missing_bytes);
+    }
+    MOLDAU_CHECK(remove_journal(disk_, path_));
     auto removed = disk_.remove(path_of(clean_marker_file));
     if (!removed && removed.error().code != Errc::not_found) return removed;
     return disk_.sync_directory(path_);
@@ -272,6 +280,7 @@ Result<bool> LogDirectory::bring_back(const std::string& from, const std::string
 
 Result<> LogDirectory::close_cleanly(const Checkpoints& checkpoints, BrokerEpoch broker_epoch) {
     return change([&]() -> Result<> {
+        MOLDAU_CHECK(remove_journal(disk_, path_));
         MOLDAU_CHECK(write_all(checkpoints));
         const std::string marker = fmt::format("{{\"version\":0,\"brokerEpoch\":{}}}", broker_epoch);
         return runtime::write_atomically(disk_, path_of(clean_marker_file), bytes_of(marker));
@@ -311,10 +320,22 @@ Result<> LogDirectory::keep_spare_file() {
     return change([&] { return spare_file_.keep(); });
 }
 
+std::shared_ptr<Journal> LogDirectory::make_journal(std::uint64_t max_bytes, std::uint64_t random) {
+    max_bytes = std::min(max_bytes, total_bytes_.load() / journal_share);
+    if (max_bytes == 0) return nullptr;
+    const auto reserve = [this](std::size_t size_bytes) {
+        if (!has_room(false, size_bytes)) return false;
+        note_appended(size_bytes);
+        return true;
+    };
+    return std::make_shared<Journal>(disk_, JournalOptions{path_, max_bytes, random, reserve});
+}
+
 Result<> LogDirectory::refresh_free_space() {
     // Read before: what is appended while this measures, and until it is noted here, counts against what was measured.
     const std::int64_t appended = appended_bytes_.load(std::memory_order_relaxed);
     MOLDAU_TRY(space, disk_.space(path_));
+    total_bytes_ = space.total_bytes;
     constexpr std::uint64_t most = INT64_MAX / 2;
     const auto free = static_cast<std::int64_t>(std::min(space.free_bytes, most));
     const auto reserve = static_cast<std::int64_t>(std::min(max_reserve_bytes, space.total_bytes / reserve_share));

@@ -40,6 +40,7 @@ void Log::check_invariants() const {
     if (failure_) return;  // the device may have failed in the middle of a change
     MOLDAU_ASSERT(Offset(0) <= log_start_ && log_start_ <= log_end_);
     MOLDAU_ASSERT(recovery_point_ <= durable_end_ && durable_end_ <= log_end_);
+    MOLDAU_ASSERT(!has_journal_entries_ || (journal_token_ != JournalToken::none && !settled_));
 
     MOLDAU_ASSERT(!segments_.empty());
     MOLDAU_ASSERT(segments_.front()->base() <= log_start_);

@@ -40,7 +40,8 @@ Result<> Log::begin_truncation(Offset offset, Timestamp now) {
     if (offset == log_end_) {
         // A leader that appended nothing leaves its epoch here. Its successors do not know that epoch: a follower that
         // kept it would name it in every fetch, and be told to truncate to this offset again.
-        epochs_dirty_ |= epochs_.truncate_from_end(log_end_);
+        // The file may name that epoch, so it must be written before the journal takes further batches.
+        if (epochs_.truncate_from_end(log_end_)) epochs_dirty_ = directory_dirty_ = true;
         return {};
     }
     if (point.replaces_all_segments) return remove_all_batches(offset, now);
@@ -143,6 +144,7 @@ Result<> Log::write_epochs() {
 
 // What was cut must not come back behind what is appended next: neither bytes, nor index entries, nor snapshots.
 Result<> Log::make_truncation_durable() {
+    MOLDAU_ASSERT(!has_journal_entries_);
     if (auto settled = active().transaction_index().settle(); !settled) return broken(std::move(settled).error());
     MOLDAU_CHECK(write_epochs());
     MOLDAU_CHECK(active().write_indexes());

@@ -260,6 +260,7 @@ Result<> Segment::truncate(std::uint64_t size, Offset end) {
     MOLDAU_CHECK(log_file->truncate(size));
     size_ = size;
     written_back = std::min(written_back, size);
+    flushed_bytes = std::min(flushed_bytes, size);
     written_from_ = std::min(written_from_, size);
     verified_.reset();
     dirty = true;

@@ -118,11 +118,12 @@ class Segment {
     /// `damage`, found at `position`, with the name of the log file.
     std::unexpected<Error> damage_at(std::uint64_t position, const Error& damage) const;
 
-    bool dirty = false;               ///< the log file was written since the last flush began
+    bool dirty = false;               ///< the log file was written since its last sync began
     bool cut_back = false;            ///< a write that failed may have been taken back; not known to be durable
     bool index_dirty = false;         ///< closed, and its index files are not known to be durable
     bool transactions_dirty = false;  ///< transaction_index() is not known to be durable
     Timestamp modified_at;            ///< when it was appended to last; its age where no record bears a timestamp
+    std::uint64_t flushed_bytes = 0;  ///< synced or in the journal; known once a flush of this process has ended
     std::uint64_t written_back = 0;   ///< up to where writeback was asked for
 
  private:

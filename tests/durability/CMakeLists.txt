@@ -22,3 +22,6 @@ set_tests_properties(durability.crash_images PROPERTIES TIMEOUT 300
 
 add_test(NAME durability.damage COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/damage_test.py")
 set_tests_properties(durability.damage PROPERTIES TIMEOUT 300 ENVIRONMENT "MOLDAU_SANITIZE=${MOLDAU_SANITIZE};MOLDAU=$<TARGET_FILE:moldau>")
+
+add_test(NAME durability.journal COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/journal_test.py")
+set_tests_properties(durability.journal PROPERTIES TIMEOUT 300 ENVIRONMENT "MOLDAU_SANITIZE=${MOLDAU_SANITIZE};MOLDAU=$<TARGET_FILE:moldau>")

@@ -27,8 +27,8 @@ CLIENT = os.environ.get("INTEGRATION_CLIENT", str(BUILD / "integration" / "integ
 TOPICS = {"idempotent": 3, "plain": 3}
 SHORT_LIVED = "short-lived"
 SHORT_LIVED_PARTITIONS = 2
-# Segments of some hundred batches, checkpoints ten times a second, deleted files that go at once.
-BROKER = {"replica.high.watermark.checkpoint.interval.ms": "100", "num.partitions": "1"}
+# Segments of some hundred batches, checkpoints ten times a second, a journal that is reused, deleted files that go at once.
+BROKER = {"replica.high.watermark.checkpoint.interval.ms": "100", "num.partitions": "1", "moldau.journal.bytes": "200000"}
 TOPIC_CONFIGS = ("internal.segment.bytes=65536", "index.interval.bytes=1024", "file.delete.delay.ms=50")
 
 Acked = collections.namedtuple("Acked", "topic partition offset value at_ns")

@@ -11,6 +11,7 @@ from system_calls import NotPermitted, SystemCalls
 REQUESTS = 200
 TOPIC = "counted"
 LOG = f"/{TOPIC}-0/00000000000000000000.log"
+JOURNAL = "/.moldau-journal-"
 SOCKET_CALLS = ("recvfrom", "recvmsg", "sendto", "sendmsg", "sendfile", "read", "write", "readv", "writev")
 WRITES = ("pwrite64", "pwritev", "pwritev2")
 READS = ("pread64", "preadv", "preadv2")
@@ -28,7 +29,8 @@ class Counts(unittest.TestCase):
         self.connection = wire.Connection(self.broker.port)
         self.addCleanup(self.connection.close)
         self.batch = wire.record_batch([b"counted"])
-        self.connection.produce(TOPIC, self.batch)
+        for _ in range(2):  # the second creates the journal
+            self.connection.produce(TOPIC, self.batch)
 
     def counted(self, work):
         try:
@@ -38,7 +40,7 @@ class Counts(unittest.TestCase):
             self.skipTest(f"strace may not attach here: {reason}")
         own = f":{self.connection.socket.getsockname()[1]}]"
         found = {"socket calls": len(seen.about(SOCKET_CALLS, own)), "appends": len(seen.about(WRITES, LOG)),
-                 "reads": len(seen.about(READS, f"/{TOPIC}-0/")), "syncs": len(seen.about(SYNCS, LOG)),
+                 "reads": len(seen.about(READS, f"/{TOPIC}-0/")), "syncs": len(seen.about(SYNCS, LOG) + seen.about(SYNCS, JOURNAL)),
                  "waits": len(seen.about(WAITS))}
         print(f"{self.id().rpartition('.')[2]}: {found}")
         return found

@@ -33,7 +33,7 @@ gtest_discover_tests(sim_workload_test DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT 1
 add_library(moldau_sim_scenarios STATIC
   cluster.cpp cluster_faults.cpp cluster_features.cpp deployment.cpp faults.cpp incidents.cpp metadata_history.cpp
   single_broker.cpp stand_in/log.cpp stand_in/stand_in.cpp)
-target_link_libraries(moldau_sim_scenarios PUBLIC moldau_sim_workload moldau::metadata moldau::protocol_json)
+target_link_libraries(moldau_sim_scenarios PUBLIC moldau_sim_workload moldau::metadata moldau::protocol_json moldau::storage)
 moldau_precompiled(moldau_sim_scenarios ASIO)
 
 add_library(moldau_sim_broker STATIC broker/real_broker.cpp)

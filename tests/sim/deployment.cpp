@@ -1,11 +1,13 @@
 #include "deployment.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
 #include <moldau/base/assert.h>
 #include <moldau/protocol/record_batch.h>
+#include <moldau/storage/journal_format.h>
 
 namespace moldau::sim {
 namespace {
@@ -24,6 +26,26 @@ std::string find_replica_problem(const metadata::Image& image) {
                 return fmt::format("{}-{} is led by {}, {} of {} replicas are in sync", name, index, partition.leader,
                                    partition.isr.size(), partition.replicas.size());
     return "";
+}
+
+/// Returns the end of the batches that the journal keeps for a partition; 0 without any.
+std::int64_t journaled_end(SimDisk& disk, const std::string& directory) {
+    const auto files = disk.list(directory);
+    if (!files) return 0;
+    std::set<storage::JournalToken> tokens;
+    for (const runtime::DirectoryEntry& file : *files) tokens.insert(storage::token_of_marker(file.name));
+    std::int64_t end = 0;
+    for (const std::string_view name : storage::journal_file_names) {
+        const Bytes file = disk.safe_content(runtime::parent_path(directory), name);
+        const auto content = storage::parse_journal(file).value_or(std::nullopt);
+        if (!content) continue;
+        for (const storage::JournalEntry& entry : content->entries) {
+            if (!tokens.contains(entry.token)) continue;
+            protocol::BatchIterator batches(entry.bytes);
+            for (protocol::BatchView batch; batches.next(batch);) end = std::max(end, batch.next_offset().value());
+        }
+    }
+    return end;
 }
 
 }  // namespace
@@ -179,7 +201,8 @@ void Deployment::replace_volume(SimNode& node, const SimDisk::Content& content) 
 std::int64_t Deployment::written_end(SimNode& node, const std::string& directory) const {
     const auto& ends = machines_[index_of(node)].replaced_ends;
     const auto replaced = ends.find(directory);
-    return std::max(safe_log_end(node.disk(), directory), replaced == ends.end() ? 0 : replaced->second);
+    return std::max({safe_log_end(node.disk(), directory), journaled_end(node.disk(), directory),
+                     replaced == ends.end() ? 0 : replaced->second});
 }
 
 std::optional<ProcessStatus> Deployment::status(const SimNode& node) const {

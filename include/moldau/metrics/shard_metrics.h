@@ -37,6 +37,11 @@ struct ShardMetrics : MetricList {
 
     Histogram flushes{*this, "moldau_flush_duration_seconds", "Time until a flush of a partition's log was durable."};
     Counter flush_failures{*this, "moldau_flush_failures_total", "Flushes of partitions' logs that failed."};
+    Counter journal_flushes{*this, "moldau_journal_flushes_total",
+                            "Flushes of partitions' logs that shared a sync of the journal."};
+    Counter journal_bytes{*this, "moldau_journal_bytes_total", "Bytes that were written to the journal."};
+    Counter journal_overflows{*this, "moldau_journal_overflows_total",
+                              "Flushes that needed a sync of their own, because the journal had no room."};
 
     Counter compactions{*this, "moldau_compactions_total", "Completed compactions of partitions."};
     TimeCounter compaction_time{*this, "moldau_compaction_seconds_total",

@@ -12,6 +12,7 @@
 #include <moldau/base/ids.h>
 #include <moldau/base/result.h>
 #include <moldau/runtime/disk.h>
+#include <moldau/storage/journal_format.h>
 
 namespace moldau::storage {
 
@@ -25,6 +26,19 @@ struct FlushOutcome {
     bool complete = true;  ///< else it makes nothing durable; the files of records are synced all the same
     bool epochs_written = true;
     std::optional<Error> checkpoint_refused;  ///< a shortage: the records are durable all the same
+    JournalToken token = JournalToken::none;  ///< of the log's marker, if the job has changed that
+};
+
+struct SegmentPosition {
+    Offset segment_base = no_offset;
+    std::uint64_t position = 0;
+};
+
+/// A flush whose bytes go to the journal instead of a FlushJob. The members are those of FlushJob.
+struct JournalFlush {
+    Offset covers_to = no_offset;
+    std::uint64_t truncations = 0;
+    SegmentPosition end;
 };
 
 struct FlushJob {
@@ -32,8 +46,14 @@ struct FlushJob {
         std::string path;
         Bytes content;
     };
+    /// Replaces the marker that makes the log's journal entries count. Either token may be `none`.
+    struct MarkerChange {
+        JournalToken from;
+        JournalToken to;
+    };
 
     Offset covers_to = no_offset;  ///< the log's end when the flush began
+    SegmentPosition end;           ///< of `covers_to`
     FlushKind kind = FlushKind::data;
     std::uint64_t truncations = 0;  ///< of the log when it began
     std::string directory;
@@ -44,11 +64,13 @@ struct FlushJob {
     std::optional<Replacement> snapshot;   ///< its CRC tells when it was torn
     Offset newest_snapshot = no_offset;    ///< of a checkpoint: that one, or the one that has to do
     std::string snapshot_to_sync;          ///< path of the newest; empty: none
+    std::optional<MarkerChange> marker;
     bool sync_directory = false;
 
     /// All there is to do is to sync that file: FlushScheduler then needs no job on the pool.
     runtime::File* only_file() const {
-        const bool plain = index_paths.empty() && !epochs && !snapshot && snapshot_to_sync.empty() && !sync_directory;
+        const bool plain =
+            index_paths.empty() && !epochs && !snapshot && snapshot_to_sync.empty() && !marker && !sync_directory;
         return plain && files.size() == 1 ? files.front().get() : nullptr;
     }
 
@@ -57,6 +79,8 @@ struct FlushJob {
 
  private:
     Result<> leave_snapshot(runtime::Disk& disk) const;
+    /// Returns the token of the marker that exists afterwards: `none` if the disk has no room for one.
+    Result<JournalToken> change_marker(runtime::Disk& disk, const MarkerChange& change) const;
     /// Syncs the indexes, and the directory if `names_changed`.
     Result<> sync_names(runtime::Disk& disk, bool names_changed) const;
 };

@@ -1,22 +1,27 @@
 #pragma once
-// Makes the logs of one shard durable: one flush of a log at a time serves everything appended since the last began
-// (group commit), several logs at once up to a bound; records that nobody waits for follow within seconds. Owned by the
-// node, one a shard, on that shard; outlives no log that it was given: forget() it first.
+// Makes the logs of one shard durable. One flush of a log at a time serves everything appended since the last began
+// (group commit). Small flushes of all logs share a sync of the journal; others sync their segments, several logs at
+// once. Records that nobody waits for follow within seconds. Owned by the node, one a shard, on that shard; outlives no
+// log that it was given: forget() it first.
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <set>
+#include <vector>
 
 #include <moldau/runtime/async.h>
+#include <moldau/storage/journal.h>
 #include <moldau/storage/log.h>
 
 namespace moldau::storage {
 
 struct FlushConfig {
-    std::size_t max_in_flight = 16;                                ///< logs flushed at once
+    std::size_t max_in_flight = 16;                                ///< logs that sync their segments at once
     runtime::Duration unwaited_delay = std::chrono::seconds(2);    ///< until records that nobody waits for are flushed
     runtime::Duration checkpoint_delay = std::chrono::seconds(5);  ///< until a changed log's recovery point follows
+    std::size_t max_journaled_logs = SIZE_MAX;  ///< each keeps a file open until its segment is synced
 };
 
 class FlushScheduler {
@@ -29,37 +34,68 @@ class FlushScheduler {
     FlushScheduler(const FlushScheduler&) = delete;
     FlushScheduler& operator=(const FlushScheduler&) = delete;
 
+    /// Without a journal every flush syncs segments. Call it before the first flush, from any thread.
+    void use_journal(std::shared_ptr<Journal> journal);
+
     /// Someone waits for the log's end to become durable: begins now, or as soon as the flush in flight ends.
     void flush_now(Log& log);
 
     /// The log was appended to and nobody waits.
     void flush_later(Log& log);
 
-    /// Completes once no flush of the log is in flight; nothing is begun for it any more. The log may be
-    /// closed then. Requires: a coroutine of this shard.
+    /// Completes once no flush of the log is in flight and its segments hold all that it has in the journal. Nothing is
+    /// begun for it any more, and it may be closed. Requires: a coroutine of this shard.
     runtime::Task<void> forget(Log& log);
 
+    /// Returns the number of logs that sync their segments now.
     std::size_t in_flight() const { return in_flight_; }
 
  private:
+    /// Work on a journaled log that nobody waits for. Few logs do it at once, and the others go on meanwhile.
+    enum class Upkeep : std::uint8_t { none, queued, admitted };
+
     struct Entry {
         bool running = false;
-        bool queued = false;  // in queue_
+        bool queued = false;  // in queue_ or journal_queue_
         bool again = false;   // asked for while running
         bool forgotten = false;
         bool checkpoint_due = false;
-        runtime::TimePoint begun_at{};
+        bool must_sync = false;  // the next flush may not use the journal
+        Upkeep upkeep = Upkeep::none;
+        Journal::Pin pin;                 // of its oldest journal entry whose segment is not synced
+        runtime::TimePoint begun_at{};    // the flush in flight
+        runtime::TimePoint changed_at = runtime::never;  // first since the last checkpoint
         runtime::TimePoint checkpoint_at = runtime::never;
         runtime::TimePoint flush_at = runtime::never;
+    };
+    struct JournaledLog {
+        Log* log;
+        JournalFlush flush;
     };
 
     void enqueue(Log& log, Entry& entry);
     void start_queued();
     void start(Log& log, Entry& entry);
     void finished(Log& log, FlushJob job, Result<FlushOutcome> outcome);
+    /// Ends a flush of either kind. `is_complete`: false if it has to be repeated later.
+    void conclude(Log& log, Entry& entry, bool is_complete);
     void arm();
     void on_timer();
     void note_change(Log& log, Entry& entry);
+
+    // journal/journal_flushes.cpp
+    bool may_journal(const Log& log, const Entry& entry) const;
+    /// Returns the token for a flush that syncs segments: `none` for a log whose flushes are too large for the journal.
+    JournalToken draw_token(const Log& log, const Entry& entry);
+    void schedule_submission();
+    void submit_queued();
+    void on_journaled(const std::vector<JournaledLog>& logs, std::size_t size_bytes, const Result<Journal::Pin>& pin);
+    void on_journal_switch(std::uint64_t generation);
+    bool checkpoint_can_wait(const Log& log, const Entry& entry) const;
+    void queue_upkeep(Log& log, Entry& entry);
+    void admit_upkeep();
+    void end_upkeep(Entry& entry);
+    void unpin(Log& log, Entry& entry);
 
     runtime::Disk& disk_;
     runtime::Shard& shard_;
@@ -73,6 +109,15 @@ class FlushScheduler {
     runtime::TimePoint timer_at_ = runtime::never;
     runtime::Signal settled_;
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+
+    std::shared_ptr<Journal> journal_;
+    std::vector<Log*> journal_queue_;
+    bool has_scheduled_submission_ = false;
+    std::size_t submitted_bytes_ = 0;                    // not durable yet
+    std::set<std::pair<TopicPartition, Log*>> pinning_;  // the logs with a pin
+    std::vector<Journal::Pin> abandoned_pins_;           // of forgotten logs that could not be synced
+    std::list<Log*> upkeep_queue_;
+    std::size_t admitted_upkeep_ = 0;
 };
 
 }  // namespace moldau::storage

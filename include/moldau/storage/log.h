@@ -4,7 +4,7 @@
 //
 // A log has an end, behind the last batch appended, and a durable end, before which all survives a crash. What makes it
 // durable are flush jobs: begin_flush() on the shard, FlushJob::run() on the I/O pool, finish_flush() on the shard
-// (flush_scheduler.h does it).
+// (flush_scheduler.h does it). A few new bytes become durable by a copy in the journal instead (journal.h).
 
 #include <array>
 #include <memory>
@@ -165,10 +165,22 @@ class Log {
     bool needs_checkpoint() const { return recovery_point_ < log_end_; }
     bool flush_in_flight() const { return flush_in_flight_; }
     /// `checkpoint`: also leaves the indexes and, where much was appended since the last, a producer snapshot on disk,
-    /// so that recovery_point() may advance.
-    Result<FlushJob> begin_flush(FlushKind kind = FlushKind::data);
+    /// so that recovery_point() may advance. `next_token`: a new one, if later flushes should be able to use the
+    /// journal.
+    Result<FlushJob> begin_flush(FlushKind kind = FlushKind::data, JournalToken next_token = JournalToken::none);
     /// `outcome`: of FlushJob::run(). A failure is final.
     void finish_flush(FlushJob job, const Result<FlushOutcome>& outcome);
+    /// Returns the number of bytes at the end of the active segment that no flush has covered.
+    std::uint64_t unflushed_bytes() const;
+    std::uint64_t bytes_since_checkpoint() const { return bytes_since_checkpoint_; }
+    /// Returns true if a flush since the last checkpoint went to the journal.
+    bool uses_journal() const { return has_journal_entries_; }
+    /// Returns true if a copy of at most `max_bytes` in the journal makes the log's end durable.
+    bool can_journal(std::size_t max_bytes) const;
+    /// Adds that copy to `entries`; nullopt if it cannot be read. Requires: can_journal().
+    std::optional<JournalFlush> begin_journal_flush(Bytes& entries);
+    /// `outcome`: of Journal::submit(). After a shortage the log needs a FlushJob; any other failure is final.
+    void finish_journal_flush(const JournalFlush& flush, const Result<>& outcome);
 
     // Compaction: cleaning_job.h tells the order of the calls.
 
@@ -269,6 +281,12 @@ class Log {
     void write_back_if_due();
     void note_aborted(const CompletedTransaction& transaction);
 
+    // journal
+    void keep_journal_copy(std::span<const ByteView> batches, std::uint64_t bytes);
+    void advance_durable_end(Offset offset, SegmentPosition end);
+    std::optional<FlushJob::MarkerChange> plan_marker_change(FlushKind kind, JournalToken next) const;
+    Result<> remove_unused_marker();
+
     // read
     Result<std::optional<Place>> locate(Offset offset);
     /// Behind all offsets that the segment may hold.
@@ -328,8 +346,13 @@ class Log {
     std::set<Offset> snapshots_;           // files that are there, or that a flush in flight writes
     Offset durable_snapshot_ = no_offset;  // the last that is known to be
     std::uint64_t bytes_since_snapshot_ = 0;
+    std::uint64_t bytes_since_checkpoint_ = 0;
 
-    bool directory_dirty_ = false;             // a name was made or removed since the directory was synced
+    JournalToken journal_token_ = JournalToken::none;  // of the marker; durable unless directory_dirty_
+    Bytes journal_copy_;                               // the last bytes appended since a flush began; saves a read
+    bool has_journal_entries_ = false;                 // with that token
+
+    bool directory_dirty_ = false;             // the next flush must sync segments and directory
     std::optional<Error> checkpoint_refused_;  // a shortage that the last one found
     bool settled_ = false;                     // a start after a clean stop finds on disk all that it needs
     bool flush_in_flight_ = false;

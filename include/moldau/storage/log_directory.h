@@ -13,6 +13,7 @@
 
 #include <moldau/runtime/disk.h>
 #include <moldau/storage/checkpoint_file.h>
+#include <moldau/storage/journal.h>
 #include <moldau/storage/log.h>
 #include <moldau/storage/log_names.h>
 #include <moldau/storage/meta_properties.h>
@@ -46,6 +47,8 @@ class LogDirectory {
     /// system.
     static constexpr std::uint64_t max_reserve_bytes = 64 << 20;
     static constexpr std::uint64_t reserve_share = 16;
+    /// The journal takes at most this share of a file system.
+    static constexpr std::uint64_t journal_share = 32;
 
     /// Takes the lock and reads what is noted. The directory must exist. Where the disk is full, half of the spare file
     /// goes, for what a start writes. Waits.
@@ -75,8 +78,11 @@ class LogDirectory {
     /// On the owner's shard.
     void forget_start(const TopicPartition& partition);
 
-    /// From now on the directory counts as not left cleanly. Before the first append. Waits.
+    /// Replays and removes the journal of the last process, and marks the directory as not left cleanly. Waits.
+    /// Requires: no partition is open.
     Result<> begin_writing();
+    /// Returns a new journal; null if `max_bytes` is 0. Requires: after begin_writing(), once.
+    std::shared_ptr<Journal> make_journal(std::uint64_t max_bytes, std::uint64_t random);
     // A failure of the device in what follows takes the directory offline: a sync is never tried again.
 
     /// What is not named stays as it was: it may be of a partition that could not be opened. Waits.
@@ -144,6 +150,7 @@ class LogDirectory {
     bool file_is_ours_ = false;      // the high watermarks' file that is there now
     std::uint32_t author_crc_ = 0;   // of the high watermarks' file
     bool all_written_ = false;       // each file is there, and says what written_ does
+    std::atomic<std::uint64_t> total_bytes_{0};  // of the file system
     std::atomic<std::int64_t> appended_bytes_{0};
     std::atomic<std::int64_t> append_limit_bytes_{0};  // what appended_bytes_ may come to
     std::atomic<std::shared_ptr<const Error>> offline_reason_;

@@ -6,6 +6,7 @@
 
 #include <moldau/metadata/feature_levels.h>
 #include <moldau/metadata/tiered_topics.h>
+#include <moldau/storage/journal_replay.h>
 #include <moldau/storage/meta_properties.h>
 
 #include "storage/format_levels.h"
@@ -95,13 +96,22 @@ class Check {
         const auto lock = disk_.exists(runtime::join_path(directory, ".lock")).value_or(false)
                               ? disk_.lock(directory)
                               : Result<std::unique_ptr<runtime::DirectoryLock>>();
-        if (lock) return;
+        if (lock) return check_journal(directory);
         if (lock.error().code == Errc::exists) {
             find("in use", "a broker runs on it now; stop it before another one starts");
         } else {
             require(
                 fmt::format("{}; the directory must belong to the user that runs the broker", lock.error().message));
         }
+    }
+
+    void check_journal(const std::string& directory) {
+        const auto journal = storage::inspect_journal(disk_, directory);
+        if (!journal) return require(journal.error().message);
+        if (journal->missing_bytes == 0) return;
+        find("journal", fmt::format("the segments lack records after a power cut ({} bytes to restore): start and stop "
+                                    "this version once before Apache Kafka or an older Moldau opens the directory",
+                                    journal->missing_bytes));
     }
 
     void check_metadata(const StoredMetadata& stored, const std::string& directory, const std::string& cluster_id) {

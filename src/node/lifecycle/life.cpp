@@ -39,8 +39,8 @@ Node::Life::Life(const runtime::World& world, runtime::Shard& control_shard, con
                 .on_foreign_member = [this](std::string reason) { foreign_member_ = std::move(reason); }}),
       changed_(shard_),
       tasks_(shard_) {
-    const storage::FlushConfig flush{.checkpoint_delay = checkpoint_interval()};
     const std::size_t files = options.max_open_files / world.shards.size();
+    const storage::FlushConfig flush{.checkpoint_delay = checkpoint_interval(), .max_journaled_logs = files / 2};
     for (runtime::Shard* shard : world.shards)
         tools_.push_back(std::make_unique<replication::PartitionTools>(world.disk, *shard, flush, files));
 }
@@ -66,7 +66,9 @@ Task<Result<>> Node::Life::start() {
     lifecycle_ =
         std::make_unique<BrokerLifecycle>(options_.id, runtime::duration_of_ms(broker_config().session_timeout_ms));
     set_throttle_rates(metadata::Image());
+    const auto journal = directory_->make_journal(broker_config().journal_bytes, shard_.random().next());
     for (const auto& tools : tools_) {
+        if (journal) tools->flusher.use_journal(journal);
         tools->max_replica_lag = runtime::duration_of_ms(broker_config().replica_lag_time_max_ms);
         tools->throttles = throttles_;
         tools->may_be_replaced = [this, &shard = tools->shard] { return lifecycle_->may_be_fenced(shard.now()); };

@@ -227,6 +227,8 @@ metadata::Properties draw_settings(SimRandom& random) {
     set("group.min.session.timeout.ms", 1);
     set("group.initial.rebalance.delay.ms", random.coin() ? 0 : random.between(1, 500));
     set("metadata.max.idle.interval.ms", random.coin() ? 500 : random.between(20, 500));
+    // Mostly so small that it is reused and overflows.
+    if (random.chance(850)) set("moldau.journal.bytes", random.chance(150) ? 0 : random.between(2'000, 100'000));
     return settings;
 }
 

@@ -7,6 +7,8 @@ moldau_unit_test(storage
     cleaner_transactions_test.cpp
     log_cleaning_test.cpp
     flush_scheduler_test.cpp
+    journal_format_test.cpp
+    journal_test.cpp
     log_append_test.cpp
     log_damage_test.cpp
     log_directory_test.cpp

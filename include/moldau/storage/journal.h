@@ -1,0 +1,94 @@
+#pragma once
+// The journal of a log directory: one sync makes small appends to many logs durable (ADR 0013). It fills two files in
+// turn. The node owns it, all shards use it, and it writes on one sync thread at a time.
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <moldau/runtime/disk.h>
+#include <moldau/runtime/guarded.h>
+#include <moldau/storage/journal_format.h>
+
+namespace moldau::storage {
+
+struct JournalOptions {
+    std::string directory;
+    std::uint64_t max_bytes = 0;  ///< of both files together
+    std::uint64_t random = 0;     ///< for the first generation
+    /// Returns true if the disk has room for that many more bytes. Called on a sync thread.
+    std::function<bool(std::size_t)> reserve = [](std::size_t) { return true; };
+};
+
+class Journal : public std::enable_shared_from_this<Journal> {
+ public:
+    /// Points to a generation, whose file is not reused while a copy of the pointer exists.
+    using Pin = std::shared_ptr<const std::uint64_t>;
+    /// Gets a pin once the entries are durable. Errors: no_space or no_descriptors if they were not taken; io.
+    using Done = std::move_only_function<void(Result<Pin>)>;
+    /// Gets the new generation: the logs that pin earlier ones should sync their segments.
+    using OnSwitch = std::function<void(std::uint64_t generation)>;
+
+    /// Creates files when it needs them. Requires: the directory has no journal files; owned by a shared_ptr.
+    Journal(runtime::Disk& disk, JournalOptions options);
+
+    /// Returns the size up to which a log's new bytes go to the journal. More are worth a sync of their own.
+    std::size_t max_entry_bytes() const;
+    /// Returns the limit for the bytes that one shard has submitted and that are not durable yet.
+    std::size_t max_pending_bytes() const;
+
+    /// `on_switch` is called on `home`.
+    void subscribe(runtime::Shard& home, OnSwitch on_switch);
+    /// Makes encoded entries durable, together with all others that wait. `done` is called on `home`.
+    void submit(Bytes entries, runtime::Shard& home, Done done);
+
+ private:
+    struct Submission {
+        Bytes entries;
+        runtime::Shard* home;
+        Done done;
+    };
+    struct Subscriber {
+        runtime::Shard* home;
+        OnSwitch on_switch;
+    };
+    struct Shared {
+        std::vector<Submission> pending;
+        std::vector<Subscriber> subscribers;
+        bool has_writer = false;
+    };
+    struct File {
+        std::unique_ptr<runtime::File> handle;
+        bool has_durable_name = false;
+        std::uint64_t size_bytes = 0;
+        std::weak_ptr<const std::uint64_t> pins;
+    };
+
+    std::uint64_t max_file_bytes() const { return options_.max_bytes / files_.size(); }
+    void write_pending();
+    /// Returns the submissions of the next group; none when the writer is to end.
+    std::vector<Submission> take_group();
+    Result<Pin> write_group(const std::vector<Submission>& group);
+    /// Writes zeros until the file has at least `size_bytes`, because a sync of overwritten blocks changes no metadata.
+    Result<> grow(File& file, std::uint64_t size_bytes);
+    /// Begins the next generation in the other file, with room for a group of `group_bytes`.
+    Result<> switch_file(std::uint64_t group_bytes);
+
+    runtime::Disk& disk_;
+    const JournalOptions options_;
+
+    runtime::Guarded<Shared> shared_;
+
+    // Only the writer uses the rest.
+    std::array<File, journal_file_names.size()> files_;  // by generation modulo 2
+    JournalGroupId next_;
+    Pin current_;  // null before the first group
+    std::uint64_t position_ = 0;
+    std::optional<Error> failure_;
+};
+
+}  // namespace moldau::storage

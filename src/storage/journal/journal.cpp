@@ -1,0 +1,130 @@
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include <moldau/storage/journal.h>
+
+namespace moldau::storage {
+namespace {
+
+/// A cloud volume writes about so much in the time that it charges for the sync of a segment.
+constexpr std::uint64_t largest_journal_entry_bytes = 64 << 10;
+constexpr std::uint64_t largest_journal_backlog_bytes = 4 << 20;
+constexpr std::uint64_t smallest_growth_bytes = 64 << 10;
+/// Producers wait while the zeros are written.
+constexpr std::uint64_t largest_growth_bytes = 1 << 20;
+constexpr std::size_t zeros_per_write = 4096;
+
+}  // namespace
+
+Journal::Journal(runtime::Disk& disk, JournalOptions options)
+    : disk_(disk), options_(std::move(options)), next_{.generation = (options_.random >> 2) | (1ULL << 62)} {}
+
+std::size_t Journal::max_entry_bytes() const {
+    return std::min(largest_journal_entry_bytes, max_file_bytes() / 4);
+}
+
+std::size_t Journal::max_pending_bytes() const {
+    return std::min(largest_journal_backlog_bytes, max_file_bytes() / 2);
+}
+
+void Journal::subscribe(runtime::Shard& home, OnSwitch on_switch) {
+    shared_.with([&](Shared& shared) { shared.subscribers.push_back({&home, std::move(on_switch)}); });
+}
+
+void Journal::submit(Bytes entries, runtime::Shard& home, Done done) {
+    const bool had_writer = shared_.with([&](Shared& shared) {
+        shared.pending.push_back({std::move(entries), &home, std::move(done)});
+        return std::exchange(shared.has_writer, true);
+    });
+    if (!had_writer) runtime::post_sync(disk_, [self = shared_from_this()] { self->write_pending(); });
+}
+
+void Journal::write_pending() {
+    for (auto group = take_group(); !group.empty(); group = take_group()) {
+        const Result<Pin> pin = failure_ ? std::unexpected(*failure_) : write_group(group);
+        if (!pin && !is_shortage(pin.error())) failure_ = pin.error();
+        for (Submission& each : group) each.home->post([done = std::move(each.done), pin]() mutable { done(pin); });
+    }
+}
+
+std::vector<Journal::Submission> Journal::take_group() {
+    return shared_.with([this](Shared& shared) {
+        std::vector<Submission> group;
+        std::uint64_t size = journal_file_header_bytes + journal_group_header_bytes;
+        for (Submission& each : shared.pending) {
+            size += each.entries.size();
+            if (!group.empty() && size > max_file_bytes()) break;
+            group.push_back(std::move(each));
+        }
+        shared.pending.erase(shared.pending.begin(), shared.pending.begin() + std::ssize(group));
+        shared.has_writer = !group.empty();
+        return group;
+    });
+}
+
+Result<Journal::Pin> Journal::write_group(const std::vector<Submission>& group) {
+    std::vector<ByteView> parts(1);  // the header comes first
+    std::uint64_t size = journal_group_header_bytes;
+    for (const Submission& each : group) {
+        parts.emplace_back(each.entries);
+        size += each.entries.size();
+    }
+    const Result<> room = current_ ? grow(files_[next_.generation % 2], position_ + size) : Result<>();
+    if (!room && !is_shortage(room.error())) return std::unexpected(room.error());
+    if (!room || !current_) MOLDAU_CHECK(switch_file(size));
+
+    const auto header = encode_journal_group_header(next_, std::span(parts).subspan(1));
+    parts.front() = header;
+    runtime::File& file = *files_[next_.generation % 2].handle;
+    MOLDAU_CHECK(file.write_at(parts, position_));
+    MOLDAU_CHECK(file.sync());
+    position_ += size;
+    ++next_.sequence;
+    return current_;
+}
+
+Result<> Journal::grow(File& file, std::uint64_t size_bytes) {
+    if (size_bytes <= file.size_bytes) return {};
+    const std::uint64_t step = std::clamp(file.size_bytes, smallest_growth_bytes, largest_growth_bytes);
+    const std::uint64_t target = std::min(std::max(size_bytes, file.size_bytes + step), max_file_bytes());
+    if (target < size_bytes || !options_.reserve(target - file.size_bytes))
+        return fail(Errc::no_space, "the journal cannot grow");
+    // Page by page, so that the page cache holds the file in small units: each sync writes only a few pages.
+    static constexpr std::array<std::uint8_t, zeros_per_write> zeros{};
+    while (file.size_bytes < target) {
+        const ByteView parts[] = {
+            ByteView(zeros).first(std::min<std::uint64_t>(zeros.size(), target - file.size_bytes))};
+        MOLDAU_CHECK(file.handle->write_at(parts, file.size_bytes));
+        file.size_bytes += parts[0].size();
+    }
+    return {};
+}
+
+Result<> Journal::switch_file(std::uint64_t group_bytes) {
+    const JournalGroupId first{next_.generation + 1, next_.sequence};
+    File& file = files_[first.generation % 2];
+    if (!file.pins.expired()) return fail(Errc::no_space, "the journal is full");
+    if (!file.handle) {
+        const std::string path = runtime::join_path(options_.directory, journal_file_names[first.generation % 2]);
+        MOLDAU_TRY(handle, disk_.open(path, runtime::OpenMode::create));
+        file.handle = std::move(handle);
+    }
+    MOLDAU_CHECK(grow(file, journal_file_header_bytes + group_bytes));
+    // The header has a sync of its own. Otherwise a torn first group would look like damage to the old generation.
+    const auto header = encode_journal_file_header(first);
+    const ByteView parts[] = {header};
+    MOLDAU_CHECK(file.handle->write_at(parts, 0));
+    MOLDAU_CHECK(file.handle->sync());
+    if (!file.has_durable_name) MOLDAU_CHECK(disk_.sync_directory(options_.directory));
+    file.has_durable_name = true;
+
+    next_ = first;
+    position_ = header.size();
+    file.pins = current_ = std::make_shared<const std::uint64_t>(first.generation);
+    for (const Subscriber& each : shared_.with([](const Shared& shared) { return shared.subscribers; }))
+        each.home->post([on_switch = each.on_switch, first] { on_switch(first.generation); });
+    return {};
+}
+
+}  // namespace moldau::storage

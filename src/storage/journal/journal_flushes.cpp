@@ -1,0 +1,147 @@
+// How the flush scheduler uses the journal, and frees its space.
+
+#include <algorithm>
+#include <utility>
+
+#include <moldau/metrics/shard_metrics.h>
+#include <moldau/storage/flush_scheduler.h>
+
+namespace moldau::storage {
+namespace {
+
+/// More would take a slow disk from the journal, which producers wait for.
+constexpr std::size_t max_admitted_upkeep = 2;
+/// A journaled log postpones its checkpoint by up to so many checkpoint delays, a minute by default.
+constexpr int max_postponed_delays = 12;
+/// It does so only while it has fewer new bytes, which a start after a crash has to read.
+constexpr std::uint64_t max_postponed_bytes = 128 << 10;
+
+}  // namespace
+
+void FlushScheduler::use_journal(std::shared_ptr<Journal> journal) {
+    journal_ = std::move(journal);
+    journal_->subscribe(shard_, [this, alive = alive_](std::uint64_t generation) {
+        if (*alive) on_journal_switch(generation);
+    });
+}
+
+bool FlushScheduler::may_journal(const Log& log, const Entry& entry) const {
+    return journal_ && !entry.must_sync && !entry.checkpoint_due && log.can_journal(journal_->max_entry_bytes()) &&
+           (entry.pin || pinning_.size() < config_.max_journaled_logs);
+}
+
+JournalToken FlushScheduler::draw_token(const Log& log, const Entry& entry) {
+    if (!journal_ || entry.forgotten) return JournalToken::none;
+    const std::uint64_t size = log.unflushed_bytes();
+    const bool is_small = log.durable_end() < log.log_end() && size <= journal_->max_entry_bytes();
+    return is_small || log.uses_journal() ? JournalToken{shard_.random().next()} : JournalToken::none;
+}
+
+// The submission follows the work that is queued on the shard, so that it covers the requests that have been read.
+void FlushScheduler::schedule_submission() {
+    if (journal_queue_.empty() || std::exchange(has_scheduled_submission_, true)) return;
+    shard_.post([this, alive = alive_] {
+        if (*alive) submit_queued();
+    });
+}
+
+void FlushScheduler::submit_queued() {
+    has_scheduled_submission_ = false;
+    const runtime::TimePoint now = shard_.now();
+    Bytes entries;
+    std::vector<JournaledLog> logs;
+    auto next = journal_queue_.begin();
+    for (; next != journal_queue_.end() && submitted_bytes_ + entries.size() <= journal_->max_pending_bytes(); ++next) {
+        Log& log = **next;
+        Entry& entry = entries_[&log];
+        const auto flush = may_journal(log, entry) ? log.begin_journal_flush(entries) : std::nullopt;
+        if (!flush) {
+            queue_.push_back(&log);
+            continue;
+        }
+        entry.queued = false;
+        entry.running = true;
+        entry.begun_at = now;
+        logs.push_back({&log, *flush});
+    }
+    journal_queue_.erase(journal_queue_.begin(), next);
+    start_queued();
+    if (logs.empty()) return;
+    const std::size_t size = entries.size();
+    submitted_bytes_ += size;
+    journal_->submit(std::move(entries), shard_,
+                     [this, alive = alive_, logs = std::move(logs), size](const Result<Journal::Pin>& pin) {
+                         if (*alive) on_journaled(logs, size, pin);
+                     });
+}
+
+void FlushScheduler::on_journaled(const std::vector<JournaledLog>& logs, std::size_t size_bytes,
+                                  const Result<Journal::Pin>& pin) {
+    submitted_bytes_ -= size_bytes;
+    metrics::ShardMetrics& metrics = shard_.metrics();
+    const Result<> outcome = pin ? Result<>() : std::unexpected(pin.error());
+    if (pin) {
+        metrics.journal_flushes.add(logs.size());
+        metrics.journal_bytes.add(size_bytes);
+    } else {
+        (is_shortage(pin.error()) ? metrics.journal_overflows : metrics.flush_failures).add(logs.size());
+    }
+    for (const auto& [log, flush] : logs) {
+        log->finish_journal_flush(flush, outcome);
+        Entry& entry = entries_[log];
+        if (!pin) entry.must_sync = entry.again = true;
+        if (pin && !entry.pin) {
+            entry.pin = *pin;
+            pinning_.emplace(log->name(), log);
+        }
+        conclude(*log, entry, true);
+    }
+    schedule_submission();
+    start_queued();
+}
+
+// The results of earlier generations were posted before this call, so their pins are known here.
+void FlushScheduler::on_journal_switch(std::uint64_t generation) {
+    for (const auto& [name, log] : pinning_) {
+        Entry& entry = entries_[log];
+        if (*entry.pin < generation) queue_upkeep(*log, entry);
+    }
+    start_queued();
+}
+
+// Retention and compaction wait for the checkpoint that follows a roll.
+bool FlushScheduler::checkpoint_can_wait(const Log& log, const Entry& entry) const {
+    return log.uses_journal() && !log.failure() && log.recovery_point() >= log.active_segment_base() &&
+           log.bytes_since_checkpoint() < max_postponed_bytes &&
+           (shard_.now() - std::min(entry.changed_at, shard_.now())) / max_postponed_delays < config_.checkpoint_delay;
+}
+
+void FlushScheduler::queue_upkeep(Log& log, Entry& entry) {
+    if (entry.upkeep != Upkeep::none || entry.forgotten) return;
+    entry.upkeep = Upkeep::queued;
+    upkeep_queue_.push_back(&log);
+}
+
+void FlushScheduler::admit_upkeep() {
+    while (!upkeep_queue_.empty() && admitted_upkeep_ < max_admitted_upkeep) {
+        Log& log = *upkeep_queue_.front();
+        upkeep_queue_.pop_front();
+        Entry& entry = entries_[&log];
+        entry.upkeep = Upkeep::admitted;
+        ++admitted_upkeep_;
+        entry.must_sync = true;
+        entry.checkpoint_due = !checkpoint_can_wait(log, entry);
+        enqueue(log, entry);
+    }
+}
+
+void FlushScheduler::end_upkeep(Entry& entry) {
+    if (entry.upkeep == Upkeep::queued && !entry.forgotten) return;
+    if (std::exchange(entry.upkeep, Upkeep::none) == Upkeep::admitted) --admitted_upkeep_;
+}
+
+void FlushScheduler::unpin(Log& log, Entry& entry) {
+    if (std::exchange(entry.pin, nullptr)) pinning_.erase({log.name(), &log});
+}
+
+}  // namespace moldau::storage

@@ -1,0 +1,194 @@
+// Logs that the flush scheduler makes durable by the journal, and what a start finds of them.
+
+#include <moldau/storage/flush_scheduler.h>
+#include <moldau/storage/journal_replay.h>
+
+#include "log_fixture.h"
+#include "support/manual_shard.h"
+
+namespace moldau::storage {
+namespace {
+
+using namespace std::chrono_literals;
+
+class JournalTest : public LogTest {
+ protected:
+    static constexpr std::uint64_t journal_bytes = 8192;
+
+    void SetUp() override {
+        LogTest::SetUp();
+        config = {};
+        open();
+        scheduler->use_journal(std::make_shared<Journal>(disk, JournalOptions{"/data", journal_bytes}));
+        append_durably();  // creates the marker
+    }
+    void settle() {
+        while (shard.run_ready() || disk.run_blocking_work()) {
+        }
+    }
+    void append_durably(const Produced& produced = {}) {
+        ASSERT_TRUE(append(1, produced));
+        scheduler->flush_now(*log);
+        settle();
+        ASSERT_EQ(log->durable_end(), log->log_end());
+    }
+    void pass(runtime::Duration time) {
+        for (; time > 0s; time -= 1s) {
+            shard.advance(1s);
+            settle();
+        }
+    }
+    void kill() {
+        scheduler.reset();
+        log.reset();
+    }
+    void cut_power() {
+        kill();
+        disk.lose_unsynced();
+    }
+    JournalSummary restart() {
+        const auto replayed = replay_journal(disk, "/data");
+        EXPECT_TRUE(replayed) << replayed.error().message;
+        open();
+        return replayed.value_or(JournalSummary{});
+    }
+    bool is_segment_synced() { return disk.durable(path(0, suffix::log)) == disk.content(path(0, suffix::log)); }
+
+    runtime::ManualShard shard;
+    std::unique_ptr<FlushScheduler> scheduler =
+        std::make_unique<FlushScheduler>(disk, shard, FlushConfig{}, [](Log&) {});
+};
+
+TEST_F(JournalTest, OneSyncCoversSeveralLogs) {
+    LogOptions with = options();
+    with.directory = "/data/topic-1";
+    const std::unique_ptr<Log> other = Log::open(with).value();
+    const auto append_to_both = [&] {
+        const Bytes batch = make_batch(other->log_end());
+        ASSERT_TRUE(other->append(std::array<ByteView, 1>{batch}, wall_now));
+        ASSERT_TRUE(append());
+        scheduler->flush_now(*other);
+        scheduler->flush_now(*log);
+        settle();
+    };
+    append_to_both();
+    const std::size_t before = disk.syncs;
+    append_to_both();
+    EXPECT_EQ(disk.syncs - before, 1U);
+    EXPECT_EQ(other->durable_end(), Offset(2));
+    EXPECT_EQ(log->durable_end(), Offset(3));
+}
+
+TEST_F(JournalTest, PowerCutKeepsJournaledRecordsAndEarlierUnawaitedOnes) {
+    ASSERT_TRUE(append());
+    append_durably({.leader_epoch = LeaderEpoch(3)});
+    EXPECT_FALSE(is_segment_synced());
+    cut_power();
+    EXPECT_GT(inspect_journal(disk, "/data")->missing_bytes, 0U);
+    EXPECT_EQ(restart().partitions, 1U);
+    EXPECT_EQ(log->log_end(), Offset(3));
+    EXPECT_EQ(log->epochs().epoch_of(Offset(2)), LeaderEpoch(3));
+    expect_all_readable();
+}
+
+TEST_F(JournalTest, ReplayAfterKillSyncsTheSegments) {
+    append_durably();
+    kill();
+    EXPECT_EQ(replay_journal(disk, "/data")->missing_bytes, 0U);
+    EXPECT_TRUE(is_segment_synced());
+}
+
+TEST_F(JournalTest, LargeFlushSyncsItsSegmentAndLaterEntriesFollowIt) {
+    append_durably();
+    append_durably({.value_bytes = journal_bytes});
+    EXPECT_TRUE(is_segment_synced());
+    EXPECT_LT(inspect_journal(disk, "/data")->bytes, journal_bytes);
+    append_durably();
+    cut_power();
+    restart();
+    EXPECT_EQ(log->log_end(), Offset(4));
+}
+
+TEST_F(JournalTest, ReusedSpaceLosesNothing) {
+    std::size_t journaled = 0;
+    while (log->size_bytes() < 10 * journal_bytes) {
+        append_durably();
+        if (!is_segment_synced()) ++journaled;
+    }
+    const Offset end = log->log_end();
+    EXPECT_GT(journaled, end.value() * 9 / 10);
+    for (const auto name : journal_file_names)
+        EXPECT_EQ(disk.content(runtime::join_path("/data", name)).size(), journal_bytes / 2);
+    cut_power();
+    restart();
+    EXPECT_EQ(log->log_end(), end);
+}
+
+TEST_F(JournalTest, TruncatedRecordsDoNotReturn) {
+    append_durably();
+    append_durably();
+    ASSERT_TRUE(log->begin_truncation(Offset(1), wall_now));
+    scheduler->flush_now(*log);
+    settle();
+    cut_power();
+    restart();
+    EXPECT_EQ(log->log_end(), Offset(1));
+}
+
+TEST_F(JournalTest, LogThatAnotherBrokerHasOpenedIsNotReplayed) {
+    append_durably();
+    kill();
+    open();  // without a replay, as an older release does
+    ASSERT_TRUE(log->truncate_to(Offset(1), wall_now));
+    log.reset();
+    EXPECT_EQ(restart().partitions, 0U);
+    EXPECT_EQ(log->log_end(), Offset(1));
+}
+
+TEST_F(JournalTest, CheckpointWaitsForAMinuteAndEndsTheEntries) {
+    append_durably();
+    pass(50s);
+    EXPECT_EQ(log->recovery_point(), Offset(0));
+    pass(15s);
+    EXPECT_EQ(log->recovery_point(), Offset(2));
+    EXPECT_EQ(inspect_journal(disk, "/data")->partitions, 0U);
+}
+
+TEST_F(JournalTest, FullDiskFallsBackToTheSegment) {
+    disk.capacity_bytes = disk.used_bytes() + 1000;
+    append_durably();
+    EXPECT_TRUE(is_segment_synced());
+}
+
+TEST_F(JournalTest, FailedSyncIsFinal) {
+    append_durably();
+    disk.fail_sync = true;
+    ASSERT_TRUE(append());
+    scheduler->flush_now(*log);
+    settle();
+    EXPECT_TRUE(log->failure());
+    EXPECT_EQ(log->durable_end(), Offset(2));
+}
+
+TEST_F(JournalTest, ForgottenLogIsSyncedAndClosesWithoutMarker) {
+    append_durably();
+    runtime::spawn(shard, scheduler->forget(*log));
+    settle();
+    EXPECT_TRUE(is_segment_synced());
+    ASSERT_TRUE(log->close());
+    const auto files = disk.list(log_directory).value();
+    for (const runtime::DirectoryEntry& file : files) EXPECT_EQ(token_of_marker(file.name), JournalToken::none);
+}
+
+TEST_F(JournalTest, DamagedEndOfTheOlderFileIsReported) {
+    while (!disk.has("/data/.moldau-journal-0")) append_durably();
+    kill();
+    Bytes& older = disk.content("/data/.moldau-journal-1");
+    older[parse_journal(older).value().value_or(JournalContent{}).end_position - 1] ^= 1;
+    const auto replayed = replay_journal(disk, "/data");
+    ASSERT_FALSE(replayed);
+    EXPECT_TRUE(replayed.error().message.starts_with("/data/.moldau-journal-1: the group at position"));
+}
+
+}  // namespace
+}  // namespace moldau::storage
