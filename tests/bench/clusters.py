@@ -9,17 +9,19 @@ NODES = 3
 COUNT, SIZE, PARTITIONS = 600_000, 1024, 6
 LIKE_KAFKA = "moldau.durability=page-cache"
 SETTINGS = {"log.retention.check.interval.ms": 3_600_000, "log.segment.delete.delay.ms": 0}
+SHIPPED_SESSIONS = {"broker.heartbeat.interval.ms": 500, "broker.session.timeout.ms": 3000}  # as in config/cluster
 
 
 class ClusterContestant:
     """The nodes of one cluster, all on the core of the brokers."""
 
-    def __init__(self, name, directory):
+    def __init__(self, name, directory, prefix=()):
         self.name = name
         program = KafkaProgram(("-Xmx1g", "-XX:+UseG1GC")) if name == "kafka" else MoldauProgram()
-        prefix = contestants.on_core(contestants.BROKER_CORE)
+        prefix = (*prefix, *contestants.on_core(contestants.BROKER_CORE))
+        settings = SETTINGS if name == "kafka" else {**SETTINGS, **SHIPPED_SESSIONS}
         parent = contestants.fresh(directory / name)
-        self.cluster = Cluster(NODES, overrides=SETTINGS, program=program, directory=parent, prefix=prefix)
+        self.cluster = Cluster(NODES, overrides=settings, program=program, directory=parent, prefix=prefix)
 
     def load(self, command, **options):
         return work.run_load(self.cluster.bootstrap, command, topic=work.TOPIC, **options)

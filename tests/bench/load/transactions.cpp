@@ -15,10 +15,11 @@ void check(rd_kafka_error_t* error, std::string_view what) {
     fail(fmt::format("{}: {}", what, rd_kafka_error_string(error)));
 }
 
-/// Deliveries are not counted: a commit fails if a record was not delivered.
-Handle make_transactional_producer(const Options& options, std::int64_t number) {
-    Handle client = make_client(RD_KAFKA_PRODUCER, options,
-                                {{"transactional.id", fmt::format("bench-{}", number)}, {"linger.ms", "0"}});
+/// Without a delivery callback, librdkafka's commit polls for the record's delivery every 10 ms.
+Handle make_transactional_producer(const Options& options, std::int64_t number, Deliveries& deliveries) {
+    Handle client =
+        make_client(RD_KAFKA_PRODUCER, options,
+                    {{"transactional.id", fmt::format("bench-{}", number)}, {"linger.ms", "0"}}, &deliveries);
     check(rd_kafka_init_transactions(client.get(), timeout_ms), "init_transactions");
     return client;
 }
@@ -33,7 +34,8 @@ void transactions(const Options& options) {
     const Payloads payloads(static_cast<std::size_t>(size_bytes));
     std::atomic<std::int64_t> warm{0};
     const auto run = [&](std::int64_t number) {
-        const Handle client = make_transactional_producer(options, number);
+        Deliveries deliveries;
+        const Handle client = make_transactional_producer(options, number, deliveries);
         const Topic topic = open_topic(client.get(), options);
         const auto one = [&](std::int64_t i) {
             check(rd_kafka_begin_transaction(client.get()), "begin_transaction");

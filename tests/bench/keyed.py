@@ -1,0 +1,114 @@
+"""Java's default producer with random keys on three nodes: many partitions, each with small batches."""
+
+import contextlib
+import json
+import os
+import subprocess
+
+import apache_kafka
+import contestants
+import work
+from clusters import NODES, ClusterContestant
+
+ROW = "keyed"  # measured only if it is named
+PARTITIONS = (300, 3_000)
+STEADY_RATE = 2_000
+ROUND_S = 10
+# A broker is warm once a round is less than so much faster than the best one before it, twice in a row.
+WARM_GAIN, MAX_WARM_UP_ROUNDS = 1.05, 20
+SLOW_SYNC = work.LOAD.with_name("libslow_sync.so")
+
+
+def disk_writes(path):
+    """Returns the number of writes that the device of `path` has completed."""
+    device = path.stat().st_dev
+    with open(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat") as statistics:
+        return int(statistics.read().split()[4])
+
+
+class Racer:
+    """A cluster with its producer."""
+
+    def __init__(self, name, directory, stack, prefix=()):
+        self.name = name
+        self.contestant = ClusterContestant(name, directory, prefix)
+        self.cluster = self.contestant.cluster
+        stack.callback(self.cluster.close)
+        self.cluster.start()
+        command = [
+            *contestants.on_core(contestants.LOAD_CORE),
+            *("java", "-Xmx512m", f"-Dlog4j2.configurationFile={apache_kafka.INTEROP / 'log4j2.xml'}"),
+            *("-cp", apache_kafka.class_path(), "moldau.interop.KeyedLoad", self.cluster.bootstrap),
+        ]
+        self.producer = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        stack.callback(self.producer.kill)
+
+    def create(self, partitions):
+        self.topic = f"{ROW}-{partitions}"
+        work.run_load(self.cluster.bootstrap, "create", topic=self.topic, partitions=partitions, replicas=NODES)
+        self.cluster.wait_until_in_sync(self.topic, work.LOAD_TIMEOUT_S)
+
+    def run(self, seconds, rate=0):
+        """Returns the figures of one round by their units."""
+        writes, cpu = disk_writes(self.cluster.directory), self.contestant.cpu_seconds()
+        print(self.topic, seconds, rate, file=self.producer.stdin, flush=True)
+        done = json.loads(self.producer.stdout.readline())
+        writes, cpu = disk_writes(self.cluster.directory) - writes, self.contestant.cpu_seconds() - cpu
+        return {
+            "records/s": done["records"] / done["seconds"],
+            "writes/record": writes / done["records"],
+            "writes/s": writes / done["seconds"],
+            "us/record": cpu * 1e6 / done["records"],
+            "ms": done["p99_us"] / 1000,
+        }
+
+    def warm_up(self, seconds):
+        best, flat_rounds = 0, 0
+        for _ in range(MAX_WARM_UP_ROUNDS):
+            rate = self.run(seconds)["records/s"]
+            flat_rounds = flat_rounds + 1 if rate < best * WARM_GAIN else 0
+            best = max(best, rate)
+            if flat_rounds == 2:
+                return
+
+    def check_nobody_was_fenced(self):
+        fenced = [line for node in self.cluster.nodes for line in node.server.lines() if "sent no heartbeat" in line]
+        if fenced:
+            raise RuntimeError(f"{self.name}: {fenced[0]}")
+
+
+def race(table, title, racers, rounds, seconds, rate, rows):
+    """Lets the racers take turns. Before each round the pages of the one before are written."""
+    results = {racer.name: [] for racer in racers}
+    for _ in range(rounds):
+        for racer in racers:
+            os.sync()
+            results[racer.name].append(racer.run(seconds, rate))
+    for row, unit in rows:
+        figures = {name: [(each[unit], None) for each in done] for name, done in results.items()}
+        table.row(f"{title}: {row}", unit, figures)
+
+
+def measure(table, names, rounds, directory, quick=False):
+    seconds = 1 if quick else ROUND_S
+    with contextlib.ExitStack() as stack:
+        racers = [Racer(name, directory, stack) for name in names]
+        for partitions in PARTITIONS[:1] if quick else PARTITIONS:
+            for racer in racers:
+                racer.create(partitions)
+                racer.warm_up(seconds)
+            rows = (("1,000 in flight", "records/s"), ("disk", "writes/record"), ("CPU", "us/record"))
+            race(table, f"{partitions:,} partitions", racers, rounds, seconds, 0, rows)
+            if partitions == PARTITIONS[0]:
+                rows = (("disk", "writes/s"), ("CPU", "us/record"), ("p99", "ms"))
+                race(table, "steady", racers, rounds, seconds, STEADY_RATE, rows)
+        for racer in racers:
+            racer.check_nobody_was_fenced()
+    if "moldau" in names:
+        with contextlib.ExitStack() as stack:
+            racer = Racer("moldau", directory, stack, ("env", f"LD_PRELOAD={SLOW_SYNC}"))
+            racer.create(PARTITIONS[0])
+            racer.run(4 * seconds, STEADY_RATE)  # warms the producer up
+            # Long enough to contain the checkpoints of all partitions.
+            rows = (("rate", "records/s"), ("p99", "ms"))
+            race(table, "steady, slow disk", [racer], 1, 7 * seconds, STEADY_RATE, rows)
