@@ -18,7 +18,7 @@ namespace moldau::cli {
 namespace {
 
 /// A word of a shell's command line.
-std::string quoted(const std::string& word) {
+std::string in_quotes(const std::string& word) {
     constexpr std::string_view plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./:=@+,";
     if (!word.empty() && word.find_first_not_of(plain) == std::string::npos) return word;
     std::string result = "'";
@@ -168,7 +168,8 @@ class Check {
                 {std::move(downgrade)});
         require(
             "the directory is formatted with features that do not work here yet. It holds no data; format it again:",
-            {fmt::format("rm {}", quoted(directory + "/meta.properties")), format_command(config_, cluster_id, node_)});
+            {fmt::format("rm {}", in_quotes(directory + "/meta.properties")),
+             format_command(config_, cluster_id, node_)});
     }
 
     /// Makes no lock file where there is none.
@@ -185,12 +186,12 @@ Readiness check_readiness(runtime::Disk& disk, const NodeProperties& node, const
 }
 
 std::string format_command(const std::string& config, const std::string& cluster_id, const NodeProperties& node) {
-    std::string id = quoted(cluster_id);
+    std::string id = in_quotes(cluster_id);
     if (cluster_id.empty()) id = node.has_other_nodes ? "$CLUSTER_ID" : "$(moldau storage random-uuid)";
     std::string_view voters;
     if (node.is_controller && !node.has_static_voters)
         voters = node.has_other_nodes ? " --initial-controllers $CONTROLLERS" : " --standalone";
-    return fmt::format("moldau storage format --config {} --cluster-id {}{}", quoted(config), id, voters);
+    return fmt::format("moldau storage format --config {} --cluster-id {}{}", in_quotes(config), id, voters);
 }
 
 }  // namespace moldau::cli

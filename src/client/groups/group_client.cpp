@@ -20,7 +20,7 @@ namespace {
 // Later ones name topics by ids, which deleted topics have no more.
 constexpr std::int16_t last_offset_version_with_names = 9;
 
-std::string quoted(const std::string& group) {
+std::string in_quotes(const std::string& group) {
     return fmt::format("group '{}'", group);
 }
 
@@ -109,10 +109,10 @@ Task<Outcome<GroupInfo>> GroupClient::describe(std::string group) {
     GroupInfo info;
     if (error == ErrorCode::group_id_not_found) {
         CLI_CO_TRY(consumers, co_await describe_consumers(group));
-        if (!consumers) co_return std::unexpected(failure_of(error, quoted(group), Text("there is no such group")));
+        if (!consumers) co_return std::unexpected(failure_of(error, in_quotes(group), Text("there is no such group")));
         info = std::move(*consumers);
     } else if (error != ErrorCode::none) {
-        co_return std::unexpected(failure_of(error, quoted(group), answer->groups.front().error_message));
+        co_return std::unexpected(failure_of(error, in_quotes(group), answer->groups.front().error_message));
     } else {
         info = info_of(answer->groups.front());
     }
@@ -133,7 +133,7 @@ Task<Outcome<std::optional<GroupInfo>>> GroupClient::describe_consumers(std::str
     const ErrorCode error = error_of(answer.message);
     if (error == ErrorCode::group_id_not_found) co_return std::nullopt;
     if (error != ErrorCode::none)
-        co_return std::unexpected(failure_of(error, quoted(group), answer->groups.front().error_message));
+        co_return std::unexpected(failure_of(error, in_quotes(group), answer->groups.front().error_message));
     co_return info_of(answer->groups.front());
 }
 
@@ -153,7 +153,7 @@ Task<Outcome<PartitionOffsets>> GroupClient::committed(std::string group) {
     if (const ErrorCode error = error_of(answer.message); error == ErrorCode::group_id_not_found) {
         co_return PartitionOffsets();
     } else if (error != ErrorCode::none) {
-        co_return std::unexpected(failure_of(error, quoted(group)));
+        co_return std::unexpected(failure_of(error, in_quotes(group)));
     }
     PartitionOffsets offsets;
     std::optional<Failure> failure;
@@ -201,8 +201,9 @@ Task<Outcome<PartitionErrors>> GroupClient::delete_offsets(std::string group, To
     const auto error_of = [](const protocol::OffsetDeleteResponse& response) { return response.error_code; };
     CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
     if (answer->error_code == ErrorCode::group_id_not_found)
-        co_return std::unexpected(failure_of(answer->error_code, quoted(group), Text("there is no such group")));
-    if (answer->error_code != ErrorCode::none) co_return std::unexpected(failure_of(answer->error_code, quoted(group)));
+        co_return std::unexpected(failure_of(answer->error_code, in_quotes(group), Text("there is no such group")));
+    if (answer->error_code != ErrorCode::none)
+        co_return std::unexpected(failure_of(answer->error_code, in_quotes(group)));
     co_return errors_of(answer->topics);
 }
 
@@ -215,8 +216,8 @@ Task<Outcome<>> GroupClient::remove(std::string group) {
     CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
     const ErrorCode error = error_of(answer.message);
     if (error == ErrorCode::group_id_not_found)
-        co_return std::unexpected(failure_of(error, quoted(group), Text("there is no such group")));
-    if (error != ErrorCode::none) co_return std::unexpected(failure_of(error, quoted(group)));
+        co_return std::unexpected(failure_of(error, in_quotes(group), Text("there is no such group")));
+    if (error != ErrorCode::none) co_return std::unexpected(failure_of(error, in_quotes(group)));
     co_return Outcome<>();
 }
 

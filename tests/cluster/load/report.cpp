@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::chrono::milliseconds progress_interval{100};
 
-std::string quoted(const std::string& text) {
+std::string in_quotes(const std::string& text) {
     std::string out = "\"";
     for (const char each : text) {
         if (each == '"' || each == '\\') out += '\\';
@@ -40,7 +40,7 @@ void Progress::print_if_due() {
 std::string json(const std::vector<std::string>& texts) {
     std::vector<std::string> items;
     items.reserve(texts.size());
-    for (const std::string& text : texts) items.push_back(quoted(text));
+    for (const std::string& text : texts) items.push_back(in_quotes(text));
     return fmt::format("[{}]", fmt::join(items, ", "));
 }
 
@@ -51,7 +51,7 @@ std::string json(const std::vector<std::int64_t>& numbers) {
 std::string json(const std::map<std::string, std::int64_t>& counts) {
     std::vector<std::string> items;
     items.reserve(counts.size());
-    for (const auto& [name, count] : counts) items.push_back(fmt::format("{}: {}", quoted(name), count));
+    for (const auto& [name, count] : counts) items.push_back(fmt::format("{}: {}", in_quotes(name), count));
     return fmt::format("{{{}}}", fmt::join(items, ", "));
 }
 
