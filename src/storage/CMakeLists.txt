@@ -33,6 +33,7 @@ moldau_module(storage
     log_replacements.cpp
     log_truncation.cpp
     meta_properties.cpp
+    new_partitions.cpp
     offset_index.cpp
     open_files.cpp
     partition_metadata.cpp

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 #include <moldau/storage/log_names.h>
 #include <moldau/storage/partition_metadata.h>
@@ -18,6 +19,7 @@ Result<std::unique_ptr<Log>> Log::open(const LogOptions& options) {
 }
 
 Result<> LogLoader::load() {
+    if (options_.prepared_token) return load_prepared();
     MOLDAU_CHECK(prepare_directory());
     MOLDAU_CHECK(load_identity());
     MOLDAU_CHECK(take_stock());
@@ -53,8 +55,20 @@ Result<> LogLoader::load() {
     if (removed_) MOLDAU_CHECK(synced(log_.disk_.sync_directory(log_.directory_)));
     MOLDAU_CHECK(settle_transaction_indexes());
     log_.settled_ = is_new_ || (options_.clean_shutdown && is_untouched());
+    // An interrupted prepare_partitions() may have left names that are not durable.
+    if (log_.log_end_ == Offset(0)) log_.directory_dirty_ = true;
     Bytes().swap(log_.scratch_);  // recovery reads larger pieces than the log does afterwards
     return {};
+}
+
+Result<> LogLoader::load_prepared() {
+    MOLDAU_ASSERT(required_end() == Offset(0) && options_.log_start == Offset(0));
+    auto segment = segment_of(Offset(0), {});
+    segment->reset_indexes();
+    log_.segments_.push_back(std::move(segment));
+    log_.journal_token_ = *options_.prepared_token;
+    log_.settled_ = true;
+    return log_.rebuild_producers(options_.now, false, indexed_end_);
 }
 
 bool LogLoader::is_untouched() const {
@@ -63,7 +77,6 @@ bool LogLoader::is_untouched() const {
 }
 
 Result<> LogLoader::prepare_directory() {
-    is_new_ = options_.is_new;
     MOLDAU_TRY(there, log_.disk_.exists(log_.directory_));
     if (there) return {};
     if (required_end() > options_.log_start && required_end().value() > 0)
@@ -87,8 +100,10 @@ std::string LogLoader::must_be_there(Offset first) const {
 Result<> LogLoader::load_identity() {
     MOLDAU_TRY(stored, read_partition_metadata(log_.disk_, log_.directory_));
     if (!stored) {
-        if (log_.topic_id_) return write_partition_metadata(log_.disk_, log_.directory_, *log_.topic_id_);
-        return {};
+        if (!log_.topic_id_) return {};
+        // The creation of the directory was interrupted.
+        if (!is_new_) MOLDAU_CHECK(synced(log_.disk_.sync_directory(runtime::parent_path(log_.directory_))));
+        return write_partition_metadata(log_.disk_, log_.directory_, *log_.topic_id_);
     }
     if (log_.topic_id_ && *log_.topic_id_ != *stored)
         return fail(Errc::invalid, fmt::format("{} is of topic id {}, not {}: the topic was made anew; move it away",

@@ -26,6 +26,7 @@ class LogLoader {
         std::uint64_t transaction_index_bytes = 0;
     };
 
+    Result<> load_prepared();
     Result<> prepare_directory();
     Result<> load_identity();
     Result<> take_stock();

@@ -5,8 +5,6 @@
 namespace moldau::storage {
 namespace {
 
-constexpr std::string_view partition_metadata_name = "partition.metadata";
-
 std::optional<std::string_view> value_of(std::string_view text, std::string_view key) {
     while (!text.empty()) {
         const std::size_t end = text.find('\n');
@@ -23,11 +21,11 @@ std::optional<std::string_view> value_of(std::string_view text, std::string_view
     return std::nullopt;
 }
 
+}  // namespace
+
 std::string partition_metadata_text(const TopicId& id) {
     return fmt::format("version: 0\ntopic_id: {}", id);
 }
-
-}  // namespace
 
 Result<std::optional<TopicId>> read_partition_metadata(runtime::Disk& disk, const std::string& directory) {
     const std::string path = runtime::join_path(directory, partition_metadata_name);
@@ -45,28 +43,6 @@ Result<std::optional<TopicId>> read_partition_metadata(runtime::Disk& disk, cons
 Result<> write_partition_metadata(runtime::Disk& disk, const std::string& directory, const TopicId& id) {
     const std::string text = partition_metadata_text(id);
     return runtime::write_atomically(disk, runtime::join_path(directory, partition_metadata_name), bytes_of(text));
-}
-
-// Opening a log completes whatever is left undone here, and reports its failure.
-Result<std::vector<std::string>> create_partition_directories(runtime::Disk& disk, const std::string& root,
-                                                              const std::vector<NewPartition>& partitions) {
-    std::vector<std::string> created;
-    std::vector<std::string> drafts;
-    if (!disk.exists(root).value_or(false)) return created;
-    for (const auto& [directory, topic_id] : partitions) {
-        if (disk.exists(directory).value_or(true)) continue;
-        if (!disk.create_directories(directory)) break;
-        created.push_back(directory);
-        std::string draft = runtime::join_path(directory, partition_metadata_name) + ".tmp";
-        if (!runtime::overwrite(disk, draft, bytes_of(partition_metadata_text(topic_id)))) break;
-        drafts.push_back(std::move(draft));
-    }
-    if (created.empty()) return created;
-    MOLDAU_CHECK(disk.sync_together(root, drafts, {}));
-    for (std::size_t i = 0; i < drafts.size(); ++i)
-        if (!disk.rename(drafts[i], runtime::join_path(created[i], partition_metadata_name))) break;
-    MOLDAU_CHECK(disk.sync_together(root, {}, created));
-    return created;
 }
 
 }  // namespace moldau::storage

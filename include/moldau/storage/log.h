@@ -48,8 +48,9 @@ struct LogOptions {
     Offset high_watermark{0};         ///< checkpointed; 0 in a directory that Kafka wrote last
     bool clean_shutdown = false;      ///< nothing is scanned
     bool written_by_kafka = false;    ///< last; gaps between segments are then Kafka's own
-    bool is_new = false;              ///< its directory was created just now
     bool* sync_failed = nullptr;      ///< set when opening fails of that: the directory is not to be trusted any more
+    /// Set if prepare_partitions() has just created the log, with this token.
+    std::optional<JournalToken> prepared_token = std::nullopt;
 };
 
 /// Bytes of one segment, which begin with a batch.

@@ -3,7 +3,7 @@
 
 #include <optional>
 #include <string>
-#include <vector>
+#include <string_view>
 
 #include <moldau/base/ids.h>
 #include <moldau/base/result.h>
@@ -15,14 +15,7 @@ namespace moldau::storage {
 Result<std::optional<TopicId>> read_partition_metadata(runtime::Disk& disk, const std::string& directory);
 Result<> write_partition_metadata(runtime::Disk& disk, const std::string& directory, const TopicId& id);
 
-struct NewPartition {
-    std::string directory;
-    TopicId topic_id;
-};
-
-/// Creates those directories below `root` that are missing, each with its `partition.metadata`, and shares the syncs
-/// among them. Returns the ones that it created; fewer after a shortage. Errors: of a sync.
-Result<std::vector<std::string>> create_partition_directories(runtime::Disk& disk, const std::string& root,
-                                                              const std::vector<NewPartition>& partitions);
+inline constexpr std::string_view partition_metadata_name = "partition.metadata";
+std::string partition_metadata_text(const TopicId& id);
 
 }  // namespace moldau::storage

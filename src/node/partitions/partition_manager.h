@@ -99,7 +99,7 @@ class PartitionManager {
         std::string topic;
         PartitionIndex index;
         replication::Assignment assignment;
-        bool has_new_directory = false;
+        std::optional<storage::JournalToken> prepared_token = std::nullopt;
     };
     static Wanted wanted_of(const metadata::Topic& topic, PartitionIndex index, const metadata::Partition& partition);
 
@@ -145,7 +145,7 @@ class PartitionManager {
     struct Opening;
     using SettingsByTopic = std::map<std::string, TopicSettings>;
     runtime::Task<void> open_all(std::vector<Wanted> wanted, const metadata::Image& image);
-    /// Creates the directories of new partitions together, which saves most of their syncs.
+    /// Creates the files of new partitions together, which saves most of their syncs.
     runtime::Task<void> create_directories(std::vector<Wanted>& wanted, const metadata::Image& image);
     class Progress;
     runtime::Task<void> open_batch(std::vector<Wanted> wanted, const metadata::Image& image,

@@ -9,6 +9,7 @@
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 #include <moldau/metadata/tiered_topics.h>
+#include <moldau/storage/new_partitions.h>
 #include <moldau/storage/partition_metadata.h>
 
 #include "at_once.h"
@@ -86,24 +87,27 @@ Task<void> PartitionManager::open_all(std::vector<Wanted> wanted, const metadata
 
 Task<void> PartitionManager::create_directories(std::vector<Wanted>& wanted, const metadata::Image& image) {
     std::vector<storage::NewPartition> partitions;
-    std::map<std::string, Wanted*> by_directory;
+    std::vector<Wanted*> owners;
+    const bool has_journal = tools_.front()->flusher.has_journal();
     for (Wanted& each : wanted) {
         const storage::TopicPartition name{each.topic, each.index};
         storage::LogOptions options = directory_.options_for(name, {}, Timestamp(0));
-        const bool had_records = std::max(options.recovery_point, options.high_watermark) > Offset(0);
+        const bool had_records =
+            std::max({options.recovery_point, options.high_watermark, options.log_start}) > Offset(0);
         if (had_records || leaving_.contains(name) || aside_.contains({each.topic_id, each.index}) ||
             !metadata::check_not_tiered(image, each.topic))
             continue;
-        by_directory.emplace(options.directory, &each);
-        partitions.push_back({std::move(options.directory), each.topic_id});
+        const auto token = has_journal ? storage::JournalToken{shard_.random().next()} : storage::JournalToken::none;
+        partitions.push_back({std::move(options.directory), each.topic_id, token});
+        owners.push_back(&each);
     }
     if (partitions.size() < 2 || directory_.is_offline()) co_return;
-    const auto created = co_await runtime::run_blocking(world_.disk, shard_, [this, &partitions] {
-        return storage::create_partition_directories(world_.disk, directory_.path(), partitions);
+    const Result<> prepared = co_await runtime::run_blocking(world_.disk, shard_, [this, &partitions] {
+        return storage::prepare_partitions(world_.disk, directory_.path(), partitions);
     });
-    if (!created && !is_shortage(created.error())) directory_.set_offline(created.error());
-    if (!created) co_return;
-    for (const std::string& directory : *created) by_directory.at(directory)->has_new_directory = true;
+    if (!prepared && !is_shortage(prepared.error())) directory_.set_offline(prepared.error());
+    for (std::size_t i = 0; i < partitions.size(); ++i)
+        if (partitions[i].is_prepared) owners[i]->prepared_token = partitions[i].token;
 }
 
 Task<void> PartitionManager::open_batch(std::vector<Wanted> wanted, const metadata::Image& image,
@@ -139,6 +143,10 @@ Task<void> PartitionManager::open_batch(std::vector<Wanted> wanted, const metada
 }
 
 void PartitionManager::open_log(Opening& opening) const {
+    if (opening.options->prepared_token) {
+        opening.log = storage::Log::open(*opening.options);
+        return;
+    }
     const auto id = storage::read_partition_metadata(world_.disk, opening.options->directory);
     opening.needs_room = id && *id && **id != opening.wanted.topic_id;
     if (opening.needs_room) return;
@@ -151,7 +159,7 @@ storage::LogOptions PartitionManager::options_for(const Wanted& wanted, const To
     storage::LogOptions options =
         directory_.options_for({wanted.topic, wanted.index}, settings.log, shard_.clock().wall_time());
     options.topic_id = wanted.topic_id;
-    options.is_new = wanted.has_new_directory;
+    options.prepared_token = wanted.prepared_token;
     return options;
 }
 
@@ -220,7 +228,7 @@ Task<void> PartitionManager::begin_empty(Opening& opening) {
 }
 
 void PartitionManager::note_offline(const Opening& opening) {
-    const auto& [topic_id, topic, index, assignment, has_new_directory] = opening.wanted;
+    const auto& [topic_id, topic, index, assignment, prepared_token] = opening.wanted;
     const Error& error = opening.log.error();
     // It stays unopened: clients are told that the partition is not here, and nothing of it is touched.
     const runtime::Duration pause = is_shortage(error) ? space_interval : retry_interval;

@@ -2,6 +2,8 @@
 
 #include <moldau/storage/flush_scheduler.h>
 #include <moldau/storage/journal_replay.h>
+#include <moldau/storage/new_partitions.h>
+#include <moldau/storage/partition_metadata.h>
 
 #include "log_fixture.h"
 #include "support/manual_shard.h"
@@ -89,6 +91,32 @@ TEST_F(JournalTest, PowerCutKeepsJournaledRecordsAndEarlierUnawaitedOnes) {
     EXPECT_EQ(log->log_end(), Offset(3));
     EXPECT_EQ(log->epochs().epoch_of(Offset(2)), LeaderEpoch(3));
     expect_all_readable();
+}
+
+TEST_F(JournalTest, FirstRecordOfPreparedLogNeedsOnlyTheJournal) {
+    append_durably();  // creates the journal's file
+    const TopicId id = Uuid::parse("qhGz0UNmQ6Wg5F5tWEUjDA").value();
+    std::array partitions{NewPartition{log_directory, id}, NewPartition{"/data/topic-1", id, JournalToken{7}}};
+    ASSERT_TRUE(prepare_partitions(disk, "/data", partitions));
+    EXPECT_FALSE(partitions[0].is_prepared);  // it existed
+    ASSERT_TRUE(partitions[1].is_prepared);
+
+    LogOptions with = options();
+    with.directory = partitions[1].directory;
+    with.prepared_token = partitions[1].token;
+    const std::unique_ptr<Log> older = std::move(log);
+    open(with);
+    const std::size_t before = disk.syncs;
+    append_durably({.leader_epoch = LeaderEpoch(3)});
+    EXPECT_EQ(disk.syncs - before, 1U);
+
+    cut_power();
+    ASSERT_TRUE(replay_journal(disk, "/data"));
+    with.prepared_token.reset();
+    open(with);
+    EXPECT_EQ(log->log_end(), Offset(1));
+    EXPECT_EQ(log->epochs().epoch_of(Offset(0)), LeaderEpoch(3));
+    EXPECT_EQ(read_partition_metadata(disk, with.directory).value(), id);
 }
 
 TEST_F(JournalTest, ReplayAfterKillSyncsTheSegments) {
