@@ -23,7 +23,8 @@ const std::array<ConfigDef, 106> log_config_table{{
     {"follower.replication.throttled.rate", long_integer, "9223372036854775807", at_least(0), medium, cluster_wide,
      works, "Bytes a second that this broker fetches for throttled replicas that are not in sync.", internal},
     {"leader.imbalance.check.interval.seconds", long_integer, "300", at_least(1), high, read_only, works,
-     "Interval at which the controller looks for partitions that the preferred replica does not lead."},
+     "Interval at which the controller looks for partitions that the preferred replica does not lead. For an hour after "
+     "a broker has started it is at most 5 s."},
     {"leader.replication.throttled.rate", long_integer, "9223372036854775807", at_least(0), medium, cluster_wide, works,
      "Bytes a second that this broker sends to followers that are not in sync, for throttled partitions.", internal},
     {"log.cleaner.backoff.ms", long_integer, "15000", at_least(0), medium, cluster_wide, works,

@@ -26,6 +26,10 @@ using runtime::Task;
 constexpr runtime::Duration session_check_interval = std::chrono::seconds(1);
 /// Between two looks for partitions without a leader, which other settings may allow to have one.
 constexpr runtime::Duration election_interval = std::chrono::minutes(5);
+/// For `return_period` after a broker has become active, leaders are balanced at least this often. It then leads its
+/// partitions again soon after it is in sync.
+constexpr runtime::Duration return_interval = std::chrono::seconds(5);
+constexpr runtime::Duration return_period = std::chrono::hours(1);
 /// After which a controller that could not be registered tries again.
 constexpr runtime::Duration registration_interval = std::chrono::seconds(1);
 
@@ -335,7 +339,18 @@ runtime::Duration Control::balance_interval() const {
     return std::chrono::seconds(std::max<std::int64_t>(config().leader_imbalance_check_interval_s, 1));
 }
 
+bool Control::has_new_active_broker(std::set<BrokerEpoch>& known) const {
+    std::set<BrokerEpoch> active;
+    for (const auto& [id, broker] : builder_.stable_image().brokers)
+        if (broker.active()) active.insert(broker.epoch);
+    const bool has_new = !std::ranges::includes(known, active);
+    known = std::move(active);
+    return has_new;
+}
+
 Task<void> Control::tend(runtime::Gate::Hold hold) {
+    std::set<BrokerEpoch> active_brokers;
+    runtime::TimePoint return_end = shard_.now();
     runtime::TimePoint last_no_op = shard_.now();
     runtime::TimePoint next_check = shard_.now() + session_check_interval;
     runtime::TimePoint next_balance = runtime::after(shard_.now(), balance_interval());
@@ -352,6 +367,8 @@ Task<void> Control::tend(runtime::Gate::Hold hold) {
             last_no_op = now;
             controller_->write_no_op();
         }
+        if (has_new_active_broker(active_brokers)) return_end = runtime::after(now, return_period);
+        if (now < return_end) next_balance = std::min(next_balance, runtime::after(now, return_interval));
         if (now >= next_balance) {
             // Elections of raft come in between.
             while (config().leader_rebalance_enabled && controller_->balance_leaders()) co_await runtime::yield(shard_);

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include <moldau/metadata/image_builder.h>
@@ -127,6 +128,8 @@ class Control final : public MetadataListener {
     /// Tells the cluster where this controller listens.
     runtime::Task<void> register_controller(ActiveController& active, runtime::Gate::Hold hold);
     runtime::Duration balance_interval() const;
+    /// Compares the active brokers with `known`, and updates it.
+    bool has_new_active_broker(std::set<BrokerEpoch>& known) const;
     /// Writes no-op records, fences brokers that are silent, and spreads the leaders over the brokers.
     runtime::Task<void> tend(runtime::Gate::Hold hold);
     runtime::Task<void> lend_spare_file(runtime::Gate::Hold hold);
