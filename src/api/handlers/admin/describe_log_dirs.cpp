@@ -108,6 +108,8 @@ Answer<DescribeLogDirsResponse> describe_log_dirs(Call& call, DescribeLogDirsReq
         directory.error_code = ErrorCode::kafka_storage_error;
         co_return response;
     }
+    const auto* self = call.shell.node.view(call.shard()).image->find_broker(call.shell.node.options().id);
+    directory.is_cordoned = self != nullptr && self->cordoned_log_dirs && !self->cordoned_log_dirs->empty();
     directory.total_bytes = static_cast<std::int64_t>(space->total_bytes);
     directory.usable_bytes = static_cast<std::int64_t>(space->free_bytes);
 
