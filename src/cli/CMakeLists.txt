@@ -9,6 +9,9 @@ moldau_module(cli
     arguments/group.cpp
     arguments/group_values.cpp
     arguments/log.cpp
+    arguments/migrate.cpp
+    arguments/moves.cpp
+    arguments/perf.cpp
     arguments/produce_and_consume.cpp
     arguments/security.cpp
     arguments/setting_values.cpp
@@ -20,6 +23,9 @@ moldau_module(cli
     arguments/transaction.cpp
     arguments/unexpected_argument.cpp
     arguments/values.cpp
+    balance/check_moves.cpp
+    balance/layout.cpp
+    balance/planner.cpp
     cluster/brokers.cpp
     cluster/disks.cpp
     cluster/moves.cpp
@@ -29,6 +35,7 @@ moldau_module(cli
     cluster/saved_tails.cpp
     cluster/survey.cpp
     commands/cluster_add_controller.cpp
+    commands/cluster_api_versions.cpp
     commands/cluster_describe.cpp
     commands/cluster_features.cpp
     commands/cluster_features_upgrade.cpp
@@ -49,6 +56,7 @@ moldau_module(cli
     commands/input_pump.cpp
     commands/log_dump.cpp
     commands/moments.cpp
+    commands/perf.cpp
     commands/produce.cpp
     commands/storage_check.cpp
     commands/storage_declare.cpp
@@ -76,6 +84,8 @@ moldau_module(cli
     consume/group_reader.cpp
     consume/printer.cpp
     consume/record_format.cpp
+    container/settings.cpp
+    container/setup.cpp
     groups/lag.cpp
     groups/log_offsets.cpp
     groups/offset_file.cpp
@@ -83,11 +93,25 @@ moldau_module(cli
     groups/reset.cpp
     input/encoding.cpp
     input/rows.cpp
+    kafka_tools/kafka_text.cpp
+    kafka_tools/translation.cpp
+    kafka_tools/waiting.cpp
     logs/batch_file.cpp
     logs/dump_indexes.cpp
     logs/dump_log.cpp
     logs/dump_writer.cpp
     logs/record_decoder.cpp
+    migration/check.cpp
+    migration/findings.cpp
+    migration/status.cpp
+    moves/cluster_layout.cpp
+    moves/move_file.cpp
+    moves/mover.cpp
+    moves/partition_commands.cpp
+    moves/plan_text.cpp
+    moves/planned_commands.cpp
+    moves/requests.cpp
+    moves/throttle.cpp
     output/csv.cpp
     output/progress.cpp
     output/table.cpp
@@ -117,5 +141,5 @@ moldau_module(cli
     transactions/transaction_client.cpp
   USES moldau::client moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
     moldau::tls CLI11::CLI11
-  COLD "^(arguments|cluster|commands|completion|groups|security|storage|topics|transactions)/"
+  COLD "^(arguments|cluster|commands|completion|container|groups|kafka_tools|migration|moves|security|storage|topics|transactions)/"
   ASIO)

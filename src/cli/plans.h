@@ -17,11 +17,13 @@
 #include <moldau/runtime/time.h>
 #include <moldau/runtime/transport.h>
 
+#include "moves/plans.h"
 #include "security/plans.h"
+#include "topics/partition_filter.h"
 
 namespace moldau::cli {
 
-enum class OutputFormat { table, json };
+enum class OutputFormat { table, json, kafka };  ///< kafka: the text of Apache Kafka's tools
 
 using KeyValues = std::vector<std::pair<std::string, std::string>>;
 
@@ -47,6 +49,7 @@ struct TopicCreate {
     KeyValues configs;
     bool if_not_exists = false;
     bool dry_run = false;
+    std::vector<BrokerIds> assignment{};  ///< by partition; none: the controller places them
 };
 
 struct TopicList {
@@ -102,6 +105,7 @@ struct ConfigAlter {
     KeyValues add;
     std::vector<std::string> remove;
     bool dry_run = false;
+    std::string file{};  ///< its settings are added to `add` before the command connects
 };
 
 struct ClusterId {};
@@ -146,20 +150,6 @@ struct TopicPartitions {
     std::string topic;
     std::vector<std::int32_t> partitions;  ///< none: all
     friend bool operator==(const TopicPartitions&, const TopicPartitions&) = default;
-};
-
-/// Partitions from one on and below another.
-struct PartitionRange {
-    std::int64_t from = 0;
-    std::int64_t below = std::numeric_limits<std::int64_t>::max();
-    friend bool operator==(const PartitionRange&, const PartitionRange&) = default;
-};
-
-/// Partitions of the topics that a name or a pattern stands for.
-struct PartitionFilter {
-    std::string topic;
-    std::vector<PartitionRange> ranges;  ///< none: all
-    friend bool operator==(const PartitionFilter&, const PartitionFilter&) = default;
 };
 
 /// Offsets that ListOffsets finds without a time.
@@ -370,6 +360,33 @@ struct Consume {
     bool json = false;                      ///< an object a line instead
     std::string null_text;                  ///< stands for a null key or value
     bool read_committed = false;
+    std::optional<runtime::Duration> idle_timeout{};  ///< ends the command if no record comes for so long
+};
+
+struct ClusterApiVersions {};
+
+struct Perf {
+    std::int64_t records = 500'000;
+    std::size_t record_bytes = 1024;
+    std::int32_t partitions = 6;
+    std::int16_t replication_factor = -1;  ///< −1: the cluster's default
+    std::int16_t acks = -1;
+};
+
+struct ContainerSetup {
+    std::string config;        ///< the file to write
+    std::string base;          ///< a file whose settings the variables override; may be empty
+    std::string default_data;  ///< for log.dirs
+};
+
+struct MigrateCheck {
+    std::vector<std::string> configs;  ///< files of nodes on this machine
+    std::vector<std::string> obstacles{};  ///< found in them before the command connects
+};
+
+struct MigrateStatus {
+    std::optional<NodeId> node;  ///< the one that is to stop
+    std::optional<runtime::Duration> wait;
 };
 
 using Command =
@@ -379,7 +396,7 @@ using Command =
                  GroupDeleteOffsets, TransactionList, TransactionDescribe, TransactionProducers, TransactionFindHanging,
                  TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck,
                  StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand,
-                 SecurityInit, SecurityRenew>;
+                 SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck, MigrateStatus>;
 
 struct Plan {
     ConnectOptions connect;

@@ -4,6 +4,7 @@
 #include <moldau/cli/posix_environment.h>
 #include <moldau/posix/console.h>
 #include <moldau/posix/disk.h>
+#include <moldau/posix/environment.h>
 #include <moldau/posix/shards.h>
 #include <moldau/posix/transport.h>
 #include <moldau/runtime/async.h>
@@ -53,6 +54,7 @@ class PosixEnvironment final : public Environment {
         const char* value = std::getenv(name.c_str());
         return value == nullptr ? std::nullopt : std::optional<std::string>(value);
     }
+    std::map<std::string, std::string> variables() override { return posix::environment_variables(); }
     Terminal& terminal() override { return terminal_; }
     runtime::Random& random() override { return shard().random(); }
     runtime::Clock& clock() override { return shard().clock(); }

@@ -1,11 +1,16 @@
 #include "run.h"
 
+#include <moldau/base/properties.h>
 #include <moldau/client/net_connector.h>
 
 #include "arguments/arguments.h"
 #include "cluster/new_controller.h"
 #include "commands/log_dump.h"
 #include "commands/storage.h"
+#include "kafka_tools/translation.h"
+#include "kafka_tools/waiting.h"
+#include "migration/commands.h"
+#include "moves/commands.h"
 #include "security/commands.h"
 
 namespace moldau::cli {
@@ -51,6 +56,11 @@ CommandTask begin(const Context& context, const Command& command) {
                           [&](const TransactionFence& asked) { return txn_fence(context, asked); },
                           [&](const Produce& asked) { return produce(context, asked); },
                           [&](const Consume& asked) { return consume(context, asked); },
+                          [&](const Perf& asked) { return perf(context, asked); },
+                          [&](const ClusterApiVersions& asked) { return cluster_api_versions(context, asked); },
+                          [&](const MoveCommand& asked) { return move_command(context, asked); },
+                          [&](const MigrateCheck& asked) { return migrate_check(context, asked); },
+                          [&](const MigrateStatus& asked) { return migrate_status(context, asked); },
                           [&](const SecurityCommand& asked) {
                               return std::visit([&](const auto& each) { return run_command(context, each); }, asked);
                           },
@@ -68,6 +78,7 @@ std::optional<ExitCode> execute_offline(const Command& command, Environment& env
     if (const auto* asked = std::get_if<StorageDeclare>(&command)) return storage_declare(environment, *asked);
     if (const auto* asked = std::get_if<StorageCheck>(&command)) return storage_check(environment, *asked);
     if (const auto* asked = std::get_if<StorageFormat>(&command)) return storage_format(environment, *asked);
+    if (const auto* asked = std::get_if<ContainerSetup>(&command)) return container_setup(environment, *asked);
     if (const auto* asked = std::get_if<SecurityInit>(&command)) return security_init(environment, *asked);
     if (const auto* asked = std::get_if<SecurityRenew>(&command)) return security_renew(environment, *asked);
     return std::nullopt;
@@ -78,8 +89,31 @@ CommandTask execute_over_network(const Plan& plan, OnlineWorld& world, const Cli
     co_return co_await execute_online(plan, world, connector, &security);
 }
 
+/// The settings of the command line override those of the file.
+Result<> add_settings_of_file(runtime::Disk& disk, ConfigAlter& asked) {
+    MOLDAU_TRY(content, runtime::read_whole(disk, asked.file, 1 << 20));
+    auto settings = parse_properties(text_of(content), Charset::utf_8);
+    if (!settings) settings = parse_properties(text_of(content));
+    if (!settings) return std::unexpected(std::move(settings).error().within(asked.file));
+    if (settings->empty()) return fail(Errc::invalid, asked.file + " has no settings; each is a line of key=value");
+    for (const auto& [key, value] : asked.add) settings->erase(key);
+    for (const auto& [key, value] : *settings) {
+        if (std::max(key.size(), value.size()) > protocol::max_text_bytes)
+            return fail(Errc::invalid,
+                        fmt::format("{}: a setting is longer than {} bytes", asked.file, protocol::max_text_bytes));
+        asked.add.emplace_back(key, value);
+    }
+    return {};
+}
+
 /// Reads the files and passwords that an online command needs.
 Outcome<ClientSecurity> prepare(Plan& plan, Environment& environment) {
+    if (auto* asked = std::get_if<ConfigAlter>(&plan.command); asked != nullptr && !asked->file.empty())
+        if (const Result<> added = add_settings_of_file(environment.disk(), *asked); !added)
+            return std::unexpected(failure_of(added.error()));
+    if (auto* asked = std::get_if<MigrateCheck>(&plan.command))
+        if (const Outcome<> checked = check_node_files(environment, *asked); !checked)
+            return std::unexpected(checked.error());
     if (auto* asked = std::get_if<AddController>(&plan.command)) {
         Outcome<NewController> controller = read_new_controller(environment, asked->config);
         if (!controller) return std::unexpected(std::move(controller).error());
@@ -92,22 +126,15 @@ Outcome<ClientSecurity> prepare(Plan& plan, Environment& environment) {
     return security;
 }
 
-ExitCode execute(int count, const char* const* arguments, Environment& environment) {
-    std::string_view called_by = arguments[0];
-    called_by.remove_prefix(called_by.rfind('/') + 1);  // npos + 1 is 0
-    if (called_by.starts_with("kafka-")) {
-        environment.terminal().write_error(fmt::format(
-            "{}: this program does not answer to the names of Kafka's tools yet; see 'moldau --help'\n", called_by));
-        return ExitCode::usage;
-    }
-    auto parsed = parse_arguments(std::vector<std::string>(arguments + 1, arguments + count),
-                                  [&](const std::string& name) { return environment.variable(name); });
+ExitCode execute(std::vector<std::string> arguments, Environment& environment, bool is_kafka_tool) {
+    auto parsed = parse_arguments(std::move(arguments), [&](const std::string& name) { return environment.variable(name); });
     if (const auto* finished = std::get_if<Finished>(&parsed)) {
         if (!finished->output.empty()) (void)environment.terminal().write_output(bytes_of(finished->output));
         if (!finished->error.empty()) environment.terminal().write_error(finished->error);
         return finished->code;
     }
     Plan& plan = std::get<Plan>(parsed);
+    if (is_kafka_tool) plan.connect.output = OutputFormat::kafka;
     if (const auto code = execute_offline(plan.command, environment)) return *code;
     const Outcome<ClientSecurity> security = prepare(plan, environment);
     if (!security) {
@@ -117,6 +144,14 @@ ExitCode execute(int count, const char* const* arguments, Environment& environme
     return environment.run_online([&](OnlineWorld& world) { return execute_over_network(plan, world, *security); });
 }
 
+/// Apache Kafka's tools end every failure with 1.
+ExitCode execute_kafka_tool(std::string_view tool, const std::vector<std::string>& arguments, Environment& environment) {
+    auto translated = translate_kafka_tool(tool, arguments);
+    if (!translated) environment.terminal().write_error(fmt::format("{}: {}\n", tool, visible(translated.error().message)));
+    const bool is_done = translated && execute(std::move(*translated), environment, true) == ExitCode::ok;
+    return is_done ? ExitCode::ok : ExitCode::failed;
+}
+
 }  // namespace
 
 CommandTask execute_online(const Plan& plan, OnlineWorld& world, Connector& connector, const ClientSecurity* security) {
@@ -124,14 +159,20 @@ CommandTask execute_online(const Plan& plan, OnlineWorld& world, Connector& conn
     const Context context{session, world, plan.connect.output, security};
     if (std::get_if<SecurityCheck>(std::get_if<SecurityCommand>(&plan.command)) != nullptr)
         co_return co_await begin(context, plan.command);
-    // It connects by itself, because --wait outlasts nodes that do not listen yet.
-    if (std::holds_alternative<ClusterHealth>(plan.command)) co_return co_await begin(context, plan.command);
-    if (const Outcome<> opened = co_await session.open(); !opened) co_return context.report(opened.error());
+    // These connect by themselves, because --wait outlasts nodes that do not listen yet.
+    if (std::holds_alternative<ClusterHealth>(plan.command) || std::holds_alternative<MigrateStatus>(plan.command))
+        co_return co_await begin(context, plan.command);
+    const Outcome<> opened = co_await (context.is_kafka_tool() ? open_like_kafka_tool(session, plan.command) : session.open());
+    if (!opened) co_return context.report(opened.error());
     co_return co_await begin(context, plan.command);
 }
 
 ExitCode run(int count, const char* const* arguments, Environment& environment) {
-    const ExitCode code = execute(count, arguments, environment);
+    std::string_view called_by = arguments[0];
+    called_by.remove_prefix(called_by.rfind('/') + 1);  // npos + 1 is 0
+    const std::vector<std::string> words(arguments + 1, arguments + count);
+    const ExitCode code = called_by.starts_with("kafka-") ? execute_kafka_tool(called_by, words, environment)
+                                                          : execute(words, environment, false);
     Terminal& terminal = environment.terminal();
     if (code != ExitCode::ok || !terminal.output_failure()) return code;
     // Whoever asked has not got the answer.

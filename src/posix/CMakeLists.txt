@@ -4,6 +4,7 @@ moldau_module(posix
     console.cpp
     cpu_quota.cpp
     disk.cpp
+    environment.cpp
     host_name.cpp
     io_pool.cpp
     limits.cpp

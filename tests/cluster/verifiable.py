@@ -62,9 +62,9 @@ class Producer(Tool):
 class Consumer(Tool):
     """Reads a topic from its beginning. `records`: (number, partition, offset) of each record, in order of arrival."""
 
-    def __init__(self, cluster, topic, group="verifiable"):
+    def __init__(self, cluster, topic, group="verifiable", protocol="classic"):
         self.records = []
-        arguments = ("--topic", topic, "--group-id", group, "--verbose")
+        arguments = ("--topic", topic, "--group-id", group, "--verbose", "--group-protocol", protocol)
         super().__init__(cluster, f"verifiable-consumer-{group}", apache_kafka.VERIFIABLE_CONSUMER, *arguments)
 
     def take(self, event):

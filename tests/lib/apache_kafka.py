@@ -83,6 +83,14 @@ def jars(pom=INTEROP / "pom.xml"):
     return folder
 
 
+def jars_of_release(version):
+    """Returns the class path of another release of Apache Kafka."""
+    CACHE.mkdir(parents=True, exist_ok=True)
+    pom = CACHE / f"pom-{version}.xml"
+    pom.write_text((INTEROP / "pom.xml").read_text().replace(f">{VERSION}<", f">{version}<"))
+    return f"{jars(pom)}/*"
+
+
 def _classes(folder_of_sources, libraries):
     """The jar of the compiled classes, named by a hash of the sources."""
     sources = sorted(folder_of_sources.rglob("*.java"))

@@ -38,8 +38,9 @@ class MoldauProgram:
 class KafkaProgram:
     """How Apache Kafka's node is formatted and started."""
 
-    def __init__(self, jvm_options=SMALL_JVM, features=None):
-        """`features`: levels to finalise; by default Kafka's newest."""
+    def __init__(self, jvm_options=SMALL_JVM, features=None, version=None):
+        """`features`: levels to finalise; by default Kafka's newest. `version`: another release than the reference."""
+        self._classes = version and apache_kafka.jars_of_release(version)
         self._jvm_options = jvm_options
         self._levels = [word for name, level in (features or {}).items() for word in ("-f", f"{name}={level}")]
         # The default, 128 MB, is half of the small heap.
@@ -49,7 +50,7 @@ class KafkaProgram:
         """Formats one node by Kafka's tool and copies the result, because the tool takes seconds of processor time."""
         first, *others = nodes
         arguments = ("format", "-t", cluster_id, "-c", first.properties, *self._levels, *flags)
-        apache_kafka.java(apache_kafka.STORAGE, *arguments)
+        apache_kafka.java(apache_kafka.STORAGE, *arguments, classes=self._classes)
         for node in others:
             shutil.copytree(first.data, node.data)
             meta = node.data / "meta.properties"
@@ -64,7 +65,7 @@ class KafkaProgram:
             f"-Dlog4j2.configurationFile={apache_kafka.INTEROP / 'log4j2.xml'}",
             "-Dmoldau.level=INFO",
             "-cp",
-            apache_kafka.class_path(),
+            self._classes or apache_kafka.class_path(),
             "kafka.Kafka",
             str(properties),
         ]
@@ -94,6 +95,7 @@ class Node:
         self.log_path = directory / "node.log"
         self.is_paused = False
         self.server = None
+        self.own_settings = {}  # they override all others
         self.move(host, ports, prefix)
 
     def move(self, host, ports, prefix):
@@ -130,7 +132,8 @@ class Node:
             "listeners": ",".join(listeners),
             "log.dirs": self.data,
         }
-        self.properties.write_text("".join(f"{key}={value}\n" for key, value in {**own, **settings}.items()))
+        merged = {**own, **settings, **self.own_settings}
+        self.properties.write_text("".join(f"{key}={value}\n" for key, value in merged.items()))
 
     def start(self):
         command = [*self._prefix, *self.program.command(self.properties)]
@@ -212,6 +215,7 @@ class Cluster:
         self.brokers = [node for node in self.nodes if node.is_broker]
         self.controllers = [node for node in self.nodes if node.is_controller]
         self.bootstrap = ",".join(f"{node.host}:{node.port}" for node in self.brokers)
+        self.idle = []  # nodes that start() only formats
         self._format_flags = ()
         if has_initial_controllers:
             voters = [f"{n.id}@{n.host}:{n.controller_port}:{apache_kafka.random_uuid()}" for n in self.controllers]
@@ -245,7 +249,8 @@ class Cluster:
             node.write_properties({**self.settings(), **node.program.settings, **self._overrides})
         self._format()
         for node in self.nodes:
-            node.start()
+            if node not in self.idle:
+                node.start()
         self.wait_until_complete()
         return self
 

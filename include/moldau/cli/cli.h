@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -55,6 +56,7 @@ class Environment {
  public:
     virtual ~Environment() = default;
     virtual std::optional<std::string> variable(const std::string& name) = 0;
+    virtual std::map<std::string, std::string> variables() = 0;
     virtual Terminal& terminal() = 0;
     virtual runtime::Random& random() = 0;
     virtual runtime::Clock& clock() = 0;

@@ -153,6 +153,13 @@ void add_duration(CLI::App& command, const char* flag, runtime::Duration& target
     add_parsed<runtime::Duration>(command, flag, target, parse, help)->type_name("N(ms|s|m|h|d)");
 }
 
+void add_wait(CLI::App& command, std::optional<runtime::Duration>& target, const char* help) {
+    const auto parse_wait = [](std::string_view text) { return parse_timeout(text.empty() ? "10m" : text); };
+    add_parsed<runtime::Duration>(command, "--wait", target, parse_wait, help)
+        ->expected(0, 1)
+        ->type_name("[N(ms|s|m|h|d)]");
+}
+
 void throw_wrong_value(const std::string& flag, const std::string& message) {
     throw CLI::ValidationError(flag, message);
 }
@@ -189,10 +196,12 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
     root.footer(footer);
     define_broker(root);
     define_topic(root, plan);
+    define_partition(root, plan);
     define_config(root, plan);
     define_cluster(root, plan);
     define_produce(root, plan);
     define_consume(root, plan);
+    define_perf(root, plan);
     define_group(root, plan);
     define_transactions(root, plan);
     define_users(root, plan);
@@ -201,6 +210,7 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
     define_security(root, plan);
     define_log(root, plan);
     define_storage(root, plan);
+    define_migrate(root, plan);
     std::string generated;
     define_completion(root, generated);
 

@@ -17,11 +17,7 @@ CLI::App& define_cluster_command(CLI::App& cluster, Plan& plan, const char* name
 void define_health(CLI::App& cluster, Plan& plan) {
     auto asked = std::make_shared<ClusterHealth>();
     CLI::App& command = *cluster.add_subcommand("health", "Find problems of nodes and partitions, and say what to do");
-    const auto parse_wait = [](std::string_view text) { return parse_timeout(text.empty() ? "10m" : text); };
-    add_parsed<runtime::Duration>(command, "--wait", asked->wait, parse_wait,
-                                  "Check again until there are no problems, at most for this long (default 10m)")
-        ->expected(0, 1)
-        ->type_name("[N(ms|s|m|h|d)]");
+    add_wait(command, asked->wait, "Check again until there are no problems, at most for this long (default 10m)");
     add_connect_options(command, plan);
     command.footer(
         "The exit code is 0 if there are none, otherwise 1.\n"
@@ -122,7 +118,8 @@ void define_unregister(CLI::App& cluster, Plan& plan) {
 }  // namespace
 
 void define_cluster(CLI::App& root, Plan& plan) {
-    CLI::App& cluster = *root.add_subcommand("cluster", "Show the cluster, its health, quorum and features");
+    CLI::App& cluster =
+        *root.add_subcommand("cluster", "Show the cluster, its health, quorum and features; balance it");
     cluster.require_subcommand(1);
     define_cluster_command<ClusterId>(cluster, plan, "id", "Show the cluster's id",
                                       "Examples:\n  moldau cluster id -b 127.0.0.1:9092");
@@ -132,6 +129,9 @@ void define_cluster(CLI::App& root, Plan& plan) {
     define_health(cluster, plan);
     define_quorum(cluster, plan);
     define_features(cluster, plan);
+    define_cluster_command<ClusterApiVersions>(cluster, plan, "api-versions", "Show the APIs that each broker serves",
+                                               "Examples:\n  moldau cluster api-versions");
+    define_cluster_moves(cluster, plan);
     define_unregister(cluster, plan);
 }
 

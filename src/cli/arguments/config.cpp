@@ -93,6 +93,8 @@ void define_config_alter(CLI::App& config, Plan& plan) {
     CLI::App& command = *config.add_subcommand("alter", "Set configurations, or bring them back to their defaults");
     flags->add_to(command);
     add_changes(command, asked->add, asked->remove);
+    command.add_option("--from-file,--add-config-file", asked->file, "Set those of a properties file")
+        ->type_name("FILE");
     command.add_flag("--dry-run", asked->dry_run, "Check only, change nothing");
     add_connect_options(command, plan);
     command.footer(
@@ -103,8 +105,8 @@ void define_config_alter(CLI::App& config, Plan& plan) {
         "  moldau config alter --group readers --add consumer.session.timeout.ms=50000");
     command.callback([asked, flags, &plan] {
         asked->entity = flags->entity();
-        if (asked->add.empty() && asked->remove.empty())
-            throw CLI::RequiredError("nothing to alter: one of --add, --delete");
+        if (asked->add.empty() && asked->remove.empty() && asked->file.empty())
+            throw CLI::RequiredError("nothing to alter: one of --add, --delete, --from-file");
         plan.command = *asked;
     });
 }

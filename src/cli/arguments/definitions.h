@@ -1,6 +1,7 @@
 #pragma once
 // The commands as CLI11 sees them; included by the files that define them alone, since CLI11 compiles slowly.
 
+#include <array>
 #include <cstdint>
 #include <limits>
 #include <string>
@@ -19,6 +20,10 @@ void define_topic(CLI::App& root, Plan& plan);
 void define_topic_data(CLI::App& topic, Plan& plan);
 void define_config(CLI::App& root, Plan& plan);
 void define_cluster(CLI::App& root, Plan& plan);
+void define_partition(CLI::App& root, Plan& plan);
+void define_cluster_moves(CLI::App& cluster, Plan& plan);
+void define_migrate(CLI::App& root, Plan& plan);
+void define_perf(CLI::App& root, Plan& plan);
 void define_group(CLI::App& root, Plan& plan);
 void define_transactions(CLI::App& root, Plan& plan);
 void define_users(CLI::App& root, Plan& plan);
@@ -35,6 +40,12 @@ void define_completion(CLI::App& root, std::string& generated);
 
 /// --bootstrap, --timeout, --command-config and, where `with_output`, --output.
 void add_connect_options(CLI::App& command, Plan& plan, bool with_output = true);
+
+/// --execute, --throttle and --no-wait. Returns them in that order.
+std::array<CLI::Option*, 3> add_move_options(CLI::App& command, MoveOptions& options);
+
+/// --wait with an optional time span.
+void add_wait(CLI::App& command, std::optional<runtime::Duration>& target, const char* help);
 
 /// Refuses all else in words: CLI11's own checks print bounds in digits by the hundred, or say nothing of them.
 CLI::Validator whole_number(std::int64_t least, std::int64_t most = std::numeric_limits<std::int32_t>::max());

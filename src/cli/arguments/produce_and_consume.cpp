@@ -194,6 +194,9 @@ void define_consume(CLI::App& root, Plan& plan) {
             "End after so many records, of all partitions together")
         ->check(whole_number(0, std::numeric_limits<std::int64_t>::max()));
     command.add_flag("-e,--exit-at-end", asked->exit_at_end, "End where the partitions ended when the command began");
+    add_parsed<runtime::Duration>(command, "--idle-timeout", asked->idle_timeout, parse_timeout,
+                                  "End when no record has come for so long")
+        ->type_name("N(ms|s|m|h|d)");
     auto* format = command.add_option_function<std::string>(
         "-f,--format", [asked](const std::string& text) { asked->format = text; },
         "How to print a record: %k key, %v value, %h headers, %t topic, %p partition, %o offset, %T time in ms, "

@@ -138,6 +138,21 @@ void define_storage(CLI::App& root, Plan& plan) {
         "of them will never return, or if most voters have lost their data. Then restart the node. Metadata that only\n"
         "the missing or lost volumes had is lost.");
 
+    auto setup = std::make_shared<ContainerSetup>();
+    CLI::App& configure = *storage.add_subcommand(
+        "configure", "Write a server.properties from KAFKA_* variables, and format its directory if needed");
+    configure.add_option("-c,--config", setup->config, "The file to write")
+        ->required()
+        ->check(not_empty())
+        ->type_name("FILE");
+    configure.add_option("--base", setup->base, "A file with settings that the variables override")->type_name("FILE");
+    configure.add_option("--default-log-dir", setup->default_data, "The directory if no setting names one")
+        ->type_name("DIR");
+    configure.footer(
+        "The container's entry point runs this before the broker.\n\nExamples:\n"
+        "  KAFKA_NODE_ID=1 KAFKA_LOG_DIRS=/var/lib/moldau/data moldau storage configure -c /tmp/server.properties");
+    configure.callback([setup, &plan] { plan.command = *setup; });
+
     CLI::App& random = *storage.add_subcommand("random-uuid", "Print a new random id");
     random.footer("Examples:\n  moldau storage random-uuid");
     random.callback([&plan] { plan.command = StorageRandomUuid{}; });

@@ -16,6 +16,9 @@ void define_create(CLI::App& topic, Plan& plan) {
         .add_option("-r,--replication-factor", asked->replication_factor,
                     "Replicas of each partition (default: the cluster's)")
         ->check(whole_number(1, std::numeric_limits<std::int16_t>::max()));
+    add_parsed<std::vector<BrokerIds>>(command, "--replica-assignment", asked->assignment, parse_replica_assignment,
+                                      "The brokers of each partition, such as 1:2,2:3 for two with two replicas each")
+        ->excludes("--partitions", "--replication-factor");
     add_repeated(command, "-c,--config", asked->configs, parse_settings,
                  "A topic configuration, key=value; may be repeated");
     command.add_flag("--if-not-exists", asked->if_not_exists, "Topics that exist are no error");
@@ -68,7 +71,7 @@ void define_describe(CLI::App& topic, Plan& plan) {
 
 void define_alter(CLI::App& topic, Plan& plan) {
     auto asked = std::make_shared<TopicAlter>();
-    CLI::App& command = *topic.add_subcommand("alter", "Add partitions or change configurations");
+    CLI::App& command = *topic.add_subcommand("alter", "Add partitions, or change replicas or configurations");
     add_topics(command, "NAME,--topic", asked->names, parse_topics, "Names of the topics")->required();
     command
         .add_option_function<std::int32_t>(
@@ -77,13 +80,27 @@ void define_alter(CLI::App& topic, Plan& plan) {
         ->check(whole_number(1));
     add_changes(command, asked->add, asked->remove);
     command.add_flag("--dry-run", asked->dry_run, "Check only, change nothing");
+    auto replication = std::make_shared<TopicReplication>();
+    auto* factor = command
+                       .add_option("-r,--replication-factor", replication->factor,
+                                   "The new number of replicas. Shows a plan, which --execute carries out")
+                       ->check(whole_number(1, std::numeric_limits<std::int16_t>::max()))
+                       ->excludes("--partitions", "--add", "--add-config", "--delete");
+    const auto move_options = add_move_options(command, replication->options);
+    for (CLI::Option* option : move_options) option->needs(factor);
+    move_options.front()->excludes("--dry-run");
     add_connect_options(command, plan);
     command.footer(
         "Examples, after 'moldau topic create orders':\n  moldau topic alter orders --partitions 24\n"
         "  moldau topic alter orders --add retention.ms=3600000 --delete segment.bytes");
-    command.callback([asked, &plan] {
+    command.callback([asked, replication, &plan] {
+        if (replication->factor > 0) {
+            replication->names = asked->names;
+            plan.command = MoveCommand(*replication);
+            return;
+        }
         if (!asked->partitions && asked->add.empty() && asked->remove.empty())
-            throw CLI::RequiredError("nothing to alter: one of --partitions, --add, --delete");
+            throw CLI::RequiredError("nothing to alter: one of --partitions, --replication-factor, --add, --delete");
         plan.command = *asked;
     });
 }

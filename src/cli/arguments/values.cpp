@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
+#include <moldau/config/config_def.h>
 
 namespace moldau::cli {
 
@@ -130,9 +131,33 @@ Result<StartPosition> parse_start_offset(std::string_view text) {
 
 Result<std::size_t> parse_size(std::string_view text) {
     static constexpr Unit units[] = {{"", 1},        {"B", 1},         {"KiB", 1 << 10},
-                                     {"k", 1 << 10}, {"MiB", 1 << 20}, {"m", 1 << 20}};
+                                     {"k", 1 << 10}, {"MiB", 1 << 20}, {"m", 1 << 20}, {"GiB", 1 << 30}};
     MOLDAU_TRY(bytes, parse_with_units(text, units, "a size, such as 16384, 64KiB or 1MiB"));
     return static_cast<std::size_t>(bytes);
+}
+
+Result<BrokerIds> parse_broker_ids(std::string_view text, char separator) {
+    BrokerIds ids;
+    for (std::size_t begin = 0, end = 0; end != std::string_view::npos; begin = end + 1) {
+        end = text.find(separator, begin);
+        const auto id = parse_number<std::int32_t>(metadata::trimmed(text.substr(begin, end - begin)));
+        if (!id || *id < 0)
+            return fail(Errc::invalid, fmt::format("'{0}' is not a list of broker ids, such as 1{1}2{1}3", text, separator));
+        if (std::ranges::count(ids, NodeId(*id)) > 0)
+            return fail(Errc::invalid, fmt::format("'{}' names broker {} twice", text, *id));
+        ids.emplace_back(*id);
+    }
+    return ids;
+}
+
+Result<std::vector<BrokerIds>> parse_replica_assignment(std::string_view text) {
+    std::vector<BrokerIds> partitions;
+    for (std::size_t begin = 0, end = 0; end != std::string_view::npos; begin = end + 1) {
+        end = text.find(',', begin);
+        MOLDAU_TRY(replicas, parse_broker_ids(text.substr(begin, end - begin), ':'));
+        partitions.push_back(std::move(replicas));
+    }
+    return partitions;
 }
 
 Result<DirectoryId> parse_directory_id(std::string_view text) {

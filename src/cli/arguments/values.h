@@ -47,6 +47,11 @@ Result<StartPosition> parse_start_offset(std::string_view text);
 /// "64KiB", "1MiB", "1000": a number of bytes.
 Result<std::size_t> parse_size(std::string_view text);
 
+/// "1,2,3", or with another separator.
+Result<BrokerIds> parse_broker_ids(std::string_view text, char separator = ',');
+/// "1:2,2:3" as kafka-topics takes it: commas between partitions, colons between their replicas.
+Result<std::vector<BrokerIds>> parse_replica_assignment(std::string_view text);
+
 /// 22 characters, as `storage random-uuid` prints them.
 Result<DirectoryId> parse_directory_id(std::string_view text);
 

@@ -1,6 +1,7 @@
 #include "cluster/brokers.h"
 
 #include <moldau/protocol/messages/describe_cluster.h>
+#include <moldau/protocol/messages/unregister_broker.h>
 
 namespace moldau::cli {
 
@@ -23,6 +24,14 @@ runtime::Task<Outcome<RegisteredBrokers>> fetch_brokers(Session& session) {
         brokers.cluster_id = controllers.cluster_id;
     }
     co_return brokers;
+}
+
+runtime::Task<Outcome<>> unregister_broker(Session& session, NodeId broker) {
+    protocol::UnregisterBrokerRequest request;
+    request.broker_id = broker;
+    CLI_CO_TRY(answer, co_await session.call(request));
+    if (answer->error_code == protocol::ErrorCode::none) co_return Outcome<>();
+    co_return std::unexpected(failure_of(answer->error_code, fmt::format("broker {}", broker), answer->error_message));
 }
 
 runtime::Task<Outcome<RegisteredControllers>> fetch_controllers(Session& session) {

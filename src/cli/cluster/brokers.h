@@ -23,6 +23,8 @@ struct RegisteredBrokers {
 /// Moldau's controllers list the brokers, too. Apache Kafka's do not: the result is empty then.
 runtime::Task<Outcome<RegisteredBrokers>> fetch_brokers(Session& session);
 
+runtime::Task<Outcome<>> unregister_broker(Session& session, NodeId broker);
+
 struct RegisteredControllers {
     std::string cluster_id;
     NodeId active = no_node;

@@ -2,8 +2,9 @@
 
 #include <algorithm>
 
-#include <moldau/protocol/messages/describe_log_dirs.h>
 #include <moldau/protocol/messages/list_partition_reassignments.h>
+
+#include "moves/cluster_layout.h"
 
 namespace moldau::cli {
 
@@ -15,17 +16,10 @@ namespace {
 using CopiedBytes = std::map<TopicPartition, std::int64_t>;
 
 Task<Outcome<>> measure_copies(Session& session, NodeId broker, CopiedBytes& copies) {
-    protocol::DescribeLogDirsRequest request;
-    for (const auto& [name, bytes] : copies) {
-        if (request.topics->empty() || request.topics->back().topic != name.topic)
-            request.topics->emplace_back().topic = protocol::Text::borrow(name.topic);
-        request.topics->back().partitions.emplace_back(name.partition);
-    }
-    CLI_CO_TRY(answer, co_await session.call(request, {.node = broker}));
-    for (const auto& directory : answer->results)
-        for (const auto& topic : directory.topics)
-            for (const auto& partition : topic.partitions)
-                copies[{topic.name.str(), partition.partition_index.value()}] += partition.partition_size;
+    TopicPartitionSet names;
+    for (const auto& [name, bytes] : copies) names.insert(name);
+    CLI_CO_TRY(storage, co_await fetch_storage(session, broker, &names));
+    for (const auto& [name, bytes] : storage.sizes) copies[name] = bytes;
     co_return Outcome<>();
 }
 

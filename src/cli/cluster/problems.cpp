@@ -193,9 +193,8 @@ class Search {
                 {.kind = "broker-fenced",
                  .message = fmt::format("Fenced: {}. A fenced broker has stopped, or does not reach the controllers.",
                                         named("broker", fenced)),
-                 .remedy =
-                     "Start the node again, or read its log. If it is lost, start a new node with its id, or move its "
-                     "replicas to others and run 'moldau cluster unregister'.",
+                 .remedy = "Start the node again, or read its log. If it is lost, start a new node with its id, or run "
+                           "'moldau cluster decommission'.",
                  .nodes = list_of(fenced)});
         Affected missing;
         Affected without_files;
@@ -208,7 +207,7 @@ class Search {
         report(missing, "broker-missing",
                fmt::format("{} replicas on {}, which the cluster does not know.", count_of(missing.partitions),
                            named("broker", missing.brokers)),
-               "Start it, or move these replicas to other brokers.");
+               "Start it, or move these replicas to other brokers with 'moldau cluster decommission'.");
         report(without_files, "replica-offline",
                fmt::format("{} files that {} cannot use.", count_of(without_files.partitions),
                            named("broker", without_files.brokers)),
@@ -257,7 +256,7 @@ class Search {
                fmt::format("{} a single copy of {}. If {} fails, {} stop.", count_of(unreplicated.partitions), content,
                            (unreplicated.brokers.size() > 1 ? "one of " : "") + named("broker", unreplicated.brokers),
                            users),
-               "Give them more replicas with Apache Kafka's kafka-reassign-partitions.");
+               "Give them more replicas with 'moldau cluster balance --replication-factor 3'.");
     }
 
     void check_moves() {
@@ -266,7 +265,7 @@ class Search {
             report(moves, "move-stuck",
                    fmt::format("{} a move to broker {}, which {}.", count_of(moves.partitions), broker,
                                is_active(broker) ? "copies nothing" : "does not run"),
-                   fmt::format("{}, or cancel the move with 'kafka-reassign-partitions --cancel'.",
+                   fmt::format("{}, or cancel the move with 'moldau partition cancel'.",
                                is_active(broker) ? "Read the broker's log, raise the throttle" : "Start the broker"));
         }
     }

@@ -10,6 +10,7 @@ CommandTask cluster_id(const Context& context, const ClusterId&) {
     const std::string& id = context.session.cluster().id;
     Json json;
     json.begin_object().field("cluster_id", id).end_object();
+    if (context.is_kafka_tool()) context.print("Cluster ID: ");
     context.print((context.json() ? json.take() : id) + "\n");
     co_return ExitCode::ok;
 }

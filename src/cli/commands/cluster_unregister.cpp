@@ -1,7 +1,6 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
-#include <moldau/protocol/messages/unregister_broker.h>
 
 #include "cluster/brokers.h"
 #include "commands/commands.h"
@@ -33,20 +32,17 @@ CommandTask cluster_unregister(const Context& context, const UnregisterBroker& a
     const auto registered = brokers->by_id.find(asked.broker);
     if (registered != brokers->by_id.end() && !registered->second.is_fenced)
         co_return context.report({ExitCode::failed, fmt::format("broker {} is running; stop it first", asked.broker)});
-    protocol::UnregisterBrokerRequest request;
-    request.broker_id = asked.broker;
-    const auto answer = co_await context.session.call(request);
-    if (!answer) co_return context.report(answer.error());
-    if ((*answer)->error_code != protocol::ErrorCode::none)
-        co_return context.report(
-            failure_of((*answer)->error_code, fmt::format("broker {}", asked.broker), (*answer)->error_message));
+    if (const Outcome<> done = co_await unregister_broker(context.session, asked.broker); !done)
+        co_return context.report(done.error());
     Json json;
     json.begin_object().field("broker", asked.broker.value()).field("unregistered", true).end_object();
     context.print(context.json() ? json.take() + "\n" : fmt::format("Unregistered broker {}.\n", asked.broker));
     const auto left = co_await count_replicas(context.session, asked.broker);
     if (left && *left > 0)
-        context.note("moldau: partitions that still have a replica on broker {}: {}; move these replicas to others",
-                     asked.broker, *left);
+        context.note(
+            "moldau: partitions that still have a replica on broker {0}: {1}; move these replicas to others with "
+            "'moldau cluster decommission {0}'",
+            asked.broker, *left);
     co_return ExitCode::ok;
 }
 

@@ -39,6 +39,7 @@ struct Context {
         return [this](const std::string& notice) { note("moldau: {}", notice); };
     }
     bool json() const { return output == OutputFormat::json; }
+    bool is_kafka_tool() const { return output == OutputFormat::kafka; }
 };
 
 using CommandTask = runtime::Task<ExitCode>;
@@ -54,6 +55,7 @@ CommandTask topic_trim(const Context& context, const TopicTrim& asked);
 CommandTask config_describe(const Context& context, const ConfigDescribe& asked);
 CommandTask config_alter(const Context& context, const ConfigAlter& asked);
 CommandTask cluster_id(const Context& context, const ClusterId& asked);
+CommandTask cluster_api_versions(const Context& context, const ClusterApiVersions& asked);
 CommandTask cluster_describe(const Context& context, const ClusterDescribe& asked);
 CommandTask cluster_health(const Context& context, const ClusterHealth& asked);
 CommandTask cluster_add_controller(const Context& context, const AddController& asked);
@@ -75,6 +77,10 @@ CommandTask txn_abort(const Context& context, const TransactionAbort& asked);
 CommandTask txn_fence(const Context& context, const TransactionFence& asked);
 CommandTask produce(const Context& context, const Produce& asked);
 CommandTask consume(const Context& context, const Consume& asked);
+CommandTask perf(const Context& context, const Perf& asked);
+
+/// Waits a few seconds at most until the bootstrap broker knows the topics.
+runtime::Task<void> wait_until_known(Session& session, std::vector<std::string> names);
 
 /// A sequence of numbers, or of ids, with commas between.
 template <class Range>

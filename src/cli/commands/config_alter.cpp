@@ -2,6 +2,7 @@
 #include <moldau/config/config_def.h>
 
 #include "commands/configs.h"
+#include "kafka_tools/kafka_text.h"
 
 namespace moldau::cli {
 
@@ -35,6 +36,8 @@ CommandTask config_alter(const Context& context, const ConfigAlter& asked) {
         Json json;
         json.begin_object().field("entity", name_of(asked.entity)).field("altered", !asked.dry_run).end_object();
         context.print(json.take() + "\n");
+    } else if (context.is_kafka_tool()) {
+        context.print(kafka_altered_text(asked.entity));
     } else {
         context.print(fmt::format("{} the configuration of {}.\n", asked.dry_run ? "Could alter" : "Altered",
                                   name_of(asked.entity)));

@@ -4,6 +4,7 @@
 #include <moldau/config/config_def.h>
 
 #include "commands/configs.h"
+#include "kafka_tools/kafka_text.h"
 #include "output/table.h"
 
 namespace moldau::cli {
@@ -59,6 +60,10 @@ CommandTask config_describe(const Context& context, const ConfigDescribe& asked)
     if (!asked.all && asked.keys.empty())
         std::erase_if(*configs, [](const ConfigEntry& config) { return config.is_default; });
 
+    if (context.is_kafka_tool()) {
+        context.print(kafka_configs_text(asked, *configs));
+        co_return ExitCode::ok;
+    }
     Table table({{"KEY"}, {"VALUE"}, {"FROM"}, {"READ ONLY"}});
     Json json;
     json.begin_array();

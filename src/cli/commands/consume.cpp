@@ -65,7 +65,8 @@ Task<Outcome<Range>> find_range(const Context& context, const Consume& asked,
 }
 
 /// What ends the command in good order; none: it is over.
-void on_end(const Context& context, const std::function<void()>& end) {
+void on_end(const Context& context, Printer& printer, const std::function<void()>& end) {
+    printer.on_idle(end);
     context.world.on_interrupt(end);
     context.world.on_output_closed(end);
 }
@@ -81,10 +82,10 @@ CommandTask consume_alone(const Context& context, const Consume& asked, Printer&
     options.read_committed = asked.read_committed;
     Consumer consumer(context.session, std::move(options), range->starts, range->ends);
     consumer.on_notice(context.notices());
-    on_end(context, [&consumer] { consumer.stop(); });
+    on_end(context, printer, [&consumer] { consumer.stop(); });
     const Outcome<> printed = co_await printer.run(consumer);
     co_await consumer.finish();
-    on_end(context, {});
+    on_end(context, printer, {});
     if (!printed && printed.error().code != ExitCode::ok) co_return context.report(printed.error());
     co_return ExitCode::ok;
 }
@@ -94,9 +95,9 @@ CommandTask consume_in_group(const Context& context, const Consume& asked, Print
     const auto partitions = co_await find_partitions(context.session, asked);
     if (!partitions) co_return context.report(partitions.error());
     GroupReader reader(context.session, asked, printer, context.notices());
-    on_end(context, [&reader] { reader.stop(); });
+    on_end(context, printer, [&reader] { reader.stop(); });
     const Outcome<> done = co_await reader.run();
-    on_end(context, {});
+    on_end(context, printer, {});
     if (!done && done.error().code != ExitCode::ok) co_return context.report(done.error());
     co_return ExitCode::ok;
 }
@@ -113,6 +114,7 @@ CommandTask consume(const Context& context, const Consume& asked) {
     const ExitCode code = asked.group.empty() ? co_await consume_alone(context, asked, printer)
                                               : co_await consume_in_group(context, asked, printer);
     progress.finish();
+    if (context.is_kafka_tool()) context.note("Processed a total of {} messages", printer.count());
     co_return code;
 }
 

@@ -5,6 +5,7 @@
 #include "commands/commands.h"
 #include "groups/lag.h"
 #include "groups/log_offsets.h"
+#include "kafka_tools/kafka_text.h"
 #include "output/table.h"
 
 namespace moldau::cli {
@@ -223,6 +224,11 @@ CommandTask group_describe(const Context& context, const GroupDescribe& asked) {
         } else {
             code = first_failure(code, context.report(described.error()));
         }
+    }
+    if (context.is_kafka_tool()) {
+        for (const Described& each : all)
+            context.print(kafka_group_text(each.group, each.coordinator, each.rows, asked.view));
+        co_return code;
     }
     context.print(context.json() ? json_of(all, asked).take() + "\n" : tables_of(all, asked));
     co_return code;

@@ -10,6 +10,11 @@ CommandTask group_list(const Context& context, const GroupList& asked) {
     GroupClient groups(context.session, context.notices());
     const auto listed = co_await groups.list(asked.states, asked.types);
     if (!listed) co_return context.report(listed.error());
+    if (context.is_kafka_tool()) {
+        for (const ListedGroup& group : *listed)
+            if (group.protocol_type.empty() || group.protocol_type == "consumer") context.print(group.id + "\n");
+        co_return ExitCode::ok;
+    }
     Table table({{"GROUP"}, {"TYPE"}, {"STATE"}, {"PROTOCOL"}});
     Json json;
     json.begin_array();

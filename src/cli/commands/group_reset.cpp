@@ -7,6 +7,7 @@
 #include "groups/log_offsets.h"
 #include "groups/offset_file.h"
 #include "groups/reset.h"
+#include "kafka_tools/kafka_text.h"
 #include "output/table.h"
 
 namespace moldau::cli {
@@ -202,6 +203,8 @@ void print_plans(const Context& context, const GroupReset& asked, const std::vec
         if (asked.export_csv) {
             for (const ResetStep& step : plan.steps)
                 text += offset_row(is_one ? "" : plan.group, step.partition, step.offset);
+        } else if (context.is_kafka_tool()) {
+            text += kafka_reset_text(plan.group, plan.steps);
         } else {
             text += (text.empty() ? "" : "\n") + table_of(plan, asked.execute);
         }

@@ -57,7 +57,7 @@ CommandTask topic_alter(const Context& context, const TopicAlter& asked) {
             code = first_failure(code, context.report(altered.error()));
         } else if (context.json()) {
             json.begin_object().field("name", name).field("altered", !asked.dry_run).end_object();
-        } else {
+        } else if (!context.is_kafka_tool()) {
             context.print(fmt::format("{} topic {}.\n", asked.dry_run ? "Could alter" : "Altered", name));
         }
     }

@@ -19,6 +19,10 @@ protocol::CreateTopicsRequest request_of(const TopicCreate& asked) {
         topic.name = Text::borrow(name);
         topic.num_partitions = asked.partitions;
         topic.replication_factor = asked.replication_factor;
+        for (const BrokerIds& replicas : asked.assignment) {
+            const PartitionIndex index(static_cast<std::int32_t>(topic.assignments.size()));
+            topic.assignments.push_back({.partition_index = index, .broker_ids = replicas});
+        }
         for (const auto& [key, value] : asked.configs) {
             auto& config = topic.configs.emplace_back();
             config.name = Text::borrow(key);
@@ -28,7 +32,9 @@ protocol::CreateTopicsRequest request_of(const TopicCreate& asked) {
     return request;
 }
 
-/// A broker answers before it has heard of the topics itself; what the user does next should find them.
+}  // namespace
+
+// A broker answers before it has heard of the topics itself; what the user does next should find them.
 runtime::Task<void> wait_until_known(Session& session, std::vector<std::string> names) {
     runtime::Shard& shard = session.shard();
     const runtime::TimePoint deadline = runtime::after(shard.now(), std::chrono::seconds(5));
@@ -42,8 +48,6 @@ runtime::Task<void> wait_until_known(Session& session, std::vector<std::string> 
         co_await runtime::sleep_until(shard, runtime::after(shard.now(), std::chrono::milliseconds(10)));
     }
 }
-
-}  // namespace
 
 CommandTask topic_create(const Context& context, const TopicCreate& asked) {
     const protocol::CreateTopicsRequest request = request_of(asked);
@@ -70,6 +74,8 @@ CommandTask topic_create(const Context& context, const TopicCreate& asked) {
                 json.field("partitions", topic.num_partitions).field("replication_factor", topic.replication_factor);
             }
             json.end_object();
+        } else if (context.is_kafka_tool()) {
+            if (!existed) context.print(fmt::format("Created topic {}.\n", topic.name));
         } else if (existed) {
             context.print(fmt::format("Topic {} exists already.\n", topic.name));
         } else {

@@ -65,7 +65,7 @@ CommandTask topic_delete(const Context& context, const TopicDelete& asked) {
                                                                  topic.error_message)));
         } else if (context.json()) {
             json.begin_object().field("name", name).field("deleted", !missing).end_object();
-        } else {
+        } else if (!context.is_kafka_tool()) {
             context.print(fmt::format("{} topic {}.\n", missing ? "There is no" : "Deleted", name));
         }
     }

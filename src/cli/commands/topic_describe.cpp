@@ -1,6 +1,7 @@
 #include <moldau/base/json.h>
 
 #include "commands/configs.h"
+#include "kafka_tools/kafka_text.h"
 #include "output/table.h"
 #include "topics/replication.h"
 #include "topics/selection.h"
@@ -51,6 +52,10 @@ class Output {
         if (filters_.any() && partitions.empty()) return;
         if (context_.json()) {
             write(name, topic, configs, partitions);
+        } else if (context_.is_kafka_tool()) {
+            std::string text = filters_.any() ? "" : kafka_topic_line(name, topic, configs);
+            for (const DescribedPartition& each : partitions) text += kafka_partition_line({name, each.index}, each.info);
+            context_.print(text);
         } else if (filters_.any()) {
             for (const DescribedPartition& each : partitions)
                 list_.add({name, std::to_string(each.index), leader_text(each.info.leader), joined(each.info.replicas),
@@ -157,7 +162,9 @@ CommandTask topic_describe(const Context& context, const TopicDescribe& asked) {
                 continue;
             }
             configs = std::move(*fetched);
-            std::erase_if(configs, [](const ConfigEntry& config) { return config.source != "topic"; });
+            std::erase_if(configs, [&context](const ConfigEntry& config) {
+                return context.is_kafka_tool() ? config.is_default : config.source != "topic";
+            });
         }
         output.add(name, *context.session.topic(name), configs);
     }

@@ -14,7 +14,7 @@ CommandTask topic_list(const Context& context, const TopicList& asked) {
     const std::set<std::string> chosen(names->begin(), names->end());
     ExitCode code = ExitCode::ok;
     for (const std::string& name : chosen)
-        if (context.session.topic(name) == nullptr)
+        if (context.session.topic(name) == nullptr && !context.is_kafka_tool())
             code = first_failure(code, context.report(failure_of(protocol::ErrorCode::unknown_topic_or_partition,
                                                                  fmt::format("topic '{}'", name))));
     Table table({{"NAME"}, {"PARTITIONS", Align::right}, {"REPLICAS", Align::right}, {"ID"}});
@@ -23,6 +23,7 @@ CommandTask topic_list(const Context& context, const TopicList& asked) {
     for (const auto& [name, topic] : context.session.cluster().topics) {
         if (topic.internal && asked.exclude_internal) continue;
         if (!asked.names.empty() && !chosen.contains(name)) continue;
+        if (context.is_kafka_tool()) context.print(name + "\n");
         const std::size_t replicas = topic.partitions.empty() ? 0 : topic.partitions.begin()->second.replicas.size();
         table.add({name, std::to_string(topic.partitions.size()), std::to_string(replicas), topic.id.to_string()});
         json.begin_object()
@@ -33,6 +34,7 @@ CommandTask topic_list(const Context& context, const TopicList& asked) {
             .field("replication_factor", replicas)
             .end_object();
     }
+    if (context.is_kafka_tool()) co_return code;
     if (table.empty() && code == ExitCode::ok) context.note("moldau: there are no topics");
     context.print(context.json() ? json.end_array().take() + "\n" : table.text());
     co_return code;

@@ -25,6 +25,7 @@ Task<Outcome<>> Printer::run(Consumer& consumer) {
     while (!is_full()) {
         CLI_CO_TRY(fetched, co_await consumer.next());
         if (!fetched) break;
+        world_.shard.timers().cancel(idle_timer_);
         for (const FetchedPartition& part : fetched->partitions) {
             const Result<Offset> printed = print(part);
             if (const Result<> written = co_await write(); !written) co_return std::unexpected(end_of(written));
@@ -32,8 +33,21 @@ Task<Outcome<>> Printer::run(Consumer& consumer) {
             positions_[part.index] = *printed;
             if (is_full()) break;
         }
+        restart_idle_timer();
     }
     co_return Outcome<>();
+}
+
+void Printer::on_idle(std::function<void()> end) {
+    on_idle_ = std::move(end);
+    restart_idle_timer();
+}
+
+void Printer::restart_idle_timer() {
+    runtime::Shard& shard = world_.shard;
+    shard.timers().cancel(idle_timer_);
+    if (on_idle_ && asked_.idle_timeout)
+        idle_timer_ = shard.timers().add(runtime::after(shard.now(), *asked_.idle_timeout), on_idle_);
 }
 
 Result<Offset> Printer::print(const FetchedPartition& part) {

@@ -19,6 +19,13 @@ class Printer {
     /// All outlive the printer.
     Printer(OnlineWorld& world, const Consume& asked, RecordFormat format, Progress& progress)
         : world_(world), asked_(asked), format_(std::move(format)), progress_(progress) {}
+    ~Printer() { world_.shard.timers().cancel(idle_timer_); }
+    Printer(const Printer&) = delete;
+    Printer& operator=(const Printer&) = delete;
+
+    /// Has `end` called once no record has come for Consume::idle_timeout. An empty function stops that.
+    void on_idle(std::function<void()> end);
+    std::int64_t count() const { return count_; }
 
     /// Prints what the consumer gives until it ends, or enough is printed. ExitCode::ok as a failure: whoever read the
     /// output has seen enough.
@@ -35,6 +42,7 @@ class Printer {
     Result<Offset> print(const FetchedPartition& part);
     /// On the I/O pool, so that a slow reader does not keep the next fetch from coming.
     runtime::Task<Result<>> write();
+    void restart_idle_timer();
 
     OnlineWorld& world_;
     const Consume& asked_;
@@ -45,6 +53,8 @@ class Printer {
     std::map<std::int32_t, Offset> positions_;
     std::int64_t count_ = 0;
     std::int64_t reported_ = 0;
+    std::function<void()> on_idle_;
+    runtime::TimerQueue::Id idle_timer_;
 };
 
 }  // namespace moldau::cli

@@ -15,6 +15,16 @@ std::string grouped(std::int64_t number) {
     return digits;
 }
 
+std::string size_text(std::int64_t bytes) {
+    if (bytes < 1024) return fmt::format("{} B", bytes);
+    auto size = static_cast<double>(bytes) / 1024;
+    for (const char* unit : {"KiB", "MiB", "GiB"}) {
+        if (size < 1024) return fmt::format("{:.1f} {}", size, unit);
+        size /= 1024;
+    }
+    return fmt::format("{:.1f} TiB", size);
+}
+
 std::string summary_line(std::string_view verb, std::int64_t records, std::int64_t bytes, runtime::Duration elapsed) {
     const double seconds = std::max(1e-6, std::chrono::duration<double>(elapsed).count());
     const double mebibytes = static_cast<double>(bytes) / (1 << 20);

@@ -11,6 +11,9 @@ namespace moldau::cli {
 /// "1,234,567"
 std::string grouped(std::int64_t number);
 
+/// "1.5 GiB"
+std::string size_text(std::int64_t bytes);
+
 /// "Sent 1,000,000 records, 98.0 MiB, in 2.00 s: 500,000 records/s, 49.0 MiB/s".
 std::string summary_line(std::string_view verb, std::int64_t records, std::int64_t bytes, runtime::Duration elapsed);
 

@@ -3,14 +3,18 @@ moldau_unit_test(cli
     arguments_test.cpp
     cluster_commands_test.cpp
     commands_test.cpp
+    container_settings_test.cpp
     group_commands_test.cpp
     group_reader_test.cpp
     group_values_test.cpp
     lag_test.cpp
     lines_test.cpp
     log_dump_test.cpp
+    migration_findings_test.cpp
+    move_text_test.cpp
     offset_file_test.cpp
     output_test.cpp
+    planner_test.cpp
     problems_test.cpp
     record_format_test.cpp
     reset_test.cpp

@@ -14,6 +14,7 @@ namespace moldau::cli {
 class FakeEnvironment final : public Environment {
  public:
     std::optional<std::string> variable(const std::string&) override { return std::nullopt; }
+    std::map<std::string, std::string> variables() override { return {}; }
     FakeTerminal& terminal() override { return terminal_; }
     runtime::Random& random() override { return random_; }
     runtime::Clock& clock() override { return clock_; }

@@ -1,0 +1,34 @@
+#include "arguments/definitions.h"
+
+namespace moldau::cli {
+
+void define_migrate(CLI::App& root, Plan& plan) {
+    CLI::App& migrate = *root.add_subcommand("migrate", "Replace a running Apache Kafka cluster, node by node");
+    migrate.require_subcommand(1);
+
+    auto checked = std::make_shared<MigrateCheck>();
+    CLI::App& check = *migrate.add_subcommand("check", "List what keeps the cluster from moving to Moldau");
+    check
+        .add_option("-c,--config", checked->configs, "The server.properties of a node on this machine; may be repeated")
+        ->type_name("FILE");
+    add_connect_options(check, plan);
+    check.footer(
+        "It changes nothing. The exit code is 1 if there are obstacles.\n\nExamples:\n"
+        "  moldau migrate check -b kafka1:9092 --config /etc/kafka/server.properties");
+    check.callback([checked, &plan] { plan.command = *checked; });
+
+    auto asked = std::make_shared<MigrateStatus>();
+    CLI::App& status = *migrate.add_subcommand("status", "Show which nodes run what, and whether they may stop");
+    status
+        .add_option_function<std::int32_t>(
+            "-n,--node", [asked](std::int32_t id) { asked->node = NodeId(id); }, "The node that is to stop next")
+        ->check(whole_number(0));
+    add_wait(status, asked->wait, "Check again until it may stop, at most for this long (default 10m)");
+    add_connect_options(status, plan);
+    status.footer(
+        "The exit code is 0 if the node may stop; without --node, if any one node may.\n\nExamples:\n"
+        "  moldau migrate status\n  moldau migrate status --node 2 --wait");
+    status.callback([asked, &plan] { plan.command = *asked; });
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,145 @@
+#include <fmt/ranges.h>
+
+#include "arguments/definitions.h"
+#include "topics/topic_pattern.h"
+
+namespace moldau::cli {
+namespace {
+
+constexpr const char* plan_footer =
+    "Without --execute the plan is only shown. An interrupted command leaves its moves running; run it again to\n"
+    "follow them to their end and to remove the throttle.\n\nExamples:\n";
+
+CLI::Option* add_partition_filters(CLI::App& command, std::vector<PartitionFilter>& filters, const std::string& help) {
+    return add_topics(command, "TOPIC,--topic", filters, parse_partition_filters, help);
+}
+
+CLI::Option* add_broker_id(CLI::App& command, const char* flag, NodeId& target, const char* help) {
+    return command.add_option_function<std::int32_t>(
+                      flag, [&target](std::int32_t id) { target = NodeId(id); }, help)
+        ->check(whole_number(0))
+        ->type_name("ID");
+}
+
+template <class Asked>
+void finish_definition(CLI::App& command, Plan& plan, std::shared_ptr<Asked> asked, const std::string& examples) {
+    add_connect_options(command, plan);
+    command.footer(examples);
+    command.callback([asked, &plan] { plan.command = MoveCommand(*asked); });
+}
+
+void define_move(CLI::App& partition, Plan& plan) {
+    auto asked = std::make_shared<PartitionMove>();
+    CLI::App& command = *partition.add_subcommand("move", "Move replicas to the brokers that you name");
+    auto* topics = add_partition_filters(command, asked->filters, "Topics, or partitions such as orders:0,1");
+    auto* replicas =
+        add_parsed<BrokerIds>(
+            command, "--replicas", asked->replicas, [](std::string_view text) { return parse_broker_ids(text); },
+            "The new brokers of each partition, commas between; the first is to lead")
+            ->needs(topics);
+    auto* from = add_broker_id(command, "--from", asked->from, "Move the replicas of this broker …")->needs(topics);
+    auto* to = add_broker_id(command, "--to", asked->to, "… to this one");
+    from->needs(to)->excludes(replicas);
+    to->needs(from);
+    command
+        .add_option("--from-file,--reassignment-json-file", asked->file, "The JSON file of kafka-reassign-partitions")
+        ->type_name("FILE")
+        ->excludes(topics);
+    add_move_options(command, asked->options);
+    finish_definition(command, plan, asked,
+                      std::string(plan_footer) +
+                          "  moldau partition move orders:0 --replicas 2,3,4\n"
+                          "  moldau partition move 'logs-.*' --from 2 --to 4 --throttle 50MiB --execute\n"
+                          "  moldau partition move --from-file plan.json --execute");
+    command.callback([asked, &plan] {
+        if (asked->file.empty() && asked->replicas.empty() && asked->from == no_node)
+            throw CLI::RequiredError("--replicas, --from with --to, or --from-file");
+        plan.command = MoveCommand(*asked);
+    });
+}
+
+void define_moves(CLI::App& partition, Plan& plan) {
+    auto asked = std::make_shared<PartitionMoves>();
+    CLI::App& command = *partition.add_subcommand("moves", "Show the running moves");
+    command.add_flag("--wait", asked->waits, "Follow them to their end, remove their throttle and elect the leaders");
+    finish_definition(command, plan, asked, "Examples:\n  moldau partition moves\n  moldau partition moves --wait");
+}
+
+void define_cancel(CLI::App& partition, Plan& plan) {
+    auto asked = std::make_shared<PartitionCancel>();
+    CLI::App& command = *partition.add_subcommand("cancel", "Take running moves back, and remove their throttle");
+    auto* topics = add_partition_filters(command, asked->filters, "Topics, or partitions such as orders:0,1");
+    auto* all = command.add_flag_callback("--all", [] {}, "All moves")->excludes(topics);
+    finish_definition(command, plan, asked, "Examples:\n  moldau partition cancel --all");
+    command.callback([asked, all, &plan] {
+        if (asked->filters.empty() && all->empty()) throw CLI::RequiredError("TOPIC, or --all,");
+        plan.command = MoveCommand(*asked);
+    });
+}
+
+void define_elect(CLI::App& partition, Plan& plan) {
+    auto asked = std::make_shared<PartitionElect>();
+    CLI::App& command = *partition.add_subcommand("elect", "Let the preferred replicas lead");
+    auto* topics = add_partition_filters(command, asked->filters, "Topics, or partitions (default: all)");
+    command
+        .add_flag("--unclean", asked->is_unclean,
+                  "Give partitions without leader one that is not in sync. The records that it lacks are lost")
+        ->needs(topics);
+    finish_definition(command, plan, asked, "Examples:\n  moldau partition elect");
+}
+
+}  // namespace
+
+std::array<CLI::Option*, 3> add_move_options(CLI::App& command, MoveOptions& options) {
+    const auto parse_rate = [](std::string_view text) -> Result<std::size_t> {
+        MOLDAU_TRY(rate, parse_size(text.ends_with("/s") ? text.substr(0, text.size() - 2) : text));
+        if (rate < 1024) return fail(Errc::invalid, fmt::format("'{}' bytes a second are too few; write 50MiB", text));
+        return rate;
+    };
+    return {command.add_flag("--execute", options.execute, "Carry out the plan"),
+            add_parsed<std::size_t>(command, "--throttle", options.throttle_bytes, parse_rate,
+                                    "Bytes a second that each broker may copy (default: no limit)")
+                ->type_name("N(KiB|MiB|GiB)"),
+            command.add_flag_callback(
+                "--no-wait", [&options] { options.waits = false; }, "End once the moves have started")};
+}
+
+void define_partition(CLI::App& root, Plan& plan) {
+    CLI::App& partition = *root.add_subcommand("partition", "Move replicas between brokers, and elect leaders");
+    partition.require_subcommand(1);
+    define_move(partition, plan);
+    define_moves(partition, plan);
+    define_cancel(partition, plan);
+    define_elect(partition, plan);
+}
+
+void define_cluster_moves(CLI::App& cluster, Plan& plan) {
+    auto balance = std::make_shared<ClusterBalance>();
+    CLI::App& balancing = *cluster.add_subcommand("balance", "Even out replicas, leaders and bytes among the brokers");
+    balancing
+        .add_option("-r,--replication-factor", balance->min_replication_factor,
+                    "Give all topics at least so many replicas. From 3 on, a min.insync.replicas of 1 becomes 2")
+        ->check(whole_number(1, std::numeric_limits<std::int16_t>::max()));
+    add_move_options(balancing, balance->options);
+    finish_definition(balancing, plan, balance,
+                      std::string(plan_footer) +
+                          "  moldau cluster balance\n"
+                          "  moldau cluster balance --throttle 50MiB --execute");
+
+    auto decommission = std::make_shared<ClusterDecommission>();
+    CLI::App& emptying = *cluster.add_subcommand("decommission", "Move all replicas off brokers that are to leave");
+    emptying
+        .add_option_function<std::vector<std::string>>(
+            "BROKER",
+            [decommission](const std::vector<std::string>& texts) {
+                decommission->brokers = or_throw("BROKER", parse_broker_ids(fmt::to_string(fmt::join(texts, ","))));
+            },
+            "Ids of the brokers, which may run or be lost")
+        ->required()
+        ->option_text(" ");
+    add_move_options(emptying, decommission->options);
+    finish_definition(emptying, plan, decommission,
+                      std::string(plan_footer) + "  moldau cluster decommission 4 5 --throttle 50MiB --execute");
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,202 @@
+#include "container/settings.h"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include <fmt/ranges.h>
+
+#include <moldau/base/number.h>
+#include <moldau/config/config_def.h>
+
+namespace moldau::cli {
+namespace {
+
+constexpr std::string_view secrets_directory = "/etc/kafka/secrets/";
+
+/// Returns the setting's name: `_` stands for a dot, `__` for `_`, and `___` for `-`.
+std::string setting_of(std::string_view name) {
+    std::string key;
+    while (!name.empty()) {
+        const std::size_t underscores = std::min({name.find_first_not_of('_'), name.size(), std::size_t{3}});
+        key += underscores == 0 ? static_cast<char>(std::tolower(static_cast<unsigned char>(name.front())))
+                                : "._-"[underscores - 1];
+        name.remove_prefix(std::max<std::size_t>(underscores, 1));
+    }
+    return key;
+}
+
+/// Returns whether the variable is for the JVM or the image, or one that Kubernetes sets for a service.
+bool is_irrelevant(std::string_view name, std::string_view value) {
+    constexpr std::string_view parts[] = {
+        "_OPTS", "_JMX",          "_LOG4J",     "_SERVICE_HOST", "_SERVICE_PORT",   "_TCP",
+        "_UDP",  "KAFKA_VERSION", "KAFKA_HOME", "_ENABLE_KRAFT", "KAFKA_CONFLUENT_"};
+    return value.starts_with("tcp://") || std::ranges::any_of(parts, [name](auto each) { return name.contains(each); });
+}
+
+struct ListenerText {
+    std::string name;
+    std::string host;
+    std::string port;
+};
+
+std::vector<ListenerText> split_listeners(std::string_view value) {
+    std::vector<ListenerText> listeners;
+    for (const std::string& each : metadata::parse_list(value)) {
+        const std::size_t scheme = each.find("://");
+        const std::size_t colon = each.rfind(':');
+        if (scheme == std::string::npos || colon == scheme) continue;  // the broker reports it
+        listeners.push_back(
+            {each.substr(0, scheme), each.substr(scheme + 3, colon - scheme - 3), each.substr(colon + 1)});
+    }
+    return listeners;
+}
+
+class SettingsReader {
+ public:
+    explicit SettingsReader(ContainerInput input) : input_(std::move(input)), properties_(std::move(input_.base)) {}
+
+    Result<ContainerSettings> read() && {
+        result_.format.ignore_formatted = true;
+        for (const char* name : {"KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID", "CLUSTER_ID"})
+            if (std::string id = take_variable(name); !id.empty()) result_.format.cluster_id = std::move(id);
+        result_.format.initial_controllers = take_variable("KAFKA_INITIAL_CONTROLLERS");
+        MOLDAU_CHECK(read_stores());
+        read_variables();
+        MOLDAU_CHECK(leave_zookeeper());
+        add_defaults();
+        choose_voters();
+        result_.properties = std::move(properties_);
+        return std::move(result_);
+    }
+
+ private:
+    std::string take_variable(const std::string& name) {
+        auto entry = input_.variables.extract(name);
+        return entry ? std::string(metadata::trimmed(entry.mapped())) : std::string();
+    }
+
+    std::string setting(std::string_view key) const {
+        const auto found = properties_.find(key);
+        return found == properties_.end() ? std::string() : std::string(metadata::trimmed(found->second));
+    }
+
+    void set_default(const std::string& key, const std::string& value) {
+        if (setting(key).empty()) properties_[key] = value;
+    }
+
+    /// The images of Apache and Confluent name stores and their passwords by files in a directory of secrets.
+    Result<> read_stores() {
+        for (const std::string store : {"KEYSTORE", "TRUSTSTORE", "KEY"}) {
+            const std::string file = take_variable("KAFKA_SSL_" + store + "_FILENAME");
+            if (!file.empty())
+                properties_[setting_of("SSL_" + store + "_LOCATION")] = std::string(secrets_directory) + file;
+            const std::string credentials = take_variable("KAFKA_SSL_" + store + "_CREDENTIALS");
+            if (credentials.empty()) continue;
+            MOLDAU_TRY(password, input_.read_secret(std::string(secrets_directory) + credentials));
+            properties_[setting_of("SSL_" + store + "_PASSWORD")] = std::move(password);
+        }
+        return {};
+    }
+
+    void read_variables() {
+        std::vector<std::string> unknown;
+        Properties of_bitnami;
+        for (const auto& [name, value] : input_.variables) {
+            if (name.starts_with("KAFKA_CFG_")) {
+                of_bitnami[setting_of(std::string_view(name).substr(10))] = value;
+            } else if (name.starts_with("KAFKA_") && !value.starts_with("tcp://")) {
+                const std::string key = setting_of(std::string_view(name).substr(6));
+                if (metadata::find_broker_config(key) != nullptr || key.starts_with("config.providers.") ||
+                    key.starts_with("zookeeper.")) {
+                    properties_[key] = value;
+                } else if (!is_irrelevant(name, value)) {
+                    unknown.push_back(name);
+                }
+            }
+        }
+        for (auto& [key, value] : of_bitnami) properties_[key] = std::move(value);
+        if (!unknown.empty())
+            result_.warnings.push_back(
+                fmt::format("these variables name no setting and are ignored: {}", fmt::join(unknown, ", ")));
+    }
+
+    // Several brokers would each become a cluster of their own, so only a broker that seems to be alone goes on.
+    Result<> leave_zookeeper() {
+        const bool had_zookeeper = !setting("zookeeper.connect").empty() && setting("process.roles").empty();
+        std::erase_if(properties_, [](const auto& each) { return each.first.starts_with("zookeeper."); });
+        if (!had_zookeeper) return {};
+        for (const char* key : {"broker.id", "offsets.topic.replication.factor", "default.replication.factor"})
+            if (parse_number<std::int32_t>(setting(key)).value_or(1) > 1)
+                return fail(Errc::invalid,
+                            fmt::format("the settings are for ZooKeeper, and {}={} suggests several brokers. Moldau "
+                                        "needs KAFKA_PROCESS_ROLES, KAFKA_NODE_ID and KAFKA_CONTROLLER_QUORUM_VOTERS "
+                                        "for a cluster",
+                                        key, setting(key)));
+        result_.warnings.emplace_back("ZooKeeper is not used: this node forms a cluster of its own");
+        return {};
+    }
+
+    void add_defaults() {
+        if (setting("broker.id") == "-1") properties_.erase("broker.id");
+        if (setting("broker.id").empty()) set_default("node.id", "1");
+        if (setting("log.dir").empty()) set_default("log.dirs", input_.default_data);
+        properties_.try_emplace("moldau.http.listener", ":9644");
+        set_default("controller.listener.names", "CONTROLLER");
+        const bool is_single = setting("process.roles").empty();
+        set_default("process.roles", "broker,controller");
+        if (is_single) set_default("group.initial.rebalance.delay.ms", "0");
+        if (setting("listeners").empty() && setting("process.roles").contains("broker")) {
+            set_default("advertised.listeners", "PLAINTEXT://localhost:9092");
+            std::vector<std::string> bound;
+            for (const ListenerText& each : split_listeners(setting("advertised.listeners")))
+                bound.push_back(fmt::format("{}://:{}", each.name, each.port));
+            properties_["listeners"] = fmt::to_string(fmt::join(bound, ","));
+        }
+        if (setting("process.roles").contains("controller")) add_controller_listener(is_single);
+    }
+
+    void add_controller_listener(bool is_single) {
+        const std::vector<std::string> names = metadata::parse_list(setting("controller.listener.names"));
+        const std::vector<ListenerText> bound = split_listeners(setting("listeners"));
+        if (names.empty() || std::ranges::count(bound, names.front(), &ListenerText::name) > 0) return;
+        int port = 9093;
+        while (std::ranges::count(bound, std::to_string(port), &ListenerText::port) > 0) ++port;
+        properties_["listeners"] +=
+            fmt::format("{}{}://{}:{}", bound.empty() ? "" : ",", names.front(), is_single ? "127.0.0.1" : "", port);
+        const std::string protocols = setting("listener.security.protocol.map");
+        if (!protocols.empty() && !protocols.contains(names.front() + ":") && is_single)
+            properties_["listener.security.protocol.map"] = fmt::format("{},{}:PLAINTEXT", protocols, names.front());
+    }
+
+    bool is_own_host(const std::string& host) const {
+        if (host == "localhost" || host == "127.0.0.1") return true;
+        if (const auto name = input_.variables.find("HOSTNAME"); name != input_.variables.end() && name->second == host)
+            return true;
+        const auto listeners = split_listeners(setting("listeners") + "," + setting("advertised.listeners"));
+        return std::ranges::count(listeners, host, &ListenerText::host) > 0;
+    }
+
+    // A controller that begins a quorum of its own by mistake splits the cluster. In doubt it waits to be added.
+    void choose_voters() {
+        if (!setting("process.roles").contains("controller") || !setting("controller.quorum.voters").empty() ||
+            !result_.format.initial_controllers.empty())
+            return;
+        const std::vector<std::string> servers = metadata::parse_list(setting("controller.quorum.bootstrap.servers"));
+        result_.format.standalone =
+            servers.empty() || (servers.size() == 1 && is_own_host(servers[0].substr(0, servers[0].rfind(':'))));
+        result_.format.no_initial_controllers = !result_.format.standalone;
+    }
+
+    ContainerInput input_;
+    Properties properties_;
+    ContainerSettings result_;
+};
+
+}  // namespace
+
+Result<ContainerSettings> read_container_settings(ContainerInput input) {
+    return SettingsReader(std::move(input)).read();
+}
+
+}  // namespace moldau::cli

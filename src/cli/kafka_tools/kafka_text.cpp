@@ -1,0 +1,123 @@
+#include "kafka_tools/kafka_text.h"
+
+#include "output/table.h"
+
+namespace moldau::cli {
+namespace {
+
+std::string_view entity_type_of(const ConfigEntity& entity) {
+    using Kind = ConfigEntity::Kind;
+    if (entity.kind == Kind::topic) return "topic";
+    if (entity.kind == Kind::group) return "group";
+    return entity.kind == Kind::broker ? "broker" : "broker-logger";
+}
+
+std::string_view kafka_source_of(std::string_view source) {
+    if (source == "topic") return "DYNAMIC_TOPIC_CONFIG";
+    if (source == "group") return "DYNAMIC_GROUP_CONFIG";
+    if (source == "broker") return "DYNAMIC_BROKER_CONFIG";
+    if (source == "brokers") return "DYNAMIC_DEFAULT_BROKER_CONFIG";
+    if (source == "logger") return "DYNAMIC_BROKER_LOGGER_CONFIG";
+    return source == "startup" ? "STATIC_BROKER_CONFIG" : "DEFAULT_CONFIG";
+}
+
+std::string cell_of(const std::string& text) {
+    return text.empty() ? "-" : text;
+}
+
+template <class T>
+std::string cell_of(const std::optional<T>& value) {
+    return value ? fmt::format("{}", *value) : "-";
+}
+
+Table offsets_table_of(const GroupInfo& group, const std::vector<LagRow>& rows) {
+    Table table({{"GROUP"},
+                 {"TOPIC"},
+                 {"PARTITION"},
+                 {"CURRENT-OFFSET"},
+                 {"LOG-END-OFFSET"},
+                 {"LAG"},
+                 {"CONSUMER-ID"},
+                 {"HOST"},
+                 {"CLIENT-ID"}});
+    const MemberInfo nobody{};
+    for (const LagRow& row : rows) {
+        const MemberInfo& member = row.member == nullptr ? nobody : *row.member;
+        table.add({group.id, row.partition.topic, std::to_string(row.partition.partition), cell_of(row.committed),
+                   cell_of(row.log_end), cell_of(row.lag()), cell_of(member.id), cell_of(member.host),
+                   cell_of(member.client_id)});
+    }
+    return table;
+}
+
+Table members_table_of(const GroupInfo& group) {
+    Table table({{"GROUP"}, {"CONSUMER-ID"}, {"HOST"}, {"CLIENT-ID"}, {"#PARTITIONS"}});
+    for (const MemberInfo& member : group.members)
+        table.add({group.id, member.id, cell_of(member.host), cell_of(member.client_id),
+                   std::to_string(member.partitions.size())});
+    return table;
+}
+
+Table state_table_of(const GroupInfo& group, std::string_view coordinator) {
+    std::string_view address = coordinator.substr(coordinator.find('(') + 1);
+    if (address.ends_with(')')) address.remove_suffix(1);
+    Table table({{"GROUP"}, {"COORDINATOR (ID)"}, {"ASSIGNMENT-STRATEGY"}, {"STATE"}, {"#MEMBERS"}});
+    table.add({group.id, fmt::format("{} ({})", address, group.coordinator), cell_of(group.protocol), group.state,
+               std::to_string(group.members.size())});
+    return table;
+}
+
+}  // namespace
+
+std::string kafka_topic_line(const std::string& name, const TopicInfo& topic, const std::vector<ConfigEntry>& configs) {
+    std::vector<std::string> settings;
+    for (const ConfigEntry& each : configs) settings.push_back(each.name + "=" + each.value.value_or("null"));
+    const std::size_t factor = topic.partitions.empty() ? 0 : topic.partitions.begin()->second.replicas.size();
+    return fmt::format("Topic: {}\tTopicId: {}\tPartitionCount: {}\tReplicationFactor: {}\tConfigs: {}\n", name,
+                       topic.id.to_string(), topic.partitions.size(), factor, joined(settings));
+}
+
+// Metadata does not tell the eligible leaders. Kafka's tool prints N/A then too.
+std::string kafka_partition_line(const TopicPartition& name, const PartitionInfo& partition) {
+    return fmt::format("\tTopic: {}\tPartition: {}\tLeader: {}\tReplicas: {}\tIsr: {}\tElr: N/A\tLastKnownElr: N/A\n",
+                       name.topic, name.partition,
+                       partition.leader == no_node ? "none" : fmt::to_string(partition.leader),
+                       joined(partition.replicas), joined(partition.isr));
+}
+
+std::string kafka_configs_text(const ConfigDescribe& asked, const std::vector<ConfigEntry>& configs) {
+    const std::string_view type = entity_type_of(asked.entity);
+    const bool is_default = asked.entity.name.empty();
+    std::string text =
+        is_default ? "Default configs for brokers in the cluster are:\n"
+                   : fmt::format("{} configs for {} {} are:\n", asked.all ? "All" : "Dynamic", type, asked.entity.name);
+    for (const ConfigEntry& each : configs) {
+        if (!asked.all && !is_default && each.source != type && each.source != "logger") continue;
+        text += fmt::format("  {0}={1} sensitive={2} synonyms={{{3}:{0}={1}}}\n", each.name,
+                            each.value.value_or("null"), each.is_sensitive, kafka_source_of(each.source));
+    }
+    return text;
+}
+
+std::string kafka_altered_text(const ConfigEntity& entity) {
+    if (entity.name.empty()) return "Completed updating default config for brokers in the cluster.\n";
+    return fmt::format("Completed updating config for {} {}.\n", entity_type_of(entity), entity.name);
+}
+
+std::string kafka_group_text(const GroupInfo& group, std::string_view coordinator, const std::vector<LagRow>& rows,
+                             GroupDescribe::View view) {
+    using View = GroupDescribe::View;
+    const Table table = view == View::offsets   ? offsets_table_of(group, rows)
+                        : view == View::members ? members_table_of(group)
+                                                : state_table_of(group, coordinator);
+    return table.empty() ? "" : "\n" + table.text();
+}
+
+std::string kafka_reset_text(const std::string& group, const std::vector<ResetStep>& steps) {
+    Table table({{"GROUP"}, {"TOPIC"}, {"PARTITION"}, {"NEW-OFFSET"}});
+    for (const ResetStep& step : steps)
+        table.add({group, step.partition.topic, std::to_string(step.partition.partition), fmt::to_string(step.offset)});
+    return "\n" + table.text();
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,24 @@
+#pragma once
+// Results in the form of Apache Kafka's tools, which scripts parse. Pure.
+
+#include <string>
+#include <vector>
+
+#include "commands/configs.h"
+#include "groups/lag.h"
+#include "groups/reset.h"
+
+namespace moldau::cli {
+
+std::string kafka_topic_line(const std::string& name, const TopicInfo& topic, const std::vector<ConfigEntry>& configs);
+std::string kafka_partition_line(const TopicPartition& name, const PartitionInfo& partition);
+
+std::string kafka_configs_text(const ConfigDescribe& asked, const std::vector<ConfigEntry>& configs);
+std::string kafka_altered_text(const ConfigEntity& entity);
+
+/// `coordinator`: its id, followed by its address in parentheses.
+std::string kafka_group_text(const GroupInfo& group, std::string_view coordinator, const std::vector<LagRow>& rows,
+                             GroupDescribe::View view);
+std::string kafka_reset_text(const std::string& group, const std::vector<ResetStep>& steps);
+
+}  // namespace moldau::cli

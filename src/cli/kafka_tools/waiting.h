@@ -1,0 +1,14 @@
+#pragma once
+// Apache Kafka's tools wait for brokers and topics, and scripts rely on that. On the command's shard.
+
+#include <moldau/client/session.h>
+
+#include "plans.h"
+
+namespace moldau::cli {
+
+/// Opens the session, trying until its timeout. For a producer or consumer it also has the topic created, if the
+/// brokers do that on demand.
+runtime::Task<Outcome<>> open_like_kafka_tool(Session& session, const Command& command);
+
+}  // namespace moldau::cli

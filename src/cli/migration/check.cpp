@@ -1,0 +1,120 @@
+#include <algorithm>
+#include <cctype>
+
+#include <moldau/base/json.h>
+#include <moldau/client/group_client.h>
+#include <moldau/protocol/messages/describe_configs.h>
+#include <moldau/runtime/endpoint_text.h>
+
+#include "commands/configs.h"
+#include "migration/commands.h"
+#include "migration/findings.h"
+#include "storage/readiness.h"
+
+namespace moldau::cli {
+namespace {
+
+using runtime::Task;
+
+Task<Outcome<>> read_broker_files(Session& session, MigrationFacts& facts) {
+    for (const auto& [id, broker] : facts.cluster.brokers) {
+        const ConfigEntity entity{ConfigEntity::Kind::broker, fmt::to_string(id)};
+        CLI_CO_TRY(entries, co_await fetch_configs(session, entity, {}));
+        if (std::ranges::any_of(entries, [](const auto& each) { return each.name.starts_with("moldau."); })) continue;
+        Properties& file = facts.broker_files[id];
+        for (const ConfigEntry& entry : entries)
+            if (!entry.is_default && entry.value) file[entry.name] = *entry.value;
+    }
+    co_return Outcome<>();
+}
+
+Task<Outcome<std::vector<std::string>>> find_tiered_topics(Session& session, std::vector<std::string> topics) {
+    protocol::DescribeConfigsRequest request;
+    for (const std::string& name : topics) {
+        auto& resource = request.resources.emplace_back();
+        resource.resource_type = static_cast<std::int8_t>(ConfigEntity::Kind::topic);
+        resource.resource_name = protocol::Text::borrow(name);
+        resource.configuration_keys.emplace().emplace_back("remote.storage.enable");
+    }
+    CLI_CO_TRY(answer, co_await session.call(request));
+    std::vector<std::string> tiered;
+    for (const auto& result : answer->results)
+        for (const auto& config : result.configs)
+            if (config.value && config.value->view() == "true") tiered.push_back(result.resource_name.str());
+    co_return tiered;
+}
+
+Task<Outcome<MigrationFacts>> gather_facts(const Context& context) {
+    Session& session = context.session;
+    if (session.is_at_controller())
+        co_return failed(ExitCode::failed, "that is a controller's listener; --bootstrap must name a broker's");
+    MigrationFacts facts;
+    facts.bootstrap_server = to_text(session.bootstrap().front());
+    CLI_CO_TRY(features, co_await fetch_features(session));
+    facts.features = std::move(features);
+    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    facts.cluster = session.cluster();
+    CLI_CO_CHECK(co_await read_broker_files(session, facts));
+    std::vector<std::string> topics;
+    for (const auto& [name, topic] : facts.cluster.topics) topics.push_back(name);
+    CLI_CO_TRY(tiered, co_await find_tiered_topics(session, topics));
+    facts.tiered_topics = std::move(tiered);
+    CLI_CO_TRY(targets, co_await fetch_replication_targets(session, topics));
+    facts.targets = std::move(targets);
+    GroupClient client(session, context.notices());
+    CLI_CO_TRY(groups, co_await client.list({}, {}));
+    for (ListedGroup& group : groups) {
+        for (char& letter : group.type) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+        facts.groups_by_type[group.type].push_back(group.id);
+    }
+    co_return facts;
+}
+
+std::string findings_text(const MigrationFindings& findings) {
+    std::string text = findings.obstacles.empty() ? "No obstacles found.\n" : "Obstacles:\n";
+    for (std::size_t i = 0; i < findings.obstacles.size(); ++i)
+        text += fmt::format("{}. {}\n", i + 1, visible(findings.obstacles[i]));
+    if (!findings.notes.empty()) text += "\nNotes:\n";
+    for (const std::string& note : findings.notes) text += fmt::format("- {}\n", visible(note));
+    return text;
+}
+
+std::string findings_json(const MigrationFindings& findings) {
+    Json json;
+    json.begin_object().key("obstacles").begin_array();
+    for (const std::string& each : findings.obstacles) json.value(each);
+    json.end_array().key("notes").begin_array();
+    for (const std::string& each : findings.notes) json.value(each);
+    return json.end_array().end_object().take() + "\n";
+}
+
+}  // namespace
+
+Outcome<> check_node_files(Environment& environment, MigrateCheck& asked) {
+    for (const std::string& path : asked.configs) {
+        const Outcome<NodeProperties> node = load_node_properties(environment, path);
+        if (!node && node.error().code == ExitCode::not_found) return std::unexpected(node.error());
+        if (!node) {
+            asked.obstacles.push_back(node.error().message);
+            continue;
+        }
+        for (const Step& step : check_readiness(environment.disk(), *node, path).steps)
+            asked.obstacles.push_back(fmt::format("{}: {}{}{}", path, step.reason, step.commands.empty() ? "" : "\n   ",
+                                                  fmt::join(step.commands, "\n   ")));
+    }
+    return {};
+}
+
+CommandTask migrate_check(const Context& context, const MigrateCheck& asked) {
+    const Outcome<MigrationFacts> facts = co_await gather_facts(context);
+    if (!facts) co_return context.report(facts.error());
+    MigrationFindings findings = judge_migration(*facts);
+    findings.obstacles.insert(findings.obstacles.end(), asked.obstacles.begin(), asked.obstacles.end());
+    if (asked.configs.empty())
+        findings.notes.emplace_back(
+            "directories and the files of controllers were not checked; run this command with --config on each node");
+    context.print(context.json() ? findings_json(findings) : findings_text(findings));
+    co_return findings.obstacles.empty() ? ExitCode::ok : ExitCode::failed;
+}
+
+}  // namespace moldau::cli

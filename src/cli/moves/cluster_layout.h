@@ -1,0 +1,30 @@
+#pragma once
+// Reads the layout of a cluster and its running moves. On the command's shard.
+
+#include <moldau/client/session.h>
+
+#include "balance/layout.h"
+
+namespace moldau::cli {
+
+struct ClusterLayout {
+    Layout layout;
+    Moves running;
+};
+
+runtime::Task<Outcome<ClusterLayout>> fetch_layout(Session& session);
+
+/// Returns them without sizes.
+runtime::Task<Outcome<Moves>> fetch_running_moves(Session& session);
+
+struct BrokerStorage {
+    std::map<TopicPartition, std::int64_t> sizes;
+    std::int64_t room_bytes = 0;  ///< free space above a reserve
+    bool is_cordoned = false;
+};
+
+/// `partitions`: those whose sizes are wanted; null for all.
+runtime::Task<Outcome<BrokerStorage>> fetch_storage(Session& session, NodeId broker,
+                                                    const TopicPartitionSet* partitions);
+
+}  // namespace moldau::cli

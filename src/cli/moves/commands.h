@@ -1,0 +1,23 @@
+#pragma once
+// The commands that move replicas and leaders.
+
+#include "commands/commands.h"
+
+namespace moldau::cli {
+
+using MoveTask = runtime::Task<Outcome<>>;
+
+// partition_commands.cpp
+MoveTask run_move_command(const Context& context, const PartitionMove& asked);
+MoveTask run_move_command(const Context& context, const PartitionMoves& asked);
+MoveTask run_move_command(const Context& context, const PartitionCancel& asked);
+MoveTask run_move_command(const Context& context, const PartitionElect& asked);
+
+// planned_commands.cpp
+MoveTask run_move_command(const Context& context, const ClusterBalance& asked);
+MoveTask run_move_command(const Context& context, const ClusterDecommission& asked);
+MoveTask run_move_command(const Context& context, const TopicReplication& asked);
+
+CommandTask move_command(const Context& context, const MoveCommand& asked);
+
+}  // namespace moldau::cli

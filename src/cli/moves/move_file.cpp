@@ -1,0 +1,73 @@
+#include "moves/move_file.h"
+
+#include <moldau/base/json.h>
+#include <moldau/base/json_reader.h>
+
+#include "input/encoding.h"
+
+namespace moldau::cli {
+namespace {
+
+bool is_id(const boost::json::value& value) {
+    return value.is_int64() && value.get_int64() >= 0 && value.get_int64() <= INT32_MAX;
+}
+
+const boost::json::array* array_member(const boost::json::value& value, std::string_view name) {
+    const boost::json::value* member = value.is_object() ? value.get_object().if_contains(name) : nullptr;
+    return member == nullptr ? nullptr : member->if_array();
+}
+
+Result<> add_target(const boost::json::value& entry, std::map<TopicPartition, BrokerIds>& targets) {
+    const auto topic = string_member(entry, "topic");
+    const auto index = integer_member(entry, "partition");
+    const boost::json::array* ids = array_member(entry, "replicas");
+    if (!topic || topic->empty()) return fail(Errc::invalid, "\"topic\" must be the name of a topic");
+    if (!index || !is_id(*index)) return fail(Errc::invalid, "\"partition\" must be a number from 0 on");
+    if (ids == nullptr || !std::all_of(ids->begin(), ids->end(), is_id))
+        return fail(Errc::invalid, "\"replicas\" must be a list of broker ids, such as [1,2,3]");
+    if (const boost::json::array* directories = array_member(entry, "log_dirs"))
+        for (const boost::json::value& each : *directories)
+            if (each != "any") return fail(Errc::invalid, "\"log_dirs\" may only hold \"any\"");
+    BrokerIds replicas;
+    for (const boost::json::value& id : *ids) replicas.emplace_back(static_cast<std::int32_t>(id.get_int64()));
+    const TopicPartition name{std::string(*topic), static_cast<std::int32_t>(*index)};
+    if (!targets.emplace(name, std::move(replicas)).second)
+        return fail(Errc::invalid, fmt::format("{} is there twice", to_text(name)));
+    return {};
+}
+
+void write_ids(Json& json, std::string_view name, const BrokerIds& ids) {
+    json.key(name).begin_array();
+    for (const NodeId id : ids) json.value(id.value());
+    json.end_array();
+}
+
+}  // namespace
+
+Result<std::map<TopicPartition, BrokerIds>> parse_move_file(std::string_view text) {
+    MOLDAU_TRY(decoded, utf8_of(text));
+    MOLDAU_TRY(document, parse_json(decoded));
+    const boost::json::array* entries = array_member(document, "partitions");
+    if (entries == nullptr) return fail(Errc::invalid, "it has no list \"partitions\"");
+    if (integer_member(document, "version").value_or(1) != 1) return fail(Errc::invalid, "\"version\" must be 1");
+    std::map<TopicPartition, BrokerIds> targets;
+    for (const boost::json::value& entry : *entries)
+        if (Result<> added = add_target(entry, targets); !added)
+            return std::unexpected(
+                std::move(added).error().within(fmt::format("entry {} of partitions", targets.size() + 1)));
+    return targets;
+}
+
+std::string move_file_of(const Moves& moves) {
+    Json json;
+    json.begin_object().field("version", 1).key("partitions").begin_array();
+    for (const auto& [name, move] : moves) {
+        json.begin_object().field("topic", name.topic).field("partition", name.partition);
+        write_ids(json, "replicas", move.to);
+        write_ids(json, "current_replicas", move.from);
+        json.field("size_bytes", move.size_bytes).end_object();
+    }
+    return json.end_array().end_object().take() + "\n";
+}
+
+}  // namespace moldau::cli

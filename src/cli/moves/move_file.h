@@ -1,0 +1,21 @@
+#pragma once
+// The JSON file of kafka-reassign-partitions. Pure.
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include <moldau/base/result.h>
+
+#include "balance/layout.h"
+
+namespace moldau::cli {
+
+/// Reads {"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2]}]} in UTF-8 or UTF-16.
+/// Errc::invalid names the line or the entry.
+Result<std::map<TopicPartition, BrokerIds>> parse_move_file(std::string_view text);
+
+/// Returns such a file. Each entry also has `current_replicas` and `size_bytes`, which readers ignore.
+std::string move_file_of(const Moves& moves);
+
+}  // namespace moldau::cli

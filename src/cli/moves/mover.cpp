@@ -1,0 +1,226 @@
+#include "moves/mover.h"
+
+#include <algorithm>
+#include <deque>
+
+#include "moves/move_file.h"
+#include "moves/plan_text.h"
+#include "moves/requests.h"
+#include "moves/throttle.h"
+
+namespace moldau::cli {
+
+using protocol::ErrorCode;
+using runtime::Task;
+
+namespace {
+
+constexpr runtime::Duration first_poll_interval = std::chrono::milliseconds(100);
+constexpr runtime::Duration last_poll_interval = std::chrono::seconds(2);
+/// Between lines of progress where standard error is no terminal.
+constexpr runtime::Duration log_interval = std::chrono::seconds(10);
+/// Longer than the window of a throttle, which copies in bursts.
+constexpr runtime::Duration rate_window = std::chrono::seconds(60);
+constexpr runtime::Duration min_rate_window = std::chrono::seconds(3);
+constexpr std::string_view continuation =
+    "The moves go on, with their throttle. To finish, run the command again or 'moldau partition moves --wait'; "
+    "'moldau partition cancel --all' takes them back";
+
+/// Follows moves and reports their progress on standard error.
+class MoveWatch {
+ public:
+    MoveWatch(const Context& context, const Moves& moves)
+        : context_(context), shard_(context.world.shard), moves_(moves), interrupt_(shard_), shown_at_(shard_.now()) {
+        context_.world.on_interrupt([this] {
+            is_interrupted_ = true;
+            interrupt_.notify_all();
+        });
+    }
+    ~MoveWatch() {
+        context_.world.on_interrupt({});
+        if (has_open_line_) context_.world.terminal.write_error("\r\x1b[K");
+    }
+    MoveWatch(const MoveWatch&) = delete;
+    MoveWatch& operator=(const MoveWatch&) = delete;
+
+    // Brokers and controllers may restart meanwhile, so only failures that last for the whole timeout count.
+    Task<Outcome<>> wait() {
+        runtime::TimePoint deadline = context_.session.deadline();
+        for (auto interval = first_poll_interval;; interval = std::min(2 * interval, last_poll_interval)) {
+            const Outcome<bool> is_done = co_await poll();
+            if (is_done && *is_done) co_return Outcome<>();
+            if (is_done) deadline = context_.session.deadline();
+            if (!is_done && (shard_.now() >= deadline || is_done.error().code == ExitCode::denied))
+                co_return failed(is_done.error().code, fmt::format("{}. {}", is_done.error().message, continuation));
+            if (!is_interrupted_) static_cast<void>(co_await interrupt_.wait(runtime::after(shard_.now(), interval)));
+            if (is_interrupted_) co_return failed(ExitCode::failed, fmt::format("interrupted. {}", continuation));
+        }
+    }
+
+ private:
+    Task<Outcome<bool>> poll() {
+        CLI_CO_TRY(running, co_await fetch_running_moves(context_.session));
+        std::erase_if(running, [this](const auto& each) { return !moves_.contains(each.first); });
+        if (running.empty()) co_return true;
+        CLI_CO_TRY(missing, co_await fetch_missing_bytes(context_.session, running));
+        MoveProgress progress{.moves = moves_.size(), .running = running.size()};
+        std::set<NodeId> stopped;
+        for (const auto& [name, move] : running) {
+            progress.missing_bytes += missing[name];
+            for (const NodeId id : move.added())
+                if (!context_.session.cluster().brokers.contains(id)) stopped.insert(id);
+        }
+        progress.stopped.assign(stopped.begin(), stopped.end());
+        progress.bytes_per_second = measure_rate(progress.missing_bytes);
+        show(progress);
+        co_return false;
+    }
+
+    std::int64_t measure_rate(std::int64_t missing_bytes) {
+        const runtime::TimePoint now = shard_.now();
+        samples_.emplace_back(now, missing_bytes);
+        while (now - samples_.front().first > rate_window) samples_.pop_front();
+        const auto [then, missing_then] = samples_.front();
+        if (now - then < min_rate_window) return 0;
+        return (missing_then - missing_bytes) * 1000 / ((now - then) / std::chrono::milliseconds(1));
+    }
+
+    void show(const MoveProgress& progress) {
+        Terminal& terminal = context_.world.terminal;
+        if (terminal.error_is_terminal()) {
+            terminal.write_error("\r\x1b[K" + progress_text(progress));
+            has_open_line_ = true;
+        } else if (shard_.now() - shown_at_ >= log_interval) {
+            context_.note("{}", progress_text(progress));
+            shown_at_ = shard_.now();
+        }
+    }
+
+    const Context& context_;
+    runtime::Shard& shard_;
+    const Moves& moves_;
+    runtime::Signal interrupt_;
+    bool is_interrupted_ = false;
+    bool has_open_line_ = false;
+    runtime::TimePoint shown_at_;
+    std::deque<std::pair<runtime::TimePoint, std::int64_t>> samples_;
+};
+
+std::vector<std::string> moved_topics(const Moves& moves) {
+    std::vector<std::string> topics;
+    for (const auto& [name, move] : moves)
+        if (topics.empty() || topics.back() != name.topic) topics.push_back(name.topic);
+    return topics;
+}
+
+const PartitionInfo* find_info(const Session& session, const TopicPartition& name) {
+    const TopicInfo* topic = session.topic(name.topic);
+    if (topic == nullptr) return nullptr;
+    const auto found = topic->partitions.find(name.partition);
+    return found == topic->partitions.end() ? nullptr : &found->second;
+}
+
+/// Returns the partitions whose replicas differ from the plan, after the metadata has had time to follow.
+Task<Outcome<TopicPartitionSet>> find_diverted(Session& session, const Moves& moves) {
+    const runtime::TimePoint deadline = runtime::after(session.shard().now(), std::chrono::seconds(5));
+    while (true) {
+        CLI_CO_CHECK(co_await session.refresh(moved_topics(moves)));
+        TopicPartitionSet diverted;
+        for (const auto& [name, move] : moves)
+            if (const PartitionInfo* info = find_info(session, name); info != nullptr && info->replicas != move.to)
+                diverted.insert(name);
+        if (diverted.empty() || session.shard().now() >= deadline) co_return diverted;
+        co_await runtime::sleep_until(session.shard(), runtime::after(session.shard().now(), first_poll_interval));
+    }
+}
+
+}  // namespace
+
+Moves with_running(Moves planned, const Moves& running) {
+    for (const auto& [name, move] : running) planned.try_emplace(name, move).first->second.from = move.from;
+    return planned;
+}
+
+void print_result(const Context& context, const std::string& line) {
+    context.json() ? context.note("{}", line) : context.print(line + "\n");
+}
+
+void show_plan(const Context& context, const ClusterLayout& cluster, const Moves& planned, const MoveOptions& options,
+               const std::string& effects) {
+    const Moves moves = with_running(planned, cluster.running);
+    context.print(context.json() ? move_file_of(moves) : plan_text(cluster.layout, moves));
+    if (!cluster.running.empty())
+        print_result(context, fmt::format("Moves that are running already: {}.", cluster.running.size()));
+    if (!effects.empty()) print_result(context, effects);
+    if (!options.execute && (!planned.empty() || !effects.empty()))
+        context.note("moldau: nothing was changed; --execute carries out the plan");
+}
+
+Task<Outcome<>> execute_moves(const Context& context, const ClusterLayout& cluster, const Moves& planned,
+                              const MoveOptions& options) {
+    Session& session = context.session;
+    Moves moves = with_running(planned, cluster.running);
+    if (options.throttle_bytes) CLI_CO_CHECK(co_await throttle_moves(session, moves, *options.throttle_bytes));
+    Outcome<PartitionRefusals> refusals = co_await change_moves(session, planned, MoveChange::start);
+    if (!refusals) {
+        static_cast<void>(co_await remove_throttles(session, moves));  // running moves keep theirs
+        co_return std::unexpected(std::move(refusals).error());
+    }
+    for (const auto& [name, refusal] : *refusals) moves.erase(name);
+    if (options.waits) {
+        CLI_CO_CHECK(co_await finish_moves(context, moves));
+    } else if (!moves.empty()) {
+        print_result(context,
+                     "The moves have started. 'moldau partition moves --wait' follows them, removes their throttle "
+                     "and elects the new leaders.");
+    }
+    if (refusals->empty()) co_return Outcome<>();
+    const Failure& first = refusals->begin()->second.failure;
+    co_return failed(first.code,
+                     fmt::format("{} moves were rejected; the first is {}", refusals->size(), first.message));
+}
+
+Task<Outcome<>> finish_moves(const Context& context, const Moves& moves) {
+    Session& session = context.session;
+    if (!moves.empty()) {
+        MoveWatch watch(context, moves);
+        CLI_CO_CHECK(co_await watch.wait());
+    }
+    CLI_CO_TRY(diverted, co_await find_diverted(session, moves));
+    TopicPartitionSet misled;
+    for (const auto& [name, move] : moves)
+        if (find_info(session, name) != nullptr && session.leader_of(name.topic, name.partition) != move.to.front())
+            misled.insert(name);
+    CLI_CO_TRY(was_throttled, co_await remove_throttles(session, moves));
+    // A preferred leader that is not in sync now is elected later by the controller.
+    CLI_CO_CHECK(co_await elect_leaders(session, misled, Election::preferred));
+    if (!moves.empty()) print_result(context, fmt::format("Moves completed: {}.", moves.size() - diverted.size()));
+    if (was_throttled) print_result(context, "Removed the throttle.");
+    if (diverted.empty()) co_return Outcome<>();
+    co_return failed(ExitCode::failed, fmt::format("{} moves were cancelled or changed meanwhile, among them {}",
+                                                   diverted.size(), to_text(*diverted.begin())));
+}
+
+Task<Outcome<std::map<TopicPartition, std::int64_t>>> fetch_missing_bytes(Session& session, const Moves& running) {
+    CLI_CO_CHECK(co_await session.refresh(moved_topics(running)));
+    std::map<NodeId, TopicPartitionSet> wanted;
+    for (const auto& [name, move] : running) {
+        wanted[session.leader_of(name.topic, name.partition)].insert(name);
+        for (const NodeId id : move.added()) wanted[id].insert(name);
+    }
+    std::map<NodeId, BrokerStorage> storages;
+    for (const auto& [id, names] : wanted) {
+        if (!session.cluster().brokers.contains(id)) continue;
+        CLI_CO_TRY(storage, co_await fetch_storage(session, id, &names));
+        storages[id] = std::move(storage);
+    }
+    std::map<TopicPartition, std::int64_t> missing;
+    for (const auto& [name, move] : running) {
+        const std::int64_t size = storages[session.leader_of(name.topic, name.partition)].sizes[name];
+        for (const NodeId id : move.added())
+            missing[name] += std::max<std::int64_t>(size - storages[id].sizes[name], 0);
+    }
+    co_return missing;
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,136 @@
+// `moldau partition`: moves and elections that the user spells out.
+
+#include <algorithm>
+
+#include <moldau/base/json.h>
+
+#include "balance/planner.h"
+#include "moves/commands.h"
+#include "moves/move_file.h"
+#include "moves/mover.h"
+#include "moves/requests.h"
+#include "moves/throttle.h"
+#include "output/progress.h"
+#include "output/table.h"
+#include "topics/selection.h"
+
+namespace moldau::cli {
+
+using protocol::ErrorCode;
+using runtime::Task;
+
+namespace {
+
+using Targets = std::map<TopicPartition, BrokerIds>;
+
+Task<Outcome<Targets>> read_targets(OnlineWorld& world, std::string path) {
+    constexpr std::uint64_t max_file_bytes = std::uint64_t{256} << 20;
+    const Result<Bytes> content = co_await runtime::run_blocking(world.disk, world.shard, [&disk = world.disk, path] {
+        return runtime::read_whole(disk, path, max_file_bytes);
+    });
+    if (!content) co_return std::unexpected(failure_of(content.error()));
+    auto targets = parse_move_file(text_of(*content));
+    if (!targets) co_return std::unexpected(failure_of(std::move(targets).error().within(path)));
+    co_return std::move(*targets);
+}
+
+Task<Outcome<Targets>> find_targets(const Context& context, const PartitionMove& asked, const Layout& layout) {
+    if (!asked.file.empty()) co_return co_await read_targets(context.world, asked.file);
+    CLI_CO_TRY(names, co_await find_partitions(context.session, asked.filters, InternalTopics::included));
+    Targets targets;
+    for (const TopicPartition& name : names) {
+        const LayoutPartition* partition = layout.find(name);
+        BrokerIds& replicas = targets[name] = asked.replicas;
+        if (partition == nullptr || !replicas.empty()) continue;
+        replicas = partition->replicas;
+        std::ranges::replace(replicas, asked.from, asked.to);
+    }
+    co_return targets;
+}
+
+/// Reports the refusals other than `ignored`, and fails if there are any.
+Outcome<> report_refusals(const Context& context, const PartitionRefusals& refusals, ErrorCode ignored) {
+    std::size_t count = 0;
+    ExitCode code = ExitCode::ok;
+    for (const auto& [name, refusal] : refusals) {
+        if (refusal.error == ignored) continue;
+        code = first_failure(code, context.report(refusal.failure));
+        ++count;
+    }
+    if (count == 0) return {};
+    return failed(code, fmt::format("partitions that were left unchanged: {}", count));
+}
+
+void print_changed(const Context& context, std::string_view label, const TopicPartitionSet& partitions) {
+    Json json;
+    json.begin_array();
+    for (const auto& [topic, index] : partitions)
+        json.begin_object().field("topic", topic).field("partition", index).end_object();
+    context.print(context.json() ? json.end_array().take() + "\n" : fmt::format("{}: {}.\n", label, partitions.size()));
+}
+
+}  // namespace
+
+MoveTask run_move_command(const Context& context, const PartitionMove& asked) {
+    CLI_CO_TRY(cluster, co_await fetch_layout(context.session));
+    CLI_CO_TRY(targets, co_await find_targets(context, asked, cluster.layout));
+    Moves moves;
+    for (const auto& [name, replicas] : targets) {
+        const LayoutPartition* partition = cluster.layout.find(name);
+        if (partition == nullptr) co_return failed(ExitCode::not_found, fmt::format("there is no {}", to_text(name)));
+        if (replicas != partition->replicas) moves[name] = {partition->replicas, replicas, partition->size_bytes};
+    }
+    if (const Result<> checked = check_moves(cluster.layout, moves); !checked)
+        co_return failed(ExitCode::failed, checked.error().message);
+    show_plan(context, cluster, moves, asked.options);
+    if (!asked.options.execute) co_return Outcome<>();
+    co_return co_await execute_moves(context, cluster, moves, asked.options);
+}
+
+MoveTask run_move_command(const Context& context, const PartitionMoves& asked) {
+    CLI_CO_TRY(cluster, co_await fetch_layout(context.session));
+    const Moves& running = cluster.running;
+    CLI_CO_TRY(missing, co_await fetch_missing_bytes(context.session, running));
+    Table table({{"TOPIC"},
+                 {"PARTITION", Align::right},
+                 {"FROM"},
+                 {"TO"},
+                 {"SIZE", Align::right},
+                 {"STILL TO COPY", Align::right}});
+    for (const auto& [name, move] : running)
+        table.add({name.topic, std::to_string(name.partition), joined(move.from), joined(move.to),
+                   size_text(move.size_bytes), size_text(missing[name])});
+    if (running.empty()) context.note("moldau: no partition is moving");
+    context.print(context.json() ? move_file_of(running) : table.empty() ? "" : table.text());
+    if (!asked.waits) co_return Outcome<>();
+    co_return co_await finish_moves(context, running);
+}
+
+MoveTask run_move_command(const Context& context, const PartitionCancel& asked) {
+    CLI_CO_TRY(names, co_await find_partitions(context.session, asked.filters, InternalTopics::included));
+    CLI_CO_TRY(moves, co_await fetch_running_moves(context.session));
+    std::erase_if(moves, [&names](const auto& each) { return !names.contains(each.first); });
+    CLI_CO_TRY(refusals, co_await change_moves(context.session, moves, MoveChange::cancel));
+    std::erase_if(names, [&](const auto& name) { return !moves.contains(name) || refusals.contains(name); });
+    print_changed(context, "Moves cancelled", names);
+    CLI_CO_TRY(was_throttled, co_await remove_throttles(context.session, moves));
+    if (was_throttled) print_result(context, "Removed the throttle.");
+    co_return report_refusals(context, refusals, ErrorCode::no_reassignment_in_progress);
+}
+
+MoveTask run_move_command(const Context& context, const PartitionElect& asked) {
+    CLI_CO_TRY(names, co_await find_partitions(context.session, asked.filters, InternalTopics::included));
+    CLI_CO_TRY(refusals, co_await elect_leaders(context.session, names,
+                                                asked.is_unclean ? Election::unclean : Election::preferred));
+    std::erase_if(names, [&refusals](const auto& name) { return refusals.contains(name); });
+    print_changed(context, "Leaders elected", names);
+    co_return report_refusals(context, refusals, ErrorCode::election_not_needed);
+}
+
+CommandTask move_command(const Context& context, const MoveCommand& asked) {
+    const Outcome<> done =
+        co_await std::visit([&context](const auto& each) { return run_move_command(context, each); }, asked);
+    co_return done ? ExitCode::ok : context.report(done.error());
+}
+
+}  // namespace moldau::cli

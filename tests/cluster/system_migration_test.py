@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+"""Clusters of Apache Kafka move to Moldau and back, node by node, by the steps of docs/MIGRATION.md.
+
+Meanwhile an idempotent producer, transactional copiers and groups of both protocols run. MOLDAU_KILLS sets the number
+of kill -9 while the cluster is mixed.
+"""
+
+import json
+import os
+import unittest.mock
+
+import rig
+
+# isort: split
+import exactly_once_test
+import moldau_broker
+import processes
+import secured
+import verifiable
+from cluster import Cluster, KafkaProgram, MoldauProgram
+
+KILLS = int(os.environ.get("MOLDAU_KILLS", "10"))
+NUMBERS = "numbers"
+
+
+def secure(cluster):
+    """Puts nodes and load on SASL_SSL with ACLs. The test itself observes through the plaintext listener."""
+    authority = secured.Authority(cluster.directory)
+    users = secured.plain_users(admin="secret", load="password")
+    shared = {
+        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SECURE:SASL_SSL,CONTROLLER:SASL_SSL",
+        "sasl.enabled.mechanisms": "PLAIN",
+        "sasl.mechanism.inter.broker.protocol": "PLAIN",
+        "sasl.mechanism.controller.protocol": "PLAIN",
+        "listener.name.secure.plain.sasl.jaas.config": users,
+        "listener.name.controller.plain.sasl.jaas.config": users,
+        "ssl.keystore.type": "PEM",
+        "ssl.keystore.location": authority.issue("node"),
+        "ssl.truststore.type": "PEM",
+        "ssl.truststore.location": authority.certificate,
+        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "super.users": "User:admin;User:ANONYMOUS",
+    }
+    addresses = []
+    for node in cluster.nodes:
+        node.own_settings = dict(shared)
+        if node.is_broker:
+            addresses.append(f"{node.host}:{processes.free_ports(1)[0]}")
+            listeners = f"PLAINTEXT://{node.host}:{node.port},SECURE://{addresses[-1]}"
+            node.own_settings |= {"listeners": listeners, "advertised.listeners": listeners}
+            node.own_settings["inter.broker.listener.name"] = "SECURE"
+    login = "security.protocol=sasl_ssl sasl.mechanisms=PLAIN sasl.username=load sasl.password=password"
+    return ",".join(addresses), f"{login} ssl.ca.location={authority.certificate}"
+
+
+class MigrationTest(rig.FaultTest):
+    def moldau(self, *words):
+        return moldau_broker.run(*map(str, words), "--bootstrap", self.admin_bootstrap, timeout_s=300).stdout
+
+    def wait_until_it_may_stop(self, node):
+        return json.loads(self.moldau("migrate", "status", "--node", node.id, "--wait", "4m", "-o", "json"))
+
+    def restart(self, node, end, program):
+        self.wait_until_it_may_stop(node)
+        end()
+        node.program = program
+        node.start()
+        node.wait_for_log(moldau_broker.START_LINE if isinstance(program, MoldauProgram) else "Kafka Server started")
+        self.wait_until_it_may_stop(node)
+        for load in self.loads:
+            load.wait_for_progress()
+        print(f"node {node.id} runs {type(program).__name__}", flush=True)
+
+    def swap_all(self, cluster, program, name, kills=0):
+        draw = rig.random_from_seed()
+        for node in reversed(cluster.nodes):
+            self.restart(node, node.stop, program)
+            for _ in range(kills // (len(cluster.nodes) - 1) if node is not cluster.nodes[0] else 0):
+                victim = draw.choice(cluster.nodes)
+                self.restart(victim, victim.kill, victim.program)
+        shown = {each["runs"] for each in self.wait_until_it_may_stop(cluster.nodes[0]) if "broker" in each["roles"]}
+        self.assertEqual(shown, {name})
+
+    def migrate(self, cluster, kills=0, protocol="consumer", load_bootstrap=None, load_settings=""):
+        kafka = cluster.nodes[0].program
+        self.admin_bootstrap = cluster.bootstrap
+        for topic in (rig.TOPIC, exactly_once_test.COPY, NUMBERS):
+            cluster.create_topic(topic, rig.PARTITIONS)
+        java_producer = verifiable.Producer(cluster, NUMBERS)
+        java_consumer = verifiable.Consumer(cluster, NUMBERS, protocol=protocol)
+        if load_bootstrap:
+            rights = ("--producer", "--consumer", "--topic", "*", "--group", "*", "--transactional-id", "*")
+            self.moldau("acl", "grant", "load", *rights)
+            cluster.bootstrap = load_bootstrap
+        self.enterContext(unittest.mock.patch.dict(os.environ, CLUSTER_LOAD_SETTINGS=load_settings))
+        producer, group = rig.Load(cluster, "produce"), rig.Load(cluster, "consume", group="readers")
+        copiers = exactly_once_test.Copiers(cluster)
+        self.loads = (producer, group, copiers)
+        copiers.wait_for_progress()
+        files = [word for node in cluster.nodes for word in ("--config", node.properties)]
+        self.assertIn("No obstacles", self.moldau("migrate", "check", *files))
+
+        self.swap_all(cluster, MoldauProgram(), "Moldau", kills)
+        self.swap_all(cluster, kafka, "Apache Kafka")
+
+        java_producer.stop()
+        java_consumer.wait_for(java_producer.acknowledged)
+        java_consumer.stop()
+        self.assertFalse(java_producer.errors)
+        self.assertEqual(len(java_consumer.records), len(java_producer.acknowledged))
+        written, read = producer.finish(), group.finish()
+        self.check_records(written)
+        self.check_offsets(read, cluster)
+        exactly_once_test.ExactlyOnceTest.check_copies(self, written, read, (cluster, copiers))
+        self.check_replicas(cluster)
+        print(f"{written['acknowledged']} records and copies, {len(java_consumer.records)} of Java's clients")
+
+    def test_default_cluster_with_kills_while_it_is_mixed(self):
+        with Cluster(program=KafkaProgram(), overrides=rig.SHORT_SESSIONS) as cluster:
+            self.migrate(cluster, KILLS)
+
+    def test_secured_cluster_with_separate_controllers(self):
+        cluster = Cluster(["controller"] * 3 + ["broker"] * 3, program=KafkaProgram())
+        load_bootstrap, load_settings = secure(cluster)
+        with cluster:
+            self.migrate(cluster, load_bootstrap=load_bootstrap, load_settings=load_settings)
+
+    def test_kafka_3_9(self):
+        with Cluster(program=KafkaProgram(version="3.9.1")) as cluster:
+            self.migrate(cluster, protocol="classic")
+
+
+if __name__ == "__main__":
+    rig.main()
