@@ -1,0 +1,6 @@
+apiVersion: v2
+name: moldau
+description: A cluster of Moldau, the Kafka-compatible event-streaming broker
+type: application
+version: 0.1.0
+appVersion: "0.2.0"
