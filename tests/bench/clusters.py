@@ -59,7 +59,10 @@ def measure(table, names, rounds, directory, page_cache=None, quick=False):
         for name in names:
             running.append(ClusterContestant(name, directory))
             running[-1].cluster.start()
-            produce(running[-1], max(count // 3, 10))
+            if name == "kafka":
+                work.repeat_until_flat(lambda: produce(running[-1], max(count // 3, 10))[0])
+            else:
+                produce(running[-1], max(count // 3, 10))
         results = {each.name: [] for each in running}
         without_sync = {each.name: [] for each in running}
         for _ in range(rounds):

@@ -14,8 +14,6 @@ ROW = "keyed"  # measured only if it is named
 PARTITIONS = (300, 3_000)
 STEADY_RATE = 2_000
 ROUND_S = 10
-# A broker is warm once a round is less than so much faster than the best one before it, twice in a row.
-WARM_GAIN, MAX_WARM_UP_ROUNDS = 1.05, 20
 SLOW_SYNC = work.LOAD.with_name("libslow_sync.so")
 
 
@@ -63,13 +61,7 @@ class Racer:
         }
 
     def warm_up(self, seconds):
-        best, flat_rounds = 0, 0
-        for _ in range(MAX_WARM_UP_ROUNDS):
-            rate = self.run(seconds)["records/s"]
-            flat_rounds = flat_rounds + 1 if rate < best * WARM_GAIN else 0
-            best = max(best, rate)
-            if flat_rounds == 2:
-                return
+        work.repeat_until_flat(lambda: self.run(seconds)["records/s"])
 
     def check_nobody_was_fenced(self):
         fenced = [line for node in self.cluster.nodes for line in node.server.lines() if "sent no heartbeat" in line]

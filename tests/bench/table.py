@@ -52,14 +52,16 @@ class Table:
             name = ""
 
     def write(self, document, section):
-        """Puts itself between the section's two comments in the document, which are there."""
+        """Puts its rows between the section's two comments in the document. They replace those of the same name."""
         begin, end = (f"<!-- {which} of the {section} table, written by ./dev bench -->\n" for which in ("begin", "end"))
         text = document.read_text()
         before, _, rest = text.partition(begin)
-        _, found, after = rest.partition(end)
+        old, found, after = rest.partition(end)
         if not found:
             raise ValueError(f"{document} has no place for the {section} table: {begin.strip()}")
-        document.write_text(before + begin + markdown(self.rows) + end + after)
+        lines = {line.split("|")[1]: line for line in (old + markdown(self.rows)).splitlines(keepends=True)}
+        document.write_text(before + begin + "".join(lines.values()) + end + after)
+        self.rows = []
 
 
 def ratio(figure, reference):

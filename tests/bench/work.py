@@ -18,6 +18,7 @@ LOAD_TIMEOUT_S = 300
 TOPIC = "bench"
 # What is read is read so often in a round: a reading is short.
 READINGS = 3
+WARM_GAIN, MAX_WARM_UP_ROUNDS = 1.05, 20
 PRODUCER_PERF, CONSUMER_PERF = "org.apache.kafka.tools.ProducerPerformance", "org.apache.kafka.tools.ConsumerPerformance"
 
 
@@ -49,7 +50,7 @@ ROWS = [
     Row("fetch 1 KiB, cold", "cold-fetch", 1_000_000, 1024, BANDWIDTH, 4),
     Row("Java's consumer, 1 KiB, hot", "java-fetch", 1_000_000, 1024, BANDWIDTH, 4),
     Row("acks=all, one in flight", "lone", 5_000, 1024, ("p50 us",), 1, {"acks": "all", "producers": 1}, ACKED),
-    Row("acks=all, one in each of 32 producers", "lone", 2_000, 1024, RATE, 8, {"acks": "all", "producers": 32}, ACKED),
+    Row("acks=all, one in each of 32 producers", "lone", 2_000, 1024, (*RATE, "p99 us"), 8, {"acks": "all", "producers": 32}, ACKED),
     Row("transactions of one producer", "transactions", 500, 100, TRANSACTIONS, 1, {"producers": 1}, ACKED),
     Row("transactions of 32 producers", "transactions", 100, 100, TRANSACTIONS, 8, {"producers": 32}, ACKED),
     Row("end to end, 1,000 records/s", "latency", 8_000, 100, LATENCY, 1, {"rate": 1000}),
@@ -145,6 +146,31 @@ def measure(row, contestant, count):
         group_round.wait_until(lambda: not any(contestant.broker.data.glob(f"{TOPIC}-*")), f"{contestant.name}: the topic's directories stay")
     moved = sum(each["bytes"] for each in done) / 1e9
     return [statistics.median(value_of(unit, each) for each in done) for unit in row.units], cpu / moved if moved else None
+
+
+def repeat_until_flat(measure_speed):
+    """Calls the function until its result has not gained 5 % on the best one twice in a row."""
+    best, flat_rounds = 0, 0
+    for _ in range(MAX_WARM_UP_ROUNDS):
+        speed = measure_speed()
+        flat_rounds = flat_rounds + 1 if speed < best * WARM_GAIN else 0
+        best = max(best, speed)
+        if flat_rounds == 2:
+            return
+
+
+def warm_up(row, contestant, count):
+    """Runs rounds until the JVM has stopped gaining. Moldau, and work at a fixed pace, get one round."""
+
+    def measure_speed():
+        value = measure(row, contestant, count)[0][0]
+        return value if row.units[0].endswith("/s") else 1 / value
+
+    is_paced = row.command in ("latency", "consumer-group") or row.options.get("max_wait_ms")
+    if contestant.name.startswith("kafka") and not is_paced:
+        repeat_until_flat(measure_speed)
+    else:
+        measure_speed()
 
 
 def measure_polls(row, contestant, shape):

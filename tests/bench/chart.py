@@ -1,0 +1,72 @@
+#!/usr/bin/env python3
+"""Draws the chart at the top of docs/BENCHMARKS.md from the ratios in its tables."""
+
+import math
+import pathlib
+import re
+from xml.sax.saxutils import escape
+
+# Table, row, label, and whether a higher figure is better.
+BARS = (
+    ("keyed", "300 partitions: 1,000 in flight", "3 nodes: Java's default producer, 300 partitions", True),
+    ("cluster", "3 nodes: produce 1 KiB, acks=all", "3 nodes: produce 1 KiB, acks=all", True),
+    ("cluster", "3 nodes: others lead after a broker fell silent", "3 nodes: failover from a silent broker", False),
+    ("cluster", "3 nodes: others lead after kill -9", "3 nodes: failover after kill -9", False),
+    ("keyed", "steady: disk", "3 nodes: disk writes at 2,000 records/s", False),
+    ("pinned", "produce 1 KiB, acks=1", "produce 1 KiB, acks=1", True),
+    ("pinned", "produce keyed 200 B, 50 producers", "produce with keys, 50 producers", True),
+    ("pinned", "acks=all, one in each of 32 producers, records/s", "acks=all, single records of 32 producers", True),
+    ("pinned", "acks=all, one in flight", "acks=all, latency of a single record", False),
+    ("pinned", "fetch 1 KiB, hot", "fetch from memory", True),
+    ("pinned", "fetch 1 KiB, cold", "fetch from disk", True),
+    ("pinned", "end to end, 5,000 records/s, p99", "end-to-end latency at 5,000 records/s, p99", False),
+    ("pinned", "resident, idle", "idle memory", False),
+)
+WIDTH, AXIS_X, TOP, ROW_HEIGHT, PIXELS_PER_DOUBLING = 860, 580, 56, 24, 40
+TIMES = "\N{MULTIPLICATION SIGN}"
+BETTER, WORSE = "#1b7f5c", "#c2571a"
+
+
+def read_ratio(text, section, row):
+    """Returns Moldau's figure divided by Kafka's, or None if the table lacks the row."""
+    table = re.search(f"begin of the {section} table(.*?)end of the", text, re.DOTALL).group(1)
+    for line in table.splitlines():
+        cells = [cell.strip() for cell in line.split("|")[1:]]
+        if cells[:1] == [row]:
+            return float(cells[4].removesuffix(TIMES))
+    return None
+
+
+def draw_bar(index, label, advantage):
+    y = TOP + index * ROW_HEIGHT
+    length = abs(math.log2(advantage)) * PIXELS_PER_DOUBLING
+    is_better = advantage >= 1
+    factor = advantage if is_better else 1 / advantage
+    value = f"{factor:.{1 if factor < 10 else 0}f} {TIMES}" + ("" if is_better else " worse")
+    return (
+        f'<text x="12" y="{y + 13}">{escape(label)}</text>\n'
+        f'<rect x="{AXIS_X if is_better else AXIS_X - length:.0f}" y="{y}" width="{length:.0f}" height="17" '
+        f'fill="{BETTER if is_better else WORSE}"/>\n'
+        f'<text x="{AXIS_X + 6 + (length if is_better else 0):.0f}" y="{y + 13}">{value}</text>\n'
+    )
+
+
+def write(document):
+    text = document.read_text()
+    ratios = [(label, read_ratio(text, section, row), is_higher) for section, row, label, is_higher in BARS]
+    bars = [(label, ratio if is_higher else 1 / ratio) for label, ratio, is_higher in ratios if ratio]
+    height = TOP + len(bars) * ROW_HEIGHT + 8
+    document.with_name("benchmarks.svg").write_text(
+        f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" font-family="sans-serif" '
+        f'font-size="13">\n<rect width="100%" height="100%" fill="white"/>\n'
+        '<text x="12" y="24" font-size="15" font-weight="bold">'
+        "Moldau with fsync, compared with Apache Kafka without (logarithmic scale)</text>\n"
+        f'<text x="{AXIS_X - 8}" y="46" text-anchor="end" fill="{WORSE}">Kafka is better</text>\n'
+        f'<text x="{AXIS_X + 8}" y="46" fill="{BETTER}">Moldau is better</text>\n'
+        + "".join(draw_bar(index, *bar) for index, bar in enumerate(bars))
+        + f'<line x1="{AXIS_X}" y1="34" x2="{AXIS_X}" y2="{height - 8}" stroke="black"/>\n</svg>\n'
+    )
+
+
+if __name__ == "__main__":
+    write(pathlib.Path(__file__).resolve().parents[2] / "docs" / "BENCHMARKS.md")
