@@ -153,8 +153,8 @@ protocol::JoinGroupResponse join(Turn& turn, Group& group, const protocol::JoinG
         return join_refusal(refusal.error, request.member_id);
     Subscription subscription = subscription_of(request, *said, caller);
     const bool has_changed = subscription != update.before().subscription;
-    const MemberProgress& progress =
-        update.apply(has_changed ? std::optional(std::move(subscription)) : std::nullopt, said->owned);
+    const auto changed = has_changed ? std::optional(std::move(subscription)) : std::nullopt;
+    const MemberProgress& progress = update.apply(changed, said->owned);
     turn.timers.cancel(join_key(group.id, member_id));
     turn.set_timer(session_key(group.id, member_id), request.session_timeout_ms);
     turn.set_timer(sync_key(group.id, member_id), rebalance_timeout_ms(request));
