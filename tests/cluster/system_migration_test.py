@@ -21,6 +21,7 @@ from cluster import Cluster, KafkaProgram, MoldauProgram
 
 KILLS = int(os.environ.get("MOLDAU_KILLS", "10"))
 NUMBERS = "numbers"
+SETTINGS = {"group.min.session.timeout.ms": 1000}  # for the copiers
 
 
 def secure(cluster):
@@ -116,17 +117,17 @@ class MigrationTest(rig.FaultTest):
         print(f"{written['acknowledged']} records and copies, {len(java_consumer.records)} of Java's clients")
 
     def test_default_cluster_with_kills_while_it_is_mixed(self):
-        with Cluster(program=KafkaProgram(), overrides=rig.SHORT_SESSIONS) as cluster:
+        with Cluster(program=KafkaProgram(), overrides=SETTINGS) as cluster:
             self.migrate(cluster, KILLS)
 
     def test_secured_cluster_with_separate_controllers(self):
-        cluster = Cluster(["controller"] * 3 + ["broker"] * 3, program=KafkaProgram())
+        cluster = Cluster(["controller"] * 3 + ["broker"] * 3, program=KafkaProgram(), overrides=SETTINGS)
         load_bootstrap, load_settings = secure(cluster)
         with cluster:
             self.migrate(cluster, load_bootstrap=load_bootstrap, load_settings=load_settings)
 
     def test_kafka_3_9(self):
-        with Cluster(program=KafkaProgram(version="3.9.1")) as cluster:
+        with Cluster(program=KafkaProgram(version="3.9.1"), overrides=SETTINGS) as cluster:
             self.migrate(cluster, protocol="classic")
 
 

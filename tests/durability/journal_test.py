@@ -60,7 +60,7 @@ class Journal(unittest.TestCase):
         self.assertNotEqual(checked.returncode, 0)
         said = " ".join((checked.stdout + checked.stderr).split())
         self.assertIn(f"{journal}: the group at position 28 is damaged", said)
-        self.assertIn("move both journal files away", said)
+        self.assertIn("move the .moldau-journal-* files away", said)
 
 
 if __name__ == "__main__":

@@ -23,8 +23,8 @@ constexpr runtime::Duration log_interval = std::chrono::seconds(10);
 constexpr runtime::Duration rate_window = std::chrono::seconds(60);
 constexpr runtime::Duration min_rate_window = std::chrono::seconds(3);
 constexpr std::string_view continuation =
-    "The moves go on, with their throttle. To finish, run the command again or 'moldau partition moves --wait'; "
-    "'moldau partition cancel --all' takes them back";
+    "The moves go on, with their throttle. Run the command again to finish; 'moldau partition cancel --all' takes them "
+    "back";
 
 /// Follows moves and reports their progress on standard error.
 class MoveWatch {

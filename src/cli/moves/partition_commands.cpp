@@ -124,6 +124,11 @@ MoveTask run_move_command(const Context& context, const PartitionElect& asked) {
                                                 asked.is_unclean ? Election::unclean : Election::preferred));
     std::erase_if(names, [&refusals](const auto& name) { return refusals.contains(name); });
     print_changed(context, "Leaders elected", names);
+    const auto needless = std::ranges::count_if(
+        refusals, [](const auto& each) { return each.second.error == ErrorCode::election_not_needed; });
+    if (needless > 0)
+        print_result(context, fmt::format("Partitions that had {} leader already: {}.",
+                                          asked.is_unclean ? "a" : "their preferred", needless));
     co_return report_refusals(context, refusals, ErrorCode::election_not_needed);
 }
 

@@ -43,8 +43,9 @@ struct LoadedJournal {
 std::unexpected<Error> journal_damage(const std::string& path, const Error& error) {
     if (error.code != Errc::corrupt) return std::unexpected(Error(error).within(path));
     return fail(Errc::corrupt,
-                fmt::format("{}: {}, so acknowledged records may be lost. To go on without them, move both journal "
-                            "files away; in a cluster, also run 'moldau storage declare-restored'",
+                fmt::format("{}: {}, so acknowledged records may be lost. To go on without them, move the "
+                            ".moldau-journal-* files away; after a power cut also replication-offset-checkpoint. In a "
+                            "cluster, also run 'moldau storage declare-restored'",
                             path, error.message));
 }
 
