@@ -7,11 +7,13 @@ of kill -9 while the cluster is mixed.
 
 import json
 import os
+import socket
 import unittest.mock
 
 import rig
 
 # isort: split
+import apache_kafka
 import exactly_once_test
 import moldau_broker
 import processes
@@ -22,6 +24,11 @@ from cluster import Cluster, KafkaProgram, MoldauProgram
 KILLS = int(os.environ.get("MOLDAU_KILLS", "10"))
 NUMBERS = "numbers"
 SETTINGS = {"group.min.session.timeout.ms": 1000}  # for the copiers
+
+
+def is_listening(node):
+    with socket.socket() as probe:
+        return probe.connect_ex(node.address if node.is_broker else node.controller_address) == 0
 
 
 def secure(cluster):
@@ -66,7 +73,9 @@ class MigrationTest(rig.FaultTest):
         end()
         node.program = program
         node.start()
-        node.wait_for_log(moldau_broker.START_LINE if isinstance(program, MoldauProgram) else "Kafka Server started")
+        # Until then the cluster may still count the former process as running.
+        limit_s = apache_kafka.START_TIMEOUT_S
+        processes.wait_until(lambda: is_listening(node), f"node {node.id} to listen", limit_s, server=node.server)
         self.wait_until_it_may_stop(node)
         for load in self.loads:
             load.wait_for_progress()

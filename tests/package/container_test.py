@@ -70,7 +70,7 @@ class ContainerTest(unittest.TestCase):
         self.assertEqual(self.tool("topics", "--create --if-not-exists --topic a"), "")
         shown = self.shell("kafka-cluster.sh cluster-id --bootstrap-server PLAINTEXT://$BROKER")
         self.assertEqual(shown, "Cluster ID: MkU3OEVBNTcwNTJENDM2Qk\n")
-        self.assertNotIn("warning", server.tail())
+        self.assertNotIn("KAFKA_", server.tail())
         server.stop()
         server = self.start(variables | {"CLUSTER_ID": "5L6g3nShT-eMCtK--X86sw"})
         self.assertNotEqual(server.process.wait(processes.DEADLINE_S), 0)
