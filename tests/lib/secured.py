@@ -48,6 +48,13 @@ def plain_users(**passwords):
     return f'{PLAIN_MODULE} required username="{name}" password="{password}" {users};'
 
 
+def validity(days):
+    """Returns the options for a certificate that ends in so many days. OpenSSL 3.4 rejects a negative number."""
+    if days < 0 and b"-not_after" in subprocess.run(["openssl", "x509", "-help"], capture_output=True).stderr:
+        return ("-not_before", "20200101000000Z", "-not_after", "20200102000000Z")
+    return ("-days", days)
+
+
 class Authority:
     """Issues certificates into `directory`: <name>.key, <name>.crt, and both in <name>.pem."""
 
@@ -78,8 +85,7 @@ class Authority:
             self.certificate,
             "-CAkey",
             self._key,
-            "-days",
-            days,
+            *validity(days),
             "-copy_extensions",
             "copy",
             "-out",
