@@ -88,6 +88,8 @@ else()
           1798035087000394)
     run_brokers(cluster_seed_${seed} --brokers 3 --seed ${seed} --without deployment)
   endforeach()
+  run_brokers(cluster_with_stale_leader_during_verification --brokers 3 --seed 12000169)
+  run_brokers(cluster_with_full_disk_during_replay --brokers 3 --seed 11000246)
   run_brokers(cluster_with_heartbeats_faster_than_connects --brokers 3 --seed 200085 --with lost-volume,restored-volume)
   foreach(brokers IN ITEMS 1 3)
     add_test(NAME sim.same_seed_same_history_${brokers}

@@ -23,15 +23,16 @@ Node::Life::Life(const runtime::World& world, runtime::Shard& control_shard, con
       options_(options),
       views_(views),
       incarnation_(shard_.random().uuid()),
+      // The quorum also reports while it closes after a failed start, when the other parts do not exist.
       control_(world, control_shard, options,
                {.on_change =
                     [this] {
-                        publisher_->on_commit();
+                        if (publisher_) publisher_->on_commit();
                         changed_.notify_all();
                     },
                 .on_leader =
                     [this](RemoteController::Leader leader) {
-                        controller_->on_leader(std::move(leader));
+                        if (controller_) controller_->on_leader(std::move(leader));
                         is_awaited_ = true;  // a new controller watches the connections by which heartbeats come
                         changed_.notify_all();
                     },
