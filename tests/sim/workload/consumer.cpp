@@ -78,11 +78,21 @@ class Consumer {
         return all;
     }
 
+    /// A leader that is cut off from the controller reports an old end until it learns of its successor. An end that
+    /// stays below the committed records for a minute is returned, and counts as their loss.
+    Task<std::int64_t> find_end(Model::Partition partition) {
+        for (int tries_left = session_.workload().is_cluster ? 600 : 0;; --tries_left) {
+            const std::int64_t end = (co_await offset_at(partition, latest)).offset;
+            if (tries_left == 0 || end >= session_.model().committed(partition).end) co_return end;
+            co_await session_.pause(milliseconds(50), milliseconds(150));
+        }
+    }
+
     Task<> read_all() {
         for (Cursor& cursor : cursors_) {
             cursor.reading = {};
             cursor.sizes.clear();
-            cursor.reading.log_end = (co_await offset_at(cursor.partition, latest)).offset;
+            cursor.reading.log_end = co_await find_end(cursor.partition);
             co_await begin_at_log_start(cursor);
         }
         while (std::ranges::any_of(cursors_, [](const Cursor& each) { return each.offset < each.reading.log_end; }))
