@@ -59,7 +59,9 @@ class FullDiskTest(rig.FaultTest):
             (disk / "core.dump").unlink()
             cluster.wait_until_in_sync(timeout_s=RETURN_LIMIT_S)
 
-        self.run_faults(fill_disk)
+        # The node stays a follower. As leader it would give late metadata to a producer that keeps asking, and
+        # librdkafka 2.0 can then stay with the former leader for good, because it knows no leader epochs.
+        self.run_faults(fill_disk, overrides={"auto.leader.rebalance.enable": "false"})
 
 
 if __name__ == "__main__":
