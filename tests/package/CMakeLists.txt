@@ -1,3 +1,6 @@
 add_test(NAME package.entrypoint COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/entrypoint_test.py")
-add_test(NAME package.container COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/container_test.py")
-set_tests_properties(package.container PROPERTIES ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>;MOLDAU_SANITIZE=${MOLDAU_SANITIZE}")
+# The image holds the release build.
+if(NOT MOLDAU_SANITIZE)
+  add_test(NAME package.container COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/container_test.py")
+  set_tests_properties(package.container PROPERTIES ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>")
+endif()
