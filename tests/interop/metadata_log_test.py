@@ -139,6 +139,7 @@ class MetadataLog(unittest.TestCase):
     def test_failures_of_brokers_leave_the_records_that_apache_kafka_writes(self):
         # Brokers that crash are fenced soon.
         settings = {"broker.session.timeout.ms": 6000, "broker.heartbeat.interval.ms": 500}
+        settings["auto.leader.rebalance.enable"] = "false"  # Moldau would return leaders sooner
         logs = [scripted(broker, "ScriptedFailures", f"127.0.0.1:{broker.controller_port}")
                 for broker in self.brokers(overrides=settings)]
         self.compare(*(without_crashed_replicas(log) for log in logs), least=60)
