@@ -120,6 +120,33 @@ std::string bound_key(std::string_view broker_key, std::string_view bound) {
     return fmt::format("{}.{}.{}", broker_key.substr(0, kind_end), bound, rest);
 }
 
+/// A member would lose its session between two heartbeats. `kind` is consumer, share or streams.
+ApiError check_session_timeout(const metadata::ConfigView& config, const Settings& settings, std::string_view kind) {
+    const std::string session_key = fmt::format("{}.session.timeout.ms", kind);
+    const std::string heartbeat_key = fmt::format("{}.heartbeat.interval.ms", kind);
+    if (!settings.contains(session_key) && !settings.contains(heartbeat_key)) return {};
+    const auto value = [&](const std::string& key) {
+        const auto own = settings.find(key);
+        return metadata::parse_integer(own != settings.end() ? own->second : *config.broker_value("group." + key));
+    };
+    if (value(session_key) > value(heartbeat_key)) return {};
+    return {ErrorCode::invalid_config, fmt::format("{} must be greater than {}", session_key, heartbeat_key)};
+}
+
+/// The rules of group settings that their table cannot express.
+ApiError check_group_text(const std::string& key, const std::string& value) {
+    if (key == "streams.assignor.name" && metadata::trimmed(value) != "sticky") {
+        return {
+            ErrorCode::invalid_config,
+            fmt::format("{} '{}' is not a registered task assignor. Registered assignors are: [sticky].", key, value)};
+    }
+    if (key == "streams.rack.aware.assignment.tags" && metadata::has_duplicates(value))
+        return {ErrorCode::invalid_config, fmt::format("{} must not contain duplicate tag keys.", key)};
+    if (key == "errors.deadletterqueue.topic.name" && metadata::trimmed(value).starts_with("__"))
+        return {ErrorCode::invalid_config, fmt::format("{}: DLQ topic name must not start with '__'", key)};
+    return {};
+}
+
 ApiError check_group(const metadata::ConfigView& config, const std::string& name, const Settings& settings) {
     if (name.empty()) return {ErrorCode::invalid_request, "Group name must not be empty"};
     for (const auto& [key, value] : settings) {
@@ -129,6 +156,7 @@ ApiError check_group(const metadata::ConfigView& config, const std::string& name
         if (const auto valid = metadata::check_value(*def, value); !valid) {
             return {ErrorCode::invalid_config, valid.error().message};
         }
+        if (auto error = check_group_text(key, value); error.is_error()) return error;
         const std::string_view broker_key = metadata::broker_key_of_group_key(key);
         const bool is_number =
             def->type == metadata::ConfigType::integer || def->type == metadata::ConfigType::long_integer;
@@ -145,6 +173,8 @@ ApiError check_group(const metadata::ConfigView& config, const std::string& name
             return {ErrorCode::invalid_config, fmt::format("{} must be less than or equal to {}", key, max_key)};
         }
     }
+    for (const std::string_view kind : {"consumer", "share", "streams"})
+        if (auto error = check_session_timeout(config, settings, kind); error.is_error()) return error;
     return {};
 }
 

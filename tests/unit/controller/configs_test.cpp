@@ -57,6 +57,20 @@ TEST_F(AlteredConfigs, write_one_record_a_change_and_none_without_a_change) {
     EXPECT_TRUE(cluster.last_records.empty());
 }
 
+TEST_F(AlteredConfigs, InconsistentGroupSettingsAreRejected) {
+    const auto expect_rejected = [&](std::string key, std::string text, std::string message) {
+        expect(request(ResourceType::group, "g", std::move(key), set, std::move(text)), ErrorCode::invalid_config,
+               std::move(message));
+    };
+    expect_rejected(
+        "streams.assignor.name", "fair",
+        "streams.assignor.name 'fair' is not a registered task assignor. Registered assignors are: [sticky].");
+    expect_rejected("streams.rack.aware.assignment.tags", "zone,zone",
+                    "streams.rack.aware.assignment.tags must not contain duplicate tag keys.");
+    expect_rejected("errors.deadletterqueue.topic.name", "__dead",
+                    "errors.deadletterqueue.topic.name: DLQ topic name must not start with '__'");
+}
+
 TEST_F(AlteredConfigs, GroupSettingsThatAreNoNumbersAreAccepted) {
     expect(request(ResourceType::group, "g", "streams.assignor.name", set, "sticky"), ErrorCode::none);
     EXPECT_EQ(value(ResourceType::group, "g", "streams.assignor.name"), "sticky");
