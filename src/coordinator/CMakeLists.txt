@@ -7,6 +7,8 @@ moldau_module(coordinator
     machines/group/assignors/uniform_equal.cpp
     machines/group/assignors/uniform_unequal.cpp
     machines/group/classic/classic_group.cpp
+    machines/group/classic/classic_kind.cpp
+    machines/group/classic/classic_requests.cpp
     machines/group/classic/join.cpp
     machines/group/classic/membership.cpp
     machines/group/classic/migration.cpp
@@ -14,23 +16,28 @@ moldau_module(coordinator
     machines/group/consumer/administration.cpp
     machines/group/consumer/classic_members.cpp
     machines/group/consumer/consumer_group.cpp
+    machines/group/consumer/consumer_kind.cpp
     machines/group/consumer/consumer_records.cpp
+    machines/group/consumer/consumer_requests.cpp
     machines/group/consumer/embedded_protocol.cpp
     machines/group/consumer/heartbeat.cpp
     machines/group/consumer/member_update.cpp
     machines/group/consumer/membership.cpp
-    machines/group/consumer/metadata_hash.cpp
     machines/group/consumer/migration.cpp
     machines/group/consumer/reconcile.cpp
     machines/group/consumer/regexes.cpp
     machines/group/consumer/roster.cpp
     machines/group/consumer/settings.cpp
-    machines/group/consumer/xxh3.cpp
     machines/group/group_invariants.cpp
+    machines/group/group_kind.cpp
     machines/group/group_machine.cpp
+    machines/group/group_settings.cpp
+    machines/group/metadata_hash.cpp
+    machines/group/offset_requests.cpp
     machines/group/offsets.cpp
     machines/group/records.cpp
     machines/group/topic_expression.cpp
+    machines/group/xxh3.cpp
     machines/transaction/transaction_invariants.cpp
     machines/transaction/transaction_machine.cpp
     machines/transaction/transaction_pattern.cpp

@@ -1,6 +1,7 @@
 #pragma once
 // The machine of a partition of __consumer_offsets: groups, their members and their committed offsets. Pure.
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -30,7 +31,13 @@
 
 namespace moldau::coordinator {
 
-/// A setting of consumer groups: the broker's value, and the bounds of a group's own.
+enum class GroupType : std::uint8_t { classic, consumer, share, streams };
+inline constexpr std::array all_group_types = {GroupType::classic, GroupType::consumer, GroupType::share,
+                                               GroupType::streams};
+/// Returns the name that ListGroups reports.
+std::string_view name_of(GroupType type);
+
+/// A setting of groups: the broker's value, and the bounds of a group's own.
 struct IntervalOptions {
     std::int32_t default_ms;
     std::int32_t min_ms;
@@ -92,8 +99,7 @@ struct ListGroups {
     static ListGroups matching(std::span<const protocol::Text> states, std::span<const protocol::Text> types);
 
     std::optional<std::set<std::string_view>> states{};  ///< as answers name them; none: all
-    bool classic = true;                                 ///< those of the classic protocol
-    bool consumer = true;                                ///< those of the consumer protocol
+    std::optional<std::set<GroupType>> types{};          ///< none: all
 };
 /// One group of a DeleteGroups.
 struct DeleteGroup {

@@ -70,7 +70,7 @@ class ConsumerOwnership : public testing::Test {
     }
     HeartbeatAnswer send(World& world, const Consumer& consumer) const {
         Group group{.id = "g"};
-        group.consumer = std::make_unique<ConsumerGroup>(std::move(world.group));
+        group.managed = std::make_unique<ConsumerGroup>(std::move(world.group));
         Timers timers;
         const Context context{.now_ms = 0, .wall_time = Timestamp(1), .random = [] { return 1; }, .image = image};
         GroupOutput out;
@@ -81,12 +81,12 @@ class ConsumerOwnership : public testing::Test {
         for (const Record& record : out.records) {
             const auto key = read_key(record.key);
             if (record.value) {
-                EXPECT_TRUE(consumer::replay(*group.consumer, *key, *record.value, Timestamp(0)));
+                EXPECT_TRUE(consumer::replay(*group.as<ConsumerGroup>(), *key, *record.value, Timestamp(0)));
             } else {
-                consumer::replay_tombstone(*group.consumer, *key);
+                consumer::replay_tombstone(*group.as<ConsumerGroup>(), *key);
             }
         }
-        world.group = std::move(*group.consumer);
+        world.group = std::move(*group.as<ConsumerGroup>());
         return response;
     }
     static bool has_two_owners(const World& world) {

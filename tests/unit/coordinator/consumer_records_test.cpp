@@ -1,8 +1,8 @@
 // Records of consumer groups: as Apache Kafka writes them, and in the orders that compaction leaves.
 
 #include "consumer_world.h"
-#include "machines/group/consumer/metadata_hash.h"
-#include "machines/group/consumer/xxh3.h"
+#include "machines/group/metadata_hash.h"
+#include "machines/group/xxh3.h"
 
 namespace moldau::coordinator {
 namespace {

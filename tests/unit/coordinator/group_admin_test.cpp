@@ -39,7 +39,7 @@ TEST_F(GroupAdminTest, OfAMillionFiltersStatesAndTypesAreKeptThatThereAre) {
     types.emplace_back("classic");
     const auto filter = ListGroups::matching(states, types);
     EXPECT_EQ(filter.states, (std::set<std::string_view>{"Stable"}));
-    EXPECT_TRUE(filter.classic);
+    EXPECT_EQ(filter.types, std::set{GroupType::classic});
 }
 
 TEST_F(GroupAdminTest, AGroupThatFindsNoRoomIsNotDescribed) {

@@ -13,7 +13,7 @@
 #include <moldau/base/ids.h>
 
 #include "classic/classic_group.h"
-#include "consumer/consumer_group.h"
+#include "group_kind.h"
 
 namespace moldau::coordinator {
 
@@ -62,15 +62,21 @@ struct Group {
     OffsetsByTopic offsets{};
     PendingOffsets pending{};
     ClassicGroup classic{};
-    std::unique_ptr<ConsumerGroup> consumer{};  ///< null: a classic group, or offsets alone
+    /// Null for a classic group, or offsets alone. If it is set, `classic` has no members.
+    std::unique_ptr<ManagedGroup> managed{};
 
-    bool is_empty() const { return consumer ? consumer->is_empty() : classic.is(GroupState::empty); }
-    bool is_subscribed_to(std::string_view topic) const {
-        return consumer ? consumer->is_subscribed_to(topic) : classic.is_subscribed_to(topic);
+    GroupKind& kind() { return managed ? static_cast<GroupKind&>(*managed) : classic; }
+    const GroupKind& kind() const { return managed ? static_cast<const GroupKind&>(*managed) : classic; }
+    bool is(GroupType type) const { return kind().type() == type; }
+    /// Returns null if the group is of another kind.
+    template <class Kind>
+    Kind* as() {
+        return is(Kind::group_type) ? static_cast<Kind*>(managed.get()) : nullptr;
     }
-    /// As Kafka's tools name it.
-    std::string_view state() const { return consumer ? consumer->state() : name_of(classic.state()); }
-    std::size_t member_count() const { return consumer ? consumer->members().size() : classic.members().size(); }
+    template <class Kind>
+    const Kind* as() const {
+        return is(Kind::group_type) ? static_cast<const Kind*>(managed.get()) : nullptr;
+    }
 
     bool has_offsets() const { return !offsets.empty() || !pending.empty(); }
     bool is_pending(std::string_view topic, PartitionIndex partition) const {

@@ -10,7 +10,6 @@
 
 #include <moldau/base/utc.h>
 
-#include "consumer/consumer_protocol.h"
 #include "records.h"
 #include "utf16.h"
 
@@ -129,20 +128,8 @@ std::size_t answer_bytes(const Group* group, const OffsetFetchGroup& request) {
     return bytes;
 }
 
-/// From when the retention of an offset counts; nothing: it does not expire as things stand.
-std::optional<Timestamp> retained_from(const Group& group, const CommittedOffset& offset) {
-    if (group.consumer) return std::max(offset.committed_at, group.consumer->empty_since());
-    const ClassicGroup& classic = group.classic;
-    if (!classic.protocol_type()) return offset.committed_at;
-    if (classic.is(GroupState::empty))
-        return classic.state_since() == no_timestamp ? offset.committed_at : classic.state_since();
-    if (classic.is(GroupState::stable) && classic.is_of_consumers() && classic.subscribed_topics())
-        return offset.committed_at;
-    return std::nullopt;
-}
-
 bool has_expired(const Turn& turn, const Group& group, const CommittedOffset& offset) {
-    const std::optional<Timestamp> from = retained_from(group, offset);
+    const std::optional<Timestamp> from = group.kind().retained_from(offset);
     if (!from) return false;
     if (offset.expires_at != no_timestamp) return turn.context.wall_time >= offset.expires_at;
     return turn.context.wall_time - *from >= turn.options.offsets_retention_ms;
@@ -152,7 +139,7 @@ bool has_expired(const Turn& turn, const Group& group, const CommittedOffset& of
 std::string reason_of_expiry(const Turn& turn, const Group& group, const CommittedOffset& offset) {
     if (offset.expires_at != no_timestamp)
         return fmt::format("the client asked to keep them until {}", utc(offset.expires_at));
-    const Timestamp from = *retained_from(group, offset);
+    const Timestamp from = *group.kind().retained_from(offset);
     return fmt::format("offsets.retention.minutes={} have passed since {} at {}",
                        turn.options.offsets_retention_ms / minute_ms,
                        from == offset.committed_at ? "the last commit" : "the last member left", utc(from));
@@ -306,7 +293,7 @@ protocol::OffsetDeleteResponse remove(Turn& turn, const Group& group, const prot
     for (const auto& topic : request.topics) {
         auto& told = response.topics.emplace_back();
         told.name = topic.name.owned();
-        const bool is_consumed = group.is_subscribed_to(topic.name);
+        const bool is_consumed = group.kind().is_subscribed_to(topic.name);
         const OffsetsOfTopic* committed = find_topic(&group, topic.name);
         for (const auto& partition : topic.partitions) {
             told.partitions.push_back(
@@ -342,7 +329,7 @@ void expire(Turn& turn, const Group& group) {
     const CommittedOffset* expired = nullptr;
     bool nothing_left = group.pending.empty();
     for (const auto& [topic, committed] : group.offsets) {
-        const bool is_consumed = group.is_subscribed_to(topic);
+        const bool is_consumed = group.kind().is_subscribed_to(topic);
         for (const auto& [index, offset] : committed) {
             if (!is_consumed && has_expired(turn, group, offset) && !group.is_pending(topic, index)) {
                 turn.out.records.push_back(offset_tombstone(group.id, topic, index));
@@ -353,8 +340,8 @@ void expire(Turn& turn, const Group& group) {
         }
     }
     const std::size_t count = turn.out.records.size() - records_before;
-    const bool is_over = nothing_left && group.is_empty();
-    if (is_over) group.consumer ? consumer::remove(turn, group) : turn.out.records.push_back(group_tombstone(group.id));
+    const bool is_over = nothing_left && group.kind().is_empty() && group.kind().expires();
+    if (is_over) group.kind().remove(turn, group);
     if (expired != nullptr) {
         turn.out.note("group {}{}, {} in all: {}", group.id,
                       is_over ? " is deleted with its committed offsets" : ": expired offsets are deleted", count,

@@ -1,16 +1,12 @@
 #include "records.h"
 
-#include <moldau/protocol/records/consumer_group_current_member_assignment_key.h>
+#include <algorithm>
+#include <array>
+
 #include <moldau/protocol/records/consumer_group_member_metadata_key.h>
 #include <moldau/protocol/records/consumer_group_metadata_key.h>
-#include <moldau/protocol/records/consumer_group_partition_metadata_key.h>
-#include <moldau/protocol/records/consumer_group_regular_expression_key.h>
-#include <moldau/protocol/records/consumer_group_target_assignment_member_key.h>
-#include <moldau/protocol/records/consumer_group_target_assignment_metadata_key.h>
 #include <moldau/protocol/records/group_metadata_value.h>
 #include <moldau/protocol/records/offset_commit_value.h>
-#include <moldau/protocol/records/share_group_metadata_key.h>
-#include <moldau/protocol/records/streams_group_metadata_key.h>
 
 #include "record_codec.h"
 
@@ -44,76 +40,69 @@ Bytes offset_key(std::string_view group_id, std::string_view topic, PartitionInd
     return encode_key(key);
 }
 
-GroupRecordKey key_of_group(GroupRecordKey::Kind kind, const Text& group) {
-    GroupRecordKey key;
-    key.kind = kind;
-    key.group = group;
-    return key;
-}
+/// The key of every record that describes a group is the group id, and for some a second text.
+struct KeyLayout {
+    std::int16_t record_key;
+    GroupRecordKey::Kind kind;
+    GroupType type;
+    bool names_member;
+};
 
-template <class Key>
-GroupRecordKey key_of_member(GroupRecordKey::Kind kind, protocol::Reader& reader) {
-    const Key read = Key::decode(reader, 0);
-    GroupRecordKey key = key_of_group(kind, read.group_id);
-    key.member = read.member_id;
+constexpr auto key_layouts = [] {
+    using enum GroupRecordKey::Kind;
+    return std::to_array<KeyLayout>({
+        {2, group_metadata, GroupType::classic, false},
+        {3, consumer_epoch, GroupType::consumer, false},
+        {4, consumer_partition_metadata, GroupType::consumer, false},
+        {5, consumer_subscription, GroupType::consumer, true},
+        {6, consumer_target_epoch, GroupType::consumer, false},
+        {7, consumer_target, GroupType::consumer, true},
+        {8, consumer_progress, GroupType::consumer, true},
+        {10, share_subscription, GroupType::share, true},
+        {11, share_epoch, GroupType::share, false},
+        {12, share_target_epoch, GroupType::share, false},
+        {13, share_target, GroupType::share, true},
+        {14, share_progress, GroupType::share, true},
+        {15, share_state_partitions, GroupType::share, false},
+        {16, consumer_regex, GroupType::consumer, true},
+        {17, streams_epoch, GroupType::streams, false},
+        {19, streams_metadata, GroupType::streams, true},
+        {20, streams_target_epoch, GroupType::streams, false},
+        {21, streams_target, GroupType::streams, true},
+        {22, streams_progress, GroupType::streams, true},
+        {23, streams_topology, GroupType::streams, false},
+    });
+}();
+
+GroupRecordKey decode_group_key(const KeyLayout& layout, protocol::Reader& reader) {
+    GroupRecordKey key;
+    key.kind = layout.kind;
+    key.type = layout.type;
+    if (layout.names_member) {
+        const auto decoded = protocol::ConsumerGroupMemberMetadataKey::decode(reader, 0);
+        key.group = decoded.group_id;
+        key.member = decoded.member_id;
+    } else {
+        key.group = protocol::ConsumerGroupMetadataKey::decode(reader, 0).group_id;
+    }
     return key;
 }
 
 }  // namespace
 
 Result<GroupRecordKey> read_key(ByteView bytes) {
-    using Kind = GroupRecordKey::Kind;
     protocol::Reader reader(bytes);
     const auto kind = reader.integer<std::int16_t>();
     GroupRecordKey key;
-    switch (kind) {
-        case legacy_offset_kind:
-        case OffsetCommitKey::record_key: {
-            const auto offset = OffsetCommitKey::decode(reader, 0);
-            key = {.kind = Kind::offset_commit,
-                   .group = offset.group,
-                   .topic = offset.topic,
-                   .partition = offset.partition,
-                   .member = {}};
-            break;
-        }
-        case GroupMetadataKey::record_key:
-            key = key_of_group(Kind::group_metadata, GroupMetadataKey::decode(reader, 0).group);
-            break;
-        case protocol::ConsumerGroupMetadataKey::record_key:
-            key = key_of_group(Kind::consumer_epoch, protocol::ConsumerGroupMetadataKey::decode(reader, 0).group_id);
-            break;
-        case protocol::ConsumerGroupPartitionMetadataKey::record_key:
-            key = key_of_group(Kind::consumer_partition_metadata,
-                               protocol::ConsumerGroupPartitionMetadataKey::decode(reader, 0).group_id);
-            break;
-        case protocol::ConsumerGroupTargetAssignmentMetadataKey::record_key:
-            key = key_of_group(Kind::consumer_target_epoch,
-                               protocol::ConsumerGroupTargetAssignmentMetadataKey::decode(reader, 0).group_id);
-            break;
-        case protocol::ConsumerGroupMemberMetadataKey::record_key:
-            key = key_of_member<protocol::ConsumerGroupMemberMetadataKey>(Kind::consumer_subscription, reader);
-            break;
-        case protocol::ConsumerGroupTargetAssignmentMemberKey::record_key:
-            key = key_of_member<protocol::ConsumerGroupTargetAssignmentMemberKey>(Kind::consumer_target, reader);
-            break;
-        case protocol::ConsumerGroupCurrentMemberAssignmentKey::record_key:
-            key = key_of_member<protocol::ConsumerGroupCurrentMemberAssignmentKey>(Kind::consumer_progress, reader);
-            break;
-        case protocol::ConsumerGroupRegularExpressionKey::record_key: {
-            const auto regex = protocol::ConsumerGroupRegularExpressionKey::decode(reader, 0);
-            key = key_of_group(Kind::consumer_regex, regex.group_id);
-            key.member = regex.regular_expression;
-            break;
-        }
-        case protocol::ShareGroupMetadataKey::record_key:
-            key = key_of_group(Kind::kept_group, protocol::ShareGroupMetadataKey::decode(reader, 0).group_id);
-            break;
-        case protocol::StreamsGroupMetadataKey::record_key:
-            key = key_of_group(Kind::kept_group, protocol::StreamsGroupMetadataKey::decode(reader, 0).group_id);
-            break;
-        default:
-            break;
+    if (kind == OffsetCommitKey::record_key || kind == legacy_offset_kind) {
+        const auto offset = OffsetCommitKey::decode(reader, 0);
+        key.kind = GroupRecordKey::Kind::offset_commit;
+        key.group = offset.group;
+        key.topic = offset.topic;
+        key.partition = offset.partition;
+    } else if (const auto layout = std::ranges::find(key_layouts, kind, &KeyLayout::record_key);
+               layout != key_layouts.end()) {
+        key = decode_group_key(*layout, reader);
     }
     if (!reader.ok()) return fail(Errc::corrupt, fmt::format("a key of kind {}: {}", kind, reader.error()));
     return key;

@@ -28,15 +28,30 @@ struct GroupRecordKey {
         consumer_target,
         consumer_progress,
         consumer_regex,
-        kept_group,  ///< of a share group or a Streams group, which only Apache Kafka serves
+        share_epoch,  ///< of a share group, as all that follow
+        share_subscription,
+        share_target_epoch,
+        share_target,
+        share_progress,
+        share_state_partitions,
+        streams_epoch,  ///< of a streams group, as all that follow
+        streams_metadata,
+        streams_target_epoch,
+        streams_target,
+        streams_progress,
+        streams_topology,
         other,
     };
     Kind kind = Kind::other;
-    bool is_of_consumer_group() const { return kind >= Kind::consumer_epoch && kind <= Kind::consumer_regex; }
+    /// The tombstone of a managed group's epoch ends the group.
+    bool is_group_epoch() const {
+        return kind == Kind::consumer_epoch || kind == Kind::share_epoch || kind == Kind::streams_epoch;
+    }
+    std::optional<GroupType> type{};  ///< of the group that the record describes; nullopt for offsets and other records
     protocol::Text group;
     protocol::Text topic;         ///< of offset_commit
     PartitionIndex partition{0};  ///< of offset_commit
-    protocol::Text member;        ///< of a consumer group's member; of consumer_regex the expression
+    protocol::Text member;        ///< of a managed group's member; of consumer_regex the expression
 };
 
 /// Errors: corrupt.

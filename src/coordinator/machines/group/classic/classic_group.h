@@ -17,6 +17,8 @@
 #include <moldau/protocol/error_code.h>
 #include <moldau/protocol/messages/join_group.h>
 
+#include "../group_kind.h"
+
 namespace moldau::coordinator {
 
 struct StoredMetadata;
@@ -61,7 +63,7 @@ struct Member {
     bool is_excused() const { return !is_new && (joining || syncing); }
 };
 
-class ClassicGroup {
+class ClassicGroup final : public GroupKind {
  public:
     ClassicGroup() = default;
     /// As the log has it: empty, or stable with these members.
@@ -85,7 +87,25 @@ class ClassicGroup {
     /// The members are consumers, and what they say of themselves can be read.
     bool is_of_consumers() const;
     const std::optional<std::set<std::string, std::less<>>>& subscribed_topics() const { return subscribed_topics_; }
-    bool is_subscribed_to(std::string_view topic) const;
+    bool is_subscribed_to(std::string_view topic) const override;
+
+    // The rest of GroupKind, in classic_kind.cpp.
+
+    GroupType type() const override { return GroupType::classic; }
+    std::string_view listed_protocol_type() const override;
+    std::string_view state_name() const override { return name_of(state_); }
+    std::size_t member_count() const override { return members_.size(); }
+    bool is_empty() const override { return is(GroupState::empty); }
+    protocol::ErrorCode check_commit(const Group& group, const protocol::OffsetCommitRequest& request,
+                                     std::int16_t version, const metadata::Image& image) const override;
+    protocol::ErrorCode check_commit(const Group& group, const protocol::TxnOffsetCommitRequest& request,
+                                     std::int16_t version, const metadata::Image& image) const override;
+    protocol::ErrorCode check_offset_delete() const override;
+    std::optional<Timestamp> retained_from(const CommittedOffset& offset) const override;
+    void on_loaded(Turn& turn, Group& group) override;
+    void on_timer(Turn& turn, Group& group, const TimerKey& key) override;
+    void remove(Turn& turn, const Group& group) const override;
+    void check_invariants(const Group& group, const Timers& timers) const override;
 
     // Members.
 

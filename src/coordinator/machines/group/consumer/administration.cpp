@@ -77,11 +77,11 @@ std::size_t described_bytes(const ConsumerGroup& group) {
 }
 
 DescribedConsumerGroup describe(const Turn& turn, const Group& group) {
-    const ConsumerGroup& consumer = *group.consumer;
+    const ConsumerGroup& consumer = *group.as<ConsumerGroup>();
     const metadata::Image& image = *turn.context.image;
     DescribedConsumerGroup described;
     described.group_id = protocol::Text(group.id);
-    described.group_state = protocol::Text(std::string(consumer.state()));
+    described.group_state = protocol::Text(std::string(consumer.state_name()));
     described.group_epoch = consumer.epoch();
     described.assignment_epoch = consumer.target_epoch();
     described.assignor_name = protocol::Text(std::string(assignor_of(turn, Roster(consumer))));

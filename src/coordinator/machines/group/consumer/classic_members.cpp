@@ -118,7 +118,7 @@ Assignment without_epochs(const AssignedByTopic& assigned) {
 }  // namespace
 
 bool gives_way_to(Turn& turn, Group& group, const protocol::JoinGroupRequest& request) {
-    const ConsumerGroup& consumer = *group.consumer;
+    const ConsumerGroup& consumer = *group.as<ConsumerGroup>();
     if (consumer.is_empty()) return true;
     if (!request.group_instance_id || !request.member_id.empty()) return false;
     const std::string* holder = consumer.find_static(*request.group_instance_id);
@@ -132,7 +132,7 @@ bool gives_way_to(Turn& turn, Group& group, const protocol::JoinGroupRequest& re
 
 protocol::JoinGroupResponse join(Turn& turn, Group& group, const protocol::JoinGroupRequest& request,
                                  const Caller& caller) {
-    ConsumerGroup& consumer = *group.consumer;
+    ConsumerGroup& consumer = *group.as<ConsumerGroup>();
     const ConsumerGroupOptions& options = turn.options.consumer;
     const auto said = request.protocols.empty()
                           ? std::nullopt
@@ -168,7 +168,7 @@ protocol::JoinGroupResponse join(Turn& turn, Group& group, const protocol::JoinG
 }
 
 protocol::SyncGroupResponse sync(Turn& turn, const Group& group, const protocol::SyncGroupRequest& request) {
-    const ConsumerGroup& consumer = *group.consumer;
+    const ConsumerGroup& consumer = *group.as<ConsumerGroup>();
     protocol::SyncGroupResponse response;
     const Found found = find_classic(consumer, request.member_id, request.group_instance_id, request.generation_id);
     response.error_code = found.error;
@@ -196,7 +196,7 @@ protocol::SyncGroupResponse sync(Turn& turn, const Group& group, const protocol:
 }
 
 ErrorCode heartbeat(Turn& turn, const Group& group, const protocol::HeartbeatRequest& request) {
-    const ConsumerGroup& consumer = *group.consumer;
+    const ConsumerGroup& consumer = *group.as<ConsumerGroup>();
     const Found found = find_classic(consumer, request.member_id, request.group_instance_id, request.generation_id);
     if (found.error != ErrorCode::none) return found.error;
     turn.set_timer(session_key(group.id, found.id), found.member->subscription.classic->session_timeout_ms);
@@ -209,7 +209,7 @@ void leave(Turn& turn, Group& group, const protocol::LeaveGroupRequest& request,
            protocol::LeaveGroupResponse& response) {
     std::vector<std::string> gone;
     for (const auto& leaving : request.members) {
-        const Found found = find(*group.consumer, leaving.member_id, leaving.group_instance_id);
+        const Found found = find(*group.as<ConsumerGroup>(), leaving.member_id, leaving.group_instance_id);
         auto& told = response.members.emplace_back();
         told.member_id = leaving.member_id.owned();
         if (leaving.group_instance_id) told.group_instance_id = leaving.group_instance_id->owned();

@@ -48,7 +48,7 @@ bool ConsumerGroup::is_subscribed_to(std::string_view topic) const {
            std::ranges::any_of(regexes_, [&](const auto& entry) { return entry.second.topics.contains(topic); });
 }
 
-std::string_view ConsumerGroup::state() const {
+std::string_view ConsumerGroup::state_name() const {
     if (members_.empty()) return "Empty";
     if (epoch_ > target_epoch_) return "Assigning";
     const bool is_stable = std::ranges::all_of(

@@ -15,6 +15,7 @@
 #include <moldau/base/ids.h>
 
 #include "../assignors/assignors.h"
+#include "../group_kind.h"
 
 namespace moldau::coordinator {
 
@@ -100,8 +101,9 @@ struct ResolvedRegex {
     Timestamp resolved_at = no_timestamp;
 };
 
-class ConsumerGroup {
+class ConsumerGroup final : public ManagedGroup {
  public:
+    static constexpr GroupType group_type = GroupType::consumer;
     using Members = std::map<std::string, ConsumerMember, std::less<>>;
     using Targets = std::map<std::string, SharedAssignment, std::less<>>;
     using Regexes = std::map<std::string, ResolvedRegex, std::less<>>;
@@ -122,17 +124,36 @@ class ConsumerGroup {
     /// Null if there is none.
     const ConsumerMember* find(std::string_view member_id) const;
     const std::string* find_static(std::string_view instance_id) const;
-    bool is_empty() const { return members_.empty(); }
+    bool is_empty() const override { return members_.empty(); }
     /// Whether any member has the partition, or still has to give it up.
     bool is_held(const TopicId& topic, PartitionIndex index) const { return holders_.contains({topic, index}); }
 
     const Regexes& regexes() const { return regexes_; }
-    bool is_subscribed_to(std::string_view topic) const;
+    bool is_subscribed_to(std::string_view topic) const override;
     /// A record of Apache Kafka 4.0 and before, which is deleted at the next change.
     bool has_partition_metadata() const { return has_partition_metadata_; }
 
     /// As Kafka's tools name it: "Empty", "Assigning", "Reconciling" or "Stable".
-    std::string_view state() const;
+    std::string_view state_name() const override;
+
+    // The rest of ManagedGroup, in consumer_kind.cpp.
+
+    GroupType type() const override { return group_type; }
+    std::size_t member_count() const override { return members_.size(); }
+    protocol::ErrorCode check_commit(const Group& group, const protocol::OffsetCommitRequest& request,
+                                     std::int16_t version, const metadata::Image& image) const override;
+    protocol::ErrorCode check_commit(const Group& group, const protocol::TxnOffsetCommitRequest& request,
+                                     std::int16_t version, const metadata::Image& image) const override;
+    protocol::ErrorCode check_fetch(const std::optional<protocol::Text>& member_id, std::int32_t epoch) const override;
+    std::optional<Timestamp> retained_from(const CommittedOffset& offset) const override;
+    void on_loaded(Turn& turn, Group& group) override;
+    void on_timer(Turn& turn, Group& group, const TimerKey& key) override;
+    void remove(Turn& turn, const Group& group) const override;
+    void check_invariants(const Group& group, const Timers& timers) const override;
+    Result<> replay(const GroupRecordKey& key, ByteView value, Timestamp written_at) override;
+    void replay_tombstone(const GroupRecordKey& key) override;
+    void on_write_failed(Turn& turn, const Group& group, const GroupRecordKey& key) override;
+    bool gives_way_to_classic() const override { return is_empty(); }
 
     // Replay.
 

@@ -11,6 +11,7 @@
 
 #include "../group_state.h"
 #include "../turn.h"
+#include "consumer_group.h"
 
 namespace moldau::coordinator::consumer {
 

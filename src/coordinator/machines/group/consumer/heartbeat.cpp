@@ -179,7 +179,7 @@ ConsumerGroupHeartbeatResponse join_or_live_on(Turn& turn, ConsumerGroup& group,
 }
 
 ConsumerGroupHeartbeatResponse leave(Turn& turn, Group& group, const ConsumerGroupHeartbeatRequest& request) {
-    const ConsumerGroup& consumer = *group.consumer;
+    const ConsumerGroup& consumer = *group.as<ConsumerGroup>();
     const std::string id = request.member_id.str();
     if (request.instance_id) {
         const std::string* holder = consumer.find_static(*request.instance_id);
@@ -219,11 +219,13 @@ ConsumerGroupHeartbeatResponse heartbeat(Turn& turn, Group* group, const Consume
                                          const Caller& caller) {
     if (const Refusal refusal = check_request(turn, request, caller.api_version); refusal.error != ErrorCode::none)
         return refused(refusal);
-    const bool is_consumer = group != nullptr && group->consumer != nullptr;
+    const bool is_consumer = group != nullptr && group->is(GroupType::consumer);
     if (!is_consumer && request.member_epoch != joining_epoch)
         return refused({ErrorCode::group_id_not_found, fmt::format("Consumer group {} not found.", request.group_id)});
+    if (!is_consumer && group != nullptr && group->managed)
+        return refused({ErrorCode::group_id_not_found, fmt::format("Group {} is not a consumer group.", group->id)});
     if (request.member_epoch < joining_epoch) return leave(turn, *group, request);
-    if (is_consumer) return join_or_live_on(turn, *group->consumer, request, caller);
+    if (is_consumer) return join_or_live_on(turn, *group->as<ConsumerGroup>(), request, caller);
     auto created = std::make_unique<ConsumerGroup>();
     if (group != nullptr && !group->classic.is(GroupState::empty)) {
         created = upgrade(turn, *group);

@@ -31,7 +31,7 @@ void cancel_timers(Turn& turn, std::string_view group_id, std::string_view membe
 }
 
 void remove_members(Turn& turn, Group& group, std::span<const std::string> member_ids) {
-    const ConsumerGroup& consumer = *group.consumer;
+    const ConsumerGroup& consumer = *group.as<ConsumerGroup>();
     if (can_downgrade(turn, consumer, member_ids)) return downgrade(turn, group, member_ids);
     Roster roster(consumer);
     for (const std::string& id : member_ids) {
@@ -59,7 +59,7 @@ std::string described(std::string_view member_id, const Subscription& subscripti
 }
 
 void on_timer(Turn& turn, Group& group, const TimerKey& key) {
-    const ConsumerMember* member = group.consumer->find(key.member);
+    const ConsumerMember* member = group.as<ConsumerGroup>()->find(key.member);
     if (member == nullptr) return;
     std::string_view reason;
     switch (key.kind) {
@@ -82,11 +82,11 @@ void on_timer(Turn& turn, Group& group, const TimerKey& key) {
 }
 
 void on_loaded(Turn& turn, const Group& group) {
-    for (const auto& [id, member] : group.consumer->members()) on_write_failed(turn, group, id);
+    for (const auto& [id, member] : group.as<ConsumerGroup>()->members()) on_write_failed(turn, group, id);
 }
 
 void on_write_failed(Turn& turn, const Group& group, std::string_view member_id) {
-    const ConsumerMember* member = group.consumer->find(member_id);
+    const ConsumerMember* member = group.as<ConsumerGroup>()->find(member_id);
     if (member == nullptr) return;
     const auto& classic = member->subscription.classic;
     turn.set_timer(session_key(group.id, member_id),
@@ -95,7 +95,7 @@ void on_write_failed(Turn& turn, const Group& group, std::string_view member_id)
 }
 
 void remove(Turn& turn, const Group& group) {
-    const ConsumerGroup& consumer = *group.consumer;
+    const ConsumerGroup& consumer = *group.as<ConsumerGroup>();
     auto& records = turn.out.records;
     for (const auto& [id, member] : consumer.members()) {
         write_member_tombstones(turn, group.id, id);

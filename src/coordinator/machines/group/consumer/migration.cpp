@@ -136,7 +136,7 @@ bool can_downgrade(const Turn& turn, const ConsumerGroup& group, std::span<const
 }
 
 void downgrade(Turn& turn, Group& group, std::span<const std::string> leaving) {
-    const ConsumerGroup& consumer = *group.consumer;
+    const ConsumerGroup& consumer = *group.as<ConsumerGroup>();
     const metadata::Image& image = *turn.context.image;
     std::vector<classic::Convert> members;
     for (const auto& [id, member] : consumer.members()) {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "metadata_hash.h"
+#include "../metadata_hash.h"
 
 namespace moldau::coordinator::consumer {
 namespace {

@@ -8,9 +8,9 @@
 
 #include <moldau/metadata/image.h>
 
-namespace moldau::coordinator::consumer {
+namespace moldau::coordinator {
 
 /// Of the topics that exist: their ids, partition counts and the racks of their replicas. 0 if there is none.
 std::uint64_t hash_of_topics(const metadata::Image& image, const std::set<std::string_view>& names);
 
-}  // namespace moldau::coordinator::consumer
+}  // namespace moldau::coordinator

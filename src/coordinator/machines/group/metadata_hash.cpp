@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "../utf16.h"
+#include "utf16.h"
 #include "xxh3.h"
 
-namespace moldau::coordinator::consumer {
+namespace moldau::coordinator {
 namespace {
 
 /// Numbers and texts in the order of bytes in which Kafka's hash function takes them.
@@ -73,4 +73,4 @@ std::uint64_t hash_of_topics(const metadata::Image& image, const std::set<std::s
     return input.is_empty() ? 0 : input.hash();
 }
 
-}  // namespace moldau::coordinator::consumer
+}  // namespace moldau::coordinator
