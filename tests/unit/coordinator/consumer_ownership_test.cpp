@@ -109,7 +109,7 @@ class ConsumerOwnership : public testing::Test {
                 owned += consumer.partitions().size();
             }
         }
-        ASSERT_EQ(world.group.state(), "Stable") << fingerprint(world);
+        ASSERT_EQ(world.group.state_name(), "Stable") << fingerprint(world);
         ASSERT_EQ(owned, partitions) << fingerprint(world);
     }
 
