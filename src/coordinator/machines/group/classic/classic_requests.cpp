@@ -59,7 +59,7 @@ void GroupMachine::handle(Ticket ticket, const protocol::JoinGroupRequest& reque
     } else if (group->managed && !group->managed->gives_way_to_classic()) {
         return refuse(ErrorCode::inconsistent_group_protocol);
     }
-    const Timestamp created_at = group->classic.state_since();
+    const Timestamp created_at = group->managed ? context.wall_time : group->classic.state_since();
     classic::join(turn, *group, ticket, request, caller);
     // So that who commits to it, or lists groups, finds it after a change of coordinators, too.
     const bool replaces_managed = group->managed && group->classic.is_joined();
