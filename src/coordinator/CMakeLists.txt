@@ -36,6 +36,19 @@ moldau_module(coordinator
     machines/group/offset_requests.cpp
     machines/group/offsets.cpp
     machines/group/records.cpp
+    machines/group/streams/describe.cpp
+    machines/group/streams/heartbeat.cpp
+    machines/group/streams/heartbeat_response.cpp
+    machines/group/streams/layout.cpp
+    machines/group/streams/member_update.cpp
+    machines/group/streams/membership.cpp
+    machines/group/streams/reconcile.cpp
+    machines/group/streams/settings.cpp
+    machines/group/streams/sticky_assignor.cpp
+    machines/group/streams/streams_group.cpp
+    machines/group/streams/streams_offsets.cpp
+    machines/group/streams/streams_records.cpp
+    machines/group/streams/topology.cpp
     machines/group/topic_expression.cpp
     machines/group/xxh3.cpp
     machines/transaction/transaction_invariants.cpp

@@ -16,6 +16,7 @@
 #include <moldau/coordinator/machine.h>
 #include <moldau/protocol/messages/consumer_group_describe.h>
 #include <moldau/protocol/messages/consumer_group_heartbeat.h>
+#include <moldau/protocol/messages/create_topics.h>
 #include <moldau/protocol/messages/delete_groups.h>
 #include <moldau/protocol/messages/describe_groups.h>
 #include <moldau/protocol/messages/heartbeat.h>
@@ -25,6 +26,8 @@
 #include <moldau/protocol/messages/offset_commit.h>
 #include <moldau/protocol/messages/offset_delete.h>
 #include <moldau/protocol/messages/offset_fetch.h>
+#include <moldau/protocol/messages/streams_group_describe.h>
+#include <moldau/protocol/messages/streams_group_heartbeat.h>
 #include <moldau/protocol/messages/sync_group.h>
 #include <moldau/protocol/messages/txn_offset_commit.h>
 #include <moldau/protocol/record.h>
@@ -57,6 +60,21 @@ struct ConsumerGroupOptions {
     NodeId broker = no_node;       ///< this broker, whose settings in the metadata take precedence
 };
 
+/// server.properties' `group.streams.…`.
+struct StreamsGroupOptions {
+    std::int32_t max_size = INT32_MAX;
+    IntervalOptions session_timeout{45'000, 45'000, 60'000};
+    IntervalOptions heartbeat_interval{5'000, 5'000, 15'000};
+    IntervalOptions assignment_interval{1'000, 0, 15'000};  ///< least pause between two assignments
+    IntervalOptions task_offset_interval{60'000, 15'000, INT32_MAX};
+    std::int32_t initial_delay_ms = 3'000;
+    std::int32_t standby_replicas = 0;
+    std::int32_t max_standby_replicas = 2;
+    std::int64_t acceptable_recovery_lag = 10'000;
+    std::vector<std::string> rack_tags{};
+    NodeId broker = no_node;  ///< this broker, whose settings in the metadata take precedence
+};
+
 /// server.properties' `group.…` and `offsets.…`.
 struct GroupOptions {
     std::int32_t max_size = INT32_MAX;                   ///< group.max.size
@@ -68,6 +86,7 @@ struct GroupOptions {
     std::int64_t retention_check_interval_ms = 600'000;  ///< offsets.retention.check.interval.ms
     std::int64_t commit_timeout_ms = 5000;               ///< offsets.commit.timeout.ms, for the driver
     ConsumerGroupOptions consumer{};
+    StreamsGroupOptions streams{};
 };
 
 /// What a member may offer: protocols, and bytes of their names and metadata together. A JoinGroup with more is refused
@@ -92,6 +111,15 @@ struct DescribeGroup {
 struct DescribeConsumerGroup {
     std::string group_id;
     std::size_t room_bytes = SIZE_MAX;
+};
+/// One group of a StreamsGroupDescribe.
+struct DescribeStreamsGroup {
+    std::string group_id;
+};
+struct StreamsHeartbeatAnswer {
+    protocol::StreamsGroupHeartbeatResponse response;
+    /// Internal topics of the topology, which the caller should create.
+    std::vector<protocol::CreateTopicsRequest::CreatableTopic> missing_topics;
 };
 /// The groups of the partition that pass the filters.
 struct ListGroups {
@@ -119,14 +147,15 @@ struct Forgotten {};
 using OffsetsOfGroup = protocol::OffsetFetchResponse::OffsetFetchResponseGroup;
 using DescribedGroup = protocol::DescribeGroupsResponse::DescribedGroup;
 using DescribedConsumerGroup = protocol::ConsumerGroupDescribeResponse::DescribedGroup;
+using DescribedStreamsGroup = protocol::StreamsGroupDescribeResponse::DescribedGroup;
 using ListedGroups = std::vector<protocol::ListGroupsResponse::ListedGroup>;
 using DeletedGroup = protocol::DeleteGroupsResponse::DeletableGroupResult;
 
-using GroupAnswer =
-    std::variant<protocol::ConsumerGroupHeartbeatResponse, protocol::JoinGroupResponse, protocol::SyncGroupResponse,
-                 protocol::HeartbeatResponse, protocol::LeaveGroupResponse, protocol::OffsetCommitResponse,
-                 protocol::TxnOffsetCommitResponse, protocol::OffsetDeleteResponse, OffsetsOfGroup, DescribedGroup,
-                 DescribedConsumerGroup, ListedGroups, DeletedGroup, Forgotten>;
+using GroupAnswer = std::variant<protocol::ConsumerGroupHeartbeatResponse, protocol::JoinGroupResponse,
+                                 protocol::SyncGroupResponse, protocol::HeartbeatResponse, protocol::LeaveGroupResponse,
+                                 protocol::OffsetCommitResponse, protocol::TxnOffsetCommitResponse,
+                                 protocol::OffsetDeleteResponse, OffsetsOfGroup, DescribedGroup, DescribedConsumerGroup,
+                                 ListedGroups, DeletedGroup, Forgotten, StreamsHeartbeatAnswer, DescribedStreamsGroup>;
 using GroupOutput = Output<GroupAnswer>;
 
 /// A group as monitoring sees it.
@@ -171,6 +200,10 @@ class GroupMachine {
     void handle(Ticket ticket, const DescribeGroup& request, const Caller& caller, const Context& context,
                 GroupOutput& out);
     void handle(Ticket ticket, const DescribeConsumerGroup& request, const Caller& caller, const Context& context,
+                GroupOutput& out);
+    void handle(Ticket ticket, const protocol::StreamsGroupHeartbeatRequest& request, const Caller& caller,
+                const Context& context, GroupOutput& out);
+    void handle(Ticket ticket, const DescribeStreamsGroup& request, const Caller& caller, const Context& context,
                 GroupOutput& out);
     void handle(Ticket ticket, const ListGroups& request, const Caller& caller, const Context& context,
                 GroupOutput& out);

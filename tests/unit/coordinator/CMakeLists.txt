@@ -17,6 +17,10 @@ moldau_unit_test(coordinator
     group_records_test.cpp
     kept_groups_test.cpp
     static_members_test.cpp
+    streams_assignor_test.cpp
+    streams_group_test.cpp
+    streams_ownership_test.cpp
+    streams_topology_test.cpp
     topic_expression_test.cpp
     transaction_machine_test.cpp transaction_pattern_test.cpp
     transactional_offsets_test.cpp

@@ -1,4 +1,4 @@
-// Share groups and Streams groups, which Apache Kafka left in __consumer_offsets.
+// Share groups, which Apache Kafka left in __consumer_offsets.
 
 #include <moldau/protocol/records/share_group_metadata_key.h>
 

@@ -3,6 +3,7 @@
 #include <moldau/base/assert.h>
 
 #include "consumer/consumer_group.h"
+#include "streams/streams_group.h"
 #include "unserved_group.h"
 
 namespace moldau::coordinator {
@@ -24,6 +25,7 @@ std::string_view name_of(GroupType type) {
 std::unique_ptr<ManagedGroup> make_managed_group(GroupType type) {
     MOLDAU_ASSERT(type != GroupType::classic);
     if (type == GroupType::consumer) return std::make_unique<ConsumerGroup>();
+    if (type == GroupType::streams) return std::make_unique<streams::StreamsGroup>();
     return std::make_unique<UnservedGroup>(type);
 }
 

@@ -256,6 +256,8 @@ ListGroups ListGroups::matching(std::span<const protocol::Text> states, std::spa
             if (equal_ignoring_case(state, name_of(known))) result.states->insert(name_of(known));
         for (const std::string_view known : managed_group_states)
             if (equal_ignoring_case(state, known)) result.states->insert(known);
+        // Apache Kafka's filter knows the state by this name.
+        if (equal_ignoring_case(state, "not_ready")) result.states->insert("NotReady");
     }
     if (!types.empty()) result.types.emplace();
     for (const protocol::Text& wanted : types)

@@ -15,11 +15,12 @@ namespace moldau::coordinator {
 
 struct TimerKey {
     enum class Kind : std::uint8_t {
-        session,    ///< of a member, or of one who was promised an id
-        rebalance,  ///< of a consumer group's member that has to give up partitions
-        join,       ///< of a group: who has not joined until then is out
-        sync,       ///< of a group: who has not asked for its assignment until then is out
-        retention,  ///< of all: the next search for expired offsets
+        session,        ///< of a member, or of one who was promised an id
+        rebalance,      ///< of a managed group's member that has to give up partitions or tasks
+        join,           ///< of a group: who has not joined until then is out
+        sync,           ///< of a group: who has not asked for its assignment until then is out
+        initial_delay,  ///< of a streams group: its first assignment waits for more members
+        retention,      ///< of all: the next search for expired offsets
     };
     Kind kind;
     std::string group;

@@ -41,8 +41,10 @@ void ClassicGroup::on_timer(Turn& turn, Group& group, const TimerKey& key) {
             return classic::on_session_end(turn, group, key.member);
         case TimerKey::Kind::join:
             return classic::on_join_timeout(turn, group);
-        default:
+        case TimerKey::Kind::sync:
             return classic::on_sync_timeout(turn, group);
+        default:
+            return;  // left by a managed group whose first records could not be written
     }
 }
 
