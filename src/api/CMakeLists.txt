@@ -44,6 +44,9 @@ moldau_module(api
     handlers/groups/offset_commit.cpp
     handlers/groups/offset_delete.cpp
     handlers/groups/offset_fetch.cpp
+    handlers/groups/streams_group_describe.cpp
+    handlers/groups/streams_group_heartbeat.cpp
+    handlers/groups/streams_group_topology_description_update.cpp
     handlers/groups/sync_group.cpp
     handlers/security/accounts.cpp
     handlers/security/acls.cpp

@@ -68,6 +68,7 @@
 #include "handlers.h"
 #include "handlers/admin/controller_apis.h"
 #include "handlers/security/security_apis.h"
+#include "streams_group_handlers.h"
 
 namespace moldau::api {
 namespace {
@@ -85,8 +86,6 @@ constexpr Off without_sasl{ErrorCode::illegal_sasl_state,
                            "This listener has no SASL authentication: use security.protocol=PLAINTEXT or SSL."};
 constexpr Off share_groups{ErrorCode::unsupported_version,
                            "Share groups need share.version=1, which is not supported yet."};
-constexpr Off streams_groups{ErrorCode::unsupported_version,
-                             "Streams groups need streams.version=1, which is not supported yet."};
 
 template <const Off& why>
 void serve_off(Shell& /*shell*/, net::Request request, Handler<net::Response> done) {
@@ -165,12 +164,12 @@ std::vector<ServedApi> all_apis() {
         off<protocol::ShareGroupDescribeRequest, share_groups>(),
         off<protocol::ShareFetchRequest, share_groups>(),
         off<protocol::ShareAcknowledgeRequest, share_groups>(),
-        off<protocol::StreamsGroupHeartbeatRequest, streams_groups>(),
-        off<protocol::StreamsGroupDescribeRequest, streams_groups>(),
+        api<protocol::StreamsGroupHeartbeatRequest, streams_group_heartbeat>(),
+        api<protocol::StreamsGroupDescribeRequest, streams_group_describe>(),
         off<protocol::DescribeShareGroupOffsetsRequest, share_groups>(),
         off<protocol::AlterShareGroupOffsetsRequest, share_groups>(),
         off<protocol::DeleteShareGroupOffsetsRequest, share_groups>(),
-        off<protocol::StreamsGroupTopologyDescriptionUpdateRequest, streams_groups>(),
+        api<protocol::StreamsGroupTopologyDescriptionUpdateRequest, streams_group_topology_description_update>(),
     };
     for (const auto& more : {controller_apis(), acl_apis(), account_apis(), token_apis()})
         std::ranges::copy(more, std::back_inserter(apis));

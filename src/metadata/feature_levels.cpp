@@ -19,7 +19,7 @@ constexpr std::array<FeatureRange, 7> known_features{{
     {kraft_version_feature, 0, 1, 1},
     {metadata_version_feature, min_metadata_version, latest_metadata_version, latest_metadata_version},
     {"share.version", 0, 0, 2},
-    {"streams.version", 0, 0, 1},
+    {"streams.version", 0, 1, 1},
     {"transaction.version", 0, 2, 2},
     {elr_version_feature, 0, 1, 1},
 }};
@@ -31,9 +31,10 @@ struct DefaultLevel {
     std::int16_t level;
     std::int16_t since_metadata_version;
 };
-constexpr std::array<DefaultLevel, 3> default_levels{{
+constexpr std::array<DefaultLevel, 4> default_levels{{
     {elr_version_feature, 1, 26},
     {"group.version", 1, 22},
+    {"streams.version", 1, 29},
     {"transaction.version", 2, 24},
 }};
 

@@ -13,6 +13,7 @@ moldau_module(node
     coordinators/consumer_group_options.cpp
     coordinators/group_coordinators.cpp
     coordinators/marker_writer.cpp
+    coordinators/streams_group_options.cpp
     coordinators/transaction_coordinators.cpp
     coordinators/transaction_markers.cpp
     event_log.cpp

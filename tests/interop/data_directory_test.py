@@ -172,7 +172,7 @@ class OpenedByTheOther(unittest.TestCase):
         broker.start()
         self.assertEqual(consumed(broker, 2 * len(LINES)), LINES * 2)
         if interop.target == "moldau":
-            self.assertEqual(broker.log_path.read_text().count("share.version=2 and streams.version=1"), 1)
+            self.assertEqual(broker.log_path.read_text().count("has finalised share.version=2:"), 1)
         broker.stop()
         kafka.start()
         self.assertEqual(groups(), before)

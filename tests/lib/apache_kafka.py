@@ -20,7 +20,7 @@ START_TIMEOUT_S = 300
 
 # The feature levels that our own directories finalise; a directory that we are to open must not finalise more.
 FEATURES = {"metadata.version": 33, "kraft.version": 1, "transaction.version": 2, "group.version": 1,
-            "eligible.leader.replicas.version": 1, "share.version": 0, "streams.version": 0}
+            "eligible.leader.replicas.version": 1, "share.version": 0, "streams.version": 1}
 
 ACLS = "org.apache.kafka.tools.AclCommand"
 FEATURES_TOOL = "org.apache.kafka.tools.FeatureCommand"

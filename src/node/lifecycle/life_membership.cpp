@@ -83,7 +83,7 @@ Task<Result<>> Node::Life::join() {
                   image.acls.size());
     if (const auto kept = metadata::kept_features(*views_[shard_.index()].image); !kept.empty())
         log::info(
-            "the cluster has finalised {}: the records of share groups and Streams groups are kept, but this node "
+            "the cluster has finalised {}: the records of share groups are kept, but this node "
             "does not serve such groups yet",
             fmt::join(kept, " and "));
     co_return Result<>{};

@@ -7,6 +7,7 @@
 #include <moldau/metadata/topic_name.h>
 
 #include "coordinators/consumer_group_options.h"
+#include "coordinators/streams_group_options.h"
 #include "life.h"
 
 namespace moldau::node {
@@ -90,7 +91,8 @@ coordinator::GroupOptions Node::Life::group_options() const {
                 std::chrono::milliseconds(std::chrono::minutes(config.offsets_retention_minutes)).count(),
             .retention_check_interval_ms = config.offsets_retention_check_interval_ms,
             .commit_timeout_ms = config.offsets_commit_timeout_ms,
-            .consumer = consumer_group_options({*views_[shard_.index()].image, options_.id, options_.file})};
+            .consumer = consumer_group_options({*views_[shard_.index()].image, options_.id, options_.file}),
+            .streams = streams_group_options({*views_[shard_.index()].image, options_.id, options_.file})};
 }
 
 coordinator::TransactionOptions Node::Life::transaction_options() const {

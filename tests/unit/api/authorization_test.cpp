@@ -190,6 +190,8 @@ void Authorization::ask_about_groups() {
     as_member(protocol::HeartbeatRequest());
     as_member(protocol::LeaveGroupRequest());
     as_member(protocol::ConsumerGroupHeartbeatRequest());
+    as_member(protocol::StreamsGroupHeartbeatRequest());
+    as_member(protocol::StreamsGroupTopologyDescriptionUpdateRequest());
 
     auto commit = about_topic<protocol::OffsetCommitRequest>("there");
     commit.group_id = "g";
@@ -214,6 +216,10 @@ void Authorization::ask_about_groups() {
     protocol::ConsumerGroupDescribeRequest describe_consumers;
     describe_consumers.group_ids = {"g"};
     EXPECT_EQ(ask(describe_consumers).groups.at(0).error_code, ErrorCode::group_authorization_failed);
+    EXPECT_EQ(asked(), Asked{"describe group g"});
+    protocol::StreamsGroupDescribeRequest describe_streams;
+    describe_streams.group_ids = {"g"};
+    EXPECT_EQ(ask(describe_streams).groups.at(0).error_code, ErrorCode::group_authorization_failed);
     EXPECT_EQ(asked(), Asked{"describe group g"});
     protocol::DeleteGroupsRequest removal;
     removal.groups_names = {"g"};
@@ -341,8 +347,6 @@ void Authorization::ask_for_what_is_off() {
     expect_error(ErrorCode::unsupported_version, protocol::ShareGroupHeartbeatRequest());
     expect_error(ErrorCode::unsupported_version, protocol::ShareFetchRequest());
     expect_error(ErrorCode::unsupported_version, protocol::ShareAcknowledgeRequest());
-    expect_error(ErrorCode::unsupported_version, protocol::StreamsGroupHeartbeatRequest());
-    expect_error(ErrorCode::unsupported_version, protocol::StreamsGroupTopologyDescriptionUpdateRequest());
     expect_error(ErrorCode::unsupported_version, protocol::AlterShareGroupOffsetsRequest());
     expect_error(ErrorCode::unsupported_version, protocol::DeleteShareGroupOffsetsRequest());
     const auto expect_error_of_group = [&](auto request) {
@@ -357,7 +361,6 @@ void Authorization::ask_for_what_is_off() {
         EXPECT_EQ(asked(), Asked{}) << request.message_name;
     };
     expect_error_of_group(protocol::ShareGroupDescribeRequest());
-    expect_error_of_group(protocol::StreamsGroupDescribeRequest());
     expect_error_of_group(protocol::DescribeShareGroupOffsetsRequest());
 }
 

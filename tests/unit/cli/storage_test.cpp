@@ -104,7 +104,7 @@ TEST(FormatLevels, RefusesWhatThereIsNot) {
 }
 
 TEST(FormatLevels, RefusesWhatTheBrokerWouldNotStartOn) {
-    for (const char* feature : {"share.version", "streams.version"}) {
+    for (const char* feature : {"share.version"}) {
         const auto levels = choose_levels("", {{feature, 1}});
         ASSERT_FALSE(levels) << feature;
         EXPECT_EQ(levels.error().code, ExitCode::usage);

@@ -319,12 +319,12 @@ TEST(FeatureLevels, LevelThatIsNotKnownIsRefusedByName) {
     EXPECT_NE(refused.error().message.find("share.version at level 3 (here at most 2)"), std::string::npos);
 }
 
-TEST(FeatureLevels, RecordsOfShareAndStreamsGroupsAreKept) {
+TEST(FeatureLevels, RecordsOfShareGroupsAreKept) {
     ImageBuilder builder = cluster();
     EXPECT_TRUE(kept_features(builder.image()).empty());
     replay_all(builder, {feature("share.version", 2), feature("streams.version", 1)});
     EXPECT_TRUE(check_finalized_features(builder.image()).has_value());
-    EXPECT_EQ(kept_features(builder.image()), (std::vector<std::string>{"share.version=2", "streams.version=1"}));
+    EXPECT_EQ(kept_features(builder.image()), (std::vector<std::string>{"share.version=2"}));
 }
 
 // A controller refuses a broker that does not announce a finalised level, and may finalise a higher one if it does.
@@ -393,6 +393,8 @@ TEST(FeatureLevels, NewClusterBeginsWithTheDefaultsOfItsRelease) {
     EXPECT_EQ(latest.front(), "metadata.version=33");
     EXPECT_EQ(latest.at(1), "eligible.leader.replicas.version=1");
     EXPECT_EQ(latest.back(), "transaction.version=2");
+    EXPECT_EQ(std::ranges::count(levels(28), "streams.version=1"), 0);
+    EXPECT_EQ(std::ranges::count(levels(29), "streams.version=1"), 1);
     EXPECT_TRUE(std::ranges::is_sorted(latest.begin() + 1, latest.end()));
 }
 
