@@ -38,8 +38,8 @@ class GroupClient {
     /// Of all brokers, by their ids. Empty filters let all pass.
     runtime::Task<Outcome<std::vector<ListedGroup>>> list(std::vector<std::string> states,
                                                           std::vector<std::string> types);
-    /// The ids of those groups that consumers commit offsets in.
-    runtime::Task<Outcome<std::vector<std::string>>> consumer_groups();
+    /// The ids of those groups that consumers commit offsets in. Kafka's tool for them leaves streams groups out.
+    runtime::Task<Outcome<std::vector<std::string>>> consumer_groups(bool with_streams_groups);
     /// ExitCode::not_found where there is no such group.
     runtime::Task<Outcome<GroupInfo>> describe(std::string group);
     /// What the group has committed, nothing where there is no such group.
@@ -59,6 +59,8 @@ class GroupClient {
  private:
     /// Asks for a group of the consumer protocol. `nullopt` if there is none.
     runtime::Task<Outcome<std::optional<GroupInfo>>> describe_consumers(std::string group);
+    /// The same for a streams group.
+    runtime::Task<Outcome<std::optional<GroupInfo>>> describe_streams(std::string group);
     runtime::Task<Outcome<std::vector<ListedGroup>>> list_once(const protocol::ListGroupsRequest& request);
 
     Session& session_;

@@ -1,5 +1,5 @@
 #pragma once
-// Groups and their members as commands show them, of the classic and of the consumer protocol (KIP-848). Pure.
+// Groups and their members as commands show them, of the classic, the consumer and the streams protocol. Pure.
 
 #include <cstdint>
 #include <optional>
@@ -10,6 +10,7 @@
 #include <moldau/client/topic_partition.h>
 #include <moldau/protocol/messages/consumer_group_describe.h>
 #include <moldau/protocol/messages/describe_groups.h>
+#include <moldau/protocol/messages/streams_group_describe.h>
 
 namespace moldau::cli {
 
@@ -20,6 +21,14 @@ struct ConsumerMember {
     TopicPartitionSet target;  ///< the partitions that it will have once the group is reconciled
 };
 
+/// What only members of streams groups have. Tasks are named as Kafka Streams names them: "0_1".
+struct StreamsMember {
+    std::string process_id;
+    std::int32_t epoch = 0;
+    std::vector<std::string> active_tasks;
+    std::vector<std::string> standby_tasks;
+};
+
 struct MemberInfo {
     std::string id;
     std::optional<std::string> instance_id;
@@ -27,11 +36,12 @@ struct MemberInfo {
     std::string host;
     TopicPartitionSet partitions;  ///< that it reads
     std::optional<ConsumerMember> consumer{};
+    std::optional<StreamsMember> streams{};
 };
 
 struct GroupInfo {
     std::string id;
-    std::string type;  ///< "classic" or "consumer"
+    std::string type;  ///< "classic", "consumer" or "streams"
     std::string state;
     std::string protocol_type;
     std::string protocol;  ///< the assignor
@@ -43,5 +53,7 @@ struct GroupInfo {
 
 GroupInfo info_of(const protocol::DescribeGroupsResponse::DescribedGroup& group);
 GroupInfo info_of(const protocol::ConsumerGroupDescribeResponse::DescribedGroup& group);
+/// A member reads the inputs of its active tasks. An input that is narrower than its subtopology lacks some of them.
+GroupInfo info_of(const protocol::StreamsGroupDescribeResponse::DescribedGroup& group);
 
 }  // namespace moldau::cli

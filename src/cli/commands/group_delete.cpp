@@ -9,7 +9,7 @@ CommandTask group_delete(const Context& context, const GroupDelete& asked) {
     GroupClient groups(context.session, context.notices());
     std::vector<std::string> ids = asked.groups;
     if (asked.all_groups) {
-        auto listed = co_await groups.consumer_groups();
+        auto listed = co_await groups.consumer_groups(!context.is_kafka_tool());
         if (!listed) co_return context.report(listed.error());
         ids = std::move(*listed);
         if (ids.empty()) context.note("moldau: there are no groups");

@@ -1,3 +1,5 @@
+#include <fmt/ranges.h>
+
 #include <moldau/base/json.h>
 #include <moldau/client/offsets.h>
 #include <moldau/runtime/endpoint_text.h>
@@ -72,7 +74,31 @@ std::string offsets_table(const Described& described) {
     return table.empty() ? "" : "\n" + table.text();
 }
 
+std::string streams_members_table(const GroupInfo& group, bool verbose) {
+    std::vector<Column> columns{{"MEMBER"}, {"INSTANCE"}, {"HOST"}, {"CLIENT"}, {"ACTIVE TASKS"}, {"STANDBY TASKS"}};
+    if (verbose) columns.insert(columns.end(), {{"PROCESS"}, {"EPOCH", Align::right}, {"ASSIGNMENT"}});
+    const auto list = [](const std::vector<std::string>& tasks) {
+        return or_dash(fmt::format("{}", fmt::join(tasks, ",")));
+    };
+    Table table(std::move(columns));
+    for (const MemberInfo& member : group.members) {
+        const StreamsMember& streams = *member.streams;
+        std::vector<std::string> cells{member.id,
+                                       or_dash(member.instance_id.value_or("")),
+                                       or_dash(member.host),
+                                       or_dash(member.client_id),
+                                       list(streams.active_tasks),
+                                       list(streams.standby_tasks)};
+        if (verbose)
+            cells.insert(cells.end(), {or_dash(streams.process_id), std::to_string(streams.epoch),
+                                       or_dash(to_text(member.partitions))});
+        table.add(std::move(cells));
+    }
+    return table.empty() ? "" : "\n" + table.text();
+}
+
 std::string members_table(const Described& described, bool verbose) {
+    if (described.group.type == "streams") return streams_members_table(described.group, verbose);
     std::vector<Column> columns{{"MEMBER"}, {"INSTANCE"}, {"HOST"}, {"CLIENT"}, {"PARTITIONS", Align::right}};
     const bool has_targets = described.group.type == "consumer";
     if (verbose && has_targets) {
@@ -118,6 +144,17 @@ void write_partitions(Json& json, std::string_view name, const TopicPartitionSet
     json.end_array();
 }
 
+void write_streams_member(Json& json, const StreamsMember& member) {
+    const auto write_tasks = [&](std::string_view name, const std::vector<std::string>& tasks) {
+        json.key(name).begin_array();
+        for (const std::string& task : tasks) json.value(task);
+        json.end_array();
+    };
+    json.field("process", member.process_id).field("epoch", member.epoch);
+    write_tasks("active_tasks", member.active_tasks);
+    write_tasks("standby_tasks", member.standby_tasks);
+}
+
 void write_members(Json& json, const GroupInfo& group, bool verbose) {
     json.key("members").begin_array();
     for (const MemberInfo& member : group.members) {
@@ -128,6 +165,7 @@ void write_members(Json& json, const GroupInfo& group, bool verbose) {
             .field("client", member.client_id)
             .field("partition_count", member.partitions.size());
         if (member.consumer) json.field("type", member.consumer->type).field("epoch", member.consumer->epoch);
+        if (member.streams) write_streams_member(json, *member.streams);
         if (verbose) write_partitions(json, "partitions", member.partitions);
         if (verbose && member.consumer) write_partitions(json, "target_partitions", member.consumer->target);
         json.end_object();
@@ -196,8 +234,22 @@ Task<Outcome<std::vector<LagRow>>> find_rows(Session& session, GroupClient& grou
     co_return lag_rows(group, committed, ends);
 }
 
+/// A task of a streams group has no partition in an input that is narrower than its subtopology.
+Task<Outcome<>> drop_absent_partitions(Session& session, GroupInfo& group) {
+    TopicPartitionSet partitions;
+    for (const MemberInfo& member : group.members)
+        partitions.insert(member.partitions.begin(), member.partitions.end());
+    if (partitions.empty()) co_return Outcome<>();
+    CLI_CO_CHECK(co_await refresh_topics_of(session, partitions));
+    for (MemberInfo& member : group.members)
+        std::erase_if(member.partitions,
+                      [&](const TopicPartition& partition) { return !is_there(session, partition); });
+    co_return Outcome<>();
+}
+
 Task<Outcome<Described>> describe_one(Session& session, GroupClient& groups, std::string id, View view) {
     CLI_CO_TRY(group, co_await groups.describe(std::move(id)));
+    if (group.type == "streams") CLI_CO_CHECK(co_await drop_absent_partitions(session, group));
     Described described{std::move(group), coordinator_text(session, group.coordinator), {}};
     if (view != View::offsets) co_return described;
     CLI_CO_TRY(rows, co_await find_rows(session, groups, described.group));

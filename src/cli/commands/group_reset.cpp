@@ -41,7 +41,7 @@ Task<Outcome<std::vector<GroupPlan>>> find_groups(const Context& context, GroupC
             if (!id.empty()) ids.push_back(id);
         if (ids.empty()) co_return failed(ExitCode::not_found, fmt::format("{} names no groups", asked.file));
     } else if (asked.all_groups) {
-        CLI_CO_TRY(listed, co_await groups.consumer_groups());
+        CLI_CO_TRY(listed, co_await groups.consumer_groups(!context.is_kafka_tool()));
         ids = std::move(listed);
     }
     std::vector<GroupPlan> plans;

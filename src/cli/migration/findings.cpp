@@ -118,11 +118,11 @@ MigrationFindings judge_migration(const MigrationFacts& facts) {
                         "records",
                         some_of(facts.tiered_topics)));
     for (const auto& [type, groups] : facts.groups_by_type)
-        if (type == "share" || type == "streams")
-            findings.obstacles.push_back(fmt::format(
-                "Moldau does not serve {0} groups: {1}. Change their programs to {2}, then delete the groups with "
-                "kafka-{0}-groups.sh",
-                type, some_of(groups), type == "share" ? "consumer groups" : "group.protocol=classic"));
+        if (type == "share")
+            findings.obstacles.push_back(
+                fmt::format("Moldau does not serve share groups: {}. Change their programs to consumer groups, then "
+                            "delete the groups with kafka-share-groups.sh",
+                            some_of(groups)));
     judge_replication(facts, findings);
     return findings;
 }

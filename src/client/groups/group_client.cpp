@@ -84,14 +84,15 @@ Task<Outcome<std::vector<ListedGroup>>> GroupClient::list_once(const protocol::L
     co_return listed;
 }
 
-Task<Outcome<std::vector<std::string>>> GroupClient::consumer_groups() {
+Task<Outcome<std::vector<std::string>>> GroupClient::consumer_groups(bool with_streams_groups) {
     CLI_CO_TRY(listed, co_await list({}, {}));
     std::vector<std::string> ids;
     for (ListedGroup& group : listed) {
         // Brokers before version 5 of ListGroups name no types; a group that has only offsets names no protocol.
         const bool has_type = group.type.empty() || group.type == "classic" || group.type == "consumer";
         const bool has_protocol = group.protocol_type.empty() || group.protocol_type == "consumer";
-        if (has_type && has_protocol) ids.push_back(std::move(group.id));
+        if ((has_type && has_protocol) || (with_streams_groups && group.type == "streams"))
+            ids.push_back(std::move(group.id));
     }
     co_return ids;
 }
@@ -109,6 +110,10 @@ Task<Outcome<GroupInfo>> GroupClient::describe(std::string group) {
     GroupInfo info;
     if (error == ErrorCode::group_id_not_found) {
         CLI_CO_TRY(consumers, co_await describe_consumers(group));
+        if (!consumers) {
+            CLI_CO_TRY(streams, co_await describe_streams(group));
+            consumers = std::move(streams);
+        }
         if (!consumers) co_return std::unexpected(failure_of(error, in_quotes(group), Text("there is no such group")));
         info = std::move(*consumers);
     } else if (error != ErrorCode::none) {
@@ -132,6 +137,23 @@ Task<Outcome<std::optional<GroupInfo>>> GroupClient::describe_consumers(std::str
     CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
     const ErrorCode error = error_of(answer.message);
     if (error == ErrorCode::group_id_not_found) co_return std::nullopt;
+    if (error != ErrorCode::none)
+        co_return std::unexpected(failure_of(error, in_quotes(group), answer->groups.front().error_message));
+    co_return info_of(answer->groups.front());
+}
+
+Task<Outcome<std::optional<GroupInfo>>> GroupClient::describe_streams(std::string group) {
+    using protocol::StreamsGroupDescribeRequest;
+    if (!session_.offers(StreamsGroupDescribeRequest::api_key)) co_return std::nullopt;
+    StreamsGroupDescribeRequest request;
+    request.group_ids.push_back(Text::borrow(group));
+    const auto error_of = [](const protocol::StreamsGroupDescribeResponse& response) {
+        return response.groups.empty() ? ErrorCode::group_id_not_found : response.groups.front().error_code;
+    };
+    CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
+    const ErrorCode error = error_of(answer.message);
+    // Brokers list the API also while streams groups are off.
+    if (error == ErrorCode::group_id_not_found || error == ErrorCode::unsupported_version) co_return std::nullopt;
     if (error != ErrorCode::none)
         co_return std::unexpected(failure_of(error, in_quotes(group), answer->groups.front().error_message));
     co_return info_of(answer->groups.front());

@@ -1,5 +1,7 @@
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include <moldau/client/consumer_protocol.h>
 #include <moldau/client/group_info.h>
 
@@ -29,6 +31,34 @@ std::string type_of(const ConsumerGroup::Member& member) {
         default:
             return "";
     }
+}
+
+using StreamsGroup = protocol::StreamsGroupDescribeResponse;
+
+std::vector<std::string> task_names(const std::vector<StreamsGroup::TaskIds>& tasks) {
+    std::vector<std::string> names;
+    for (const auto& ids : tasks)
+        for (const PartitionIndex index : ids.partitions)
+            names.push_back(fmt::format("{}_{}", ids.subtopology_id, index.value()));
+    return names;
+}
+
+TopicPartitionSet inputs_of(const std::vector<StreamsGroup::TaskIds>& tasks,
+                            const StreamsGroup::DescribedGroup& group) {
+    TopicPartitionSet partitions;
+    if (!group.topology || !group.topology->subtopologies) return partitions;
+    const auto& subtopologies = *group.topology->subtopologies;
+    for (const auto& ids : tasks) {
+        const auto found =
+            std::ranges::find(subtopologies, ids.subtopology_id, &StreamsGroup::Subtopology::subtopology_id);
+        if (found == subtopologies.end()) continue;
+        for (const PartitionIndex index : ids.partitions) {
+            for (const protocol::Text& topic : found->source_topics) partitions.insert({topic.str(), index.value()});
+            for (const auto& topic : found->repartition_source_topics)
+                partitions.insert({topic.name.str(), index.value()});
+        }
+    }
+    return partitions;
 }
 
 }  // namespace
@@ -71,6 +101,31 @@ GroupInfo info_of(const ConsumerGroup::DescribedGroup& group) {
                                 .consumer = ConsumerMember{.type = type_of(member),
                                                            .epoch = member.member_epoch,
                                                            .target = partitions_of(member.target_assignment)}});
+    }
+    std::ranges::sort(info.members, {}, &MemberInfo::id);
+    return info;
+}
+
+GroupInfo info_of(const StreamsGroup::DescribedGroup& group) {
+    GroupInfo info{.id = group.group_id.str(),
+                   .type = "streams",
+                   .state = group.group_state.str(),
+                   .protocol_type = "streams",
+                   .protocol = string_of(group.assignor_name).value_or(""),
+                   .members = {},
+                   .epoch = group.group_epoch,
+                   .target_epoch = group.assignment_epoch};
+    for (const auto& member : group.members) {
+        info.members.push_back(
+            {.id = member.member_id.str(),
+             .instance_id = string_of(member.instance_id),
+             .client_id = member.client_id.str(),
+             .host = member.client_host.str(),
+             .partitions = inputs_of(member.assignment.active_tasks, group),
+             .streams = StreamsMember{.process_id = member.process_id.str(),
+                                      .epoch = member.member_epoch,
+                                      .active_tasks = task_names(member.assignment.active_tasks),
+                                      .standby_tasks = task_names(member.assignment.standby_tasks)}});
     }
     std::ranges::sort(info.members, {}, &MemberInfo::id);
     return info;
