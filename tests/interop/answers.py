@@ -31,6 +31,8 @@ UNORDERED = {"DeleteTopics": ("responses",), "DescribeConfigs": ("configs",), "A
              "DescribeProducers": ("activeProducers",), "WriteTxnMarkers": ("topics", "partitions"),
              "ConsumerGroupDescribe": ("groups", "members", "topicPartitions"),
              "ConsumerGroupHeartbeat": ("topicPartitions",),
+             "StreamsGroupDescribe": ("groups", "members"),
+             "StreamsGroupHeartbeat": ("activeTasks", "standbyTasks", "activePartitions", "standbyPartitions"),
              "DescribeLogDirs": ("partitions",)}
 UNORDERED_IN_RECORDS = ("members", "transactionPartitions", "partitionIds", "topicPartitions", "assignedPartitions",
                         "partitionsPendingRevocation")
@@ -111,7 +113,7 @@ def differences(kafka, ours, path=""):
 
 def _is_other_wording(path, kafka, ours):
     """Our messages are our own, and may be there where Kafka says nothing; codes are what clients act on."""
-    return path.endswith("rrorMessage") and (bool(ours) or not kafka)
+    return path.endswith(("rrorMessage", "statusDetail")) and (bool(ours) or not kafka)
 
 
 def _by_name(values):

@@ -29,8 +29,10 @@ LEVELS = apache_kafka.FEATURES | {"eligible.leader.replicas.version": 0}
 RESTRICTIONS = {"delete.topic.enable": "false", "offsets.topic.replication.factor": "3"}
 
 # Asked of brokers of their own, whose groups are assigned at once.
-OWN_SUITES = ("transactions", "consumers")
-ASSIGNMENTS = {"group.consumer.assignment.interval.ms": "0", "group.consumer.assignor.offload.enable": "false"}
+OWN_SUITES = ("transactions", "consumers", "streams")
+ASSIGNMENTS = {"group.consumer.assignment.interval.ms": "0", "group.consumer.assignor.offload.enable": "false",
+               "group.streams.assignment.interval.ms": "0", "group.streams.initial.rebalance.delay.ms": "0",
+               "group.streams.num.standby.replicas": "1"}
 
 
 def answers_of(broker, suites):

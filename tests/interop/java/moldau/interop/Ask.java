@@ -19,6 +19,7 @@ import moldau.interop.cases.ProduceCases;
 import moldau.interop.cases.RestrictedCases;
 import moldau.interop.cases.RoundCases;
 import moldau.interop.cases.StaticMemberCases;
+import moldau.interop.cases.StreamsGroupCases;
 import moldau.interop.cases.TransactionCases;
 
 /**
@@ -50,6 +51,7 @@ public final class Ask {
         SUITES.put("cluster", ClusterCases::run);
         SUITES.put("transactions", TransactionCases::run);
         SUITES.put("consumers", ConsumerGroupCases::run);
+        SUITES.put("streams", StreamsGroupCases::run);
     }
 
     public static void main(String[] arguments) throws Exception {

@@ -18,19 +18,21 @@ import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.state.Stores;
 
 /**
- * A program of Kafka Streams with `exactly_once_v2`. `ExactlyOnceCount run host:port state-directory` counts the values of
- * the topic `numbers` by their last digit until it is killed; each value leaves one record in the topic `counts`.
- * `ExactlyOnceCount read host:port topic` prints what is committed of a topic: key and value of a record a line.
+ * A program of Kafka Streams with `exactly_once_v2`. `ExactlyOnceCount run host:port state-directory [group protocol]`
+ * counts the values of the topic `numbers` by their last digit until it is killed; each value leaves one record in the
+ * topic `counts`. `ExactlyOnceCount read host:port topic` prints what is committed of a topic: key and value of a
+ * record a line.
  */
 public final class ExactlyOnceCount {
     private ExactlyOnceCount() {}
 
     public static void main(String[] arguments) throws Exception {
-        if (arguments[0].equals("run")) run(arguments[1], arguments[2]);
+        if (arguments[0].equals("run"))
+            run(arguments[1], arguments[2], arguments.length > 3 ? arguments[3] : "classic");
         else read(arguments[1], arguments[2]);
     }
 
-    private static void run(String address, String stateDirectory) throws InterruptedException {
+    private static void run(String address, String stateDirectory, String groupProtocol) throws InterruptedException {
         StreamsBuilder builder = new StreamsBuilder();
         builder.<String, String>stream("numbers")
             .peek((key, number) -> pause())
@@ -49,8 +51,10 @@ public final class ExactlyOnceCount {
         // Without it, only the last count of each digit in a transaction is written.
         configuration.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0);
         configuration.put("auto.offset.reset", "earliest");
-        configuration.put("session.timeout.ms", 6000);
-        configuration.put("heartbeat.interval.ms", 500);
+        configuration.put(StreamsConfig.GROUP_PROTOCOL_CONFIG, groupProtocol);
+        // In a streams group, the broker sets these two.
+        if (groupProtocol.equals("classic"))
+            configuration.putAll(Map.of("session.timeout.ms", 6000, "heartbeat.interval.ms", 500));
         configuration.put("max.poll.records", 50);
         try (KafkaStreams streams = new KafkaStreams(builder.build(), configuration)) {
             streams.start();
