@@ -18,8 +18,8 @@ add_library(moldau_sim_workload STATIC
   workload/admin.cpp workload/consumer.cpp workload/consumer_member.cpp workload/coordinator_client.cpp
   workload/group_model.cpp workload/member.cpp workload/model.cpp workload/observer.cpp workload/operator.cpp
   workload/ownership.cpp workload/payload.cpp workload/pressure.cpp workload/producer.cpp workload/rpc.cpp
-  workload/session.cpp workload/transaction_model.cpp workload/transaction_reader.cpp workload/transactor.cpp
-  workload/trimmer.cpp)
+  workload/session.cpp workload/streams_dialect.cpp workload/transaction_model.cpp workload/transaction_reader.cpp
+  workload/transactor.cpp workload/trimmer.cpp)
 target_link_libraries(moldau_sim_workload PUBLIC moldau_sim_world moldau::protocol)
 moldau_precompiled(moldau_sim_workload ASIO)
 

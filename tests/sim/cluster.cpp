@@ -113,11 +113,12 @@ class ClusterRun {
     }
 
     void draw_group_settings() {
-        deployment_.set("group.consumer.min.session.timeout.ms", 1);
-        deployment_.set("group.consumer.session.timeout.ms", static_cast<std::uint64_t>(member_session_.count()));
-        deployment_.set("group.consumer.min.heartbeat.interval.ms", 1);
-        deployment_.set("group.consumer.heartbeat.interval.ms", sharing_random_.between(100, 1'000));
-        deployment_.set("group.consumer.assignment.interval.ms",
+        const std::string prefix = has_streams_group_ ? "group.streams." : "group.consumer.";
+        deployment_.set(prefix + "min.session.timeout.ms", 1);
+        deployment_.set(prefix + "session.timeout.ms", static_cast<std::uint64_t>(member_session_.count()));
+        deployment_.set(prefix + "min.heartbeat.interval.ms", 1);
+        deployment_.set(prefix + "heartbeat.interval.ms", sharing_random_.between(100, 1'000));
+        deployment_.set(prefix + "assignment.interval.ms",
                         sharing_random_.coin() ? 0 : sharing_random_.between(1, 1'000));
     }
 
@@ -261,7 +262,8 @@ class ClusterRun {
                                     .partitions = shares_->partitions,
                                     .session_timeout = member_session_,
                                     .rebalance_timeout = milliseconds(sharing_random_.between(1'000, 5'000)),
-                                    .uses_expression = sharing_random_.chance(250)};
+                                    .uses_expression = sharing_random_.chance(250),
+                                    .is_streams_member = has_streams_group_};
             if (sharing_random_.chance(250)) plan.instance = fmt::format("instance{}", i);
             ++consumers_;
             add_client([&](const World& world) {
@@ -360,6 +362,7 @@ class ClusterRun {
     SimRandom transactions_random_ = simulation_.split("transactions");
     SimRandom sharing_random_ = simulation_.split("consumer groups");
     const milliseconds member_session_{sharing_random_.between(1'500, 5'000)};  ///< of consumer groups
+    const bool has_streams_group_ = simulation_.split("streams groups").chance(350);  ///< in place of a consumer group
     Model model_;
     Features features_;
     Deployment deployment_;

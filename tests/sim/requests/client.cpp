@@ -75,7 +75,7 @@ bool Client::send(std::string_view name, const Subject& subject, const Style& st
         target_.send(port, api.key, version, std::move(request.body), std::chrono::seconds(1));
         return false;
     }
-    if (name == "JoinGroup" || name == "ConsumerGroupHeartbeat")
+    if (name == "JoinGroup" || name == "ConsumerGroupHeartbeat" || name == "StreamsGroupHeartbeat")
         longest_rebalance_ms_ = std::max(longest_rebalance_ms_, request.wait_ms);
     const Duration wait = std::chrono::milliseconds(request.wait_ms);
     const Reply reply = target_.send(port, api.key, version, std::move(request.body), wait + response_timeout);

@@ -30,6 +30,9 @@ constexpr std::string_view scripts[] = {
     "ConsumerGroupHeartbeat MemberId=$new_member MemberEpoch=0 TopicPartitions[]=0;ConsumerGroupHeartbeat;"
     "ConsumerGroupHeartbeat;OffsetCommit;ConsumerGroupDescribe",
     "ConsumerGroupHeartbeat;ConsumerGroupHeartbeat MemberEpoch=-1|-2",
+    "StreamsGroupHeartbeat MemberId=$new_member MemberEpoch=0 ActiveTasks[]=0 StandbyTasks[]=0;"
+    "StreamsGroupHeartbeat;StreamsGroupHeartbeat;OffsetCommit;StreamsGroupDescribe",
+    "StreamsGroupHeartbeat;StreamsGroupHeartbeat MemberEpoch=-1|-2",
     // Other brokers
     "BrokerRegistration;BrokerHeartbeat;AlterPartitionReassignments;Metadata Topics[]=~;"
     "Fetch port=broker ReplicaId=$broker;AssignReplicasToDirs;AlterPartitionReassignments;ElectLeaders",

@@ -32,6 +32,8 @@ const std::map<std::string_view, std::string_view> reported_facts{
     {"Partitions.PartitionEpoch", "partition_epoch"},
     {"SnapshotId.EndOffset", "snapshot_end"},
     {"SnapshotId.Epoch", "snapshot_epoch"},
+    {"StreamsGroupHeartbeat.MemberEpoch", "generation"},
+    {"StreamsGroupHeartbeat.MemberId", "member"},
     {"Topics.TopicId", "topic_id"},
 };
 

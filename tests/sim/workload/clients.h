@@ -73,6 +73,7 @@ struct ConsumerMemberPlan {
     std::chrono::milliseconds rebalance_timeout{};
     std::optional<std::string> instance = std::nullopt;  ///< a static member
     bool uses_expression = false;                        ///< it subscribes by a regular expression
+    bool is_streams_member = false;                      ///< it speaks the streams protocol instead
 };
 
 struct TransactorPlan {

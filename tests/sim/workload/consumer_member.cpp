@@ -11,6 +11,7 @@
 
 #include "clients.h"
 #include "coordinator_client.h"
+#include "streams_dialect.h"
 
 namespace moldau::sim {
 namespace {
@@ -106,16 +107,31 @@ class ConsumerMember {
 
     // Heartbeats
 
+    /// Sends the heartbeat in the protocol of the plan.
+    Task<std::optional<ConsumerGroupHeartbeatResponse>> send(ConsumerGroupHeartbeatRequest request,
+                                                             std::string_view what,
+                                                             std::initializer_list<ErrorCode> bearable) {
+        if (!plan_.is_streams_member)
+            co_return co_await client_.ask(
+                std::move(request), what,
+                +[](const ConsumerGroupHeartbeatResponse& response) { return response.error_code; }, bearable);
+        const auto answer = co_await client_.ask(
+            as_streams(request, plan_), what,
+            +[](const protocol::StreamsGroupHeartbeatResponse& response) { return response.error_code; }, bearable);
+        if (!answer) co_return std::nullopt;
+        if (answer->active_tasks && !answer->active_tasks->empty()) count("a streams group's member was given tasks");
+        co_return as_consumer(*answer, session_.topic_id());
+    }
+
     Task<> beat() {
         give_up_partitions();
         ConsumerGroupHeartbeatRequest request = next_heartbeat();
         if (request.topic_partitions) ownership_.keeps(identity(), owned_);
         if (!asked_since_) asked_since_ = session_now();
-        const auto answer = co_await client_.ask(
-            std::move(request), "consumer group heartbeat",
-            +[](const ConsumerGroupHeartbeatResponse& response) { return response.error_code; },
-            {ErrorCode::unknown_member_id, ErrorCode::fenced_member_epoch, ErrorCode::group_id_not_found,
-             ErrorCode::unreleased_instance_id, ErrorCode::fenced_instance_id});
+        const auto answer =
+            co_await send(std::move(request), "consumer group heartbeat",
+                          {ErrorCode::unknown_member_id, ErrorCode::fenced_member_epoch, ErrorCode::group_id_not_found,
+                           ErrorCode::unreleased_instance_id, ErrorCode::fenced_instance_id});
         const ErrorCode error = answer ? answer->error_code : ErrorCode::network_exception;
         tells_all_ = error != ErrorCode::none;
         if (error == ErrorCode::none) {
@@ -229,10 +245,8 @@ class ConsumerMember {
             if (session_.random().coin()) request.member_epoch = static_leaving_epoch;
         }
         ownership_.left(identity());
-        co_await client_.ask(
-            std::move(request), "leave consumer group",
-            +[](const ConsumerGroupHeartbeatResponse& response) { return response.error_code; },
-            {ErrorCode::unknown_member_id, ErrorCode::group_id_not_found, ErrorCode::fenced_instance_id});
+        co_await send(std::move(request), "leave consumer group",
+                      {ErrorCode::unknown_member_id, ErrorCode::group_id_not_found, ErrorCode::fenced_instance_id});
     }
 
     // Offsets
@@ -314,14 +328,24 @@ class ConsumerMember {
         return error == ErrorCode::none;
     }
 
+    template <class Request>
+    Task<std::optional<typename Request::Response>> describe() {
+        Request request;
+        request.group_ids.emplace_back(plan_.group);
+        co_return co_await client_.ask(
+            std::move(request), "describe consumer group",
+            +[](const typename Request::Response& response) { return response.groups.front().error_code; },
+            {ErrorCode::group_id_not_found});
+    }
+
     /// At no time two members have the same partition. The group may come to rest once the workload converges.
     Task<> look_at_group() {
-        protocol::ConsumerGroupDescribeRequest request;
-        request.group_ids.emplace_back(plan_.group);
-        const auto answer = co_await client_.ask(
-            std::move(request), "describe consumer group",
-            +[](const protocol::ConsumerGroupDescribeResponse& response) { return response.groups.front().error_code; },
-            {ErrorCode::group_id_not_found});
+        std::optional<protocol::ConsumerGroupDescribeResponse> answer;
+        if (!plan_.is_streams_member) {
+            answer = co_await describe<protocol::ConsumerGroupDescribeRequest>();
+        } else if (const auto described = co_await describe<protocol::StreamsGroupDescribeRequest>()) {
+            answer = as_consumer(*described, session_.topic_id());
+        }
         if (!answer || answer->groups.front().error_code != ErrorCode::none) co_return;
         const auto& group = answer->groups.front();
         std::set<std::int32_t> held;
