@@ -361,7 +361,7 @@ class ClusterRun {
     SimRandom copies_random_ = simulation_.split("copies");
     SimRandom transactions_random_ = simulation_.split("transactions");
     SimRandom sharing_random_ = simulation_.split("consumer groups");
-    const milliseconds member_session_{sharing_random_.between(1'500, 5'000)};  ///< of consumer groups
+    const milliseconds member_session_{sharing_random_.between(1'500, 5'000)};        ///< of consumer groups
     const bool has_streams_group_ = simulation_.split("streams groups").chance(350);  ///< in place of a consumer group
     Model model_;
     Features features_;
