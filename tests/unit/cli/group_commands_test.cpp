@@ -13,6 +13,7 @@
 #include <moldau/protocol/messages/offset_commit.h>
 #include <moldau/protocol/messages/offset_delete.h>
 #include <moldau/protocol/messages/offset_fetch.h>
+#include <moldau/protocol/messages/streams_group_describe.h>
 #include <moldau/protocol/records/consumer_protocol_assignment.h>
 
 #include "commands_fixture.h"
@@ -31,6 +32,7 @@ struct GroupCommandsTest : CommandsTest {
         answer_offsets();
         answer_groups();
         answer_new_groups();
+        answer_streams_groups();
     }
 
     void answer_coordinator() {
@@ -188,6 +190,33 @@ struct GroupCommandsTest : CommandsTest {
         });
     }
 
+    /// Streams group s, whose subtopology reads t and the narrower topic one.
+    void answer_streams_groups() {
+        using protocol::StreamsGroupDescribeRequest;
+        cluster.answer<StreamsGroupDescribeRequest>([](const StreamsGroupDescribeRequest& request, const Asked&) {
+            protocol::StreamsGroupDescribeResponse response;
+            auto& group = response.groups.emplace_back();
+            group.group_id = request.group_ids.front();
+            if (group.group_id != "s") {
+                group.error_code = ErrorCode::group_id_not_found;
+                return response;
+            }
+            group.group_state = Text("Stable");
+            group.group_epoch = group.assignment_epoch = 3;
+            group.assignor_name = Text("sticky");
+            auto& subtopology = group.topology.emplace().subtopologies.emplace().emplace_back();
+            subtopology.subtopology_id = Text("0");
+            subtopology.source_topics = {Text("one"), Text("t")};
+            auto& member = group.members.emplace_back();
+            member.member_id = Text("a");
+            member.member_epoch = 3;
+            member.process_id = Text("p");
+            member.assignment.active_tasks.push_back({Text("0"), {PartitionIndex(0), PartitionIndex(1)}});
+            member.assignment.standby_tasks.push_back({Text("0"), {PartitionIndex(2)}});
+            return response;
+        });
+    }
+
     static protocol::Blob assignment_of(const std::vector<std::int32_t>& partitions) {
         protocol::ConsumerProtocolAssignment assignment;
         auto& topic = assignment.assigned_partitions.emplace_back();
@@ -306,6 +335,15 @@ TEST_F(GroupCommandsTest, DescribesEpochsAndTargetsOfTheConsumerProtocol) {
         R"("type":"consumer","epoch":6,"partitions":[{"topic":"t","partition":1},{"topic":"t","partition":2}],)"
         R"("target_partitions":[{"topic":"t","partition":2}])"))
         << terminal.output;
+}
+
+TEST_F(GroupCommandsTest, DescribesTheTasksOfAStreamsGroup) {
+    EXPECT_EQ(execute(GroupDescribe{{"s"}, Shown::members, true}), ExitCode::ok) << terminal.error;
+    EXPECT_EQ(terminal.output,
+              "Group:       s\nType:        streams\nState:       Stable\nProtocol:    sticky\n"
+              "Epoch:       3\nCoordinator: 1 (broker:9001)\nMembers:     1\n\n"
+              "MEMBER  INSTANCE  HOST  CLIENT  ACTIVE TASKS  STANDBY TASKS  PROCESS  EPOCH  ASSIGNMENT\n"
+              "a       -         -     -       0_0,0_1       0_2            p            3  one:0 t:0,1\n");
 }
 
 TEST_F(GroupCommandsTest, DescribesAsJson) {
