@@ -263,7 +263,7 @@ TEST(Arguments, NameWhatIsMissingAsTheUsageDoes) {
 TEST(Arguments, HelpShowsTheBrokerAmongTheCommands) {
     EXPECT_TRUE(help_of("--help").contains("\n  broker "));
     EXPECT_EQ(help_of("help"), help_of("--help"));
-    EXPECT_EQ(help_of("help topic create"), help_of("topic create --help"));
+    EXPECT_EQ(help_of("help topic list"), help_of("topic list --help"));
     EXPECT_EQ(help_of("version"), help_of("--version"));
     EXPECT_TRUE(help_of("--version").starts_with("moldau "));
     refusal_of("-- broker");
