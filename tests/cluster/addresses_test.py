@@ -49,6 +49,24 @@ class AddressesTest(rig.FaultTest):
             with wire.Connection(leader.port, host=leader.host) as connection:
                 self.assertEqual(rig.produce(connection, rig.TOPIC, b"record"), 0)
 
+    def test_dynamic_quorum_moves_to_new_addresses_all_at_once(self):
+        with rig.Cluster(has_initial_controllers=True, overrides=rig.SHORT_SESSIONS) as cluster:
+            cluster.create_topic(rig.TOPIC, 1)
+            ports = rig.processes.free_ports(2 * len(cluster.nodes))
+            cluster.close()
+            for node in cluster.nodes:
+                node.move(node.host, (ports.pop(), ports.pop()), ())
+            for node in cluster.nodes:
+                node.write_properties({**cluster.settings(), **node.program.settings, **rig.SHORT_SESSIONS})
+                node.start()
+            cluster.wait_until_in_sync(rig.TOPIC)
+            # The two that remain reach each other only if the log has their new addresses.
+            cluster.wait_for_controller().stop()
+            cluster.wait_for_controller()
+            leader = cluster.wait_for_leader(rig.TOPIC)
+            with wire.Connection(leader.port, host=leader.host) as connection:
+                self.assertEqual(rig.produce(connection, rig.TOPIC, b"record"), 0)
+
     def test_name_is_reached_although_its_first_address_drops_packets(self):
         with rig.Cluster(1, hosts=self.hosts) as cluster:
             run(*self.hosts.prefix(2), "nft", "add rule inet cuts input drop")

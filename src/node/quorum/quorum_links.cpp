@@ -59,6 +59,7 @@ Task<void> QuorumLinks::ask(std::shared_ptr<net::Channel> channel, const raft::M
     } else {
         // While the channel backs off, its last refusal may be out of date.
         const bool is_refused = reply.error().code == Errc::closed && channel->is_refused();
+        try_next_address(message.peer);
         listener_.on_failure(message.peer, message.correlation, is_refused && channel->was_connected());
         co_return;
     }
@@ -66,20 +67,30 @@ Task<void> QuorumLinks::ask(std::shared_ptr<net::Channel> channel, const raft::M
 }
 
 std::shared_ptr<net::Channel> QuorumLinks::channel_to(const raft::Message& request) {
-    const runtime::Endpoint endpoint{request.address.host, request.address.port};
-    std::shared_ptr<net::Channel>& channel = channels_[request.peer];
-    if (!channel || channel->endpoint() != endpoint)
-        channel = std::make_shared<net::Channel>(
-            transport_, shard_, nodes_,
-            net::RemoteNode{
-                .role = net::NodeRole::controller, .id = request.peer, .endpoint = endpoint, .check_cluster = false});
-    return channel;
+    const runtime::Endpoint named{request.address.host, request.address.port};
+    Link& link = links_[request.peer];
+    if (link.named != named) link.named = link.chosen = named;
+    if (!link.channel || link.channel->endpoint() != link.chosen)
+        link.channel = std::make_shared<net::Channel>(transport_, shard_, nodes_,
+                                                      net::RemoteNode{.role = net::NodeRole::controller,
+                                                                      .id = request.peer,
+                                                                      .endpoint = link.chosen,
+                                                                      .check_cluster = false});
+    return link.channel;
+}
+
+// A channel verifies the id of its peer, so a wrong guess only fails.
+void QuorumLinks::try_next_address(NodeId peer) {
+    Link& link = links_[peer];
+    const auto others = peer >= NodeId(0) ? listener_.other_addresses() : std::span<const raft::Endpoint>();
+    const std::size_t turn = link.failures++ % (others.size() + 1);
+    link.chosen = turn < others.size() ? runtime::Endpoint{others[turn].host, others[turn].port} : link.named;
 }
 
 Task<void> QuorumLinks::close(runtime::TimePoint deadline) {
     if (co_await gate_.close(deadline)) co_return;
     closed_ = true;
-    for (const auto& [peer, channel] : channels_) channel->close();
+    for (const auto& [peer, link] : links_) link.channel->close();
     co_await gate_.close();
 }
 

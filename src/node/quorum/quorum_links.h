@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <span>
 
 #include <moldau/net/channel.h>
 #include <moldau/raft/messages.h>
@@ -18,6 +19,8 @@ class QuorumLinks {
         std::function<void(const raft::Message& answer)> on_answer;
         /// `is_refused`: nobody listens there any more, though a connection was made before.
         std::function<void(NodeId peer, std::uint64_t correlation, bool is_refused)> on_failure;
+        /// Returns the addresses at which to look for a member that does not respond at its own.
+        std::function<std::span<const raft::Endpoint>()> other_addresses;
     };
 
     QuorumLinks(runtime::Transport& transport, runtime::Shard& shard, std::shared_ptr<net::RemoteNodes> nodes,
@@ -36,13 +39,22 @@ class QuorumLinks {
     runtime::Task<void> ask(std::shared_ptr<net::Channel> channel, const raft::Message& message,
                             const Request& request);
     std::shared_ptr<net::Channel> channel_to(const raft::Message& request);
+    /// Chooses where the next request goes, after one has failed.
+    void try_next_address(NodeId peer);
+
+    struct Link {
+        runtime::Endpoint named;   ///< by raft
+        runtime::Endpoint chosen;  ///< that one, or one of the other addresses
+        std::size_t failures = 0;
+        std::shared_ptr<net::Channel> channel = nullptr;
+    };
 
     runtime::Transport& transport_;
     runtime::Shard& shard_;
     const std::shared_ptr<net::RemoteNodes> nodes_;
     const runtime::Duration request_timeout_;
     const Listener listener_;
-    std::map<NodeId, std::shared_ptr<net::Channel>> channels_;  ///< by member or number of a bootstrap server
+    std::map<NodeId, Link> links_;  ///< by member or number of a bootstrap server
     bool closed_ = false;
     runtime::Gate gate_;
 };

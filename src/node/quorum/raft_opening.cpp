@@ -68,6 +68,14 @@ std::optional<raft::StateToSave> find_unsaved(const raft::StoredElection& stored
     return is_new || is_saved ? std::nullopt : std::optional(std::move(state));
 }
 
+/// A voter that has another address than the log says may have moved together with the others. Then only
+/// controller.quorum.bootstrap.servers has their addresses, until a leader has recorded them.
+std::span<const raft::Endpoint> other_addresses(const raft::Core& core, const raft::Options& options) {
+    const raft::Voter* self = core.voters().find(options.self.id);
+    const bool has_moved = self != nullptr && !options.endpoints.empty() && self->endpoints != options.endpoints;
+    return has_moved ? options.bootstrap_servers : std::span<const raft::Endpoint>();
+}
+
 }  // namespace
 
 Result<std::unique_ptr<RaftDriver>> RaftDriver::open(const RaftDriverOptions& options, MetadataListener& listener) {
@@ -144,7 +152,8 @@ RaftDriver::RaftDriver(const RaftDriverOptions& options, MetadataListener& liste
                                         if (is_refused) listener_.on_member_gone(peer);
                                         core_.on_request_failed(peer, correlation, now(), is_refused);
                                         pump();
-                                    }})),
+                                    },
+                                .other_addresses = [this] { return other_addresses(core_, options_.core); }})),
       gate_(options.shard),
       state_to_save_(std::move(recovery.unsaved)),
       saved_vote_(std::move(recovery.saved_vote)),
