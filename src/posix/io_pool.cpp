@@ -32,23 +32,23 @@ IoPool::~IoPool() {
 
 void IoPool::post(runtime::Work& work) {
     work.next = nullptr;
-    {
-        const std::lock_guard lock(mutex_);
-        if (!stopping_) {
-            const std::thread::id poster = std::this_thread::get_id();
-            const auto queue = std::ranges::find(queues_, poster, &Queue::poster);
-            if (queue == queues_.end()) {
-                queues_.push_back({.poster = poster, .first = &work, .last = &work});
-            } else {
-                queue->last = queue->last->next = &work;
-            }
-            ++queued_;
-            if (queued_ > idle_ && threads_.size() < max_threads_) start_another();
-            changed_.notify_one();
-            return;
-        }
+    std::unique_lock lock(mutex_);
+    if (stopping_) {
+        lock.unlock();
+        return work.drop();
     }
-    work.drop();
+    const std::thread::id poster = std::this_thread::get_id();
+    const auto queue = std::ranges::find(queues_, poster, &Queue::poster);
+    if (queue == queues_.end()) {
+        queues_.push_back({.poster = poster, .first = &work, .last = &work});
+    } else {
+        queue->last = queue->last->next = &work;
+    }
+    ++queued_;
+    if (queued_ > idle_ && threads_.size() < max_threads_) start_another();
+    // A thread that wakes on this core may run at once, and would block on the mutex.
+    lock.unlock();
+    changed_.notify_one();
 }
 
 // A limit on threads is no reason to end, nor to lose what was posted: those that are there come to it.
