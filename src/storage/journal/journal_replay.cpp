@@ -16,6 +16,7 @@ namespace {
 
 /// Segments whose writes are under way together, before the first of them is synced.
 constexpr std::size_t segments_synced_together = 64;
+constexpr std::uint64_t compared_at_once_bytes = 64 << 10;
 
 /// Adjacent entries of one segment.
 struct JournalRun {
@@ -73,14 +74,24 @@ Result<LoadedJournal> load_journal(runtime::Disk& disk, const std::string& direc
     return journal;
 }
 
+/// Reads through a small buffer, because fresh memory for a long run costs more than the comparison.
 Result<bool> has_run(const runtime::File& segment, const JournalRun& run) {
-    Bytes stored(run.size_bytes);
-    MOLDAU_TRY(count, segment.read_at(stored, run.position));
-    if (count != stored.size()) return false;
-    ByteView rest = stored;
-    for (const ByteView part : run.parts) {
-        if (!std::ranges::equal(part, rest.first(part.size()))) return false;
-        rest = rest.subspan(part.size());
+    Bytes buffer(std::min(run.size_bytes, compared_at_once_bytes));
+    ByteView stored;
+    std::uint64_t position = run.position;
+    for (ByteView part : run.parts) {
+        while (!part.empty()) {
+            if (stored.empty()) {
+                MOLDAU_TRY(count, segment.read_at(buffer, position));
+                if (count == 0) return false;
+                stored = ByteView(buffer).first(count);
+                position += count;
+            }
+            const std::size_t size = std::min(part.size(), stored.size());
+            if (text_of(part.first(size)) != text_of(stored.first(size))) return false;
+            part = part.subspan(size);
+            stored = stored.subspan(size);
+        }
     }
     return true;
 }
