@@ -7,6 +7,7 @@ moldau_module(api
     change_log.cpp
     fetch_session.cpp
     handlers/admin/alter_configs.cpp
+    handlers/admin/alter_replica_log_dirs.cpp
     handlers/admin/api_versions.cpp
     handlers/admin/controller_apis.cpp
     handlers/admin/create_partitions.cpp

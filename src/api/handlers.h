@@ -61,6 +61,8 @@ struct DescribeUserScramCredentialsRequest;
 struct DescribeUserScramCredentialsResponse;
 struct DescribeClusterRequest;
 struct DescribeClusterResponse;
+struct AlterReplicaLogDirsRequest;
+struct AlterReplicaLogDirsResponse;
 struct DescribeLogDirsRequest;
 struct DescribeLogDirsResponse;
 struct DescribeTopicPartitionsRequest;
@@ -136,6 +138,8 @@ Answer<protocol::DescribeClientQuotasResponse> describe_client_quotas(Call& call
 Answer<protocol::DescribeUserScramCredentialsResponse> describe_user_scram_credentials(
     Call& call, protocol::DescribeUserScramCredentialsRequest& request);
 Answer<protocol::DescribeClusterResponse> describe_cluster(Call& call, protocol::DescribeClusterRequest& request);
+Answer<protocol::AlterReplicaLogDirsResponse> alter_replica_log_dirs(Call& call,
+                                                                     protocol::AlterReplicaLogDirsRequest& request);
 Answer<protocol::DescribeLogDirsResponse> describe_log_dirs(Call& call, protocol::DescribeLogDirsRequest& request);
 Answer<protocol::DescribeTopicPartitionsResponse> describe_topic_partitions(
     Call& call, protocol::DescribeTopicPartitionsRequest& request);

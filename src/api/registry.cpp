@@ -8,6 +8,7 @@
 #include <moldau/protocol/messages/add_offsets_to_txn.h>
 #include <moldau/protocol/messages/add_partitions_to_txn.h>
 #include <moldau/protocol/messages/alter_configs.h>
+#include <moldau/protocol/messages/alter_replica_log_dirs.h>
 #include <moldau/protocol/messages/alter_share_group_offsets.h>
 #include <moldau/protocol/messages/api_versions.h>
 #include <moldau/protocol/messages/consumer_group_describe.h>
@@ -141,6 +142,7 @@ std::vector<ServedApi> all_apis() {
         api<protocol::WriteTxnMarkersRequest, write_txn_markers>(),
         api<protocol::DescribeConfigsRequest, describe_configs>(),
         api<protocol::AlterConfigsRequest, alter_configs>(),
+        api<protocol::AlterReplicaLogDirsRequest, alter_replica_log_dirs>(),
         api<protocol::DescribeLogDirsRequest, describe_log_dirs>(),
         off<protocol::SaslAuthenticateRequest, without_sasl>(),
         api<protocol::CreatePartitionsRequest, create_partitions>(),

@@ -11,7 +11,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <moldau/api/api_service.h>
 #include <moldau/base/log.h>
@@ -186,8 +186,9 @@ Task<Result<>> Broker::start() {
     if (auto monitored = start_monitor(); !monitored) co_return monitored;
     if (auto started = co_await node_.start(); !started) co_return started;
     // They may hold SCRAM credentials and passwords of stores. A node that does not own them still starts.
-    for (const char* name : {"__cluster_metadata-0", "bootstrap.checkpoint"})
-        (void)posix::hide_from_others(runtime::join_path(options_.node.log_dir, name));
+    for (const std::string& directory : options_.node.directories())
+        for (const char* name : {"__cluster_metadata-0", "bootstrap.checkpoint"})
+            (void)posix::hide_from_others(runtime::join_path(directory, name));
     if (auto open = co_await open_controller(); !open) co_return open;
     if (auto joined = co_await node_.join(); !joined) co_return joined;
     co_await security_->refresh(node_, shards_[0]);
@@ -203,7 +204,7 @@ Task<Result<>> Broker::start() {
         log::debug("setting {}={}", key, def == nullptr || def->sensitive() ? "(hidden)" : value);
     }
     tell(fmt::format("moldau ready on {}; data in {}; node {} of cluster {}; {:.1f} ms", bound_listeners(),
-                     options_.node.log_dir, options_.node.id, node_.cluster_id(),
+                     fmt::join(options_.node.directories(), ", "), options_.node.id, node_.cluster_id(),
                      static_cast<double>(took.count()) / 1000),
          log::Level::info);
     co_return Result<>{};

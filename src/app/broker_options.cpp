@@ -145,14 +145,20 @@ Result<Told> told_by(const BrokerArguments& arguments) {
     return told;
 }
 
-void set_log_directory(const Properties& properties, const std::string& path, BrokerOptions& options) {
-    if (value_of(properties, "log.dirs").empty() && value_of(properties, "log.dir").empty())
+void set_directories(const Properties& properties, const metadata::DirectorySettings& directories,
+                     BrokerOptions& options) {
+    if (value_of(properties, "log.dirs").empty() && value_of(properties, "log.dir").empty() &&
+        directories.log_dirs.front() == metadata::default_log_directory)
         options.warnings.emplace_back(metadata::doubt_about_default_directory);
     std::error_code ignored;
     const std::string here = std::filesystem::current_path(ignored).string();
-    options.node.log_dir = metadata::absolute_path(path, here);
-    if (std::string doubt = metadata::doubt_about_path(path, here); !doubt.empty())
-        options.warnings.push_back(std::move(doubt));
+    const auto resolve = [&](const std::string& path) {
+        const std::string doubt = metadata::doubt_about_path(path, here);
+        if (!doubt.empty() && std::ranges::count(options.warnings, doubt) == 0) options.warnings.push_back(doubt);
+        return metadata::absolute_path(path, here);
+    };
+    options.node.metadata_dir = resolve(directories.metadata_dir);
+    for (const std::string& path : directories.log_dirs) options.node.log_dirs.push_back(resolve(path));
 }
 
 Result<BrokerOptions> options_of(const BrokerArguments& arguments, const std::string& default_directory,
@@ -182,7 +188,7 @@ Result<BrokerOptions> options_of(const BrokerArguments& arguments, const std::st
     options.node.inter_broker_listener = supported.inter_broker_listener;
     options.node.static_voters = supported.static_voters;
     options.node.bootstrap_servers = supported.bootstrap_servers;
-    set_log_directory(properties, supported.log_dir, options);
+    set_directories(properties, supported.directories, options);
     MOLDAU_TRY(listeners, listeners_of(properties, posix::canonical_host_name));
     options.listeners = std::move(listeners);
     for (const ListenerOptions& listener : options.listeners.all)

@@ -1,3 +1,5 @@
+#include <filesystem>
+
 #include <fmt/format.h>
 
 #include <moldau/config/directory_path.h>
@@ -22,6 +24,11 @@ std::string_view mistake_in(std::string_view path) {
 std::string absolute_path(std::string_view path, std::string_view working_directory) {
     if (path.starts_with('/')) return std::string(path);
     return fmt::format("{}{}{}", working_directory, working_directory.ends_with('/') ? "" : "/", path);
+}
+
+bool is_same_directory(std::string_view one, std::string_view other) {
+    const auto normal = [](std::string_view path) { return (std::filesystem::path(path) / "").lexically_normal(); };
+    return normal(one) == normal(other);
 }
 
 std::string doubt_about_path(std::string_view path, std::string_view working_directory) {

@@ -17,21 +17,6 @@ std::string setting(const Properties& properties, std::string_view key) {
     return found == properties.end() ? std::string() : found->second;
 }
 
-Result<std::string> log_directory(const Properties& properties) {
-    std::string value = setting(properties, "log.dirs");
-    if (value.empty()) value = setting(properties, "log.dir");
-    if (value.empty()) value = default_log_directory;
-    const std::vector<std::string> all = parse_list(value);
-    if (all.size() != 1)
-        return fail(Errc::unsupported,
-                    fmt::format("log.dirs={}: one log directory is supported so far, not {}", value, all.size()));
-    const std::string metadata_dir = setting(properties, "metadata.log.dir");
-    if (!metadata_dir.empty() && metadata_dir != all.front())
-        return fail(Errc::unsupported, fmt::format("metadata.log.dir={}: it must be the log directory {} so far",
-                                                   metadata_dir, all.front()));
-    return all.front();
-}
-
 struct Roles {
     bool broker = false;
     bool controller = false;
@@ -164,6 +149,22 @@ std::string advice_on_missing_roles(const Properties& properties) {
         zookeeper, node, listeners);
 }
 
+DirectorySettings directory_settings(const Properties& properties, bool is_broker) {
+    std::vector<std::string> named = parse_list(setting(properties, "log.dirs"));
+    if (named.empty()) named = parse_list(setting(properties, "log.dir"));
+    if (named.empty()) named.emplace_back(default_log_directory);
+    DirectorySettings settings{.log_dirs = {}, .metadata_dir = setting(properties, "metadata.log.dir")};
+    if (settings.metadata_dir.empty()) settings.metadata_dir = named.front();
+    if (!is_broker) named = {settings.metadata_dir};
+    for (const std::string& path : named) {
+        const auto is_same = [&path](const std::string& other) { return is_same_directory(path, other); };
+        if (std::ranges::any_of(settings.log_dirs, is_same)) continue;
+        settings.log_dirs.push_back(path);
+        if (is_same(settings.metadata_dir)) settings.metadata_dir = path;
+    }
+    return settings;
+}
+
 std::vector<Error> unsupported_settings(const Properties& properties) {
     std::vector<Error> reasons;
     const auto note = [&reasons](auto&& checked) {
@@ -175,7 +176,6 @@ std::vector<Error> unsupported_settings(const Properties& properties) {
     note(check_authorizer(properties));
     for (const Guard& guard : guards) note(check_guard(properties, guard));
     note(check_quorum(properties, *roles));
-    note(log_directory(properties));
     note(check_listeners(properties, *roles));
     return reasons;
 }
@@ -184,8 +184,9 @@ Result<Supported> check_supported(const Properties& properties) {
     if (auto reasons = unsupported_settings(properties); !reasons.empty())
         return std::unexpected(std::move(reasons.front()));
     const Roles roles = *roles_of(properties);
-    Supported supported{
-        .log_dir = *log_directory(properties), .is_broker = roles.broker, .is_controller = roles.controller};
+    Supported supported{.directories = directory_settings(properties, roles.broker),
+                        .is_broker = roles.broker,
+                        .is_controller = roles.controller};
     supported.controller_listener = controller_listener(properties);
     supported.static_voters =
         *parse_quorum_voters(setting(properties, "controller.quorum.voters"), supported.controller_listener);

@@ -15,7 +15,6 @@ using protocol::ErrorCode;
 namespace {
 
 constexpr std::int16_t metadata_version_with_controllers = 15;     // 3.7-IV0
-constexpr std::int16_t metadata_version_with_cordoning = 30;       // 4.3-IV0
 constexpr std::int16_t metadata_version_with_unregistration = 33;  // 4.4-IV2, of controllers
 
 protocol::BrokerRegistrationChangeRecord change_of(const BrokerRegistration& broker) {
@@ -219,7 +218,7 @@ void ClusterControl::take_directories_offline(const BrokerRegistration& broker, 
 
 void ClusterControl::cordon_directories(const BrokerRegistration& broker, const std::vector<Uuid>& cordoned,
                                         Records& records) const {
-    if (image.metadata_version() < metadata_version_with_cordoning) return;
+    if (image.metadata_version() < metadata::metadata_version_with_cordoning) return;
     if (broker.cordoned_log_dirs && std::ranges::is_permutation(*broker.cordoned_log_dirs, cordoned)) return;
     auto record = change_of(broker);
     record.cordoned_log_dirs = cordoned;

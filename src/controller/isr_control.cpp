@@ -95,8 +95,11 @@ class IsrChanges {
         const auto eligible = [this](const Request::BrokerState& replica) { return is_eligible(image(), replica); };
         if (!std::ranges::all_of(replicas, eligible)) return ErrorCode::ineligible_replica;
 
+        // Any other directory that is offline may have failed just now, with the replica in it. Its broker reports it.
         for (const Request::BrokerState& replica : replicas)
-            if (replica.broker_epoch != no_broker_epoch) move_to_present_directory(image(), target, replica.broker_id);
+            if (replica.broker_epoch != no_broker_epoch &&
+                metadata::is_given_up(directory_of(target, replica.broker_id)))
+                move_to_present_directory(image(), target, replica.broker_id);
 
         target.leader_recovery_state = static_cast<LeaderRecoveryState>(proposal.leader_recovery_state);
         auto record = change_partition(image(), topic.id, proposal.partition_index, std::move(target),

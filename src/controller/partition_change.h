@@ -5,10 +5,11 @@
 #include <optional>
 
 #include <moldau/controller/controller.h>
+#include <moldau/metadata/directories.h>
 
 namespace moldau::controller {
 
-inline constexpr std::int16_t metadata_version_with_directories = 17;  // 3.7-IV2
+using metadata::metadata_version_with_directories;
 
 /// Whether eligible leader replicas (ELR, KIP-966) are on. Below min.insync.replicas no records are committed. A
 /// replica that leaves the in-sync replicas then still has all committed records, and may lead once no replica is in

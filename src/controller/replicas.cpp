@@ -31,12 +31,6 @@ std::vector<NodeId> without(std::vector<NodeId> nodes, const std::vector<NodeId>
     return nodes;
 }
 
-Uuid directory_of(const Partition& partition, NodeId node) {
-    const std::size_t index = position_of(partition, node);
-    // Changes of the replicas name no directories below metadata.version 17, so there may be fewer of them.
-    return index < partition.directories.size() ? partition.directories[index] : metadata::migrating_directory;
-}
-
 void set_directory(Partition& partition, NodeId node, const Uuid& directory) {
     const std::size_t index = position_of(partition, node);
     MOLDAU_ASSERT(index < partition.replicas.size());
@@ -48,13 +42,6 @@ void move_to_present_directory(const metadata::Image& image, Partition& partitio
     const metadata::BrokerRegistration* broker = image.find_broker(node);
     if (broker == nullptr || broker->log_dirs.size() != 1 || is_online(*broker, directory_of(partition, node))) return;
     set_directory(partition, node, broker->log_dirs.front());
-}
-
-bool is_online(const metadata::BrokerRegistration& broker, const Uuid& directory) {
-    if (directory == metadata::unassigned_directory || directory == metadata::migrating_directory) return true;
-    if (directory == metadata::lost_directory) return false;
-    // Registrations name no directories below metadata.version 17.
-    return broker.log_dirs.empty() || std::ranges::count(broker.log_dirs, directory) > 0;
 }
 
 void set_replicas(const metadata::Image& image, Partition& partition, std::vector<NodeId> replicas) {

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include <moldau/metadata/image.h>
+#include <moldau/metadata/directories.h>
 
 namespace moldau::controller {
 
@@ -12,18 +12,11 @@ bool contains_all(const std::vector<NodeId>& nodes, const std::vector<NodeId>& o
 /// Returns `nodes` without those in `removed`, in the same order.
 std::vector<NodeId> without(std::vector<NodeId> nodes, const std::vector<NodeId>& removed);
 
-/// Returns the log directory of the replica on `node`; `migrating_directory` if it is not known.
-Uuid directory_of(const metadata::Partition& partition, NodeId node);
-
 /// Requires: `node` has a replica.
 void set_directory(metadata::Partition& partition, NodeId node, const Uuid& directory);
 
 /// Notes that the replica is in its broker's only directory, if it was in one that is gone: the disk was replaced.
 void move_to_present_directory(const metadata::Image& image, metadata::Partition& partition, NodeId node);
-
-/// Returns whether a replica in this directory can be read and written. As in Kafka, a directory that is not known yet
-/// counts as online.
-bool is_online(const metadata::BrokerRegistration& broker, const Uuid& directory);
 
 /// Replaces the replicas. Those that stay keep their directories.
 void set_replicas(const metadata::Image& image, metadata::Partition& partition, std::vector<NodeId> replicas);

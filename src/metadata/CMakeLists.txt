@@ -6,6 +6,7 @@ moldau_module(metadata
     config/configs.cpp
     config/setting_warnings.cpp
     config/single_node.cpp
+    directories.cpp
     feature_levels.cpp
     image.cpp
     image_builder.cpp

@@ -20,7 +20,7 @@ namespace {
 /// What only the system knows.
 struct SystemNumbers {
     posix::ProcessUsage process;
-    Result<runtime::DiskSpace> space;
+    std::map<std::string, runtime::DiskSpace> space;  ///< of the directories that are online
     Result<std::vector<storage::SavedTail>> tails;
 };
 
@@ -39,18 +39,27 @@ void add_process_metrics(Page& page, const posix::ProcessUsage& usage, Timestamp
              std::chrono::duration<double>(uptime).count());
 }
 
-void add_directory_metrics(Page& page, const std::string& path, const Result<runtime::DiskSpace>& space) {
-    if (!space) return;
-    const auto add = [&](std::string_view name, std::string_view help, std::uint64_t bytes) {
-        page.add(name, Type::gauge, help, 1,
-                 [name, bytes, label = metrics::label("directory", path)](std::string& out, std::size_t /*at*/) {
-                     metrics::write_sample(out, name, label, bytes);
-                 });
+void add_directory_metrics(Page& page, std::span<const node::DirectoryReport> directories,
+                           const std::map<std::string, runtime::DiskSpace>& space) {
+    using Samples = std::vector<std::pair<std::string, std::uint64_t>>;  // by path
+    const auto add = [&page](std::string_view name, std::string_view help, const Samples& samples) {
+        if (samples.empty()) return;
+        page.add(name, Type::gauge, help, samples.size(), [name, samples](std::string& out, std::size_t at) {
+            metrics::write_sample(out, name, metrics::label("directory", samples[at].first), samples[at].second);
+        });
     };
-    add("moldau_log_directory_free_bytes", "Free space of the file system that holds the log directory.",
-        space->free_bytes);
-    add("moldau_log_directory_total_bytes", "Size of the file system that holds the log directory.",
-        space->total_bytes);
+    Samples free;
+    Samples total;
+    Samples offline;
+    for (const auto& [path, bytes] : space) {
+        free.emplace_back(path, bytes.free_bytes);
+        total.emplace_back(path, bytes.total_bytes);
+    }
+    for (const node::DirectoryReport& directory : directories)
+        offline.emplace_back(directory.path, directory.is_offline);
+    add("moldau_log_directory_free_bytes", "Free space of the file system that holds the log directory.", free);
+    add("moldau_log_directory_total_bytes", "Size of the file system that holds the log directory.", total);
+    add("moldau_log_directory_offline", "1 if the log directory has failed.", offline);
 }
 
 void add_tail_metrics(Page& page, const Result<std::vector<storage::SavedTail>>& tails, const node::View& view) {
@@ -76,12 +85,17 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
     page.add("moldau_quorum_recovering", Type::gauge, "1 while this node recovers a lost or restored metadata log.",
              node.is_recovering() ? 1 : 0);
 
-    const std::string& log_dir = node.options().log_dir;
-    const SystemNumbers system = co_await runtime::run_blocking(world.disk, home, [&disk = world.disk, log_dir] {
-        return SystemNumbers{posix::process_usage(), disk.space(log_dir), storage::list_saved_tails(disk, log_dir)};
+    const std::vector<node::DirectoryReport> directories = co_await node.describe_directories(home);
+    const SystemNumbers system = co_await runtime::run_blocking(world.disk, home, [&disk = world.disk, &directories] {
+        SystemNumbers numbers{posix::process_usage(), {}, node::list_saved_tails(disk, directories)};
+        for (const node::DirectoryReport& directory : directories) {
+            if (directory.is_offline) continue;
+            if (const auto space = disk.space(directory.path)) numbers.space.emplace(directory.path, *space);
+        }
+        return numbers;
     });
     add_process_metrics(page, system.process, started_at, home.now().time_since_epoch());
-    add_directory_metrics(page, log_dir, system.space);
+    add_directory_metrics(page, directories, system.space);
     add_tail_metrics(page, system.tails, node.view(home));
 
     const auto snapshot = std::make_shared<metrics::Snapshot>();

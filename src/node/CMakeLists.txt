@@ -15,11 +15,13 @@ moldau_module(node
     coordinators/marker_writer.cpp
     coordinators/transaction_coordinators.cpp
     coordinators/transaction_markers.cpp
+    directory_report.cpp
     event_log.cpp
     lifecycle/broker_lifecycle.cpp
     lifecycle/directory_format.cpp
     lifecycle/invariants.cpp
     lifecycle/life.cpp
+    lifecycle/life_directories.cpp
     lifecycle/life_membership.cpp
     lifecycle/life_settings.cpp
     lifecycle/life_volume.cpp
@@ -32,8 +34,13 @@ moldau_module(node
     partitions/partition_opening.cpp
     partitions/partition_removal.cpp
     partitions/partition_replication.cpp
+    partitions/partition_transfer.cpp
     partitions/partition_truncation.cpp
     partitions/partition_upkeep.cpp
+    partitions/replica_directories.cpp
+    partitions/replica_moves.cpp
+    partitions/replica_placement.cpp
+    partitions/replica_store.cpp
     quorum/election_files.cpp
     quorum/log_batches.cpp
     quorum/quorum_links.cpp

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <moldau/metadata/directories.h>
 #include <moldau/node/brokers.h>
 #include <moldau/node/view.h>
 
@@ -16,9 +17,14 @@ FoundPartition View::find(const metadata::Topic& topic, PartitionIndex index, No
 }
 
 std::vector<NodeId> View::offline_replicas(const metadata::Topic& topic, PartitionIndex index, NodeId self) const {
+    const metadata::Partition& partition = *topic.partitions.find(index);
+    const auto has_failed_directory = [&](NodeId replica) {
+        const Uuid directory = metadata::directory_of(partition, replica);
+        return !metadata::is_given_up(directory) && !metadata::is_online(*image->find_broker(replica), directory);
+    };
     std::vector<NodeId> offline;
-    for (const NodeId replica : topic.partitions.find(index)->replicas)
-        if (!is_alive(*image, replica) ||
+    for (const NodeId replica : partition.replicas)
+        if (!is_alive(*image, replica) || has_failed_directory(replica) ||
             (replica == self && find(topic, index, self).error == protocol::ErrorCode::kafka_storage_error))
             offline.push_back(replica);
     return offline;

@@ -39,6 +39,7 @@ moldau_module(storage
     partition_metadata.cpp
     producer_snapshot.cpp
     producer_state.cpp
+    replica_copy.cpp
     saved_tail.cpp
     segment.cpp
     slice_check.cpp

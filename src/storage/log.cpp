@@ -52,6 +52,10 @@ std::uint64_t Log::size_bytes() const {
     return sum;
 }
 
+std::uint64_t Log::active_segment_bytes() const {
+    return segments_.back()->size_bytes();
+}
+
 Offset Log::active_segment_base() const {
     return segments_.back()->base();
 }

@@ -126,6 +126,8 @@ Result<std::vector<PartitionDirectory>> LogDirectory::partitions() const {
 }
 
 LogOptions LogDirectory::options_for(const TopicPartition& partition, const LogConfig& config, Timestamp now) const {
+    const bool is_reopened = expected_.contains(partition);
+    const bool by_kafka = written_by_kafka_ && !is_reopened;
     return {.disk = disk_,
             .directory = path_of(partition_directory_name(partition)),
             .name = partition,
@@ -134,10 +136,10 @@ LogOptions LogDirectory::options_for(const TopicPartition& partition, const LogC
             .recovery_point = find_or(at_start_.recovery_points, partition, Offset(0)),
             .log_start = find_or(at_start_.log_starts, partition, Offset(0)),
             .first_dirty = find_or(at_start_.first_dirty, partition, no_offset),
-            .log_start_is_exact = !written_by_kafka_ && at_start_.log_starts.contains(partition),
-            .high_watermark = written_by_kafka_ ? Offset(0) : find_or(at_start_.high_watermarks, partition, Offset(0)),
-            .clean_shutdown = was_clean_,
-            .written_by_kafka = written_by_kafka_};
+            .log_start_is_exact = !by_kafka && at_start_.log_starts.contains(partition),
+            .high_watermark = by_kafka ? Offset(0) : find_or(at_start_.high_watermarks, partition, Offset(0)),
+            .clean_shutdown = was_clean_ && !is_reopened,
+            .written_by_kafka = by_kafka};
 }
 
 Result<> LogDirectory::begin_writing() {
@@ -247,6 +249,16 @@ std::set<TopicPartition> LogDirectory::noted_at_start() const {
 
 void LogDirectory::forget_start(const TopicPartition& partition) {
     erase(at_start_, partition);
+    expected_.erase(partition);
+}
+
+void LogDirectory::expect(const TopicPartition& partition, Checkpoints offsets) {
+    erase(at_start_, partition);
+    at_start_.recovery_points.merge(offsets.recovery_points);
+    at_start_.log_starts.merge(offsets.log_starts);
+    at_start_.high_watermarks.merge(offsets.high_watermarks);
+    at_start_.first_dirty.merge(offsets.first_dirty);
+    expected_.insert(partition);
 }
 
 Result<> LogDirectory::take_away(std::span<const Departure> departures) {
@@ -276,6 +288,14 @@ Result<bool> LogDirectory::bring_back(const std::string& from, const std::string
         return disk_.sync_directory(path_);
     }));
     return true;
+}
+
+Result<> LogDirectory::take_in(const std::string& from, const std::string& to, const Checkpoints& offsets) {
+    return change([&]() -> Result<> {
+        MOLDAU_CHECK(write_all(offsets));
+        MOLDAU_CHECK(disk_.rename(from, to));
+        return disk_.sync_directory(path_);
+    });
 }
 
 Result<> LogDirectory::close_cleanly(const Checkpoints& checkpoints, BrokerEpoch broker_epoch) {

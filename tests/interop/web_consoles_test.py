@@ -42,16 +42,12 @@ alterReplicaLogDirs
 alterClientQuotas
 deleteTopics
 """.splitlines()
-# Moldau does not serve these APIs.
-NOT_YET = ("alterReplicaLogDirs", "alterClientQuotas")
 
 
 class WebConsoles(interop.BrokerTest):
     def test_calls_get_the_answers_of_apache_kafka(self):
-        missing = NOT_YET if interop.target == "moldau" else ()
-        expected = [f"{line}: UnsupportedVersionException" if line in missing else line for line in ANSWERS]
         answers = apache_kafka.java("moldau.interop.AdminCalls", self.broker.address).stdout.splitlines()
-        self.assertEqual(answers, expected)
+        self.assertEqual(answers, ANSWERS)
 
 
 if __name__ == "__main__":

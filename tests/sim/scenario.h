@@ -20,6 +20,8 @@ namespace moldau::sim {
 
 /// Of every broker. In it a partition has a directory of its name.
 inline constexpr std::string_view data_directory = "/data";
+/// Of brokers with two disks.
+inline constexpr std::string_view second_directory = "/second";
 
 /// How a broker's process ends by itself.
 enum class Exit {
@@ -59,6 +61,7 @@ struct BrokerStart {
     bool is_broker = true;
     std::optional<std::uint16_t> internal_port = std::nullopt;  ///< of a second listener, for other brokers
     std::uint64_t replaced_volumes = 0;                         ///< of this machine so far
+    bool has_second_directory = false;
 
     bool is_controller() const { return voters.empty() || voters.contains(id); }
 };

@@ -82,7 +82,7 @@ class NodeMachine {
     }
     static NodeOptions options_of(metadata::Properties settings) {
         NodeOptions options;
-        options.log_dir = "/data";
+        options.metadata_dir = "/data";
         options.advertised = {{"PLAINTEXT", "localhost", 9092, 0}};
         options.controller_endpoints = {{"CONTROLLER", "localhost", 9093, 0}};
         options.file = std::move(settings);

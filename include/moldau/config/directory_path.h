@@ -15,6 +15,9 @@ inline constexpr std::string_view doubt_about_default_directory =
 /// Puts `working_directory` before a relative path.
 std::string absolute_path(std::string_view path, std::string_view working_directory);
 
+/// Returns whether two paths differ only in their spelling, such as a trailing slash. Does not follow links.
+bool is_same_directory(std::string_view one, std::string_view other);
+
 /// Says why `path` may not be the directory that was meant, and which one it is. Empty when nothing speaks for that.
 std::string doubt_about_path(std::string_view path, std::string_view working_directory);
 

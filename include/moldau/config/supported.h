@@ -16,8 +16,17 @@ namespace moldau::metadata {
 /// The one value of authorizer.class.name that turns ACLs on.
 inline constexpr std::string_view standard_authorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
+/// The directories of a node, spelled as in its file.
+struct DirectorySettings {
+    std::vector<std::string> log_dirs;  ///< for replicas; a node that is no broker has only `metadata_dir` here
+    std::string metadata_dir;           ///< equals an entry of `log_dirs` if it is the same directory
+};
+
+/// Reads log.dirs, log.dir and metadata.log.dir. A directory that is named twice counts once.
+DirectorySettings directory_settings(const Properties& properties, bool is_broker);
+
 struct Supported {
-    std::string log_dir;
+    DirectorySettings directories;
     bool is_broker = true;      ///< process.roles
     bool is_controller = true;  ///< process.roles
     /// controller.quorum.voters. Empty: the metadata log names the voters.
@@ -28,7 +37,7 @@ struct Supported {
     std::string inter_broker_listener = {};  ///< followers reach leaders over it; empty if this node is no broker
 };
 
-/// Checks roles, guards, quorum, directory and listeners. An error names the key, the value and what to do.
+/// Checks roles, guards, quorum and listeners. An error names the key, the value and what to do.
 /// Requires: properties without errors by review_properties(), normalised, with a node.id.
 Result<Supported> check_supported(const Properties& properties);
 

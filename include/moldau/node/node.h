@@ -14,6 +14,7 @@
 #include <moldau/net/service.h>
 #include <moldau/node/active_controller.h>
 #include <moldau/node/broker_links.h>
+#include <moldau/node/directory_report.h>
 #include <moldau/node/view.h>
 #include <moldau/protocol/messages/describe_quorum.h>
 #include <moldau/raft/messages.h>
@@ -25,7 +26,8 @@ struct NodeOptions {
     NodeId id{1};
     bool is_broker = true;
     bool is_controller = true;
-    std::string log_dir;
+    std::string metadata_dir;
+    std::vector<std::string> log_dirs = {};                ///< for replicas; none: `metadata_dir`
     std::vector<metadata::Endpoint> advertised;            ///< the broker's listeners, as clients are told
     std::vector<metadata::Endpoint> controller_endpoints;  ///< the controller's
     std::string controller_listener = "CONTROLLER";        ///< by which nodes reach the controllers
@@ -39,6 +41,9 @@ struct NodeOptions {
     std::size_t max_open_files = SIZE_MAX;  ///< of all partitions' logs; more are opened and closed by turns
     net::Credentials broker_credentials{};  ///< for connections to inter_broker_listener
     net::Credentials controller_credentials{};  ///< for connections to controller_listener
+
+    /// Returns `log_dirs`, followed by `metadata_dir` unless it is among them.
+    std::vector<std::string> directories() const;
 };
 
 class Node {
@@ -80,7 +85,7 @@ class Node {
     /// Called once, on the first shard, when the node cannot go on.
     void on_failure(std::move_only_function<void(Error)> notify);
 
-    /// Why the node cannot go on, or uses its log directory no more. On the first shard.
+    /// Why the node cannot go on, or has lost a log directory that it needs. On the first shard.
     std::optional<Error> failure() const;
 
     /// Returns why the start cannot go on before an operator acts; else an empty text. On the first shard.
@@ -117,6 +122,15 @@ class Node {
     /// Completes once the log starts that DeleteRecords has moved up are on disk.
     runtime::Task<Result<>> commit_log_starts(runtime::Shard& home,
                                               std::vector<std::shared_ptr<replication::Partition>> moved);
+
+    /// Returns the state of each directory. Before the node has opened them, only their paths.
+    runtime::Task<std::vector<DirectoryReport>> describe_directories(runtime::Shard& home);
+
+    /// Begins to move replicas to the log directory `path`. Returns the outcome for each. Requires: join() has
+    /// succeeded.
+    runtime::Task<std::vector<protocol::ErrorCode>> move_replicas(runtime::Shard& home,
+                                                                  std::vector<storage::TopicPartition> replicas,
+                                                                  std::string path);
 
     /// As the leader of the metadata quorum describes it, or this node, if `here`.
     runtime::Task<protocol::DescribeQuorumResponse> describe_quorum(runtime::Shard& home, bool here,

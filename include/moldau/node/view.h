@@ -37,7 +37,8 @@ struct View {
     /// where the topic has no such partition.
     FoundPartition find(const metadata::Topic& topic, PartitionIndex index, NodeId self) const;
 
-    /// Of a partition's replicas, those of brokers that are not alive, and `self` where it could not be opened.
+    /// Of a partition's replicas, those of brokers that are not alive or in failed directories, and `self` where it
+    /// could not be opened.
     std::vector<NodeId> offline_replicas(const metadata::Topic& topic, PartitionIndex index, NodeId self) const;
 };
 

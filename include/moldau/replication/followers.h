@@ -90,6 +90,8 @@ class Followers {
     Offset lowest_log_start(const ActiveBrokers& brokers) const;
 
     bool is_in_sync(NodeId id) const;
+    /// Returns whether the in-sync replicas may differ from those that the metadata has at `partition_epoch` or later.
+    bool is_ahead_of(std::int32_t partition_epoch) const { return asked_ || partition_epoch_ > partition_epoch; }
     /// Returns the replica among `candidates` that has copied most, if it is in sync and has the records at `offset` or
     /// all before it; no_node if there is none.
     NodeId most_advanced(std::span<const NodeId> candidates, Offset offset) const;

@@ -305,6 +305,10 @@ class Partition {
     /// Completes when no flush of the log is in flight, after which the partition may be destroyed.
     runtime::Task<void> close(protocol::ErrorCode reason);
 
+    /// Stops serving, unless this leader knows more of its in-sync replicas than the metadata at `partition_epoch`: a
+    /// partition that is opened from that metadata would not wait for all of them. close() must follow a `true`.
+    bool stop_for_reopening(std::int32_t partition_epoch);
+
     /// Its log became durable further, or failed.
     void on_durable();
 

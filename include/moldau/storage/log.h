@@ -125,6 +125,9 @@ class Log {
     /// Memory that is kept for scans.
     std::size_t scratch_bytes() const { return scratch_.capacity(); }
     Offset active_segment_base() const;
+    std::uint64_t active_segment_bytes() const;
+    /// Returns the number of truncations since the log was opened.
+    std::uint64_t truncations() const { return truncations_; }
     /// Returns the offset at which the segment that holds `offset` ends.
     Offset segment_end(Offset offset) const { return end_of(segment_index_of(offset)); }
     const LeaderEpochCache& epochs() const { return epochs_; }

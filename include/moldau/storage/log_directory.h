@@ -77,6 +77,9 @@ class LogDirectory {
     /// The partition is deleted: a later one of its name is not held to what this one had. Together with take_away().
     /// On the owner's shard.
     void forget_start(const TopicPartition& partition);
+    /// Prepares options_for() for a log that this process had open, here or in another directory. It is opened as after
+    /// kill -9. `offsets` has its entries. On the owner's shard.
+    void expect(const TopicPartition& partition, Checkpoints offsets);
 
     /// Replays and removes the journal of the last process, and marks the directory as not left cleanly. Waits.
     /// Requires: no partition is open.
@@ -94,6 +97,8 @@ class LogDirectory {
     Result<> take_away(std::span<const Departure> departures);
     /// Renames a partition's directory that was moved aside, where none is in its place: false when one is. Waits.
     Result<bool> bring_back(const std::string& from, const std::string& to);
+    /// Adds `offsets` to the checkpoints, and then gives the finished copy of a replica its name. Waits.
+    Result<> take_in(const std::string& from, const std::string& to, const Checkpoints& offsets);
     /// After all logs are closed. Waits.
     Result<> close_cleanly(const Checkpoints& checkpoints, BrokerEpoch broker_epoch);
 
@@ -143,6 +148,7 @@ class LogDirectory {
     std::unique_ptr<runtime::DirectoryLock> lock_;
     std::optional<MetaProperties> meta_;
     Checkpoints at_start_;  // on the owner's shard alone
+    std::set<TopicPartition> expected_;  // on the owner's shard alone
     Checkpoints written_;   // what the files say now; on the I/O pool alone
     bool was_clean_ = false;
     BrokerEpoch clean_broker_epoch_ = no_broker_epoch;

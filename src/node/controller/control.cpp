@@ -81,7 +81,7 @@ RaftDriverOptions Control::raft_options(const storage::LogDirectory& directory) 
             .transport = world_.transport,
             .nodes = remote_nodes_,
             .shard = shard_,
-            .directory = runtime::join_path(options_.log_dir, "__cluster_metadata-0"),
+            .directory = runtime::join_path(options_.metadata_dir, "__cluster_metadata-0"),
             .core = core_options(directory),
             .static_voters = raft::VoterSet(std::move(static_voters)),
             .log_config = {},
@@ -113,8 +113,9 @@ Task<Result<>> Control::open(storage::LogDirectory& directory, Declarations decl
             if (auto works = metadata::check_no_tiered_replicas(image, options_.id); !works) co_return works;
         }
     } else {
-        const auto bootstrap = co_await runtime::run_blocking(
-            world_.disk, first_, [this] { return read_bootstrap(world_.disk, options_.log_dir, bootstrap_server()); });
+        const auto bootstrap = co_await runtime::run_blocking(world_.disk, first_, [this] {
+            return read_bootstrap(world_.disk, options_.metadata_dir, bootstrap_server());
+        });
         if (!bootstrap) co_return std::unexpected(bootstrap.error());
         controller.bootstrap = metadata::write_image(*bootstrap);
         users_at_start_->scram_credentials = bootstrap->scram_credentials;

@@ -6,8 +6,6 @@
 #include <moldau/base/log.h>
 #include <moldau/raft/format.h>
 
-#include "directory_format.h"
-
 namespace moldau::node {
 namespace {
 
@@ -39,22 +37,17 @@ Node::Life::Life(const runtime::World& world, runtime::Shard& control_shard, con
                 .on_failure = [this](const Error& error) { on_failure(error); },
                 .on_foreign_member = [this](std::string reason) { foreign_member_ = std::move(reason); }}),
       changed_(shard_),
-      tasks_(shard_) {
-    const std::size_t files = options.max_open_files / world.shards.size();
-    const storage::FlushConfig flush{.checkpoint_delay = checkpoint_interval(), .max_journaled_logs = files / 2};
-    for (runtime::Shard* shard : world.shards)
-        tools_.push_back(std::make_unique<replication::PartitionTools>(world.disk, *shard, flush, files));
-}
+      tasks_(shard_) {}
 
 Node::Life::~Life() = default;
 
 Task<Result<>> Node::Life::start() {
-    if (auto opened = co_await open_directory(); !opened) co_return opened;
-    if (auto opened = co_await control_.open(*directory_, declarations_); !opened) co_return opened;
+    if (auto opened = co_await open_directories(); !opened) co_return opened;
+    if (auto opened = co_await control_.open(*metadata_directory_, declarations_); !opened) co_return opened;
     // Not before: a directory that was left cleanly and is damaged since is no crash at the next start either. The
     // partitions' logs, which are opened later, are held to their recovery points.
     const Result<> begun = co_await runtime::run_blocking(world_.disk, shard_, [this]() -> Result<> {
-        MOLDAU_CHECK(directory_->begin_writing());
+        MOLDAU_CHECK(begin_writing());
         return adopt_volume();
     });
     if (!begun) co_return begun;
@@ -67,27 +60,9 @@ Task<Result<>> Node::Life::start() {
     lifecycle_ =
         std::make_unique<BrokerLifecycle>(options_.id, runtime::duration_of_ms(broker_config().session_timeout_ms));
     set_throttle_rates(metadata::Image());
-    const auto journal = directory_->make_journal(broker_config().journal_bytes, shard_.random().next());
-    for (const auto& tools : tools_) {
-        if (journal) tools->flusher.use_journal(journal);
-        tools->max_replica_lag = runtime::duration_of_ms(broker_config().replica_lag_time_max_ms);
-        tools->throttles = throttles_;
-        tools->may_be_replaced = [this, &shard = tools->shard] { return lifecycle_->may_be_fenced(shard.now()); };
-        tools->ask_for_isr = [this](replication::Partition& partition, replication::IsrChange change) {
-            const PartitionKey key{*partition.log().topic_id(), partition.log().name().partition};
-            shard_.post(
-                [this, key, change = std::move(change)]() mutable { isr_changes_->add(key, std::move(change)); });
-        };
-    }
-    partitions_ = std::make_unique<PartitionManager>(
-        world_, options_.id, *directory_, tools_,
-        [this](const metadata::Image& image, std::string_view topic) { return topic_settings(image, topic); },
-        [this] { return cleaner_settings(); }, upkeep_times(),
-        PartitionManager::Listener{
-            .on_offline = [this](const Error& error) { on_failure(error); },
-            .on_retry_due = [this] { publisher_->on_retry_due(); },
-            .on_checkpoint = [this](auto& checkpoints) { note_metadata_log(checkpoints, publisher_->changed_end()); }},
-        replication_settings());
+    make_tools();
+    partitions_ = std::make_unique<ReplicaStore>(world_, options_.id, directories_, upkeep_times(),
+                                                 replication_settings(), store_ports());
     for (runtime::Shard* shard : world_.shards)
         for (auto* links : {&links_, &marker_links_})
             links->push_back(std::make_unique<BrokerLinks>(world_.transport, *shard, control_.remote_nodes(),
@@ -111,25 +86,28 @@ Task<Result<>> Node::Life::start() {
     co_return Result<>{};
 }
 
-Task<Result<>> Node::Life::open_directory() {
-    runtime::Disk& disk = world_.disk;
-    if (options_.format_if_empty) {
-        const DirectoryIdentity identity{.cluster_id = shard_.random().uuid().to_string(),
-                                         .node_id = options_.id,
-                                         .directory_id = shard_.random().uuid(),
-                                         .now = shard_.clock().wall_time()};
-        Result<> formatted = co_await runtime::run_blocking(disk, shard_, [this, &disk, &identity] {
-            return format_if_empty(disk, options_.log_dir, identity, options_.controller_endpoints);
-        });
-        if (!formatted) co_return formatted;
+void Node::Life::make_tools() {
+    auto& open = directories_.open;
+    const auto sharers = static_cast<std::size_t>(std::ranges::count(open, true, &NodeDirectory::takes_replicas));
+    const std::size_t files = std::max<std::size_t>(options_.max_open_files / world_.shards.size() / sharers, 1);
+    const storage::FlushConfig flush{.checkpoint_delay = checkpoint_interval(), .max_journaled_logs = files / 2};
+    for (NodeDirectory& directory : open) {
+        const auto journal = directory.storage->make_journal(broker_config().journal_bytes, shard_.random().next());
+        for (runtime::Shard* shard : world_.shards) {
+            auto tools = std::make_unique<replication::PartitionTools>(world_.disk, *shard, flush, files);
+            if (journal) tools->flusher.use_journal(journal);
+            tools->directory = directory.storage.get();
+            tools->max_replica_lag = runtime::duration_of_ms(broker_config().replica_lag_time_max_ms);
+            tools->throttles = throttles_;
+            tools->may_be_replaced = [this, shard] { return lifecycle_->may_be_fenced(shard->now()); };
+            tools->ask_for_isr = [this](replication::Partition& partition, replication::IsrChange change) {
+                const PartitionKey key{*partition.log().topic_id(), partition.log().name().partition};
+                shard_.post(
+                    [this, key, change = std::move(change)]() mutable { isr_changes_->add(key, std::move(change)); });
+            };
+            directory.tools.push_back(std::move(tools));
+        }
     }
-    auto opened = co_await runtime::run_blocking(
-        disk, shard_, [this, &disk] { return open_log_directory(disk, options_.log_dir, options_.id); });
-    if (!opened) co_return std::unexpected(std::move(opened).error());
-    directory_ = std::move(*opened);
-    for (const auto& tools : tools_) tools->directory = directory_.get();
-    cluster_id_ = directory_->meta()->cluster_id;
-    co_return co_await runtime::run_blocking(disk, shard_, [this] { return inspect_volume(); });
 }
 
 Task<void> Node::Life::stop_coordinating() {
@@ -161,25 +139,13 @@ Task<bool> Node::Life::stop() {
     if (controller_) co_await controller_->close();
     co_await stop_coordinating();
     co_await close_links();
-    std::optional<storage::Checkpoints> checkpoints;
+    std::vector<std::optional<storage::Checkpoints>> checkpoints;
     if (partitions_) checkpoints = co_await partitions_->close();
     if (transactions_) co_await transactions_->finish();
-    clean = checkpoints && clean;
-    if (control_.is_open()) {
-        const Result<Offset> closed = co_await control_.close();
-        if (!closed) log::error("the metadata log did not close cleanly: {}", closed.error().message);
-        clean = closed && clean;
-        if (clean) note_metadata_log(*checkpoints, *closed);
-    }
-    if (directory_ && clean) {
-        const BrokerEpoch epoch = lifecycle_->epoch();
-        const Result<> marked = co_await runtime::run_blocking(world_.disk, shard_, [this, &checkpoints, epoch] {
-            return directory_->close_cleanly(*checkpoints, epoch);
-        });
-        if (!marked) log::error("cannot mark the shutdown as clean: {}", marked.error().message);
-        clean = marked.has_value();
-    }
-    co_return clean;
+    if (!control_.is_open()) co_return false;
+    const Result<Offset> closed = co_await control_.close();
+    if (!closed) log::error("the metadata log did not close cleanly: {}", closed.error().message);
+    co_return clean && closed && partitions_ && co_await close_directories(std::move(checkpoints), *closed);
 }
 
 void Node::Life::note_metadata_log(storage::Checkpoints& checkpoints, Offset committed) {
@@ -189,14 +155,15 @@ void Node::Life::note_metadata_log(storage::Checkpoints& checkpoints, Offset com
 std::optional<Error> Node::Life::failure() const {
     if (failure_) return failure_;
     // A partition may have found it, and the node has not looked yet.
-    if (directory_ && directory_->is_offline()) return directory_->offline_reason();
-    return std::nullopt;
+    return partitions_ ? partitions_->failure() : std::nullopt;
 }
 
 void Node::Life::on_failure(const Error& error) {
     if (failure_) return;
     failure_ = error;
-    if (error.code == Errc::io && directory_) directory_->set_offline(error);
+    // If a directory is the cause, it is offline already. Otherwise the metadata log has failed.
+    if (error.code == Errc::io && metadata_directory_ != nullptr && !(partitions_ && partitions_->failure()))
+        metadata_directory_->set_offline(error);
     control_.deactivate();  // who waits for a change is told
     if (controller_) controller_->give_up();
     changed_.notify_all();

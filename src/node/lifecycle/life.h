@@ -15,8 +15,9 @@
 #include "controller/control.h"
 #include "coordinators/group_coordinators.h"
 #include "coordinators/transaction_coordinators.h"
+#include "directory_format.h"
 #include "metadata_publisher.h"
-#include "partitions/partition_manager.h"
+#include "partitions/replica_store.h"
 #include "producer_id_allocator.h"
 #include "replication/isr_changes.h"
 
@@ -41,8 +42,9 @@ class Node::Life final {
 
     ActiveController& controller() { return *controller_; }
     Control& control() { return control_; }
-    PartitionManager& partitions() { return *partitions_; }
+    ReplicaStore& partitions() { return *partitions_; }
     const std::string& cluster_id() const { return cluster_id_; }
+    std::vector<DirectoryReport> describe_directories() const;
     std::string obstacle() const;
     std::optional<Error> failure() const;
     void on_failure(std::move_only_function<void(Error)> notify) { notify_failure_ = std::move(notify); }
@@ -51,13 +53,30 @@ class Node::Life final {
     /// Until other brokers lead in place of this one, and then until its tasks have ended.
     static constexpr runtime::Duration stop_deadline = std::chrono::seconds(10);
 
-    runtime::Task<Result<>> open_directory();
+    // Directories: life_directories.cpp.
+    /// Formats the empty directories of a node without a configuration file. Waits for the disk.
+    Result<> format_directories(std::span<const DirectoryIdentity> identities);
+    runtime::Task<Result<>> open_directories();
+    /// Marks the directories as in use, and replays their journals. Waits for the disk.
+    Result<> begin_writing();
+    /// Notes a directory that the node starts without; returns `error` if it cannot.
+    Result<> skip_directory(const std::string& path, const Error& error);
+    void make_tools();
+    /// Returns the epoch of the last registration if all directories were closed cleanly in it.
+    BrokerEpoch clean_broker_epoch() const;
+    /// Returns whether all directories that work are marked as clean now.
+    runtime::Task<bool> close_directories(std::vector<std::optional<storage::Checkpoints>> checkpoints,
+                                          Offset metadata_end);
+    runtime::Task<Result<>> assign_replicas(std::span<const PartitionKey> replicas, Uuid directory);
+    ReplicaStore::Ports store_ports();
+
     /// Whether the configuration names a controller beside this node.
     bool has_other_controllers() const;
-    /// Reads the markers of the log directory. Waits for the disk.
+    /// Reads the markers of the metadata log's directory. Waits for the disk.
     Result<> inspect_volume();
     /// Turns the operator's markers, or an empty directory, into durable state. Waits for the disk.
     Result<> adopt_volume();
+    Result<> adopt_replicas(NodeDirectory& directory);
     /// Takes the replicas of a lost or restored volume out of the in-sync and eligible sets.
     runtime::Task<Result<>> give_up_stale_replicas();
     /// Errc::closed once the start was interrupted.
@@ -109,15 +128,14 @@ class Node::Life final {
 
     std::string cluster_id_;
     Uuid incarnation_;
-    std::unique_ptr<storage::LogDirectory> directory_;
+    NodeDirectories directories_;
+    storage::LogDirectory* metadata_directory_ = nullptr;  ///< among them
     Control::Declarations declarations_;
-    bool has_stale_replicas_ = false;                                  ///< at the start
-    std::vector<std::unique_ptr<replication::PartitionTools>> tools_;  ///< one a shard
     const std::shared_ptr<replication::Throttles> throttles_ = std::make_shared<replication::Throttles>();
     Control control_;
     std::unique_ptr<ActiveController> controller_;
     std::unique_ptr<IsrChanges> isr_changes_;
-    std::unique_ptr<PartitionManager> partitions_;
+    std::unique_ptr<ReplicaStore> partitions_;
     std::vector<std::unique_ptr<BrokerLinks>> links_;  ///< one a shard
     /// The same for the markers of transactions, which wait until they are committed.
     std::vector<std::unique_ptr<BrokerLinks>> marker_links_;

@@ -40,7 +40,7 @@ Error Node::Life::not_started(const Error& error) const {
     if (failure_) return *failure_;
     if (error.code != Errc::no_space) return error;
     return {error.code, fmt::format("{} is full, and the node's registration needs room; free space, and start again",
-                                    options_.log_dir)};
+                                    options_.metadata_dir)};
 }
 
 void Node::Life::interrupt() {
@@ -108,8 +108,11 @@ Task<Result<>> Node::Life::register_broker() {
     using Registration = BrokerLifecycle::Registration;
     for (bool is_first = true;; is_first = false) {
         if (auto going_on = check_going_on(); !going_on) co_return going_on;
-        const protocol::BrokerRegistrationRequest request =
-            broker_registration(options_, incarnation_, *directory_, co_await control_.read_image());
+        protocol::BrokerRegistrationRequest request =
+            broker_registration(options_, incarnation_, cluster_id_, co_await control_.read_image());
+        request.previous_broker_epoch = clean_broker_epoch();
+        for (const NodeDirectory& directory : directories_.open)
+            if (directory.takes_replicas) request.log_dirs.push_back(directory.id());
         // The lock of the directory proves that no older incarnation lives.
         auto response = co_await controller_->ask(shard_, request, registration_patience, true);
         // The controller may not have loaded its ACLs yet.
@@ -172,6 +175,7 @@ Task<Result<>> Node::Life::unfence() {
         if (auto going_on = check_going_on(); !going_on) co_return going_on;
         co_await changed_.wait();
     }
+    partitions_->begin_reporting();
     co_return Result<>{};
 }
 
@@ -194,6 +198,7 @@ bool Node::Life::is_shown_as_serving() const {
 
 protocol::BrokerHeartbeatRequest Node::Life::heartbeat() const {
     protocol::BrokerHeartbeatRequest request = lifecycle_->heartbeat(publisher_->published_end());
+    request.offline_log_dirs = partitions_->failed_directories();
     if (publisher_->published_end() > Offset(0))  // as Apache Kafka's brokers: once caught up
         request.cordoned_log_dirs = cordoned_directories(*views_[shard_.index()].image);
     return request;
@@ -226,7 +231,7 @@ Task<void> Node::Life::hand_over() {
     log::warn("leaving the cluster: other brokers have not taken over within 10 seconds");
 }
 
-// Partitions are in the same directory as the metadata log, which each node flushes twice a second by default.
+// Watches the disk of the metadata log, which each node flushes twice a second by default.
 bool Node::Life::has_hung_disk() const {
     return runtime::after(control_.flushing_since(), lifecycle_->session_time()) <= shard_.now();
 }
@@ -243,7 +248,7 @@ Task<void> Node::Life::keep_alive(runtime::Gate::Hold hold) {
         const bool is_silent = has_hung_disk();
         if (is_silent && !was_silent)
             log::error("{}: the disk has not finished a write for {} s; this broker sends no heartbeats until it does",
-                       options_.log_dir,
+                       options_.metadata_dir,
                        std::chrono::duration_cast<std::chrono::seconds>(lifecycle_->session_time()).count());
         was_silent = is_silent;
         if (is_silent) continue;
@@ -261,12 +266,15 @@ Task<void> Node::Life::keep_alive(runtime::Gate::Hold hold) {
 }
 
 void Node::Life::watch_space() {
-    const bool is_full = !directory_->has_room(false, 0);
+    const auto full = std::ranges::find_if(directories_.open, [](const NodeDirectory& each) {
+        return each.takes_replicas && !each.storage->is_offline() && !each.storage->has_room(false, 0);
+    });
+    const bool is_full = full != directories_.open.end();
     if (!lifecycle_->on_disk_space(is_full, *views_[shard_.index()].image, shard_.now())) return;
     if (is_full) {
-        log::error("{} is full: other brokers lead in place of this one until there is room", options_.log_dir);
+        log::error("{} is full: other brokers lead in place of this one until there is room", full->path());
     } else {
-        log::info("{} has room again: this broker may lead again", options_.log_dir);
+        log::info("{} has room again: this broker may lead again", fmt::join(options_.directories(), ", "));
     }
 }
 

@@ -41,7 +41,7 @@ runtime::Task<void> MetadataPublisher::publish() {
     const std::shared_ptr<const metadata::Image> before = view.image;
     if (!delta.empty()) changed_end_ = end;
     parts_.on_update(update);
-    PartitionManager& partitions = parts_.partitions;
+    ReplicaStore& partitions = parts_.partitions;
     if (!delta.empty() || partitions.retry_due() || kraft_version != view.kraft_version) {
         co_await partitions.apply(delta, *image);
         co_await parts_.groups.apply(delta, *image, partitions.table());

@@ -9,7 +9,7 @@
 #include "controller/control.h"
 #include "coordinators/group_coordinators.h"
 #include "coordinators/transaction_coordinators.h"
-#include "partitions/partition_manager.h"
+#include "partitions/replica_store.h"
 
 namespace moldau::node {
 
@@ -17,7 +17,7 @@ class MetadataPublisher {
  public:
     struct Parts {
         Control& control;
-        PartitionManager& partitions;
+        ReplicaStore& partitions;
         GroupCoordinators& groups;
         TransactionCoordinators& transactions;
         std::vector<View>& views;  ///< by the index of their shard

@@ -16,6 +16,12 @@ constexpr runtime::Duration quorum_patience = std::chrono::seconds(3);
 
 }  // namespace
 
+std::vector<std::string> NodeOptions::directories() const {
+    std::vector<std::string> all = log_dirs;
+    if (std::ranges::count(all, metadata_dir) == 0) all.push_back(metadata_dir);
+    return all;
+}
+
 Node::Node(const runtime::World& world, NodeOptions options, runtime::Shard* control)
     : world_(world),
       options_(std::move(options)),
@@ -92,6 +98,22 @@ Task<Result<>> Node::commit_log_starts(runtime::Shard& home,
                                        std::vector<std::shared_ptr<replication::Partition>> moved) {
     return runtime::run_on(home, world_.shard(0), [this, moved = std::move(moved)]() mutable {
         return life_->partitions().commit_log_starts(std::move(moved));
+    });
+}
+
+Task<std::vector<DirectoryReport>> Node::describe_directories(runtime::Shard& home) {
+    return runtime::call_on(home, world_.shard(0), [this] { return life_->describe_directories(); });
+}
+
+Task<std::vector<protocol::ErrorCode>> Node::move_replicas(runtime::Shard& home,
+                                                           std::vector<storage::TopicPartition> replicas,
+                                                           std::string path) {
+    return runtime::call_on(home, world_.shard(0), [this, replicas = std::move(replicas), path = std::move(path)] {
+        std::vector<protocol::ErrorCode> errors;
+        errors.reserve(replicas.size());
+        for (const storage::TopicPartition& name : replicas)
+            errors.push_back(life_->partitions().request_move(name, path));
+        return errors;
     });
 }
 

@@ -4,14 +4,14 @@
 #include <moldau/node/active_controller.h>
 
 #include "broker_lifecycle.h"
-#include "partitions/partition_manager.h"
+#include "partitions/replica_store.h"
 
 namespace moldau::node {
 
 class ProducerIdAllocator {
  public:
     ProducerIdAllocator(runtime::Shard& shard, NodeId broker, const BrokerLifecycle& lifecycle,
-                        ActiveController& controller, const PartitionManager& partitions)
+                        ActiveController& controller, const ReplicaStore& partitions)
         : shard_(shard),
           broker_(broker),
           lifecycle_(lifecycle),
@@ -30,7 +30,7 @@ class ProducerIdAllocator {
     const NodeId broker_;
     const BrokerLifecycle& lifecycle_;
     ActiveController& controller_;
-    const PartitionManager& partitions_;
+    const ReplicaStore& partitions_;
     ProducerId next_{0};
     ProducerId end_{0};
     bool is_allocating_ = false;

@@ -37,14 +37,11 @@ protocol::ControllerRegistrationRequest controller_registration(const NodeOption
 }
 
 protocol::BrokerRegistrationRequest broker_registration(const NodeOptions& options, const Uuid& incarnation,
-                                                        const storage::LogDirectory& directory,
-                                                        const metadata::Image& image) {
+                                                        const std::string& cluster_id, const metadata::Image& image) {
     protocol::BrokerRegistrationRequest request;
     request.broker_id = options.id;
-    request.cluster_id = protocol::Text(directory.meta()->cluster_id);
+    request.cluster_id = protocol::Text(cluster_id);
     request.incarnation_id = incarnation;
-    request.log_dirs = {*directory.meta()->directory_id};
-    request.previous_broker_epoch = directory.clean_broker_epoch();
     request.rack.reset();
     if (options.rack) request.rack = protocol::Text(*options.rack);
     add_listeners(options.advertised, request);

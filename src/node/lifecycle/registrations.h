@@ -7,7 +7,6 @@
 #include <moldau/protocol/messages/assign_replicas_to_dirs.h>
 #include <moldau/protocol/messages/broker_registration.h>
 #include <moldau/protocol/messages/controller_registration.h>
-#include <moldau/storage/log_directory.h>
 
 #include "replication/follower_session.h"
 
@@ -16,11 +15,11 @@ namespace moldau::node {
 /// `incarnation`: of this process run; each role has its own. `image`: its finalised features have to be announced.
 protocol::ControllerRegistrationRequest controller_registration(const NodeOptions& options, const Uuid& incarnation,
                                                                 const metadata::Image& image);
+/// The caller adds the log directories and the previous epoch.
 protocol::BrokerRegistrationRequest broker_registration(const NodeOptions& options, const Uuid& incarnation,
-                                                        const storage::LogDirectory& directory,
-                                                        const metadata::Image& image);
+                                                        const std::string& cluster_id, const metadata::Image& image);
 
-/// Returns the request by which a broker gives up replicas, so that others lead. `directory`: the id for the loss.
+/// Returns the request by which a broker names the directory of replicas, or gives them up.
 protocol::AssignReplicasToDirsRequest assignment_of(std::span<const PartitionKey> replicas, const Uuid& directory,
                                                     NodeId broker, BrokerEpoch epoch);
 

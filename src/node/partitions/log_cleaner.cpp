@@ -77,7 +77,7 @@ Task<bool> LogCleaner::clean_dirtiest(CleanerSettings settings) {
 Task<std::vector<LogCleaner::Candidate>> LogCleaner::collect() {
     std::vector<Candidate> all;
     for (const auto& [key, partition] : ports_.table())
-        if (!uncleanable_.contains(key)) all.push_back({key, partition, {}, {}});
+        if (!uncleanable_.contains(key) && key != suspended_) all.push_back({key, partition, {}, {}});
     const auto keep_due = [](std::vector<Candidate> of_shard) {
         std::erase_if(of_shard, [](Candidate& each) {
             auto found = each.partition->find_cleanable();
@@ -108,7 +108,7 @@ void LogCleaner::set_aside(const Candidate& candidate, std::string_view why) {
 
 Task<bool> LogCleaner::clean(Candidate candidate, CleanerSettings settings) {
     const auto* there = ports_.table().find(candidate.key);
-    if (there == nullptr || *there != candidate.partition) co_return false;
+    if (there == nullptr || *there != candidate.partition || candidate.key == suspended_) co_return false;
     if (!directory_.has_room(false, candidate.what.room_bytes)) {
         if (!std::exchange(told_of_room_, true))
             log::warn("{}: compaction waits for room: {} bytes for the next segment", directory_.path(),

@@ -3,6 +3,7 @@
 // work, on the I/O pool, a slice at a time). Owned by the partition manager, on its shard.
 
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -44,8 +45,15 @@ class LogCleaner {
     /// Completes once the partition, which is no longer in the table, is not worked on any more.
     runtime::Task<void> release(const replication::Partition& partition);
 
- private:
     using Key = std::pair<TopicId, PartitionIndex>;
+    /// As release(), for one partition of the table, until resume().
+    runtime::Task<void> suspend(const Key& key, const replication::Partition& partition) {
+        suspended_ = key;
+        return release(partition);
+    }
+    void resume() { suspended_.reset(); }
+
+ private:
     struct Candidate {
         Key key;
         std::shared_ptr<replication::Partition> partition;
@@ -86,6 +94,7 @@ class LogCleaner {
     std::set<Key> uncleanable_;                            ///< until the next start
     const replication::Partition* worked_on_ = nullptr;    ///< now
     const replication::Partition* wanted_back_ = nullptr;  ///< the same, by release()
+    std::optional<Key> suspended_;
     bool told_of_room_ = false;
     bool stopping_ = false;
     runtime::Signal changed_;

@@ -63,8 +63,19 @@ PartitionManager::PartitionManager(const runtime::World& world, NodeId self, sto
 
 PartitionManager::~PartitionManager() = default;
 
-bool PartitionManager::is_replica(const metadata::Partition& partition) const {
-    return std::ranges::find(partition.replicas, self_) != partition.replicas.end();
+bool PartitionManager::holds(const PartitionKey& key, const metadata::Partition& partition) const {
+    return std::ranges::count(partition.replicas, self_) > 0 && listener_.is_placed_here(key);
+}
+
+void PartitionManager::add_to_table(const PartitionKey& key, std::shared_ptr<Partition> partition) {
+    if (listener_.on_table_change) listener_.on_table_change(key, partition);
+    table_.set(key, std::move(partition));
+}
+
+void PartitionManager::remove_from_table(const PartitionKey& key) {
+    --load_[(*table_.find(key))->shard().index()];
+    table_.erase(key);
+    if (listener_.on_table_change) listener_.on_table_change(key, nullptr);
 }
 
 PartitionManager::Wanted PartitionManager::wanted_of(const metadata::Topic& topic, PartitionIndex index,
@@ -93,7 +104,7 @@ Task<void> PartitionManager::apply(const metadata::Delta& delta, const metadata:
         }
         for (const PartitionIndex index : change.partitions) {
             const metadata::Partition* partition = topic->partitions.find(index);
-            if (partition == nullptr || !is_replica(*partition)) {
+            if (partition == nullptr || !holds({id, index}, *partition)) {
                 leave(id, {topic->name, index});
                 continue;
             }

@@ -1,6 +1,6 @@
 #pragma once
-// Opens, closes and reconfigures this node's partitions as the metadata says. Owned by the node, on the first shard;
-// the partitions themselves live on their own.
+// Opens, closes and reconfigures the partitions of one log directory as the metadata says. Owned by the replica store,
+// on the first shard; the partitions themselves live on their own.
 
 #include <chrono>
 #include <functional>
@@ -51,6 +51,10 @@ class PartitionManager {
         std::function<void(const Error&)> on_offline;              ///< once: the log directory is used no more
         std::function<void()> on_retry_due;                        ///< retry_due() has become true
         std::function<void(storage::Checkpoints&)> on_checkpoint;  ///< adds what is noted of the directory's other logs
+        /// Returns whether a replica of this node belongs into this directory.
+        std::function<bool(const PartitionKey&)> is_placed_here = [](const PartitionKey&) { return true; };
+        /// A partition has entered the table, or has left it (null).
+        std::function<void(const PartitionKey&, const std::shared_ptr<replication::Partition>&)> on_table_change;
     };
 
     PartitionManager(const runtime::World& world, NodeId self, storage::LogDirectory& directory,
@@ -90,6 +94,27 @@ class PartitionManager {
     /// failed and should be retried. Called on `home`.
     runtime::Task<std::vector<Truncation>> truncate(runtime::Shard& home, std::vector<Truncation> truncations);
 
+    /// Takes all partitions out of the table, because the directory has failed. They stop following at once, and
+    /// retire() closes them. Their files stay. No apply() may follow.
+    runtime::Task<void> abandon();
+
+    // Moves to and from other directories: partition_transfer.cpp.
+
+    /// Completes once the cleaner leaves the partition alone, which it does until resume_compaction().
+    runtime::Task<void> pause_compaction(const PartitionKey& key, const replication::Partition& partition) {
+        return cleaner_.suspend(key, partition);
+    }
+    void resume_compaction() { cleaner_.resume(); }
+    /// Closes a partition and takes it out of the table; its files stay. Returns its entries for the checkpoints.
+    /// Returns nullopt, and changes nothing, if its log has had another number of truncations, or as
+    /// Partition::stop_for_reopening() says. Requires: the partition is in the table; no apply() runs.
+    runtime::Task<std::optional<storage::Checkpoints>> release(PartitionKey key, std::int32_t partition_epoch,
+                                                               std::uint64_t truncations);
+    /// Makes the finished copy at `from` this directory's replica, which the next apply() may open.
+    runtime::Task<Result<>> take_in(storage::TopicPartition name, std::string from, storage::Checkpoints offsets);
+    /// Deletes the files of a partition that was released.
+    runtime::Task<Result<>> discard(storage::TopicPartition name);
+
     /// Closes all partitions, everything durable; returns what to note at a clean shutdown, nothing when some failed.
     runtime::Task<std::optional<storage::Checkpoints>> close();
 
@@ -120,7 +145,9 @@ class PartitionManager {
         bool has_directory = true;
     };
 
-    bool is_replica(const metadata::Partition& partition) const;
+    bool holds(const PartitionKey& key, const metadata::Partition& partition) const;
+    void add_to_table(const PartitionKey& key, std::shared_ptr<replication::Partition> partition);
+    void remove_from_table(const PartitionKey& key);
     std::vector<Wanted> due_again(const metadata::Image& image) const;
     runtime::Task<void> reconfigure(const metadata::Delta& delta, const metadata::Image& after);
     struct Change {
@@ -192,6 +219,7 @@ class PartitionManager {
     runtime::Task<void> remove_directories(std::vector<std::string> paths, runtime::Duration delay,
                                            runtime::Gate::Hold hold);
     runtime::Task<void> close_one(replication::Partition& partition, protocol::ErrorCode reason);
+    runtime::Task<void> close_abandoned(std::shared_ptr<replication::Partition> partition, runtime::Gate::Hold hold);
     /// Requires: all live on one shard.
     runtime::Task<void> close_for_good(std::vector<std::shared_ptr<replication::Partition>> partitions);
 
@@ -218,6 +246,8 @@ class PartitionManager {
     runtime::Task<void> remove_files(std::vector<std::string> paths, runtime::Duration delay, runtime::Gate::Hold hold);
     runtime::Task<Result<>> write_checkpoints();
     runtime::Task<bool> give_up_spare_file();
+    /// Returns what has changed since the last call, or everything. On the shard of them all.
+    static storage::Checkpoints checkpoints_of(const Partitions& partitions, bool everything);
     /// What has changed since the last call, or everything.
     runtime::Task<std::shared_ptr<storage::Checkpoints>> collect_checkpoints(bool everything);
     /// Checkpoints are written, and directories renamed, by one at a time.
@@ -243,6 +273,7 @@ class PartitionManager {
     PartitionTable table_;
     std::vector<unsigned> load_;  ///< partitions a shard
     std::vector<Leaving> retiring_;
+    Partitions abandoned_;  ///< until retire()
     const UpkeepTimes times_;
     std::set<storage::TopicPartition> leaving_;  ///< deleted, and their directories not renamed yet
     std::map<storage::TopicPartition, Offline> offline_;

@@ -275,7 +275,7 @@ Task<void> PartitionManager::make_partitions(std::vector<Opening> openings) {
         runtime::Shard& there = world_.shard(index);
         std::vector<std::shared_ptr<Partition>> made = co_await runtime::call_on(shard_, there, make);
         for (std::size_t i = 0; i < made.size(); ++i)
-            table_.set({of_shard[i]->wanted.topic_id, of_shard[i]->wanted.index}, std::move(made[i]));
+            add_to_table({of_shard[i]->wanted.topic_id, of_shard[i]->wanted.index}, std::move(made[i]));
     }
 }
 

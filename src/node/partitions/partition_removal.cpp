@@ -7,6 +7,7 @@
 
 #include <moldau/base/log.h>
 #include <moldau/metadata/topic_name.h>
+#include <moldau/runtime/by_shard.h>
 #include <moldau/storage/partition_metadata.h>
 
 #include "at_once.h"
@@ -33,8 +34,7 @@ void PartitionManager::leave(const TopicId& id, const TopicPartition& name) {
     Leaving leaving{.topic_id = id, .name = name, .partition = nullptr};
     if (const auto* open = table_.find(std::pair(id, name.partition))) {
         leaving.partition = *open;
-        --load_[(*open)->shard().index()];
-        table_.erase(std::pair(id, name.partition));
+        remove_from_table({id, name.partition});
     } else if (const auto failed = offline_.find(name); failed != offline_.end() && failed->second.topic_id == id) {
         offline_.erase(failed);
     } else {
@@ -56,7 +56,33 @@ void PartitionManager::retire_namesakes(const std::vector<Wanted>& wanted) {
     if (!namesakes.empty()) runtime::spawn(shard_, remove(std::move(namesakes), tasks_.enter()));
 }
 
+Task<void> PartitionManager::abandon() {
+    using Entry = std::pair<PartitionKey, std::shared_ptr<Partition>>;
+    std::vector<Entry> entries;
+    for (const auto& [key, partition] : table_) entries.emplace_back(key, partition);
+    for (const auto& [key, partition] : entries) {
+        remove_from_table(key);
+        abandoned_.push_back(partition);
+    }
+    offline_.clear();
+    // An idle follower would go on fetching, and its leader would take it for in sync.
+    co_await runtime::by_shard(
+        shard_, std::move(entries), [](const Entry& each) -> runtime::Shard& { return each.second->shard(); },
+        [this](const std::vector<Entry>& of_shard) {
+            for (const auto& [key, partition] : of_shard) fetchers_[partition->shard().index()]->drop(key);
+        });
+}
+
+Task<void> PartitionManager::close_abandoned(std::shared_ptr<Partition> partition, runtime::Gate::Hold hold) {
+    co_await cleaner_.release(*partition);
+    co_await close_one(*partition, protocol::ErrorCode::kafka_storage_error);
+    (void)hold;
+}
+
 void PartitionManager::retire() {
+    // All at once, because the failed disk may never finish the flush of some.
+    for (auto& partition : std::exchange(abandoned_, {}))
+        runtime::spawn(shard_, close_abandoned(std::move(partition), tasks_.enter()));
     if (retiring_.empty()) return;
     runtime::spawn(shard_, remove(std::exchange(retiring_, {}), tasks_.enter()));
 }
@@ -189,7 +215,7 @@ std::vector<storage::Departure> PartitionManager::strays(const std::vector<stora
         if (name.topic == metadata::cluster_metadata_topic) return true;
         const metadata::TopicPtr topic = image.find_topic(name.topic);
         const metadata::Partition* partition = topic ? topic->partitions.find(name.partition) : nullptr;
-        return partition != nullptr && is_replica(*partition);
+        return partition != nullptr && holds({topic->id, name.partition}, *partition);
     };
     std::vector<storage::Departure> found;
     std::set<TopicPartition> noted = directory_.noted_at_start();

@@ -23,8 +23,9 @@ constexpr runtime::Duration shortest_lag_interval = std::chrono::milliseconds(10
 /// Logs that retention looks at in one turn of their shard.
 constexpr std::size_t searched_in_one_turn = 64;
 
-/// Returns what has changed since the last call, or everything. On the shard of them all.
-storage::Checkpoints checkpoints_of(const std::vector<std::shared_ptr<Partition>>& partitions, bool everything) {
+}  // namespace
+
+storage::Checkpoints PartitionManager::checkpoints_of(const Partitions& partitions, bool everything) {
     storage::Checkpoints checkpoints;
     for (const auto& partition : partitions) {
         const auto noted = partition->take_noted_offsets(everything);
@@ -38,8 +39,6 @@ storage::Checkpoints checkpoints_of(const std::vector<std::shared_ptr<Partition>
     return checkpoints;
 }
 
-}  // namespace
-
 Task<void> PartitionManager::maintain(runtime::Gate::Hold hold) {
     auto next_space = runtime::after(shard_.now(), measure_interval);
     auto next_retention = runtime::after(shard_.now(), times_.retention_delay);
@@ -47,11 +46,11 @@ Task<void> PartitionManager::maintain(runtime::Gate::Hold hold) {
     auto next_checkpoint = runtime::after(shard_.now(), times_.checkpoint_interval);
     const runtime::Duration lag_interval = std::max(tools_.front()->max_replica_lag / 2, shortest_lag_interval);
     auto next_lag_check = runtime::after(shard_.now(), lag_interval);
-    while (!closing_) {
+    while (!closing_ && !directory_.is_offline()) {
         const auto next =
             std::min({next_space, next_retention, next_compacted_retention, next_checkpoint, next_lag_check});
         while (!closing_ && shard_.now() < next && trimmed_.empty()) co_await changed_.wait(next);
-        if (closing_) break;
+        if (closing_ || directory_.is_offline()) break;
         // What fails here waits for the regular retention.
         if (!trimmed_.empty()) co_await apply_retention(std::exchange(trimmed_, {}), Retained::all);
         if (shard_.now() >= next_space) {
@@ -87,9 +86,8 @@ Task<void> PartitionManager::maintain(runtime::Gate::Hold hold) {
             co_await write_checkpoints();
             next_checkpoint = runtime::after(shard_.now(), times_.checkpoint_interval);
         }
-        if (directory_.is_offline() && listener_.on_offline)
-            std::exchange(listener_.on_offline, nullptr)(directory_.offline_reason());
     }
+    if (!closing_ && listener_.on_offline) listener_.on_offline(directory_.offline_reason());
     (void)hold;
 }
 

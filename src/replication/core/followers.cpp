@@ -24,6 +24,13 @@ void Followers::update(const Assignment& assignment) {
 }
 
 void Followers::set_replicas(const Assignment& assignment) {
+    // A follower that was removed may have lost its disk. It must report its position again before it rejoins, which
+    // an idle fetch session does only after a reset.
+    for (Follower& follower : others_) {
+        if (!is_in_sync(follower.id) || std::ranges::count(assignment.isr, follower.id) > 0) continue;
+        follower.position = no_offset;
+        if (follower.pulse) follower.pulse->is_overtaken = true;
+    }
     partition_epoch_ = assignment.partition_epoch;
     isr_ = assignment.isr;
     asked_.reset();

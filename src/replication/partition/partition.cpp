@@ -473,6 +473,12 @@ runtime::Task<void> Partition::close(ErrorCode reason) {
     detached_ = true;
 }
 
+bool Partition::stop_for_reopening(std::int32_t partition_epoch) {
+    if (closed_ != ErrorCode::none || (leading_ && followers_.is_ahead_of(partition_epoch))) return false;
+    refuse_all(ErrorCode::not_leader_or_follower);
+    return true;
+}
+
 void Partition::refuse_all(ErrorCode reason) {
     closed_ = reason;
     leading_ = false;

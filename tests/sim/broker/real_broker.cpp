@@ -58,6 +58,17 @@ void format_member(runtime::Disk& disk, const BrokerStart& start) {
     MOLDAU_ASSERT(written);
 }
 
+void format_second_directory(runtime::Disk& disk, const BrokerStart& start) {
+    constexpr std::uint64_t first_number = 1'000'000;
+    const std::string directory(second_directory);
+    if (disk.exists(runtime::join_path(directory, "meta.properties")).value_or(false)) return;
+    const raft::FileToWrite file = raft::meta_properties(
+        std::string(cluster_id), start.id, directory_id_of(start.id, first_number + start.replaced_volumes), Timestamp(0));
+    const bool written = disk.create_directories(directory) && disk.sync_directory("/") &&
+                         runtime::write_below(disk, directory, file.path, file.content);
+    MOLDAU_ASSERT(written);
+}
+
 class RealBroker final : public BrokerProcess {
  public:
     explicit RealBroker(const BrokerStart& start)
@@ -73,6 +84,7 @@ class RealBroker final : public BrokerProcess {
                              server_options()),
           stop_(world_.shard(0)) {
         if (!start.voters.empty()) format_member(world_.disk, start);
+        if (start.has_second_directory) format_second_directory(world_.disk, start);
         world_.shard(0).post([this] { runtime::spawn(world_.shard(0), live(*this)); });
         static_cast<SimShard&>(start.control).check_regularly([this] { node_.check_invariants(); });
     }
@@ -90,7 +102,8 @@ class RealBroker final : public BrokerProcess {
     static node::NodeOptions options_of(const BrokerStart& start) {
         node::NodeOptions options;
         options.id = start.id;
-        options.log_dir = data_directory;
+        options.metadata_dir = data_directory;
+        if (start.has_second_directory) options.log_dirs = {options.metadata_dir, std::string(second_directory)};
         options.is_broker = start.is_broker;
         options.is_controller = start.is_controller();
         if (options.is_broker) options.advertised = {{"PLAINTEXT", start.endpoint.host, start.endpoint.port, 0}};

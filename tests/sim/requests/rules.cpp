@@ -37,6 +37,7 @@ constexpr std::pair<std::string_view, std::string_view> field_rules[] = {
     {"CreatePartitions.Assignments[]", "~|~|1"},
     {"Acks", "-1|-1|-1|-1|1|1|1|0"},
     {"MaxBytes PartitionMaxBytes ResponsePartitionLimit", "1|300|1000000"},
+    {"AlterReplicaLogDirs.Path", "/data"},
     {"ReplicaId", "-1|-1|-1|$broker"},
     {"LastFetchedEpoch", "-1|$leader_epoch"},
     {"SessionId", "0"},

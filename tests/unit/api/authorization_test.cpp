@@ -16,6 +16,7 @@
 #include <moldau/protocol/messages/alter_configs.h>
 #include <moldau/protocol/messages/alter_partition.h>
 #include <moldau/protocol/messages/alter_partition_reassignments.h>
+#include <moldau/protocol/messages/alter_replica_log_dirs.h>
 #include <moldau/protocol/messages/alter_share_group_offsets.h>
 #include <moldau/protocol/messages/api_versions.h>
 #include <moldau/protocol/messages/assign_replicas_to_dirs.h>
@@ -288,6 +289,10 @@ void Authorization::ask_about_the_cluster() {
     EXPECT_EQ(ask(markers).markers.at(0).topics.at(0).partitions.at(0).error_code,
               ErrorCode::cluster_authorization_failed);
     EXPECT_EQ(asked(), (Asked{"alter cluster kafka-cluster", "cluster action cluster kafka-cluster"}));
+    protocol::AlterReplicaLogDirsRequest move;
+    move.dirs.emplace_back().topics.push_back({.name = "there", .partitions = {PartitionIndex(0)}});
+    EXPECT_EQ(ask(move).results.at(0).partitions.at(0).error_code, ErrorCode::cluster_authorization_failed);
+    EXPECT_EQ(asked(), Asked{"alter cluster kafka-cluster"});
     protocol::AlterUserScramCredentialsRequest credentials;
     credentials.deletions.emplace_back();
     EXPECT_EQ(ask(credentials).results.at(0).error_code, ErrorCode::cluster_authorization_failed);

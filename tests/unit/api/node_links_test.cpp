@@ -78,7 +78,7 @@ struct NodeLinksTest : testing::Test {
                       const char* cluster_id = cluster) {
         node::NodeOptions options;
         options.id = NodeId(id);
-        options.log_dir = "/" + host;
+        options.metadata_dir = "/" + host;
         options.advertised = {{"PLAINTEXT", host, 9092, 0}};
         options.is_controller = bootstrap.empty();
         if (options.is_controller) {
@@ -86,7 +86,7 @@ struct NodeLinksTest : testing::Test {
         } else {
             options.bootstrap_servers = {{"CONTROLLER", bootstrap, 9093, 0}};
         }
-        EXPECT_TRUE(node::format_if_empty(disk, options.log_dir,
+        EXPECT_TRUE(node::format_if_empty(disk, options.metadata_dir,
                                           {cluster_id, options.id, shard.random().uuid(), shard.clock().wall_time()},
                                           options.controller_endpoints));
         LinkedNode& started = nodes.emplace_front(runtime::World{disk, transport, shards}, options);

@@ -11,6 +11,8 @@
 
 #include <gtest/gtest.h>
 
+#include <moldau/config/supported.h>
+
 #include "broker_command.h"
 #include "support/localhost.h"
 
@@ -87,7 +89,7 @@ TEST(BrokerOptions, BlanksAroundAValueMeanNothing) {
                                         "process.roles=broker, controller ", "metadata.log.dir=/data "});
     EXPECT_EQ(told.node.rack, "a");
     EXPECT_EQ(told.node.id, NodeId(7));
-    EXPECT_EQ(told.node.log_dir, "/data");
+    EXPECT_EQ(told.node.metadata_dir, "/data");
     EXPECT_EQ(told.shards, 2U);
     EXPECT_EQ(topic({"moldau.durability=disk "}).durability, metadata::Durability::disk);
     EXPECT_EQ(topic({"moldau.durability=page-cache "}).durability, metadata::Durability::page_cache);
@@ -203,7 +205,7 @@ TEST(BrokerOptions, DataNeedsAPlaceThatIsNamed) {
 
 TEST(BrokerOptions, ADefaultGivesWayToAKeyThatMeansTheSame) {
     const BrokerOptions told = options({"log.dir=/data", "broker.id=2"});
-    EXPECT_EQ(told.node.log_dir, "/data");
+    EXPECT_EQ(told.node.metadata_dir, "/data");
     EXPECT_EQ(told.node.id, NodeId(2));
     EXPECT_TRUE(told.warnings.empty()) << told.warnings.front();
     EXPECT_NE(refusal({"node.id=1", "broker.id=2"}).find("broker.id"), std::string::npos);
@@ -211,7 +213,7 @@ TEST(BrokerOptions, ADefaultGivesWayToAKeyThatMeansTheSame) {
 
 TEST(BrokerOptions, OfTwoKeysForTheDirectoryTheOneThatIsPassedOverIsTold) {
     const BrokerOptions told = options({"log.dir=/one", "log.dirs=/data"});
-    EXPECT_EQ(told.node.log_dir, "/data");
+    EXPECT_EQ(told.node.metadata_dir, "/data");
     EXPECT_EQ(told.warnings, (std::vector<std::string>{"log.dir=/one is passed over, since log.dirs=/data is set"}));
 }
 
@@ -222,7 +224,7 @@ TEST(BrokerOptions, TheLaterOverrideOfAKeyCountsAndTheOthersStay) {
                  "advertised.listeners=PLAINTEXT://localhost:9092", "advertised.listeners=PLAINTEXT://outside:19092"});
     EXPECT_EQ(told.node.advertised.front(), (metadata::Endpoint{"PLAINTEXT", "outside", 19092, 0}));
     EXPECT_EQ(told.listeners.all.front().bind.host, "");
-    EXPECT_EQ(told.node.log_dir, "/data");
+    EXPECT_EQ(told.node.metadata_dir, "/data");
 }
 
 struct ConfigFile : testing::Test {
@@ -257,7 +259,7 @@ TEST_F(ConfigFile, OfWindowsHasTheDirectoryOfACleanOne) {
         "process.roles=broker,controller\r\nnode.id=7 \r\nlisteners=PLAINTEXT://127.0.0.1:9092,C://127.0.0.1:9093\r\n"
         "controller.listener.names=C\r\n";
     const BrokerOptions marked = options_of("\xEF\xBB\xBFlog.dirs=/data\r\n" + rest);
-    EXPECT_EQ(marked.node.log_dir, "/data");
+    EXPECT_EQ(marked.node.metadata_dir, "/data");
     EXPECT_EQ(marked.node.id, NodeId(7));
     EXPECT_TRUE(marked.warnings.empty()) << marked.warnings.front();
 }
@@ -265,7 +267,7 @@ TEST_F(ConfigFile, OfWindowsHasTheDirectoryOfACleanOne) {
 TEST(BrokerOptions, ARelativeDirectoryIsMadeAbsoluteWithAWarning) {
     const std::string here = std::filesystem::current_path();
     const BrokerOptions told = options({"log.dirs=~/data"});
-    EXPECT_EQ(told.node.log_dir, here + "/~/data");
+    EXPECT_EQ(told.node.metadata_dir, here + "/~/data");
     ASSERT_EQ(told.warnings.size(), 1U);
     EXPECT_TRUE(told.warnings.front().ends_with("The directory is now " + here + "/~/data")) << told.warnings.front();
 }
@@ -281,7 +283,7 @@ TEST(BrokerOptions, ConfigProvidersReadTheEnvironmentAndFiles) {
     std::vector<std::string> settings = providers;
     settings.insert(settings.end(), {"log.dirs=${env:MOLDAU_TEST_DIRECTORY}", "broker.rack=${file:" + path + ":rack}"});
     const BrokerOptions told = options(settings);
-    EXPECT_EQ(told.node.log_dir, "/provided");
+    EXPECT_EQ(told.node.metadata_dir, "/provided");
     EXPECT_EQ(told.node.rack, "a");
     EXPECT_TRUE(told.warnings.empty()) << told.warnings.front();
     settings = providers;
@@ -331,6 +333,19 @@ TEST(BrokerOptions, ListenersThatCannotWorkAreRefused) {
               std::string::npos);
     EXPECT_NE(refused("SASL_SSL://:9092,CONTROLLER://:9093", "num.partitions=1").find("map=CONTROLLER:SASL_SSL"),
               std::string::npos);
+}
+
+TEST(DirectorySettings, OtherSpellingsOfADirectoryCountOnce) {
+    const auto settings =
+        metadata::directory_settings({{"log.dirs", "/a, /b/,/a/"}, {"metadata.log.dir", "/x/../b"}}, true);
+    EXPECT_EQ(settings.log_dirs, (std::vector<std::string>{"/a", "/b/"}));
+    EXPECT_EQ(settings.metadata_dir, "/b/");
+}
+
+TEST(DirectorySettings, ControllerUsesOnlyTheMetadataDirectory) {
+    const metadata::Properties file{{"log.dirs", "/a,/b"}, {"metadata.log.dir", "/m"}};
+    EXPECT_EQ(metadata::directory_settings(file, false).log_dirs, std::vector<std::string>{"/m"});
+    EXPECT_EQ(metadata::directory_settings(file, true).log_dirs, (std::vector<std::string>{"/a", "/b"}));
 }
 
 }  // namespace

@@ -191,7 +191,6 @@ TEST(StorageCommands, FormatsNothingForWhatABrokerWouldRefuse) {
     EXPECT_TRUE(refusal_of("authorizer.class.name=Some\n").starts_with("moldau: /etc/c: authorizer.class.name=Some: "));
     EXPECT_TRUE(refusal_of("listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT\n")
                     .contains("CONTROLLER is no security protocol"));
-    EXPECT_TRUE(refusal_of("log.dirs=/a,/b\n").contains("one log directory is supported so far, not 2"));
     // It may still be asked what is there.
     FakeEnvironment environment;
     EXPECT_EQ(environment.execute("process.roles=controller\nnode.id=1\nlisteners=C://:9093\n"

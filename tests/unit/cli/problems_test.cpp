@@ -48,7 +48,7 @@ struct ProblemsTest : testing::Test {
         return replication_state(cluster, targets, {"t", 0}, info).name();
     }
     std::vector<Problem> problems() const {
-        return find_problems({brokers, cluster, targets, quorum, full_disks, can_add_voters});
+        return find_problems({brokers, cluster, targets, quorum, unusable_disks, can_add_voters});
     }
     std::vector<std::string> kinds() const {
         std::vector<std::string> result;
@@ -61,7 +61,7 @@ struct ProblemsTest : testing::Test {
     ReplicationTargets targets;
     Outcome<Quorum> quorum;
     bool can_add_voters = true;
-    std::vector<FullDisk> full_disks;
+    std::vector<UnusableDisk> unusable_disks;
 };
 
 using Kinds = std::vector<std::string>;
@@ -146,7 +146,7 @@ TEST_F(ProblemsTest, ControllersThatAreSilentOrBehindAreTold) {
     EXPECT_EQ(kinds(), (Kinds{"controller-silent", "controller-behind"}));
     quorum = failed(ExitCode::timed_out, "no answer in time");
     EXPECT_EQ(kinds(), Kinds{"no-active-controller"});
-    full_disks = {{"/data", 0}};
+    unusable_disks = {{"/data", 0}};
     EXPECT_EQ(kinds(), (Kinds{"disk-full", "no-active-controller"}));
 }
 

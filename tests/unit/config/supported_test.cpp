@@ -136,11 +136,10 @@ TEST(Supported, ProtocolOfTheControllersIsCheckedOnBrokersToo) {
 
 TEST(Supported, EveryReasonIsToldAtOnce) {
     Properties wrong = with(both_roles, {{"controller.quorum.voters", "1@a"},
-                                         {"log.dirs", "/a,/b"},
                                          {"authorizer.class.name", "Some"},
                                          {"listeners", "CONTROLLER://:9093"}});
     normalise(wrong);
-    EXPECT_EQ(unsupported_settings(wrong).size(), 4U);
+    EXPECT_EQ(unsupported_settings(wrong).size(), 3U);
 }
 
 }  // namespace

@@ -26,14 +26,15 @@ class Directories : public testing::Test {
         ASSERT_EQ(cluster_.send(registration).error_code, ErrorCode::none);
         ASSERT_FALSE(cluster_.send(cluster_.heartbeat_of(1)).is_fenced);
     }
-    AssignReplicasToDirsRequest assignment(const Uuid& directory, std::int32_t partition) {
+    AssignReplicasToDirsRequest assignment(const Uuid& directory, std::int32_t partition,
+                                           std::string_view name = "events") {
         AssignReplicasToDirsRequest request;
         request.broker_id = NodeId(1);
         request.broker_epoch = cluster_.image().find_broker(NodeId(1))->epoch;
         auto& assigned = request.directories.emplace_back();
         assigned.id = directory;
         auto& topic = assigned.topics.emplace_back();
-        topic.topic_id = cluster_.image().find_topic("events")->id;
+        topic.topic_id = cluster_.image().find_topic(name)->id;
         topic.partitions.emplace_back().partition_index = PartitionIndex(partition);
         return request;
     }
@@ -148,10 +149,17 @@ class ReplacedDisk : public Directories {
 
 TEST_F(ReplacedDisk, ReplicaMayLeadOnceItHasCopiedTheRecords) {
     ASSERT_EQ(cluster_.partition("copied", 0).leader, NodeId(2));
+    ASSERT_EQ(error_of(cluster_.send(assignment(metadata::replaced_directory, 0, "copied"))), ErrorCode::none);
     ASSERT_EQ(cluster_.change_isr("copied", 0, {2, 1}).error_code, ErrorCode::none);
     EXPECT_EQ(cluster_.partition("copied", 0).directories.front(), new_disk);
     cluster_.fence(2);
     EXPECT_EQ(cluster_.partition("copied", 0).leader, NodeId(1));
+}
+
+TEST_F(ReplacedDisk, ReplicaInAnOfflineDirectoryDoesNotLeadAlthoughItIsInSync) {
+    ASSERT_EQ(cluster_.change_isr("copied", 0, {2, 1}).error_code, ErrorCode::none);
+    cluster_.fence(2);
+    EXPECT_EQ(cluster_.partition("copied", 0).leader, no_node);
 }
 
 TEST_F(ReplacedDisk, OnlyReplicaLeadsAgainIfItsLossIsAccepted) {

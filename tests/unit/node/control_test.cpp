@@ -20,14 +20,14 @@ using metadata::VersionedRecord;
 class ControlTest : public testing::Test {
  protected:
     void SetUp() override {
-        options_.log_dir = "/data";
+        options_.metadata_dir = "/data";
         options_.controller_endpoints = {{"CONTROLLER", "localhost", 9093, 0}};
         const DirectoryIdentity identity{.cluster_id = "cluster",
                                          .node_id = options_.id,
                                          .directory_id = Uuid::from_halves(1, 2),
                                          .now = Timestamp(1)};
-        ASSERT_TRUE(format_if_empty(disk_, options_.log_dir, identity, options_.controller_endpoints));
-        auto directory = open_log_directory(disk_, options_.log_dir, options_.id);
+        ASSERT_TRUE(format_if_empty(disk_, options_.metadata_dir, identity, options_.controller_endpoints));
+        auto directory = open_log_directory(disk_, options_.metadata_dir, options_.id);
         ASSERT_TRUE(directory);
         directory_ = std::move(*directory);
         ASSERT_TRUE(run(control_.open(*directory_, {})));

@@ -22,6 +22,7 @@ moldau_unit_test(storage
     log_truncation_test.cpp
     open_files_test.cpp
     producer_state_test.cpp
+    replica_copy_test.cpp
     spare_file_test.cpp
   ASIO)
 target_compile_definitions(storage_test PRIVATE MOLDAU_GOLDEN_DIRECTORY="${CMAKE_SOURCE_DIR}/tests/golden")

@@ -1,4 +1,4 @@
-// DescribeLogDirs, versions 1 to 5: the size of each partition of this node, and the space of its file system.
+// DescribeLogDirs, versions 1 to 5: the size of each replica of this node, and the space of each log directory.
 // On request also the saved tails (docs/formats/saved-tails.md).
 
 #include <algorithm>
@@ -29,19 +29,28 @@ struct Replica {
     std::shared_ptr<replication::Partition> partition;
 };
 
-/// Returns the open partitions that are asked for.
-std::vector<Replica> find_replicas(const Call& call, const DescribeLogDirsRequest& request) {
-    std::set<std::pair<std::string_view, PartitionIndex>> wanted;
-    if (request.topics)
-        for (const auto& topic : *request.topics)
-            for (const PartitionIndex index : topic.partitions) wanted.emplace(topic.topic, index);
+class WantedPartitions {
+ public:
+    explicit WantedPartitions(const DescribeLogDirsRequest& request) : wants_all_(!request.topics) {
+        if (request.topics)
+            for (const auto& topic : *request.topics)
+                for (const PartitionIndex index : topic.partitions) named_.emplace(topic.topic, index);
+    }
+    bool contains(std::string_view topic, PartitionIndex index) const {
+        return wants_all_ || named_.contains({topic, index});
+    }
 
+ private:
+    bool wants_all_;
+    std::set<std::pair<std::string_view, PartitionIndex>> named_;
+};
+
+/// Returns the open partitions that are asked for.
+std::vector<Replica> find_replicas(const node::PartitionTable& partitions, const WantedPartitions& wanted) {
     std::vector<Replica> replicas;
-    const node::View& view = call.shell.node.view(call.shard());
-    for (const auto& [key, partition] : view.partitions) {
-        const metadata::TopicPtr topic = view.image->find_topic(key.first);
-        if (!topic || (request.topics && !wanted.contains({topic->name, key.second}))) continue;
-        replicas.push_back({topic->name, key.second, partition});
+    for (const auto& [key, partition] : partitions) {
+        const std::string& topic = partition->log().name().topic;
+        if (wanted.contains(topic, key.second)) replicas.push_back({topic, key.second, partition});
     }
     return replicas;
 }
@@ -90,6 +99,46 @@ void add_tail_reports(DescribeLogDirsResponse& response, const Result<std::vecto
         if (partition->has_unsaved_tail()) add(partition->log().name(), 0);
 }
 
+runtime::Task<DescribeLogDirsResponse::DescribeLogDirsResult> describe_directory(Call& call,
+                                                                                 const node::DirectoryReport& report,
+                                                                                 const WantedPartitions& wanted) {
+    DescribeLogDirsResponse::DescribeLogDirsResult directory;
+    directory.log_dir = protocol::Text(report.path);
+    directory.error_code = ErrorCode::kafka_storage_error;
+    if (report.is_offline) co_return directory;
+    runtime::Disk& disk = call.shell.node.disk();
+    const Result<runtime::DiskSpace> space =
+        co_await runtime::run_blocking(disk, call.shard(), [&disk, &report] { return disk.space(report.path); });
+    if (!space) co_return directory;
+    directory.error_code = ErrorCode::none;
+    const auto* self = call.shell.node.view(call.shard()).image->find_broker(call.shell.node.options().id);
+    directory.is_cordoned =
+        self != nullptr && self->cordoned_log_dirs && std::ranges::count(*self->cordoned_log_dirs, report.id) > 0;
+    directory.total_bytes = static_cast<std::int64_t>(space->total_bytes);
+    directory.usable_bytes = static_cast<std::int64_t>(space->free_bytes);
+
+    const std::vector<DescribedTopics> of_shards = co_await runtime::by_shard(
+        call.shard(), find_replicas(report.partitions, wanted),
+        [](const Replica& each) -> runtime::Shard& { return each.partition->shard(); }, describe_all);
+    DescribedTopics by_topic;
+    for (const DescribedTopics& topics : of_shards)
+        for (const auto& [topic, partitions] : topics)
+            std::ranges::copy(partitions, std::back_inserter(by_topic[topic]));
+    for (const auto& [name, copied_bytes, offset_lag] : report.arriving) {
+        if (!wanted.contains(name.topic, name.partition)) continue;
+        DescribedPartition& described = by_topic[name.topic].emplace_back();
+        described.partition_index = name.partition;
+        described.partition_size = static_cast<std::int64_t>(copied_bytes);
+        described.offset_lag = offset_lag;
+        described.is_future_key = true;
+    }
+    for (auto& [topic, partitions] : by_topic) {
+        std::ranges::sort(partitions, {}, &DescribedPartition::partition_index);
+        directory.topics.push_back({.name = protocol::Text(topic), .partitions = std::move(partitions)});
+    }
+    co_return directory;
+}
+
 }  // namespace
 
 Answer<DescribeLogDirsResponse> describe_log_dirs(Call& call, DescribeLogDirsRequest& request) {
@@ -98,35 +147,14 @@ Answer<DescribeLogDirsResponse> describe_log_dirs(Call& call, DescribeLogDirsReq
         response.error_code = ErrorCode::cluster_authorization_failed;
         co_return response;
     }
-    runtime::Disk& disk = call.shell.node.disk();
-    const std::string& path = call.shell.node.options().log_dir;
-    auto& directory = response.results.emplace_back();
-    directory.log_dir = protocol::Text(path);
-    const Result<runtime::DiskSpace> space =
-        co_await runtime::run_blocking(disk, call.shard(), [&disk, &path] { return disk.space(path); });
-    if (!space) {
-        directory.error_code = ErrorCode::kafka_storage_error;
-        co_return response;
-    }
-    const auto* self = call.shell.node.view(call.shard()).image->find_broker(call.shell.node.options().id);
-    directory.is_cordoned = self != nullptr && self->cordoned_log_dirs && !self->cordoned_log_dirs->empty();
-    directory.total_bytes = static_cast<std::int64_t>(space->total_bytes);
-    directory.usable_bytes = static_cast<std::int64_t>(space->free_bytes);
-
-    const std::vector<DescribedTopics> of_shards = co_await runtime::by_shard(
-        call.shard(), find_replicas(call, request),
-        [](const Replica& each) -> runtime::Shard& { return each.partition->shard(); }, describe_all);
-    DescribedTopics by_topic;
-    for (const DescribedTopics& topics : of_shards)
-        for (const auto& [topic, partitions] : topics)
-            std::ranges::copy(partitions, std::back_inserter(by_topic[topic]));
-    for (auto& [topic, partitions] : by_topic) {
-        std::ranges::sort(partitions, {}, &DescribedPartition::partition_index);
-        directory.topics.push_back({.name = protocol::Text(topic), .partitions = std::move(partitions)});
-    }
+    const WantedPartitions wanted(request);
+    const std::vector<node::DirectoryReport> reports = co_await call.shell.node.describe_directories(call.shard());
+    for (const node::DirectoryReport& report : reports)
+        if (report.takes_replicas) response.results.push_back(co_await describe_directory(call, report, wanted));
     if (asks_for_tails(request)) {
-        const auto tails = co_await runtime::run_blocking(
-            disk, call.shard(), [&disk, &path] { return storage::list_saved_tails(disk, path); });
+        runtime::Disk& disk = call.shell.node.disk();
+        const auto tails =
+            co_await runtime::run_blocking(disk, call.shard(), [&] { return node::list_saved_tails(disk, reports); });
         add_tail_reports(response, tails, call.shell.node.view(call.shard()));
     }
     co_return response;

@@ -9,6 +9,9 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDir;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDirTopic;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
@@ -91,6 +94,11 @@ public final class ClusterCases {
         session.ask("unknown topic", ApiKeys.DESCRIBE_LOG_DIRS, sizes("cluster-unknown", 0));
         session.ask("unknown partition", ApiKeys.DESCRIBE_LOG_DIRS, sizes(TOPIC, 0, 9));
         session.ask("no topics", ApiKeys.DESCRIBE_LOG_DIRS, new DescribeLogDirsRequestData());
+        AlterReplicaLogDir missing = new AlterReplicaLogDir().setPath("/no-log-directory");
+        missing.topics().add(new AlterReplicaLogDirTopic().setName(TOPIC).setPartitions(List.of(0)));
+        AlterReplicaLogDirsRequestData move = new AlterReplicaLogDirsRequestData();
+        move.dirs().add(missing);
+        askAll(session, "unknown directory", ApiKeys.ALTER_REPLICA_LOG_DIRS, move);
     }
 
     private static DescribeLogDirsRequestData sizes(String topic, Integer... partitions) {
