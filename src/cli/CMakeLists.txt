@@ -105,7 +105,9 @@ moldau_module(cli
     migration/findings.cpp
     migration/status.cpp
     moves/cluster_layout.cpp
+    moves/directory_moves.cpp
     moves/move_file.cpp
+    moves/move_watch.cpp
     moves/mover.cpp
     moves/partition_commands.cpp
     moves/plan_text.cpp

@@ -30,7 +30,7 @@ void finish_definition(CLI::App& command, Plan& plan, std::shared_ptr<Asked> ask
 
 void define_move(CLI::App& partition, Plan& plan) {
     auto asked = std::make_shared<PartitionMove>();
-    CLI::App& command = *partition.add_subcommand("move", "Move replicas to the brokers that you name");
+    CLI::App& command = *partition.add_subcommand("move", "Move replicas to other brokers or log directories");
     auto* topics = add_partition_filters(command, asked->filters, "Topics, or partitions such as orders:0,1");
     auto* replicas =
         add_parsed<BrokerIds>(
@@ -45,15 +45,26 @@ void define_move(CLI::App& partition, Plan& plan) {
         .add_option("--from-file,--reassignment-json-file", asked->file, "The JSON file of kafka-reassign-partitions")
         ->type_name("FILE")
         ->excludes(topics);
+    auto within = std::make_shared<DirectoryMove>();
+    auto* broker = add_broker_id(command, "--broker", within->broker, "Move the replicas within this broker …");
+    auto* directory = command.add_option("--log-dir", within->directory, "… to this entry of its log.dirs");
+    broker->needs(topics, directory)->excludes(replicas, from);
+    directory->type_name("DIR")->needs(broker);
     add_move_options(command, asked->options);
     finish_definition(command, plan, asked,
                       std::string(plan_footer) +
                           "  moldau partition move orders:0 --replicas 2,3,4\n"
                           "  moldau partition move 'logs-.*' --from 2 --to 4 --throttle 50MiB --execute\n"
+                          "  moldau partition move orders --broker 2 --log-dir /mnt/disk2 --execute\n"
                           "  moldau partition move --from-file plan.json --execute");
-    command.callback([asked, &plan] {
+    command.callback([asked, within, &plan] {
+        if (within->broker != no_node) {
+            plan.command =
+                MoveCommand(DirectoryMove{asked->filters, within->broker, within->directory, asked->options});
+            return;
+        }
         if (asked->file.empty() && asked->replicas.empty() && asked->from == no_node)
-            throw CLI::RequiredError("--replicas, --from with --to, or --from-file");
+            throw CLI::RequiredError("--replicas, --from with --to, --broker with --log-dir, or --from-file");
         plan.command = MoveCommand(*asked);
     });
 }

@@ -128,7 +128,7 @@ void define_storage(CLI::App& root, Plan& plan) {
     define_tails(storage, plan);
     define_declaration(
         storage, plan, StorageDeclare::Statement::restored, "declare-restored",
-        "Mark the log directory as an old copy, before the node starts on it",
+        "Mark the log directories as an old copy, before the node starts on them",
         "The node then catches up with the others before it votes or leads. Do not use it if all nodes are\n"
         "restored: no node would be left to catch up with.");
     define_declaration(

@@ -5,6 +5,11 @@
 
 namespace moldau::cli {
 
+Outcome<> require_broker(const Session& session) {
+    if (!session.is_at_controller()) return {};
+    return failed(ExitCode::failed, "that is a controller's listener; --bootstrap must name a broker's");
+}
+
 runtime::Task<Outcome<RegisteredBrokers>> fetch_brokers(Session& session) {
     protocol::DescribeClusterRequest request;
     request.include_fenced_brokers = true;

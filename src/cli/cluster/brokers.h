@@ -20,6 +20,9 @@ struct RegisteredBrokers {
     std::map<NodeId, RegisteredBroker> by_id;
 };
 
+/// Fails if the session is at a controller's listener.
+Outcome<> require_broker(const Session& session);
+
 /// Moldau's controllers list the brokers, too. Apache Kafka's do not: the result is empty then.
 runtime::Task<Outcome<RegisteredBrokers>> fetch_brokers(Session& session);
 

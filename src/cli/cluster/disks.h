@@ -1,5 +1,5 @@
 #pragma once
-// Log directories that lack space. On the command's shard.
+// Log directories that lack space or have failed. On the command's shard.
 
 #include <cstdint>
 #include <string>
@@ -9,13 +9,14 @@
 
 namespace moldau::cli {
 
-struct FullDisk {
+struct UnusableDisk {
     std::string directory;
     std::int64_t free_bytes = 0;
     NodeId broker = no_node;
+    bool has_failed = false;
 };
 
 /// Returns the log directories that refuse the records of clients. Requires: `broker` is the bootstrap broker.
-runtime::Task<Outcome<std::vector<FullDisk>>> fetch_full_disks(Session& session, NodeId broker);
+runtime::Task<Outcome<std::vector<UnusableDisk>>> fetch_unusable_disks(Session& session, NodeId broker);
 
 }  // namespace moldau::cli

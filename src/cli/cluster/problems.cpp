@@ -74,7 +74,17 @@ class Search {
     bool is_active(NodeId broker) const { return state_.metadata.brokers.contains(broker); }
 
     void check_disks() {
-        for (const FullDisk& disk : state_.full_disks)
+        for (const UnusableDisk& disk : state_.unusable_disks) {
+            if (disk.has_failed) {
+                problems_.push_back(
+                    {.kind = "disk-failed",
+                     .message = fmt::format("The log directory {} of broker {} has failed. Its replicas are offline.",
+                                            disk.directory, disk.broker),
+                     .remedy = "Stop the broker. Replace the disk and run 'moldau storage format --ignore-formatted', "
+                               "or take the directory out of log.dirs. After the start, the leaders refill it.",
+                     .nodes = {disk.broker}});
+                continue;
+            }
             problems_.push_back(
                 {.kind = "disk-full",
                  .message = fmt::format("The disk of broker {} is full: {} bytes are free in {}. Clients "
@@ -83,6 +93,7 @@ class Search {
                  .remedy = "Delete old records: 'moldau topic sizes' shows the largest topics, and 'moldau topic trim "
                            "TOPIC --to-time 7d --execute' works without an active controller, too.",
                  .nodes = {disk.broker}});
+        }
     }
 
     void check_controllers() {

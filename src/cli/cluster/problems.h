@@ -29,7 +29,7 @@ struct ClusterState {
     ClusterInfo metadata;  ///< of all topics
     ReplicationTargets targets;
     Outcome<Quorum> quorum;
-    std::vector<FullDisk> full_disks;
+    std::vector<UnusableDisk> unusable_disks;
     bool can_add_voters = false;                      ///< by kraft.version
     bool has_topics = true;                           ///< false if only controllers could be asked
     std::size_t configured_controllers = 0;           ///< in the longest controller.quorum.bootstrap.servers of a node

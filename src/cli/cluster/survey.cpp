@@ -61,9 +61,9 @@ Task<bool> probe_broker(std::unique_ptr<Session> session, NodeId broker, Cluster
         co_return false;
     }
     co_await add_tail_problems(*session, broker, state);
-    const auto disks = co_await fetch_full_disks(*session, broker);
+    const auto disks = co_await fetch_unusable_disks(*session, broker);
     if (disks) {
-        state.full_disks.insert(state.full_disks.end(), disks->begin(), disks->end());
+        state.unusable_disks.insert(state.unusable_disks.end(), disks->begin(), disks->end());
     } else {
         state.failed_checks[fmt::format("the disks of broker {}", broker)] = disks.error().message;
     }
@@ -76,7 +76,7 @@ Task<bool> probe_brokers(Session& session, ClusterState& state) {
     for (const auto& [id, broker] : state.brokers.by_id)
         if (!broker.is_fenced) probes.push_back(probe_broker(probe_session(session, {broker.endpoint}), id, state));
     const std::vector<bool> reached = co_await runtime::all(session.shard(), std::move(probes));
-    std::ranges::sort(state.full_disks, {}, &FullDisk::broker);
+    std::ranges::sort(state.unusable_disks, {}, &UnusableDisk::broker);
     co_return std::ranges::count(reached, false) == 0;
 }
 

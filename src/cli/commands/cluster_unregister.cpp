@@ -23,9 +23,8 @@ runtime::Task<Outcome<std::size_t>> count_replicas(Session& session, NodeId brok
 
 CommandTask cluster_unregister(const Context& context, const UnregisterBroker& asked) {
     // Only a broker is sure to know which brokers run.
-    if (context.session.is_at_controller())
-        co_return context.report(
-            {ExitCode::failed, "that is a controller's listener; --bootstrap must name a broker's"});
+    if (const Outcome<> at_broker = require_broker(context.session); !at_broker)
+        co_return context.report(at_broker.error());
     // A running broker would be left out of the cluster until its next start.
     const auto brokers = co_await fetch_brokers(context.session);
     if (!brokers) co_return context.report(brokers.error());

@@ -1,4 +1,4 @@
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <moldau/storage/meta_properties.h>
 #include <moldau/storage/volume_markers.h>
@@ -27,14 +27,17 @@ ExitCode storage_declare(Environment& environment, const StorageDeclare& asked) 
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
     if (!node) return report(node.error());
     const bool is_restored = asked.statement == StorageDeclare::Statement::restored;
-    const Result<> created = create_marker(environment.disk(), node->metadata_dir,
-                                           is_restored ? storage::restored_marker : storage::skip_recovery_marker);
-    if (!created) return report(failure_of(created.error()));
+    const std::vector<std::string> directories = is_restored ? node->log_dirs : std::vector{node->metadata_dir};
+    for (const std::string& directory : directories) {
+        const Result<> created = create_marker(environment.disk(), directory,
+                                               is_restored ? storage::restored_marker : storage::skip_recovery_marker);
+        if (!created) return report(failure_of(created.error()));
+    }
     const std::string text =
         is_restored ? fmt::format(
                           "Declared {} an old copy. At its next start, node {} catches up with the others "
                           "before it votes or leads.\n",
-                          node->metadata_dir, node->node_id)
+                          fmt::join(directories, ", "), node->node_id)
                     : fmt::format("From its next start on, node {} votes without waiting for the other controllers.\n",
                                   node->node_id);
     (void)environment.terminal().write_output(bytes_of(text));  // run() reports a failure

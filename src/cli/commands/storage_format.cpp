@@ -16,7 +16,8 @@ namespace moldau::cli {
 namespace {
 
 /// Returns the voters for the first snapshot. None: they are static, or the node joins an existing quorum.
-Outcome<raft::VoterSet> choose_voters(const StorageFormat& asked, const NodeProperties& node, runtime::Random& random) {
+Outcome<raft::VoterSet> choose_voters(const StorageFormat& asked, const NodeProperties& node, runtime::Random& random,
+                                      bool keeps_metadata_dir) {
     const int named =
         int{asked.standalone} + int{asked.no_initial_controllers} + int{!asked.initial_controllers.empty()};
     if (named > 1)
@@ -30,7 +31,7 @@ Outcome<raft::VoterSet> choose_voters(const StorageFormat& asked, const NodeProp
                                       format_command(asked.config, asked.cluster_id, node)));
         return raft::VoterSet();
     }
-    if (node.is_controller && named == 0)
+    if (node.is_controller && named == 0 && !keeps_metadata_dir)
         return failed(ExitCode::failed,
                       "Because controller.quorum.voters is not set on this controller, you must specify one of the "
                       "following: --standalone, --initial-controllers, or --no-initial-controllers.");
@@ -169,7 +170,9 @@ Outcome<> format_directory(Environment& environment, const std::string& path, co
 Outcome<> format(Environment& environment, const StorageFormat& asked) {
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
     if (!node) return std::unexpected(node.error());
-    const Outcome<raft::VoterSet> voters = choose_voters(asked, *node, environment.random());
+    const bool keeps_metadata_dir =
+        asked.ignore_formatted && inspect(environment.disk(), {node->metadata_dir}).front().meta.has_value();
+    const Outcome<raft::VoterSet> voters = choose_voters(asked, *node, environment.random(), keeps_metadata_dir);
     if (!voters) return std::unexpected(voters.error());
     if (Outcome<> checked = check_kraft_version(asked, *node); !checked) return checked;
     const Outcome<FormatLevels> levels = choose_levels(asked.release_version, asked.features);

@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <moldau/base/utc.h>
 #include <moldau/storage/log_names.h>
@@ -16,19 +16,27 @@ namespace {
 
 using storage::SavedTail;
 
-Result<std::vector<SavedTail>> select_tails(runtime::Disk& disk, const std::string& directory,
-                                            const std::vector<std::string>& ids) {
-    MOLDAU_TRY(tails, storage::list_saved_tails(disk, directory));
+struct StoredTail : SavedTail {
+    std::string directory;
+};
+
+Result<std::vector<StoredTail>> select_tails(runtime::Disk& disk, const std::vector<std::string>& directories,
+                                             const std::vector<std::string>& ids) {
+    std::vector<StoredTail> tails;
+    for (const std::string& directory : directories) {
+        MOLDAU_TRY(saved, storage::list_saved_tails(disk, directory));
+        for (SavedTail& tail : saved) tails.push_back({std::move(tail), directory});
+    }
     for (const std::string& id : ids)
         if (std::ranges::find(tails, id, &SavedTail::id) == tails.end())
-            return fail(Errc::not_found,
-                        fmt::format("{} has no tail '{}'; see 'moldau storage tails list'", directory, id));
+            return fail(Errc::not_found, fmt::format("{} has no tail '{}'; see 'moldau storage tails list'",
+                                                     fmt::join(directories, ", "), id));
     if (!ids.empty())
         std::erase_if(tails, [&ids](const SavedTail& tail) { return std::ranges::find(ids, tail.id) == ids.end(); });
     return tails;
 }
 
-std::string table_of_tails(const std::vector<SavedTail>& tails) {
+std::string table_of_tails(const std::vector<StoredTail>& tails) {
     Table table({{"ID"},
                  {"PARTITION"},
                  {"FIRST", Align::right},
@@ -55,16 +63,18 @@ Result<std::string> export_tail(runtime::Disk& disk, const std::string& director
     return path;
 }
 
-Result<> act_on_tails(Environment& environment, const std::string& directory, const StorageTails& asked) {
+Result<> act_on_tails(Environment& environment, const std::vector<std::string>& directories,
+                      const StorageTails& asked) {
     const auto print = [&environment](const std::string& text) {
         (void)environment.terminal().write_output(bytes_of(text));  // run() reports a failure
     };
-    MOLDAU_TRY(tails, select_tails(environment.disk(), directory, asked.ids));
+    MOLDAU_TRY(tails, select_tails(environment.disk(), directories, asked.ids));
     if (tails.empty() || asked.action == StorageTails::Action::list) {
         print(tails.empty() ? "No saved tails.\n" : table_of_tails(tails));
         return {};
     }
-    for (const SavedTail& tail : tails) {
+    for (const StoredTail& tail : tails) {
+        const std::string& directory = tail.directory;
         const std::string partition = storage::partition_directory_name(tail.partition);
         if (asked.action == StorageTails::Action::discard) {
             MOLDAU_CHECK(storage::discard_saved_tail(environment.disk(), directory, tail));
@@ -86,7 +96,7 @@ ExitCode storage_tails(Environment& environment, const StorageTails& asked) {
     };
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
     if (!node) return report(node.error());
-    const Result<> done = act_on_tails(environment, node->metadata_dir, asked);
+    const Result<> done = act_on_tails(environment, node->log_dirs, asked);
     return done ? ExitCode::ok : report(failure_of(done.error()));
 }
 

@@ -50,6 +50,11 @@ Outcome<ExitCode> set_up(Environment& environment, const ContainerSetup& asked) 
     format.config = asked.config;
     if (format.cluster_id.empty()) {
         if (is_formatted) return ExitCode::ok;
+        // A new disk gets the id of the others.
+        for (const LogDirectory& each : directories)
+            if (each.meta && each.meta->contains("cluster.id")) format.cluster_id = each.meta->at("cluster.id");
+    }
+    if (format.cluster_id.empty()) {
         const bool is_alone = !node->has_other_nodes && format.standalone;
         format.cluster_id = is_alone ? environment.random().uuid().to_string() : shared_cluster_id;
     }

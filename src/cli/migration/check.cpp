@@ -6,6 +6,7 @@
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/runtime/endpoint_text.h>
 
+#include "cluster/brokers.h"
 #include "commands/configs.h"
 #include "migration/commands.h"
 #include "migration/findings.h"
@@ -46,8 +47,7 @@ Task<Outcome<std::vector<std::string>>> find_tiered_topics(Session& session, std
 
 Task<Outcome<MigrationFacts>> gather_facts(const Context& context) {
     Session& session = context.session;
-    if (session.is_at_controller())
-        co_return failed(ExitCode::failed, "that is a controller's listener; --bootstrap must name a broker's");
+    CLI_CO_CHECK(require_broker(session));
     MigrationFacts facts;
     facts.bootstrap_server = to_text(session.bootstrap().front());
     CLI_CO_TRY(features, co_await fetch_features(session));

@@ -53,8 +53,7 @@ std::set<NodeId> find_lagging_brokers(const ClusterInfo& cluster) {
 Task<Outcome<NodeStatuses>> survey_nodes(const Session& origin) {
     const auto session = origin.another();
     CLI_CO_CHECK(co_await session->open());
-    if (session->is_at_controller())
-        co_return failed(ExitCode::failed, "that is a controller's listener; --bootstrap must name a broker's");
+    CLI_CO_CHECK(require_broker(*session));
     CLI_CO_TRY(quorum, co_await fetch_quorum(*session));
     CLI_CO_TRY(brokers, co_await fetch_brokers(*session));
     CLI_CO_CHECK(co_await session->refresh(std::nullopt));

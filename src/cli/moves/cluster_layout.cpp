@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include <moldau/protocol/messages/describe_log_dirs.h>
 #include <moldau/protocol/messages/list_partition_reassignments.h>
 
 #include "cluster/brokers.h"
@@ -39,7 +38,8 @@ Task<Outcome<Moves>> fetch_running_moves(Session& session) {
     co_return moves;
 }
 
-Task<Outcome<BrokerStorage>> fetch_storage(Session& session, NodeId broker, const TopicPartitionSet* partitions) {
+Task<Outcome<Answer<protocol::DescribeLogDirsResponse>>> describe_log_directories(Session& session, NodeId broker,
+                                                                                  const TopicPartitionSet* partitions) {
     protocol::DescribeLogDirsRequest request;
     if (partitions == nullptr) {
         request.topics.reset();
@@ -53,6 +53,11 @@ Task<Outcome<BrokerStorage>> fetch_storage(Session& session, NodeId broker, cons
     CLI_CO_TRY(answer, co_await session.call(request, {.node = broker}));
     if (answer->error_code != ErrorCode::none)
         co_return std::unexpected(failure_of(answer->error_code, fmt::format("the disks of broker {}", broker)));
+    co_return std::move(answer);
+}
+
+Task<Outcome<BrokerStorage>> fetch_storage(Session& session, NodeId broker, const TopicPartitionSet* partitions) {
+    CLI_CO_TRY(answer, co_await describe_log_directories(session, broker, partitions));
     BrokerStorage storage;
     storage.is_cordoned = !answer->results.empty();
     for (const auto& directory : answer->results) {
@@ -71,8 +76,7 @@ Task<Outcome<BrokerStorage>> fetch_storage(Session& session, NodeId broker, cons
 }
 
 Task<Outcome<ClusterLayout>> fetch_layout(Session& session) {
-    if (session.is_at_controller())
-        co_return failed(ExitCode::failed, "that is a controller's listener; --bootstrap must name a broker's");
+    CLI_CO_CHECK(require_broker(session));
     CLI_CO_TRY(running, co_await fetch_running_moves(session));
     if (!running.empty())
         co_await runtime::sleep_until(session.shard(), runtime::after(session.shard().now(), metadata_delay));

@@ -2,6 +2,7 @@
 // Reads the layout of a cluster and its running moves. On the command's shard.
 
 #include <moldau/client/session.h>
+#include <moldau/protocol/messages/describe_log_dirs.h>
 
 #include "balance/layout.h"
 
@@ -16,6 +17,10 @@ runtime::Task<Outcome<ClusterLayout>> fetch_layout(Session& session);
 
 /// Returns them without sizes.
 runtime::Task<Outcome<Moves>> fetch_running_moves(Session& session);
+
+/// `partitions`: those that are to be listed; null for all.
+runtime::Task<Outcome<Answer<protocol::DescribeLogDirsResponse>>> describe_log_directories(
+    Session& session, NodeId broker, const TopicPartitionSet* partitions);
 
 struct BrokerStorage {
     std::map<TopicPartition, std::int64_t> sizes;

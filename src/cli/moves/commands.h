@@ -13,6 +13,9 @@ MoveTask run_move_command(const Context& context, const PartitionMoves& asked);
 MoveTask run_move_command(const Context& context, const PartitionCancel& asked);
 MoveTask run_move_command(const Context& context, const PartitionElect& asked);
 
+// directory_moves.cpp
+MoveTask run_move_command(const Context& context, const DirectoryMove& asked);
+
 // planned_commands.cpp
 MoveTask run_move_command(const Context& context, const ClusterBalance& asked);
 MoveTask run_move_command(const Context& context, const ClusterDecommission& asked);

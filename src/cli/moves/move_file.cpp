@@ -27,7 +27,8 @@ Result<> add_target(const boost::json::value& entry, std::map<TopicPartition, Br
         return fail(Errc::invalid, "\"replicas\" must be a list of broker ids, such as [1,2,3]");
     if (const boost::json::array* directories = array_member(entry, "log_dirs"))
         for (const boost::json::value& each : *directories)
-            if (each != "any") return fail(Errc::invalid, "\"log_dirs\" may only hold \"any\"");
+            if (each != "any")
+                return fail(Errc::invalid, "\"log_dirs\" may only hold \"any\"; use --broker with --log-dir");
     BrokerIds replicas;
     for (const boost::json::value& id : *ids) replicas.emplace_back(static_cast<std::int32_t>(id.get_int64()));
     const TopicPartition name{std::string(*topic), static_cast<std::int32_t>(*index)};

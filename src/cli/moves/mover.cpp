@@ -1,9 +1,9 @@
 #include "moves/mover.h"
 
 #include <algorithm>
-#include <deque>
 
 #include "moves/move_file.h"
+#include "moves/move_watch.h"
 #include "moves/plan_text.h"
 #include "moves/requests.h"
 #include "moves/throttle.h"
@@ -15,96 +15,26 @@ using runtime::Task;
 
 namespace {
 
-constexpr runtime::Duration first_poll_interval = std::chrono::milliseconds(100);
-constexpr runtime::Duration last_poll_interval = std::chrono::seconds(2);
-/// Between lines of progress where standard error is no terminal.
-constexpr runtime::Duration log_interval = std::chrono::seconds(10);
-/// Longer than the window of a throttle, which copies in bursts.
-constexpr runtime::Duration rate_window = std::chrono::seconds(60);
-constexpr runtime::Duration min_rate_window = std::chrono::seconds(3);
-constexpr std::string_view continuation =
+constexpr runtime::Duration diversion_poll_interval = std::chrono::milliseconds(100);
+constexpr std::string_view how_to_continue =
     "The moves go on, with their throttle. Run the command again to finish; 'moldau partition cancel --all' takes them "
     "back";
 
-/// Follows moves and reports their progress on standard error.
-class MoveWatch {
- public:
-    MoveWatch(const Context& context, const Moves& moves)
-        : context_(context), shard_(context.world.shard), moves_(moves), interrupt_(shard_), shown_at_(shard_.now()) {
-        context_.world.on_interrupt([this] {
-            is_interrupted_ = true;
-            interrupt_.notify_all();
-        });
+Task<Outcome<MoveProgress>> poll_reassignments(Session& session, const Moves& moves) {
+    CLI_CO_TRY(running, co_await fetch_running_moves(session));
+    std::erase_if(running, [&moves](const auto& each) { return !moves.contains(each.first); });
+    MoveProgress progress{.moves = moves.size(), .running = running.size()};
+    if (running.empty()) co_return progress;
+    CLI_CO_TRY(missing, co_await fetch_missing_bytes(session, running));
+    std::set<NodeId> stopped;
+    for (const auto& [name, move] : running) {
+        progress.missing_bytes += missing[name];
+        for (const NodeId id : move.added())
+            if (!session.cluster().brokers.contains(id)) stopped.insert(id);
     }
-    ~MoveWatch() {
-        context_.world.on_interrupt({});
-        if (has_open_line_) context_.world.terminal.write_error("\r\x1b[K");
-    }
-    MoveWatch(const MoveWatch&) = delete;
-    MoveWatch& operator=(const MoveWatch&) = delete;
-
-    // Brokers and controllers may restart meanwhile, so only failures that last for the whole timeout count.
-    Task<Outcome<>> wait() {
-        runtime::TimePoint deadline = context_.session.deadline();
-        for (auto interval = first_poll_interval;; interval = std::min(2 * interval, last_poll_interval)) {
-            const Outcome<bool> is_done = co_await poll();
-            if (is_done && *is_done) co_return Outcome<>();
-            if (is_done) deadline = context_.session.deadline();
-            if (!is_done && (shard_.now() >= deadline || is_done.error().code == ExitCode::denied))
-                co_return failed(is_done.error().code, fmt::format("{}. {}", is_done.error().message, continuation));
-            if (!is_interrupted_) static_cast<void>(co_await interrupt_.wait(runtime::after(shard_.now(), interval)));
-            if (is_interrupted_) co_return failed(ExitCode::failed, fmt::format("interrupted. {}", continuation));
-        }
-    }
-
- private:
-    Task<Outcome<bool>> poll() {
-        CLI_CO_TRY(running, co_await fetch_running_moves(context_.session));
-        std::erase_if(running, [this](const auto& each) { return !moves_.contains(each.first); });
-        if (running.empty()) co_return true;
-        CLI_CO_TRY(missing, co_await fetch_missing_bytes(context_.session, running));
-        MoveProgress progress{.moves = moves_.size(), .running = running.size()};
-        std::set<NodeId> stopped;
-        for (const auto& [name, move] : running) {
-            progress.missing_bytes += missing[name];
-            for (const NodeId id : move.added())
-                if (!context_.session.cluster().brokers.contains(id)) stopped.insert(id);
-        }
-        progress.stopped.assign(stopped.begin(), stopped.end());
-        progress.bytes_per_second = measure_rate(progress.missing_bytes);
-        show(progress);
-        co_return false;
-    }
-
-    std::int64_t measure_rate(std::int64_t missing_bytes) {
-        const runtime::TimePoint now = shard_.now();
-        samples_.emplace_back(now, missing_bytes);
-        while (now - samples_.front().first > rate_window) samples_.pop_front();
-        const auto [then, missing_then] = samples_.front();
-        if (now - then < min_rate_window) return 0;
-        return (missing_then - missing_bytes) * 1000 / ((now - then) / std::chrono::milliseconds(1));
-    }
-
-    void show(const MoveProgress& progress) {
-        Terminal& terminal = context_.world.terminal;
-        if (terminal.error_is_terminal()) {
-            terminal.write_error("\r\x1b[K" + progress_text(progress));
-            has_open_line_ = true;
-        } else if (shard_.now() - shown_at_ >= log_interval) {
-            context_.note("{}", progress_text(progress));
-            shown_at_ = shard_.now();
-        }
-    }
-
-    const Context& context_;
-    runtime::Shard& shard_;
-    const Moves& moves_;
-    runtime::Signal interrupt_;
-    bool is_interrupted_ = false;
-    bool has_open_line_ = false;
-    runtime::TimePoint shown_at_;
-    std::deque<std::pair<runtime::TimePoint, std::int64_t>> samples_;
-};
+    progress.stopped.assign(stopped.begin(), stopped.end());
+    co_return progress;
+}
 
 std::vector<std::string> moved_topics(const Moves& moves) {
     std::vector<std::string> topics;
@@ -130,7 +60,7 @@ Task<Outcome<TopicPartitionSet>> find_diverted(Session& session, const Moves& mo
             if (const PartitionInfo* info = find_info(session, name); info != nullptr && info->replicas != move.to)
                 diverted.insert(name);
         if (diverted.empty() || session.shard().now() >= deadline) co_return diverted;
-        co_await runtime::sleep_until(session.shard(), runtime::after(session.shard().now(), first_poll_interval));
+        co_await runtime::sleep_until(session.shard(), runtime::after(session.shard().now(), diversion_poll_interval));
     }
 }
 
@@ -182,10 +112,9 @@ Task<Outcome<>> execute_moves(const Context& context, const ClusterLayout& clust
 
 Task<Outcome<>> finish_moves(const Context& context, const Moves& moves) {
     Session& session = context.session;
-    if (!moves.empty()) {
-        MoveWatch watch(context, moves);
-        CLI_CO_CHECK(co_await watch.wait());
-    }
+    if (!moves.empty())
+        CLI_CO_CHECK(
+            co_await watch_moves(context, [&] { return poll_reassignments(session, moves); }, how_to_continue));
     CLI_CO_TRY(diverted, co_await find_diverted(session, moves));
     TopicPartitionSet misled;
     for (const auto& [name, move] : moves)

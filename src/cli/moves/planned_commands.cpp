@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/client/features.h>
+#include <moldau/metadata/directories.h>
 
 #include "balance/planner.h"
 #include "cluster/brokers.h"
@@ -72,9 +73,8 @@ Task<Outcome<std::vector<ConfigEntity>>> find_low_min_insync(Session& session) {
 
 /// Keeps new topics off the brokers. Clusters before metadata.version 4.3 cannot do that.
 Task<Outcome<>> cordon(Session& session, const Layout& layout, const BrokerIds& brokers) {
-    constexpr std::int16_t metadata_version_with_cordoning = 30;
     CLI_CO_TRY(features, co_await fetch_features(session));
-    if (features["metadata.version"].finalized < metadata_version_with_cordoning) co_return Outcome<>();
+    if (features["metadata.version"].finalized < metadata::metadata_version_with_cordoning) co_return Outcome<>();
     for (const NodeId id : brokers) {
         const auto broker = layout.brokers.find(id);
         if (broker == layout.brokers.end() || broker->second.state != LayoutBroker::State::running) continue;

@@ -29,6 +29,14 @@ struct PartitionMove {
     MoveOptions options;
 };
 
+/// Moves replicas between the log directories of one broker.
+struct DirectoryMove {
+    std::vector<PartitionFilter> filters;
+    NodeId broker = no_node;
+    std::string directory;
+    MoveOptions options;
+};
+
 struct PartitionMoves {
     bool waits = false;
 };
@@ -58,7 +66,7 @@ struct TopicReplication {
     MoveOptions options;
 };
 
-using MoveCommand = std::variant<PartitionMove, PartitionMoves, PartitionCancel, PartitionElect, ClusterBalance,
-                                 ClusterDecommission, TopicReplication>;
+using MoveCommand = std::variant<PartitionMove, DirectoryMove, PartitionMoves, PartitionCancel, PartitionElect,
+                                 ClusterBalance, ClusterDecommission, TopicReplication>;
 
 }  // namespace moldau::cli

@@ -56,14 +56,10 @@ Outcome<> add_endpoints(const Properties& file, const std::string& host_name, No
 
 void add_directories(const Properties& file, const std::string& working_directory, const Warn& warn,
                      NodeProperties& node) {
-    std::vector<std::string> named = list_of(file, "log.dirs");
-    if (named.empty()) named = list_of(file, "log.dir");
-    if (named.empty()) {
-        named.emplace_back(metadata::default_log_directory);
+    auto [named, metadata_dir] = metadata::directory_settings(file, node.is_broker);
+    if (list_of(file, "log.dirs").empty() && list_of(file, "log.dir").empty() &&
+        named.front() == metadata::default_log_directory)
         warn(metadata::doubt_about_default_directory);
-    }
-    const std::string metadata_dir = value_of(file, "metadata.log.dir", named.front());
-    if (!node.is_broker) named.clear();  // a controller alone keeps no partitions
     named.push_back(metadata_dir);
     std::ranges::sort(named);
     const auto duplicates = std::ranges::unique(named);

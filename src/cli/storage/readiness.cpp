@@ -93,6 +93,25 @@ class Check {
         if (!stored) return require(stored.error().message);
         check_metadata(*stored, directory, identity.cluster_id);
         check_voters(stored->voters, identity);
+        check_unused(directory);
+        for (const std::string& other : node_.log_dirs)
+            if (other != directory) check_further(other, identity);
+    }
+
+    void check_further(const std::string& directory, const storage::MetaProperties& first) {
+        find("log directory", directory);
+        const auto meta = storage::read_meta_properties(disk_, directory);
+        if (!meta) return require(meta.error().message);
+        if (!*meta)
+            return require(fmt::format("{} is not formatted; if a volume belongs there, mount it first", directory),
+                           {format_command(config_, first.cluster_id, node_, true)});
+        if ((*meta)->cluster_id != first.cluster_id || (*meta)->node_id != first.node_id)
+            return require(fmt::format("{} belongs to node {} of cluster {}: correct log.dirs", directory,
+                                       (*meta)->node_id, (*meta)->cluster_id));
+        check_unused(directory);
+    }
+
+    void check_unused(const std::string& directory) {
         const auto lock = disk_.exists(runtime::join_path(directory, ".lock")).value_or(false)
                               ? disk_.lock(directory)
                               : Result<std::unique_ptr<runtime::DirectoryLock>>();
@@ -185,12 +204,14 @@ Readiness check_readiness(runtime::Disk& disk, const NodeProperties& node, const
     return Check(disk, node, config).run();
 }
 
-std::string format_command(const std::string& config, const std::string& cluster_id, const NodeProperties& node) {
+std::string format_command(const std::string& config, const std::string& cluster_id, const NodeProperties& node,
+                           bool adds_directory) {
     std::string id = in_quotes(cluster_id);
     if (cluster_id.empty()) id = node.has_other_nodes ? "$CLUSTER_ID" : "$(moldau storage random-uuid)";
     std::string_view voters;
     if (node.is_controller && !node.has_static_voters)
         voters = node.has_other_nodes ? " --initial-controllers $CONTROLLERS" : " --standalone";
+    if (adds_directory) voters = " --ignore-formatted";
     return fmt::format("moldau storage format --config {} --cluster-id {}{}", in_quotes(config), id, voters);
 }
 

@@ -26,7 +26,8 @@ struct Readiness {
 Readiness check_readiness(runtime::Disk& disk, const NodeProperties& node, const std::string& config);
 
 /// Returns the command that formats the directories of `node`. An empty `cluster_id` stands for a new one, or for that
-/// of the other nodes.
-std::string format_command(const std::string& config, const std::string& cluster_id, const NodeProperties& node);
+/// of the other nodes. `adds_directory`: the directory of the metadata log is formatted already.
+std::string format_command(const std::string& config, const std::string& cluster_id, const NodeProperties& node,
+                           bool adds_directory = false);
 
 }  // namespace moldau::cli
