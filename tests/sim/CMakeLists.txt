@@ -16,8 +16,8 @@ gtest_discover_tests(sim_world_test DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT 120)
 
 add_library(moldau_sim_workload STATIC
   workload/admin.cpp workload/consumer.cpp workload/consumer_member.cpp workload/coordinator_client.cpp
-  workload/group_model.cpp workload/member.cpp workload/model.cpp workload/observer.cpp workload/operator.cpp
-  workload/ownership.cpp workload/payload.cpp workload/pressure.cpp workload/producer.cpp workload/rpc.cpp
+  workload/group_model.cpp workload/member.cpp workload/model.cpp workload/mover.cpp workload/observer.cpp
+  workload/operator.cpp workload/ownership.cpp workload/payload.cpp workload/pressure.cpp workload/producer.cpp workload/rpc.cpp
   workload/session.cpp workload/transaction_model.cpp workload/transaction_reader.cpp workload/transactor.cpp
   workload/trimmer.cpp)
 target_link_libraries(moldau_sim_workload PUBLIC moldau_sim_world moldau::protocol)
@@ -79,7 +79,8 @@ else()
   # The features of deployments, without other faults.
   foreach(features IN ITEMS separate-controllers,dynamic-voters,internal-listener,stop lost-volume lost-volume,full-stop
           lost-volume,full-stop,dynamic-voters restored-volume,full-stop undeclared-copy deleted-quorum-state,kill
-          exchanged-addresses distance metadata-backlog connection-limit session-limit fetch-sizes blocked-fetches)
+          exchanged-addresses distance metadata-backlog connection-limit session-limit fetch-sizes blocked-fetches
+          second-disk second-disk,failing-disk)
     string(MAKE_C_IDENTIFIER "${features}" name)
     run_brokers(cluster_with_${name} --brokers 3 --seed 2 --without all --with ${features})
   endforeach()
@@ -88,9 +89,12 @@ else()
           1798035087000394)
     run_brokers(cluster_seed_${seed} --brokers 3 --seed ${seed} --without deployment)
   endforeach()
-  run_brokers(cluster_with_stale_leader_during_verification --brokers 3 --seed 12000169)
-  run_brokers(cluster_with_full_disk_during_replay --brokers 3 --seed 11000246)
-  run_brokers(cluster_with_heartbeats_faster_than_connects --brokers 3 --seed 200085 --with lost-volume,restored-volume)
+  run_brokers(cluster_with_idle_follower_on_failed_disk --brokers 3 --seed 16000028 --with second-disk)
+  run_brokers(cluster_with_crash_beside_failed_disk --brokers 3 --seed 16000023 --with second-disk)
+  run_brokers(cluster_with_stale_leader_during_verification --brokers 3 --seed 12000169 --without second-disk)
+  run_brokers(cluster_with_full_disk_during_replay --brokers 3 --seed 11000246 --without second-disk)
+  run_brokers(cluster_with_heartbeats_faster_than_connects --brokers 3 --seed 200085 --with lost-volume,restored-volume
+    --without second-disk)
   foreach(brokers IN ITEMS 1 3)
     add_test(NAME sim.same_seed_same_history_${brokers}
       COMMAND ${CMAKE_COMMAND} -D FIRST=$<TARGET_FILE:moldau_sim> -D SECOND=$<TARGET_FILE:moldau_sim> -D SEEDS=1..4

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include <fmt/format.h>
@@ -33,8 +34,10 @@ Bytes log_content(SimDisk& disk, const std::string& directory) {
     return content;
 }
 
-std::string directory_of(const Model::Partition& partition) {
-    return fmt::format("{}/{}-{}", data_directory, partition.topic, partition.index);
+/// Returns where a broker may keep its replica.
+std::array<std::string, 2> directories_of(const Model::Partition& partition) {
+    return {fmt::format("{}/{}-{}", data_directory, partition.topic, partition.index),
+            fmt::format("{}/{}-{}", second_directory, partition.topic, partition.index)};
 }
 
 class ClusterRun {
@@ -83,6 +86,7 @@ class ClusterRun {
         draw_clients();
         for (SimNode* node : deployment_.nodes()) deployment_.start(*node);
         incidents_.run_alone();
+        if (features_.has(Feature::second_disk)) add_mover();
         faults_.begin();
         incidents_.run_among_faults(random_.duration(seconds(10), seconds(60)));
         faults_.heal();
@@ -106,6 +110,8 @@ class ClusterRun {
     }
 
     bool disk_refused(Model::Life life) const {
+        // A new replica is offline until the controller has recorded its directory.
+        if (features_.has(Feature::second_disk)) return true;
         return std::ranges::any_of(deployment_.nodes(), [life](const auto& node) {
             const SimDisk::Refusals refusals = node->disk().refusals(life);
             return refusals.any() || refusals.told_of_little_space;
@@ -159,6 +165,14 @@ class ClusterRun {
                                     .longest_pause = milliseconds(500)};
             add_worker([&](const World& world) { return produce(workload_, world, plan, done_); });
         }
+    }
+
+    void add_mover() {
+        MoverPlan plan{.directories = {std::string(data_directory), std::string(second_directory)},
+                       .partitions = {{"__consumer_offsets", 0}, {"__transaction_state", 0}, {"transfers", 0}},
+                       .moves = 60};
+        for (const auto& [partition, replicas] : partitions_) plan.partitions.push_back(partition);
+        add_worker([&](const World& world) { return move_replicas(workload_, world, plan, done_); });
     }
 
     void draw_clients() {
@@ -292,9 +306,12 @@ class ClusterRun {
     void check_copies(const Model::Partition& partition, std::int64_t end) {
         const auto found = std::ranges::find(partitions_, partition, [](const auto& each) { return each.first; });
         if (found == partitions_.end() || !copies_random_.chance(250)) return;
-        const std::string directory = directory_of(partition);
-        const auto copies = static_cast<std::size_t>(std::ranges::count_if(
-            deployment_.nodes(), [&](const auto& node) { return deployment_.written_end(*node, directory) >= end; }));
+        const auto has_copy = [&](SimNode* node) {
+            return std::ranges::any_of(directories_of(partition), [&](const std::string& directory) {
+                return deployment_.written_end(*node, directory) >= end;
+            });
+        };
+        const auto copies = static_cast<std::size_t>(std::ranges::count_if(deployment_.nodes(), has_copy));
         if (copies < std::min<std::size_t>(min_insync_replicas, static_cast<std::size_t>(found->second)))
             model_.broken(fmt::format("{}-{}: the records before {} are acknowledged, and on {} disks", partition.topic,
                                       partition.index, end, copies));
@@ -303,11 +320,11 @@ class ClusterRun {
     /// Names a partition whose replicas differ; empty if there is none.
     std::string find_difference() const {
         for (const auto& [partition, replicas] : partitions_) {
-            const std::string directory = directory_of(partition);
+            const std::string directory = directories_of(partition).front();
             std::vector<Bytes> contents;
             for (const auto& node : deployment_.nodes())
-                if (node->disk().exists(directory).value_or(false))
-                    contents.push_back(log_content(node->disk(), directory));
+                for (const std::string& path : directories_of(partition))
+                    if (node->disk().exists(path).value_or(false)) contents.push_back(log_content(node->disk(), path));
             if (contents.size() != static_cast<std::size_t>(replicas))
                 return fmt::format("{} has {} replicas, not {}", directory, contents.size(), replicas);
             for (const Bytes& content : contents)

@@ -45,6 +45,8 @@ constexpr FeatureRow feature_rows[] = {
     {Feature::session_limit, "session-limit", 200},
     {Feature::fetch_sizes, "fetch-sizes", 200},
     {Feature::blocked_fetches, "blocked-fetches", 150},
+    {Feature::second_disk, "second-disk", 250},
+    {Feature::failing_disk, "failing-disk", 500},
 };
 
 std::string_view feature_name(Feature feature) {
@@ -70,6 +72,7 @@ Features::Features(Simulation& simulation, ForcedFeatures forced)
     : simulation_(simulation), forced_(std::move(forced)) {
     for (const FeatureRow& row : feature_rows) {
         if (row.feature == Feature::full_stop && !has(Feature::lost_volume) && !has(Feature::restored_volume)) continue;
+        if (row.feature == Feature::failing_disk && !has(Feature::second_disk)) continue;
         if (row.per_mille > 0) decide(row.feature, simulation.split(row.name).chance(row.per_mille));
     }
 }
@@ -83,7 +86,8 @@ bool Features::decide(Feature feature, bool drawn) {
 }
 
 bool Features::replaces_volumes() const {
-    return has(Feature::lost_volume) || has(Feature::restored_volume) || has(Feature::undeclared_copy);
+    return has(Feature::lost_volume) || has(Feature::restored_volume) || has(Feature::undeclared_copy) ||
+           has(Feature::failing_disk);
 }
 
 std::string Features::describe() const {

@@ -45,6 +45,8 @@ enum class Feature : std::uint8_t {
     session_limit,
     fetch_sizes,
     blocked_fetches,
+    second_disk,
+    failing_disk,
 };
 
 /// Turns features on or off, whatever the seed draws.

@@ -105,6 +105,8 @@ void Deployment::draw_limits() {
     // Enough for the workload's own clients.
     if (features.has(Feature::connection_limit)) set("max.connections", random_.between(100, 130));
     if (features.has(Feature::session_limit)) set("max.incremental.fetch.session.cache.slots", random_.below(6));
+    if (features.has(Feature::second_disk) && random_.coin())
+        set("replica.alter.log.dirs.io.max.bytes.per.second", random_.between(100'000, 1'000'000));
     // A snapshot would replace the backlog.
     if (features.has(Feature::metadata_backlog)) set("metadata.log.max.record.bytes.between.snapshots", 20 << 20);
     if (!features.has(Feature::fetch_sizes)) return;
@@ -177,7 +179,8 @@ void Deployment::start(SimNode& node) {
              .has_dynamic_voters = plan_.features.has(Feature::dynamic_voters),
              .is_broker = is_broker(node),
              .internal_port = replication_port() == internal_port ? std::optional(internal_port) : std::nullopt,
-             .replaced_volumes = machine.replaced_volumes});
+             .replaced_volumes = machine.replaced_volumes,
+             .has_second_directory = is_broker(node) && plan_.features.has(Feature::second_disk)});
         machine.process = process.get();
         return process;
     });
@@ -196,6 +199,12 @@ void Deployment::replace_volume(SimNode& node, const SimDisk::Content& content) 
     }
     node.disk().set_capacity(DiskOptions().capacity_bytes);
     node.disk().replace(content);
+}
+
+void Deployment::replace_second_disk(SimNode& node) {
+    SimDisk::Content content = node.disk().content();
+    std::erase_if(content, [](const auto& file) { return file.first.starts_with(second_directory); });
+    replace_volume(node, content);
 }
 
 std::int64_t Deployment::written_end(SimNode& node, const std::string& directory) const {

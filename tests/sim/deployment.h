@@ -50,6 +50,8 @@ class Deployment {
 
     /// Gives the node a new volume with `content`. Requires: the node does not run.
     void replace_volume(SimNode& node, const SimDisk::Content& content);
+    /// Wipes the second directory. Requires: the node does not run.
+    void replace_second_disk(SimNode& node);
     /// Returns how far the node has ever made a partition durable on its present volume or on a replaced one.
     std::int64_t written_end(SimNode& node, const std::string& directory) const;
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/log.h>
+#include <moldau/metadata/directories.h>
 #include <moldau/storage/volume_markers.h>
 
 #include "workload/clients.h"
@@ -36,6 +37,7 @@ Incidents::Incidents(Parts parts)
 void Incidents::run_alone() {
     static constexpr std::pair<Feature, void (Incidents::*)()> incidents[] = {
         {Feature::undeclared_copy, &Incidents::restore_undeclared_copy},
+        {Feature::failing_disk, &Incidents::fail_disk_alone},
         {Feature::blocked_fetches, &Incidents::block_fetches},
         {Feature::connection_limit, &Incidents::exhaust_connections},
         {Feature::metadata_backlog, &Incidents::build_metadata_backlog}};
@@ -51,9 +53,12 @@ void Incidents::run_alone() {
 
 void Incidents::run_among_faults(Duration time) {
     const TimePoint end = simulation_.now() + time;
-    if (!parts_.features.has(Feature::lost_volume) && !parts_.features.has(Feature::restored_volume)) return pass(time);
-    replace_volume();
-    while (becomes_whole(end)) replace_volume();
+    const bool replaces = parts_.features.has(Feature::lost_volume) || parts_.features.has(Feature::restored_volume);
+    const bool fails = parts_.features.has(Feature::failing_disk);
+    if (!replaces && !fails) return pass(time);
+    do {
+        fails && (!replaces || random_.coin()) ? fail_disk_among_faults() : replace_volume();
+    } while (becomes_whole(end));
 }
 
 // Limits and links
@@ -132,6 +137,8 @@ void Incidents::replace_volume() {
     if (restores) {
         content = take_copy(node);
         content.emplace(runtime::join_path(data_directory, storage::restored_marker), Bytes());
+        if (content.contains(std::string(second_directory)))
+            content.emplace(runtime::join_path(second_directory, storage::restored_marker), Bytes());
     }
     parts_.add_load();
     pass(random_.duration(milliseconds(100), seconds(8)));
@@ -204,6 +211,66 @@ SimNode& Incidents::draw_victim() {
     for (SimNode* node : nodes)
         if (deployment_.id_of(*node) == status->controller) return *node;
     return any;
+}
+
+// One of two disks
+
+SimNode& Incidents::fail_disk() {
+    const std::vector<SimNode*> brokers = deployment_.brokers();
+    SimNode& node = *brokers[random_.below(brokers.size())];
+    parts_.add_load();
+    pass(random_.duration(milliseconds(1), seconds(2)));
+    log::info("simulator: the second disk of {} fails", node.host());
+    simulation_.count("second disk failed");
+    node.disk().fail_device(std::string(second_directory));
+    pass(random_.duration(milliseconds(100), seconds(10)));
+    return node;
+}
+
+void Incidents::fail_disk_alone() {
+    SimNode& node = fail_disk();
+    await("the other disk serves", [&] { return find_needless_outage(node); });
+    if (random_.coin()) {
+        take_down(node, random_.coin());
+        parts_.faults.release(node);
+        await("the broker serves without its failed disk", [&] { return find_needless_outage(node); });
+    }
+    repair_or_replace_disk(node);
+    await_whole("after a disk failed");
+}
+
+void Incidents::fail_disk_among_faults() {
+    repair_or_replace_disk(fail_disk());
+}
+
+std::string Incidents::find_needless_outage(const SimNode& node) const {
+    const std::optional<ProcessStatus> status = deployment_.status(node);
+    if (!status) return node.host() + " does not serve";
+    const NodeId id = deployment_.id_of(node);
+    const metadata::BrokerRegistration& broker = *status->image->find_broker(id);
+    for (const auto& [name, topic] : status->image->topics_by_name) {
+        for (const auto& [index, partition] : topic->partitions) {
+            if (partition.leader == no_node) return fmt::format("{}-{} has no leader", name, index);
+            const bool is_online = std::ranges::count(partition.replicas, id) > 0 &&
+                                   metadata::is_online(broker, metadata::directory_of(partition, id));
+            if (is_online != (std::ranges::count(partition.isr, id) > 0))
+                return fmt::format("{}-{} is {} of {}", name, index,
+                                   is_online ? "not in sync on the good disk" : "in sync on the failed disk",
+                                   node.host());
+        }
+    }
+    return "";
+}
+
+void Incidents::repair_or_replace_disk(SimNode& node) {
+    take_down(node, random_.chance(300));
+    node.disk().fail_device("");
+    if (random_.coin()) {
+        log::info("simulator: {} gets a new second disk", node.host());
+        simulation_.count("second disk replaced");
+        deployment_.replace_second_disk(node);
+    }
+    parts_.faults.release(node);
 }
 
 // Waiting

@@ -50,6 +50,13 @@ class Incidents {
     void build_metadata_backlog();
     void restore_undeclared_copy();
     void replace_volume();
+    void fail_disk_alone();
+    void fail_disk_among_faults();
+    /// Makes the second disk of a broker fail under load.
+    SimNode& fail_disk();
+    void repair_or_replace_disk(SimNode& node);
+    /// Returns how a partition suffers from a failed disk of `node` that does not hold its last replica.
+    std::string find_needless_outage(const SimNode& node) const;
     void replace_during_full_stop(SimNode& victim, const SimDisk::Content& content);
     void start_with_volume(SimNode& node, const SimDisk::Content& content);
     SimDisk::Content take_copy(SimNode& node);

@@ -143,4 +143,11 @@ runtime::Task<> grow_metadata(Workload& workload, runtime::World world, std::siz
 /// Reads everything again and lets the model compare; counts `done` up.
 runtime::Task<> verify(Workload& workload, runtime::World world, ConsumerPlan plan, unsigned& done);
 
+struct MoverPlan {
+    std::vector<std::string> directories;
+    std::vector<Model::Partition> partitions;  ///< only the last one must exist
+    unsigned moves = 0;
+};
+runtime::Task<> move_replicas(Workload& workload, runtime::World world, MoverPlan plan, unsigned& done);
+
 }  // namespace moldau::sim

@@ -97,6 +97,7 @@ Result<std::unique_ptr<runtime::File>> SimDisk::open(const std::string& path, ru
         return std::make_unique<SimFile>(*this, found->second, mode != OpenMode::read);
     }
     if (mode == OpenMode::read || mode == OpenMode::read_write) return missing(path);
+    MOLDAU_CHECK(check_device(path));
     MOLDAU_CHECK(begin_change());
     spend(options_.call);
     auto inode = std::make_shared<Inode>();
@@ -128,6 +129,7 @@ Result<> SimDisk::create_directories(const std::string& path) {
             inode = InodePtr(entry->second);
             continue;
         }
+        MOLDAU_CHECK(check_device(path));
         MOLDAU_CHECK(begin_change());
         auto made = std::make_shared<Inode>();
         made->is_directory = true;
@@ -150,6 +152,7 @@ Result<> SimDisk::rename(const std::string& from, const std::string& to) {
     if (replaced != target.directory->entries.end() &&
         (replaced->second->is_directory != inode->is_directory || !replaced->second->entries.empty()))
         return fail(Errc::exists, fmt::format("cannot rename {}: {} exists", from, to));
+    MOLDAU_CHECK(check_device(to));
     MOLDAU_CHECK(begin_change());
     spend(options_.call);
     if (replaced != target.directory->entries.end()) unname(replaced->second);
@@ -166,6 +169,7 @@ Result<> SimDisk::remove(const std::string& path) {
     const auto found = entry.directory->entries.find(entry.name);
     if (found == entry.directory->entries.end()) return missing(path);
     if (!found->second->entries.empty()) return fail(Errc::exists, fmt::format("{} is not empty", path));
+    MOLDAU_CHECK(check_device(path));
     MOLDAU_CHECK(begin_change());
     spend(options_.call);
     unname(found->second);
@@ -191,7 +195,7 @@ Result<> SimDisk::sync_directory(const std::string& directory) {
     MOLDAU_CHECK(begin_change());
     spend(options_.sync);
     simulation_.trace(EventKind::disk, incarnation_, directory, hash_of(directory));
-    if (sync_fails()) return fail(Errc::io, fmt::format("{}: sync failed", directory));
+    if (sync_fails(directory)) return fail(Errc::io, fmt::format("{}: sync failed", directory));
     complete(sync);
     return {};
 }
@@ -364,7 +368,14 @@ Duration SimDisk::sync_latency() {
     return options_.sync.draw(random_) * slowness_;
 }
 
-bool SimDisk::sync_fails() {
+Result<> SimDisk::check_device(const std::string& path) {
+    if (failed_prefix_.empty() || !path.starts_with(failed_prefix_)) return {};
+    simulation_.count("call on a failed device");
+    return fail(Errc::io, fmt::format("{}: the device has failed", path));
+}
+
+bool SimDisk::sync_fails(const std::string& path) {
+    if (!check_device(path)) return true;
     if (syncs_to_fail_ == 0) return false;
     --syncs_to_fail_;
     refusals_[incarnation_].as_failing = true;

@@ -67,6 +67,8 @@ class SimDisk final : public runtime::Disk {
     std::uint64_t used_bytes() const { return used_bytes_; }
     /// The next `count` syncs, of files or directories, fail.
     void fail_syncs(unsigned count) { syncs_to_fail_ = count; }
+    /// Syncs and changes of names fail for all paths that begin with `prefix`; an empty one ends that.
+    void fail_device(std::string prefix) { failed_prefix_ = std::move(prefix); }
     /// Reads that touch the range fail until clear_read_failures().
     void fail_reads(const std::string& path, std::uint64_t position, std::uint64_t size);
     void clear_read_failures() { bad_ranges_.clear(); }
@@ -147,7 +149,9 @@ class SimDisk final : public runtime::Disk {
     Result<> begin_change();
     void spend(const Latency& latency);
     Duration sync_latency();
-    bool sync_fails();
+    bool sync_fails(const std::string& path);
+    /// Fails if `path` is on a device that has failed.
+    Result<> check_device(const std::string& path);
     bool read_fails(const Inode& inode, std::uint64_t position, std::uint64_t size);
     void settle(const InodePtr& directory, Survival survival);
     /// Passes the part of each file that a crash leaves as it is, and the number of bytes behind it.
@@ -171,6 +175,7 @@ class SimDisk final : public runtime::Disk {
     std::uint64_t changing_calls_ = 0;
     unsigned slowness_ = 1;
     unsigned syncs_to_fail_ = 0;
+    std::string failed_prefix_;
     std::uint64_t power_off_after_ = 0;  ///< changing calls left; 0: no order
     std::function<void()> power_off_;
     bool is_off_ = false;

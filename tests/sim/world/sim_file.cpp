@@ -84,7 +84,7 @@ Result<> SimFile::sync() {
     disk_.spend(disk_.options_.sync);
     const std::uint64_t point = inode_->content.sync_point();
     disk_.simulation_.trace(EventKind::disk, disk_.incarnation_, inode_->path, point);
-    if (disk_.sync_fails()) {
+    if (disk_.sync_fails(inode_->path)) {
         inode_->content.fail_sync(point, disk_.random_);
         return fail(Errc::io, fmt::format("{}: sync failed", inode_->path));
     }
@@ -103,7 +103,7 @@ void SimFile::async_sync(runtime::Shard& home, runtime::Handler<Result<>> handle
             Result<> outcome = disk.begin_change();
             if (!outcome) return;
             disk.simulation_.trace(EventKind::disk, disk.incarnation_, inode->path, point);
-            if (disk.sync_fails()) {
+            if (disk.sync_fails(inode->path)) {
                 inode->content.fail_sync(point, disk.random_);
                 outcome = fail(Errc::io, fmt::format("{}: sync failed", inode->path));
             } else {
