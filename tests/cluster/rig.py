@@ -100,12 +100,16 @@ class FaultTest(unittest.TestCase):
         except hosts.NotPermitted as reason:
             self.skipTest(str(reason))
 
-    def run_faults(self, cause_faults, check=None, **cluster_options):
+    def run_faults(self, cause_faults, check=None, prepare=None, **cluster_options):
         """Returns the producer's report and what `cause_faults(cluster, producer)` returned.
 
         `check(written, read, faults)` gets them too, with the group's report. If it fails, the nodes' logs are kept.
+        `prepare(cluster)` runs before the nodes are formatted.
         """
-        with Cluster(target=target, **cluster_options) as cluster:
+        cluster = Cluster(target=target, **cluster_options)
+        if prepare:
+            prepare(cluster)
+        with cluster:
             cluster.create_topic(TOPIC, PARTITIONS)
             producer, group = Load(cluster, "produce"), Load(cluster, "consume", group="readers")
             self.group = group
@@ -143,7 +147,7 @@ class FaultTest(unittest.TestCase):
 
     def check_replicas(self, cluster):
         for index in range(PARTITIONS):
-            replicas.wait_until_equal([node.data / f"{TOPIC}-{index}" for node in cluster.brokers])
+            replicas.wait_until_equal([node.find_replica(f"{TOPIC}-{index}") for node in cluster.brokers])
         # It grows all the time, by a record every half second.
         metadata_logs = [node.data / f"{cluster_state.METADATA_TOPIC}-0" for node in cluster.controllers]
         replicas.wait_until_equal(metadata_logs, to_the_end=False)

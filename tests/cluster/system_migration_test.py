@@ -129,11 +129,15 @@ class MigrationTest(rig.FaultTest):
         with Cluster(program=KafkaProgram(), overrides=SETTINGS) as cluster:
             self.migrate(cluster, KILLS)
 
-    def test_secured_cluster_with_separate_controllers(self):
+    def test_secured_cluster_with_separate_controllers_and_two_disks(self):
         cluster = Cluster(["controller"] * 3 + ["broker"] * 3, program=KafkaProgram(), overrides=SETTINGS)
+        for node in cluster.brokers:
+            node.further_log_dirs = [node.directory / "second"]
         load_bootstrap, load_settings = secure(cluster)
         with cluster:
             self.migrate(cluster, load_bootstrap=load_bootstrap, load_settings=load_settings)
+            for node in cluster.brokers:
+                self.assertTrue(list(node.further_log_dirs[0].glob("*/*.log")), "the second disk has replicas")
 
     def test_kafka_3_9(self):
         with Cluster(program=KafkaProgram(version="3.9.1"), overrides=SETTINGS) as cluster:

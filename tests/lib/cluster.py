@@ -24,15 +24,18 @@ SMALL_JVM = ("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
 class MoldauProgram:
     """How Moldau's node is formatted and started."""
 
-    def __init__(self):
+    def __init__(self, executable=None):
+        """`executable`: another binary than the one under test."""
+        self._executable = executable or moldau_broker.binary()
         self.settings = {"moldau.http.listener": ""}  # its default port is for one node of a machine
 
     def format(self, cluster_id, nodes, *flags):
         for node in nodes:
-            moldau_broker.run("storage", "format", "--cluster-id", cluster_id, "--config", str(node.properties), *flags)
+            words = ("storage", "format", "--cluster-id", cluster_id, "--config", str(node.properties), *flags)
+            moldau_broker.run(*words, executable=self._executable)
 
     def command(self, properties):
-        return [moldau_broker.binary(), "broker", "--config", str(properties)]
+        return [self._executable, "broker", "--config", str(properties)]
 
 
 class KafkaProgram:
@@ -53,10 +56,12 @@ class KafkaProgram:
         apache_kafka.java(apache_kafka.STORAGE, *arguments, classes=self._classes)
         for node in others:
             shutil.copytree(first.data, node.data)
-            meta = node.data / "meta.properties"
-            lines = [line for line in meta.read_text().splitlines() if not line.startswith(("node.id", "directory.id"))]
-            lines += [f"node.id={node.id}", f"directory.id={apache_kafka.random_uuid()}"]
-            meta.write_text("\n".join(lines) + "\n")
+            lines = (node.data / "meta.properties").read_text().splitlines()
+            shared = [line for line in lines if not line.startswith(("node.id", "directory.id"))]
+            for directory in (node.data, *node.further_log_dirs):
+                directory.mkdir(exist_ok=True)
+                own = [f"node.id={node.id}", f"directory.id={apache_kafka.random_uuid()}"]
+                (directory / "meta.properties").write_text("\n".join(shared + own) + "\n")
 
     def command(self, properties):
         return [
@@ -91,6 +96,7 @@ class Node:
         self.id, self.roles, self.program = node_id, roles.split(","), program
         self.directory = directory
         self.data = directory / "data"
+        self.further_log_dirs = []
         self.properties = directory / "server.properties"
         self.log_path = directory / "node.log"
         self.is_paused = False
@@ -119,6 +125,10 @@ class Node:
         """Whether the node should answer: it was started, and neither stopped, killed nor paused since."""
         return self.server is not None and not self.is_paused
 
+    def find_replica(self, name):
+        """Returns the directory of a replica such as "orders-0"; in the first log directory if none has it."""
+        return next((each / name for each in self.further_log_dirs if (each / name).exists()), self.data / name)
+
     def write_properties(self, settings):
         listeners = []
         if self.is_broker:
@@ -130,7 +140,7 @@ class Node:
             "node.id": self.id,
             "process.roles": ",".join(self.roles),
             "listeners": ",".join(listeners),
-            "log.dirs": self.data,
+            "log.dirs": ",".join(map(str, [self.data, *self.further_log_dirs])),
         }
         merged = {**own, **settings, **self.own_settings}
         self.properties.write_text("".join(f"{key}={value}\n" for key, value in merged.items()))

@@ -20,9 +20,10 @@ def binary():
     return str(path)
 
 
-def run(*arguments, timeout_s=processes.DEADLINE_S, stdin=None, check=True):
+def run(*arguments, timeout_s=processes.DEADLINE_S, stdin=None, check=True, executable=None):
     """`moldau <arguments>` to its end; returns the finished process with its output as text."""
-    done = subprocess.run([binary(), *arguments], input=stdin, capture_output=True, text=True, timeout=timeout_s)
+    command = [executable or binary(), *arguments]
+    done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=timeout_s)
     if check and done.returncode != 0:
         raise RuntimeError(f"moldau {' '.join(arguments)} ended with status {done.returncode}:\n{done.stdout}{done.stderr}")
     return done

@@ -1,0 +1,135 @@
+#!/usr/bin/env python3
+"""Brokers with two log directories, under load: replicas move between them, and one disk fails and is replaced."""
+
+import fcntl
+import json
+import os
+import pathlib
+import struct
+import subprocess
+import tempfile
+
+import rig
+
+# isort: split
+import moldau_broker
+
+EXT4_IOC_SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
+NAMES = [f"{rig.TOPIC}-{index}" for index in range(rig.PARTITIONS)]
+
+
+class Ext4Disk:
+    """A file system in a file, which can fail as a device does: all calls end with EIO."""
+
+    def __init__(self, directory):
+        self.image, self.mount = directory / "image", directory / "mount"
+        self.mount.mkdir()
+
+    def insert_new(self):
+        self.image.unlink(missing_ok=True)
+        with self.image.open("wb") as file:
+            file.truncate(512 << 20)
+        for command in (["mkfs.ext4", "-q", self.image], ["mount", "-o", "loop", self.image, self.mount]):
+            subprocess.run(command, check=True, capture_output=True)
+
+    def fail(self):
+        # The call would shut down whichever file system holds the path.
+        if not os.path.ismount(self.mount):
+            raise RuntimeError(f"{self.mount} is not mounted")
+        descriptor = os.open(self.mount, os.O_RDONLY)
+        try:
+            fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
+        finally:
+            os.close(descriptor)
+
+    def remove(self):
+        if os.path.ismount(self.mount):
+            subprocess.run(["umount", "-l", self.mount], check=True)
+
+
+def move(cluster, node, partitions, directory, *flags):
+    words = ("partition", "move", partitions, "--broker", str(node.id), "--log-dir", str(directory), *flags)
+    return moldau_broker.run(*words, "--bootstrap", cluster.bootstrap).stdout
+
+
+def find_problems(cluster):
+    command = [moldau_broker.binary(), "cluster", "health", "-o", "json", "--bootstrap", cluster.bootstrap]
+    report = json.loads(subprocess.run(command, capture_output=True, text=True).stdout)
+    return {problem["kind"] for problem in report["problems"]}
+
+
+def add_second_directories(cluster):
+    for node in cluster.nodes:
+        node.further_log_dirs = [node.directory / "second"]
+
+
+class LogDirectoriesTest(rig.FaultTest):
+    def test_replicas_move_between_directories(self):
+        def move_back_and_forth(cluster, producer):
+            for node in cluster.nodes:
+                second = node.further_log_dirs[0]
+                self.assertEqual({node.find_replica(name).parent for name in NAMES}, {node.data, second})
+                before = [node.find_replica(name) for name in NAMES]
+                self.assertIn(str(second), move(cluster, node, rig.TOPIC, second))
+                self.assertEqual([node.find_replica(name) for name in NAMES], before, "a plan moves nothing")
+                for target in (node.data, second):
+                    move(cluster, node, f"{rig.TOPIC},__consumer_offsets", target, "--execute", "--throttle", "50MiB")
+                    self.assertEqual({node.find_replica(name).parent for name in NAMES}, {target})
+                    producer.wait_for_progress()
+            node.kill()
+            node.start()
+            cluster.wait_until_complete()
+            self.assertEqual({node.find_replica(name).parent for name in NAMES}, {second})
+
+        self.run_faults(move_back_and_forth, prepare=add_second_directories, overrides=rig.SHORT_SESSIONS)
+
+    def test_other_disk_serves_while_one_has_failed(self):
+        disk = Ext4Disk(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="second-disk-"))))
+        self.addCleanup(disk.remove)
+        try:
+            disk.insert_new()
+        except (OSError, subprocess.CalledProcessError) as error:
+            self.skipTest(f"no file system can be mounted here: {error}")
+
+        def prepare(cluster):
+            cluster.node(1).further_log_dirs = [disk.mount / "data"]
+
+        def fail_and_replace(cluster, producer):
+            node = cluster.node(1)
+            led, followed, _ = sorted(cluster.partitions(rig.TOPIC).values(), key=lambda each: each.leader != node.id)
+            failing = {led.index, followed.index}
+            move(cluster, node, rig.TOPIC, node.data, "--execute")
+            move(cluster, node, f"{rig.TOPIC}:{led.index},{followed.index}", disk.mount / "data", "--execute")
+            producer.wait_for_progress()
+
+            def serves_the_rest():
+                partitions = cluster.partitions(rig.TOPIC).values()
+                return {each.index for each in partitions if node.id not in (each.leader, *each.in_sync)} == failing
+
+            def check_without_disk():
+                rig.processes.wait_until(serves_the_rest, "exactly the failed replicas out of sync")
+                producer.wait_for_progress()
+                self.assertIn("disk-failed", find_problems(cluster))
+
+            disk.fail()
+            check_without_disk()
+            self.assertEqual(node.stop(), 0)
+            node.start()
+            cluster.wait_until_complete()
+            check_without_disk()
+
+            node.stop()
+            disk.remove()
+            disk.insert_new()
+            node.program.format(cluster.id, [node], "--ignore-formatted")
+            node.start()
+            cluster.wait_until_in_sync()
+            producer.wait_for_progress()
+            self.assertNotIn("disk-failed", find_problems(cluster))
+
+        # For the returning leaders, see full_disk_test.py.
+        self.run_faults(fail_and_replace, prepare=prepare, overrides={"auto.leader.rebalance.enable": "false"})
+
+
+if __name__ == "__main__":
+    rig.main()
