@@ -35,6 +35,9 @@ Result<> LogLoader::recover_from(std::map<Offset, Files>::iterator first) {
     bool whole = true;
     for (auto each = first; each != files_.end(); ++each) {
         const Offset base = each->first;
+        // A power cut brings back any of the segments that retention has deleted.
+        const bool follows_deleted = whole && base > next_ && base <= options_.log_start && options_.log_start_is_exact;
+        if (follows_deleted) next_ = whole_from_ = base;
         // Our segments begin where the one before ends: a gap is a tail that did not reach the disk.
         const bool lost_tail = each != first && (base < next_ || (base > next_ && !may_have_gaps()));
         if (!whole || lost_tail) {

@@ -213,6 +213,19 @@ TEST_F(LogDamageTest, OfWhatRetentionTookSomeMayBeThereAgain) {
     EXPECT_FALSE(disk.has(path(bases[0], suffix::log)));
 }
 
+TEST_F(LogDamageTest, GapBetweenRecoveryPointAndLogStartLosesNothing) {
+    make_segments();
+    remove_segment(bases[1]);
+    LogOptions with = killed();
+    with.recovery_point = Offset(0);
+    with.log_start = Offset(bases[2]);
+    with.log_start_is_exact = true;
+    open(with);
+    EXPECT_EQ(log->log_start(), Offset(bases[2]));
+    EXPECT_EQ(log->log_end(), Offset(60));
+    expect_all_readable();
+}
+
 TEST_F(LogDamageTest, EntriesOfAnIndexThatLeadAstrayHideNothing) {
     config.index_interval_bytes = 1;
     make_segments();
