@@ -171,6 +171,8 @@ class OpenedByTheOther(unittest.TestCase):
         self.addCleanup(broker.close)
         broker.start()
         self.assertEqual(consumed(broker, 2 * len(LINES)), LINES * 2)
+        listed = tool(broker, apache_kafka.STREAMS_GROUPS, "--list").stdout
+        self.assertEqual(listed.split(), ["word-count"])
         if interop.target == "moldau":
             self.assertEqual(broker.log_path.read_text().count("has finalised share.version=2:"), 1)
         broker.stop()
