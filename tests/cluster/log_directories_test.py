@@ -130,6 +130,41 @@ class LogDirectoriesTest(rig.FaultTest):
         # For the returning leaders, see full_disk_test.py.
         self.run_faults(fail_and_replace, prepare=prepare, overrides={"auto.leader.rebalance.enable": "false"})
 
+    def test_mistakes_in_log_dirs_lose_nothing(self):
+        cluster = rig.Cluster(1)
+        add_second_directories(cluster)
+        with cluster:
+            node = cluster.node(1)
+            first, second = node.data, node.further_log_dirs[0]
+            cluster.create_topic(rig.TOPIC, 1)
+            move(cluster, node, rig.TOPIC, second, "--execute")
+
+            def append():
+                cluster.wait_for_leader(rig.TOPIC)
+                with rig.wire.Connection(node.port, host=node.host) as connection:
+                    return rig.produce(connection, rig.TOPIC, b"record")
+
+            def start_with(*directories):
+                node.own_settings["log.dirs"] = ",".join(map(str, directories))
+                node.write_properties({**cluster.settings(), **node.program.settings})
+                node.start()
+
+            self.assertEqual(append(), 0)
+            node.stop()
+            for directories, message in (((second,), "never held the metadata log"), ((second, first), "expected in")):
+                start_with(*directories)
+                node.wait_for_log(message)
+                node.stop()
+            start_with(first)
+            node.wait_for_log("missing from log.dirs")
+            node.stop()
+            start_with(first, second)
+            self.assertEqual(append(), 1)
+            node.stop()
+            (second / NAMES[0]).rename(first / NAMES[0])
+            start_with(first)
+            self.assertEqual(append(), 2)
+
 
 if __name__ == "__main__":
     rig.main()

@@ -312,7 +312,8 @@ class Search {
         const Nodes stopped = stopped_of(brokers);
         if (stopped.empty())
             return fmt::format(
-                "Running, but without the latest data: {}. Restore it from a copy, or delete the topic. If other "
+                "Running, but without the latest data: {}. Check that log.dirs names all its directories. Otherwise "
+                "restore it from a copy, or delete the topic. If other "
                 "replicas exist, unclean.leader.election.enable=true lets one lead, without the records that it lacks.",
                 named("broker", brokers));
         return fmt::format(

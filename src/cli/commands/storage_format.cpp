@@ -67,6 +67,8 @@ Outcome<> check_kraft_version(const StorageFormat& asked, const NodeProperties& 
 /// The directories that are to be formatted.
 Outcome<std::vector<std::string>> choose_directories(const std::vector<LogDirectory>& directories,
                                                      const StorageFormat& asked, const NodeProperties& node) {
+    if (auto misplaced = find_misplaced_metadata_log(directories, node.metadata_dir))
+        return failed(ExitCode::failed, *std::move(misplaced));
     std::vector<std::string> chosen;
     for (const LogDirectory& directory : directories) {
         if (!directory.problem.empty()) return failed(ExitCode::failed, directory.problem);

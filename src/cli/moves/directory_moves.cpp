@@ -165,10 +165,10 @@ MoveTask run_move_command(const Context& context, const DirectoryMove& asked) {
         context, [&] { return poll_directory_moves(session, asked, names, rest); },
         "The moves go on, with their throttle. Run the command again to finish"));
     if (!names.empty()) print_result(context, fmt::format("Moves completed: {}.", names.size() - rest.replicas.size()));
-    if (asked.options.throttle_bytes) {
-        CLI_CO_CHECK(co_await change_configs(session, broker, {}, {std::string(directory_rate_key)}, false));
-        print_result(context, "Removed the throttle.");
-    }
+    // Also the throttle of an interrupted command.
+    const Outcome<> removed = co_await change_configs(session, broker, {}, {std::string(directory_rate_key)}, false);
+    if (removed) print_result(context, "Removed the throttle.");
+    if (!removed && asked.options.throttle_bytes) co_return removed;
     if (rest.replicas.empty()) co_return Outcome<>();
     co_return failed(ExitCode::failed,
                      fmt::format("{} replicas have not moved, among them {}; the log of broker {} has the reason",

@@ -66,6 +66,17 @@ std::vector<LogDirectory> inspect(runtime::Disk& disk, const std::vector<std::st
     return directories;
 }
 
+std::optional<std::string> find_misplaced_metadata_log(const std::vector<LogDirectory>& directories,
+                                                       const std::string& metadata_dir) {
+    for (const LogDirectory& directory : directories)
+        if (directory.holds_metadata_log && directory.path != metadata_dir)
+            return fmt::format(
+                "the metadata log is in {}, not in {}, and cannot be moved: name that directory in metadata.log.dir, or "
+                "first in log.dirs",
+                directory.path, metadata_dir);
+    return std::nullopt;
+}
+
 DirectoriesReport report_on(const std::vector<LogDirectory>& directories, NodeId self) {
     std::vector<std::string> found;
     std::vector<std::string> problems;

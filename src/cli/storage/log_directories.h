@@ -22,6 +22,10 @@ struct LogDirectory {
 
 std::vector<LogDirectory> inspect(runtime::Disk& disk, const std::vector<std::string>& paths);
 
+/// Returns what is wrong if a node has run with its metadata log in another directory than `metadata_dir`.
+std::optional<std::string> find_misplaced_metadata_log(const std::vector<LogDirectory>& directories,
+                                                       const std::string& metadata_dir);
+
 /// As `storage info` of node `self` prints them.
 struct DirectoriesReport {
     std::string text;

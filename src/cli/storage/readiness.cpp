@@ -46,7 +46,9 @@ class Check {
         const std::string& directory = node_.metadata_dir;
         find("log directory", directory);
         const LogDirectory inspected = inspect(disk_, {directory}).front();
-        if (!inspected.problem.empty()) {
+        if (auto misplaced = find_misplaced_metadata_log(inspect(disk_, node_.log_dirs), directory)) {
+            require(*std::move(misplaced));
+        } else if (!inspected.problem.empty()) {
             require(inspected.problem);
         } else if (inspected.meta) {
             check_formatted(directory);
@@ -108,6 +110,9 @@ class Check {
         if ((*meta)->cluster_id != first.cluster_id || (*meta)->node_id != first.node_id)
             return require(fmt::format("{} belongs to node {} of cluster {}: correct log.dirs", directory,
                                        (*meta)->node_id, (*meta)->cluster_id));
+        if ((*meta)->directory_id == first.directory_id)
+            return require(fmt::format("{} has the directory.id of {}: take the copy out of log.dirs", directory,
+                                       node_.metadata_dir));
         check_unused(directory);
     }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/number.h>
+#include <moldau/config/directory_path.h>
 #include <moldau/metadata/configs.h>
 
 namespace moldau::metadata {
@@ -53,7 +54,9 @@ void check_directories(const ConfigView& view, Errors& errors) {
     const std::string value = *view.broker_value("cordoned.log.dirs");
     const std::vector<std::string> cordoned = parse_list(value);
     if (cordoned == std::vector<std::string>{"*"}) return;
-    const auto is_known = [&](const std::string& each) { return std::ranges::count(directories, each) > 0; };
+    const auto is_known = [&](const std::string& each) {
+        return std::ranges::any_of(directories, [&](const std::string& path) { return is_same_directory(path, each); });
+    };
     if (!std::ranges::all_of(cordoned, is_known))
         errors.push_back(
             fmt::format("cordoned.log.dirs={}: it must be * alone, or name directories of log.dirs", value));

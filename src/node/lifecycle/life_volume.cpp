@@ -67,9 +67,17 @@ Result<> Node::Life::inspect_volume() {
     declarations_ = {.is_restored = is_restored, .skips_recovery = skips_recovery};
 
     const storage::TopicPartition partition = metadata_partition();
-    if (!has_other_controllers() || metadata_directory_->high_watermark_at_start(partition) == Offset(0)) return {};
     MOLDAU_TRY(has_metadata, exists(storage::partition_directory_name(partition)));
     if (has_metadata) return {};
+    const std::set<storage::TopicPartition> noted = metadata_directory_->noted_at_start();
+    if (options_.is_controller && !metadata_directory_->written_by_kafka() && !noted.empty() &&
+        !noted.contains(partition))
+        return fail(Errc::invalid,
+                    fmt::format("{} holds replicas, but has never held the metadata log: name the directory that has "
+                                "it first in log.dirs, or in metadata.log.dir. If that disk is lost, format a new one "
+                                "in its place",
+                                options_.metadata_dir));
+    if (!has_other_controllers() || metadata_directory_->high_watermark_at_start(partition) == Offset(0)) return {};
     log::warn("{} has lost its metadata log; this node copies it from the active controller", options_.metadata_dir);
     metadata_directory_->forget_start(partition);
     return metadata_directory_->lower_checkpoints({.high_watermarks = {{partition, Offset(0)}}});

@@ -25,6 +25,15 @@ bool has_successor(const metadata::Partition& partition, NodeId self) {
     return std::ranges::any_of(partition.elr, is_other) || std::ranges::any_of(partition.last_known_elr, is_other);
 }
 
+/// Returns false only for a log that has never had a record. Waits for the disk.
+bool has_records(runtime::Disk& disk, const std::string& directory) {
+    const auto files = disk.list(directory);
+    return !files || std::ranges::any_of(*files, [](const runtime::DirectoryEntry& file) {
+        const auto base = storage::offset_in_name(file.name, storage::suffix::log);
+        return base && (file.size > 0 || *base > Offset(0));
+    });
+}
+
 struct StoredReplica {
     PartitionKey key;
     storage::PartitionDirectory directory;
@@ -65,8 +74,13 @@ Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
         for (StoredReplica& replica : *replicas) {
             if (replica.directory.name.kind == PartitionDirectoryKind::future) {
                 copies.emplace_back(i, std::move(replica));
-            } else if (find_replica(image, replica.key) != nullptr) {
-                found_[replica.key].push_back(i);
+            } else if (const metadata::Partition* partition = find_replica(image, replica.key)) {
+                // An empty replica may have been created in place of one whose directory was missing.
+                const Uuid recorded = metadata::directory_of(*partition, self_);
+                if (recorded == directory.id() || metadata::is_given_up(recorded) || metadata::is_unnamed(recorded) ||
+                    co_await runtime::run_blocking(world_.disk, shard_,
+                                                   [&] { return has_records(world_.disk, replica.directory.path); }))
+                    found_[replica.key].push_back(i);
             }
         }
     }
@@ -89,6 +103,14 @@ Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
         if (!is_last) log::warn("{} is an unfinished move and is deleted; start the move again", copy.directory.path);
     }
     co_return Result<>{};
+}
+
+bool ReplicaStore::has_lost_directory(const metadata::Image& image) const {
+    const NodeDirectory& only = members_[*only_home_].directory;
+    return !only.has_stale_replicas && std::ranges::any_of(changed_keys_, [&](const PartitionKey& key) {
+        const Uuid recorded = metadata::directory_of(*find_replica(image, key), self_);
+        return recorded != only.id() && !metadata::is_unnamed(recorded) && !metadata::is_given_up(recorded);
+    });
 }
 
 void ReplicaStore::track(const metadata::Delta& delta, const metadata::Image& after) {

@@ -35,7 +35,7 @@ ReplicaStore::ReplicaStore(const runtime::World& world, NodeId self, NodeDirecto
             std::make_unique<PartitionManager>(world, self, *open[i].storage, open[i].tools, ports_.topic_settings,
                                                share_of_cleaner, times, listener_of(i), replication);
     runtime::spawn(shard_, report_directories(tasks_.enter()));
-    if (!only_home_) runtime::spawn(shard_, run_moves(tasks_.enter()));
+    runtime::spawn(shard_, run_moves(tasks_.enter()));
 }
 
 ReplicaStore::~ReplicaStore() = default;
@@ -46,8 +46,8 @@ PartitionManager::Listener ReplicaStore::listener_of(std::size_t index) {
     listener.on_retry_due = ports_.on_retry_due;
     if (members_[index].directory.has_metadata_log) listener.on_checkpoint = ports_.on_checkpoint;
     listener.is_placed_here = [this, index](const PartitionKey& key) { return home_of(key) == index; };
-    if (only_home_) return listener;
     listener.on_table_change = [this](const PartitionKey& key, const std::shared_ptr<replication::Partition>& open) {
+        if (only_home_) return;
         if (open) {
             table_.set(key, open);
         } else {
@@ -62,6 +62,7 @@ Task<void> ReplicaStore::apply(const metadata::Delta& delta, const metadata::Ima
     for (const auto& [id, change] : delta.topics)
         for (const PartitionIndex index : change.partitions)
             if (find_replica(after, {id, index}) != nullptr) changed_keys_.insert({id, index});
+    if (!std::exchange(was_applied_, true) && only_home_ && has_lost_directory(after)) only_home_.reset();
     std::optional<metadata::Delta> widened;
     if (!only_home_) {
         Keys reopened = co_await run_due_switch(after);

@@ -91,6 +91,8 @@ class ReplicaStore {
     // Placement: replica_directories.cpp.
     /// Finds the replicas that each directory has at the start.
     runtime::Task<Result<>> survey(const metadata::Image& image);
+    /// Returns whether the metadata places replicas in a directory beside the only one, which is no new volume.
+    bool has_lost_directory(const metadata::Image& image) const;
     void track(const metadata::Delta& delta, const metadata::Image& after);
     /// Gives the unplaced replicas a directory, and returns those that have one now.
     runtime::Task<Result<Keys>> place(const metadata::Image& image);
@@ -117,7 +119,7 @@ class ReplicaStore {
     const std::vector<std::string>& unreadable_paths_;
     const Ports ports_;
     std::vector<Member> members_;
-    /// Set if log.dirs has one entry. Then all replicas are there, and nothing is placed or moved.
+    /// Set if log.dirs has one entry, and had no other. Then all replicas are there, and nothing is placed or moved.
     std::optional<std::size_t> only_home_;
     PartitionTable table_;  ///< of all members, without `only_home_`
     std::map<PartitionKey, std::size_t> homes_;
@@ -130,6 +132,7 @@ class ReplicaStore {
     std::map<PartitionKey, std::size_t> queued_moves_;  ///< to their targets; the running one among them
     Move* running_move_ = nullptr;
     bool is_switch_due_ = false;
+    bool was_applied_ = false;
     bool has_surveyed_ = false;
     bool is_broken_ = false;
     bool may_report_ = false;

@@ -135,9 +135,9 @@ TEST(Supported, ProtocolOfTheControllersIsCheckedOnBrokersToo) {
 }
 
 TEST(Supported, EveryReasonIsToldAtOnce) {
-    Properties wrong = with(both_roles, {{"controller.quorum.voters", "1@a"},
-                                         {"authorizer.class.name", "Some"},
-                                         {"listeners", "CONTROLLER://:9093"}});
+    Properties wrong = with(
+        both_roles,
+        {{"controller.quorum.voters", "1@a"}, {"authorizer.class.name", "Some"}, {"listeners", "CONTROLLER://:9093"}});
     normalise(wrong);
     EXPECT_EQ(unsupported_settings(wrong).size(), 3U);
 }

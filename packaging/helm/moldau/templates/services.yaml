@@ -5,6 +5,8 @@ metadata:
   name: {{ .Release.Name }}
   labels: {{- include "moldau.labels" . | nindent 4 }}
 spec:
+  # Readiness means "in sync". Without a quorum no node is ready, although all serve.
+  publishNotReadyAddresses: true
   selector: {{- include "moldau.labels" . | nindent 4 }}
   ports:
     - {name: clients, port: 9092}
