@@ -42,6 +42,7 @@ moldau_module(storage
     replica_copy.cpp
     saved_tail.cpp
     segment.cpp
+    slice_batches.cpp
     slice_check.cpp
     spare_file.cpp
     time_index.cpp

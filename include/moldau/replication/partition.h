@@ -320,6 +320,8 @@ class Partition {
     storage::Log& log() { return *log_; }
     Offset high_watermark() const { return core_.high_watermark(); }
     const PartitionTraffic& traffic() const { return traffic_; }
+    /// For readers that send only a part of what they have read.
+    void count_sent(std::uint64_t bytes) { traffic_.sent_bytes += bytes; }
 
     /// Asserts that role, high watermark and waiting requests agree with the log, and checks the log. For tests.
     void check_invariants() const;
