@@ -36,6 +36,12 @@ moldau_module(coordinator
     machines/group/offset_requests.cpp
     machines/group/offsets.cpp
     machines/group/records.cpp
+    machines/group/share/members.cpp
+    machines/group/share/share_group.cpp
+    machines/group/share/share_records.cpp
+    machines/group/share/share_requests.cpp
+    machines/group/share/simple_assignor.cpp
+    machines/group/share/state_partitions.cpp
     machines/group/streams/describe.cpp
     machines/group/streams/heartbeat.cpp
     machines/group/streams/heartbeat_response.cpp
@@ -51,11 +57,13 @@ moldau_module(coordinator
     machines/group/streams/topology.cpp
     machines/group/topic_expression.cpp
     machines/group/xxh3.cpp
+    machines/share/share_state_machine.cpp
+    machines/share/share_state_records.cpp
     machines/transaction/transaction_invariants.cpp
     machines/transaction/transaction_machine.cpp
     machines/transaction/transaction_pattern.cpp
     machines/transaction/transaction_records.cpp
     machines/transaction/transaction_state.cpp
     runtime/partition_log.cpp
-  USES moldau::replication moldau_re2 moldau_xxhash
+  USES moldau::replication moldau::share moldau_re2 moldau_xxhash
   ASIO)

@@ -14,6 +14,7 @@
 
 #include <moldau/base/result.h>
 #include <moldau/coordinator/machine.h>
+#include <moldau/coordinator/share_group_requests.h>
 #include <moldau/protocol/messages/consumer_group_describe.h>
 #include <moldau/protocol/messages/consumer_group_heartbeat.h>
 #include <moldau/protocol/messages/create_topics.h>
@@ -45,6 +46,15 @@ struct IntervalOptions {
     std::int32_t default_ms;
     std::int32_t min_ms;
     std::int32_t max_ms;
+};
+
+/// server.properties' `group.share.…`, as far as they concern members.
+struct ShareGroupOptions {
+    std::int32_t max_size = 200;
+    IntervalOptions session_timeout{45'000, 45'000, 60'000};
+    IntervalOptions heartbeat_interval{5'000, 5'000, 15'000};
+    IntervalOptions assignment_interval{1'000, 0, 15'000};  ///< least pause between two assignments
+    NodeId broker = no_node;  ///< this broker, whose settings in the metadata take precedence
 };
 
 /// server.properties' `group.consumer.…`.
@@ -85,6 +95,7 @@ struct GroupOptions {
     std::int64_t offsets_retention_ms = 604'800'000;     ///< offsets.retention.minutes
     std::int64_t retention_check_interval_ms = 600'000;  ///< offsets.retention.check.interval.ms
     std::int64_t commit_timeout_ms = 5000;               ///< offsets.commit.timeout.ms, for the driver
+    ShareGroupOptions share{};
     ConsumerGroupOptions consumer{};
     StreamsGroupOptions streams{};
 };
@@ -151,11 +162,12 @@ using DescribedStreamsGroup = protocol::StreamsGroupDescribeResponse::DescribedG
 using ListedGroups = std::vector<protocol::ListGroupsResponse::ListedGroup>;
 using DeletedGroup = protocol::DeleteGroupsResponse::DeletableGroupResult;
 
-using GroupAnswer = std::variant<protocol::ConsumerGroupHeartbeatResponse, protocol::JoinGroupResponse,
-                                 protocol::SyncGroupResponse, protocol::HeartbeatResponse, protocol::LeaveGroupResponse,
-                                 protocol::OffsetCommitResponse, protocol::TxnOffsetCommitResponse,
-                                 protocol::OffsetDeleteResponse, OffsetsOfGroup, DescribedGroup, DescribedConsumerGroup,
-                                 ListedGroups, DeletedGroup, Forgotten, StreamsHeartbeatAnswer, DescribedStreamsGroup>;
+using GroupAnswer =
+    std::variant<protocol::ConsumerGroupHeartbeatResponse, protocol::JoinGroupResponse, protocol::SyncGroupResponse,
+                 protocol::HeartbeatResponse, protocol::LeaveGroupResponse, protocol::OffsetCommitResponse,
+                 protocol::TxnOffsetCommitResponse, protocol::OffsetDeleteResponse, OffsetsOfGroup, DescribedGroup,
+                 DescribedConsumerGroup, ListedGroups, DeletedGroup, Forgotten, StreamsHeartbeatAnswer,
+                 DescribedStreamsGroup, ShareHeartbeat, ShareWork, DescribedShareGroup>;
 using GroupOutput = Output<GroupAnswer>;
 
 /// A group as monitoring sees it.
@@ -210,6 +222,20 @@ class GroupMachine {
     void handle(Ticket ticket, const DeleteGroup& request, const Caller& caller, const Context& context,
                 GroupOutput& out);
     void handle(Ticket ticket, const ForgetTopics& request, const Caller& caller, const Context& context,
+                GroupOutput& out);
+
+    // Share groups.
+    void handle(Ticket ticket, const protocol::ShareGroupHeartbeatRequest& request, const Caller& caller,
+                const Context& context, GroupOutput& out);
+    void handle(Ticket ticket, const BeginShareReset& request, const Caller& caller, const Context& context,
+                GroupOutput& out);
+    void handle(Ticket ticket, const BeginShareDeletion& request, const Caller& caller, const Context& context,
+                GroupOutput& out);
+    void handle(Ticket ticket, const FinishShareWork& request, const Caller& caller, const Context& context,
+                GroupOutput& out);
+    void handle(Ticket ticket, const ListShareTopics& request, const Caller& caller, const Context& context,
+                GroupOutput& out);
+    void handle(Ticket ticket, const DescribeShareGroup& request, const Caller& caller, const Context& context,
                 GroupOutput& out);
 
     /// Records of kinds that are not known yet are passed over. Errors: corrupt.

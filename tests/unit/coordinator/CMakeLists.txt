@@ -15,7 +15,8 @@ moldau_unit_test(coordinator
     group_offsets_test.cpp
     group_random_test.cpp
     group_records_test.cpp
-    kept_groups_test.cpp
+    share_group_test.cpp
+    share_state_test.cpp
     static_members_test.cpp
     streams_assignor_test.cpp
     streams_group_test.cpp

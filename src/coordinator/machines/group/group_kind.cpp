@@ -3,8 +3,8 @@
 #include <moldau/base/assert.h>
 
 #include "consumer/consumer_group.h"
+#include "share/share_group.h"
 #include "streams/streams_group.h"
-#include "unserved_group.h"
 
 namespace moldau::coordinator {
 
@@ -24,9 +24,9 @@ std::string_view name_of(GroupType type) {
 
 std::unique_ptr<ManagedGroup> make_managed_group(GroupType type) {
     MOLDAU_ASSERT(type != GroupType::classic);
+    if (type == GroupType::share) return std::make_unique<ShareGroup>();
     if (type == GroupType::consumer) return std::make_unique<ConsumerGroup>();
-    if (type == GroupType::streams) return std::make_unique<streams::StreamsGroup>();
-    return std::make_unique<UnservedGroup>(type);
+    return std::make_unique<streams::StreamsGroup>();
 }
 
 protocol::ErrorCode unknown_group_error(const protocol::OffsetCommitRequest& /*request*/, std::int16_t version) {

@@ -25,8 +25,6 @@ class GroupKind {
     virtual ~GroupKind() = default;
 
     virtual GroupType type() const = 0;
-    /// Returns false for a group that only reserves its id. Clients cannot list, describe or delete it.
-    virtual bool is_served() const { return true; }
     /// Returns the protocol type that ListGroups reports.
     virtual std::string_view listed_protocol_type() const { return name_of(type()); }
     /// Returns the state as Kafka's tools name it. The text is static.

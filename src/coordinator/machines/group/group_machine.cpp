@@ -50,7 +50,7 @@ void GroupMachine::handle(Ticket ticket, const ListGroups& request, const Caller
     ListedGroups listed;
     for (const auto& [id, group] : state_->groups) {
         const GroupKind& kind = group.kind();
-        if (!kind.is_served() || (request.types && !request.types->contains(kind.type()))) continue;
+        if (request.types && !request.types->contains(kind.type())) continue;
         const std::string_view state = kind.state_name();
         if (request.states && !request.states->contains(state)) continue;
         auto& entry = listed.emplace_back();
@@ -67,7 +67,6 @@ std::vector<GroupStatus> GroupMachine::statuses(std::string_view from, std::size
     std::size_t count = 0;
     for (auto at = state_->groups.lower_bound(from); at != state_->groups.end() && count < most; ++at) {
         const auto& [id, group] = *at;
-        if (!group.kind().is_served()) continue;
         GroupStatus& status = statuses.emplace_back();
         status.id = id;
         status.state = group.kind().state_name();
@@ -85,7 +84,7 @@ void GroupMachine::handle(Ticket ticket, const DeleteGroup& request, const Calle
     DeletedGroup response;
     response.group_id = protocol::Text(request.group_id);
     const Group* group = state_->find(request.group_id);
-    if (group == nullptr || !group->kind().is_served()) {
+    if (group == nullptr) {
         response.error_code = ErrorCode::group_id_not_found;
     } else if (!group->kind().is_empty()) {
         response.error_code = ErrorCode::non_empty_group;

@@ -3,6 +3,7 @@
 #include "classic/classic_protocol.h"
 #include "machine_state.h"
 #include "offsets.h"
+#include "share/share_group.h"
 
 namespace moldau::coordinator {
 namespace {
@@ -80,7 +81,10 @@ void GroupMachine::handle(Ticket ticket, const ForgetTopics& request, const Call
                           GroupOutput& out) {
     Turn turn = state_->turn(context, out);
     out.is_atomic = false;
-    for (const auto& [id, group] : state_->groups) offsets::remove_topics(turn, group, request.topics);
+    for (const auto& [id, group] : state_->groups) {
+        offsets::remove_topics(turn, group, request.topics);
+        if (const auto* share = group.as<ShareGroup>()) share->forget_topics(turn, group, request.topics);
+    }
     out.answer(ticket, Forgotten{});
 }
 
