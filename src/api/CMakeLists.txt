@@ -52,6 +52,17 @@ moldau_module(api
     handlers/security/accounts.cpp
     handlers/security/acls.cpp
     handlers/security/tokens.cpp
+    handlers/share_data/share_acknowledge.cpp
+    handlers/share_data/share_call.cpp
+    handlers/share_data/share_fetch.cpp
+    handlers/share_groups/alter_share_group_offsets.cpp
+    handlers/share_groups/delete_share_group_offsets.cpp
+    handlers/share_groups/describe_share_group_offsets.cpp
+    handlers/share_groups/share_apis.cpp
+    handlers/share_groups/share_group_describe.cpp
+    handlers/share_groups/share_group_heartbeat.cpp
+    handlers/share_groups/share_state.cpp
+    handlers/share_groups/share_work.cpp
     handlers/transactions/add_offsets_to_txn.cpp
     handlers/transactions/add_partitions_to_txn.cpp
     handlers/transactions/describe_producers.cpp
@@ -72,5 +83,5 @@ moldau_module(api
     security/quotas.cpp
     transactional_appends.cpp
   USES moldau::node
-  COLD "^handlers/(admin|groups|security|transactions)/|^security/(audit_log|http_login|login)"
+  COLD "^handlers/(admin|groups|security|share_groups|transactions)/|^security/(audit_log|http_login|login)"
   ASIO)

@@ -6,7 +6,9 @@
 #include <moldau/protocol/messages/add_partitions_to_txn.h>
 #include <moldau/protocol/messages/api_versions.h>
 #include <moldau/protocol/messages/fetch.h>
+#include <moldau/protocol/messages/initialize_share_group_state.h>
 #include <moldau/protocol/messages/produce.h>
+#include <moldau/protocol/messages/read_share_group_state_summary.h>
 #include <moldau/protocol/messages/write_txn_markers.h>
 
 #include "call.h"
@@ -22,6 +24,11 @@ namespace {
 
 /// Of each shard. A follower has one session for each of its fetchers; the rest is for sessions that it has abandoned.
 constexpr std::size_t max_follower_sessions = 1000;
+
+bool is_share_state_api(std::int16_t api_key) {
+    return api_key >= protocol::InitializeShareGroupStateRequest::api_key &&
+           api_key <= protocol::ReadShareGroupStateSummaryRequest::api_key;
+}
 
 class ApiService final : public net::Service {
  public:
@@ -50,11 +57,11 @@ class ApiService final : public net::Service {
         std::move(done)(unsupported(request, controller));
     }
 
-    // Transactions of other brokers' producers may come on one connection, and each waits for a commit.
+    // Other brokers may send many transactions or share partitions on one connection, and each waits for a commit.
     bool may_overlap(std::int16_t api_key) const override {
         return api_key == protocol::ProduceRequest::api_key ||
                api_key == protocol::AddPartitionsToTxnRequest::api_key ||
-               api_key == protocol::WriteTxnMarkersRequest::api_key;
+               api_key == protocol::WriteTxnMarkersRequest::api_key || is_share_state_api(api_key);
     }
 
     Holdup on_connection(const net::Peer& peer) override {
@@ -78,6 +85,7 @@ class ApiService final : public net::Service {
             return true;
         constexpr std::int16_t first_version_of_brokers = 4;
         const bool is_of_broker = request.api_key == protocol::WriteTxnMarkersRequest::api_key ||
+                                  is_share_state_api(request.api_key) ||
                                   (request.api_key == protocol::AddPartitionsToTxnRequest::api_key &&
                                    request.api_version >= first_version_of_brokers);
         return is_of_broker && shell_.authorizer.allows_quietly(*request.peer, Operation::cluster_action,

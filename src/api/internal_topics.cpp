@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <moldau/base/log.h>
+#include <moldau/config/config_def.h>
 #include <moldau/metadata/single_node.h>
 #include <moldau/metadata/topic_name.h>
 
@@ -24,6 +25,7 @@ void add_setting(CreateTopicsRequest::CreatableTopic& topic, std::string_view ke
 
 /// The setting of an internal topic's replication factor.
 std::string_view replicas_key(std::string_view topic) {
+    if (topic == metadata::share_group_state_topic) return "share.coordinator.state.topic.replication.factor";
     return topic == metadata::transaction_state_topic ? "transaction.state.log.replication.factor"
                                                       : "offsets.topic.replication.factor";
 }
@@ -52,6 +54,23 @@ CreateTopicsRequest::CreatableTopic transactions_topic(const metadata::BrokerCon
     return topic;
 }
 
+CreateTopicsRequest::CreatableTopic share_state_topic(const metadata::ConfigView& config, std::int16_t replicas) {
+    const auto number = [&config](std::string_view key) {
+        return static_cast<std::int32_t>(metadata::parse_integer(config.broker_value(key).value()));
+    };
+    CreateTopicsRequest::CreatableTopic topic;
+    topic.num_partitions = number("share.coordinator.state.topic.num.partitions");
+    topic.replication_factor = replicas;
+    add_setting(topic, "compression.type", "producer");
+    // The coordinator moves the log start. Compaction would lose updates, and retention would lose snapshots.
+    add_setting(topic, "cleanup.policy", "delete");
+    add_setting(topic, "retention.ms", "-1");
+    const std::int32_t min_isr = std::min<std::int32_t>(number("share.coordinator.state.topic.min.isr"), replicas);
+    add_setting(topic, "min.insync.replicas", std::to_string(min_isr));
+    add_setting(topic, "segment.bytes", std::to_string(number("share.coordinator.state.topic.segment.bytes")));
+    return topic;
+}
+
 }  // namespace
 
 std::optional<CreateTopicsRequest::CreatableTopic> creatable_internal_topic(const Call& call, std::string_view name) {
@@ -63,6 +82,8 @@ std::optional<CreateTopicsRequest::CreatableTopic> creatable_internal_topic(cons
         topic = offsets_topic(config, metadata::offsets_topic_replicas(image, node.options().file));
     } else if (name == metadata::transaction_state_topic) {
         topic = transactions_topic(config, metadata::transaction_topic_replicas(image, node.options().file));
+    } else if (name == metadata::share_group_state_topic) {
+        topic = share_state_topic(node.config(image), metadata::share_topic_replicas(image, node.options().file));
     }
     if (topic) topic->name = protocol::Text(std::string(name));
     return topic;
@@ -102,7 +123,7 @@ std::string reason_of(const Call& call, const CreatedTopic& refused) {
     const node::Node& node = call.shell.node;
     const metadata::Image& image = call.image();
     const std::string_view name = refused.name;
-    if (name == metadata::consumer_offsets_topic || name == metadata::transaction_state_topic) {
+    if (metadata::is_internal_topic(name)) {
         const auto topic = creatable_internal_topic(call, name);
         return fmt::format("{} is {}. {}", replicas_key(name), topic->replication_factor, reason);
     }

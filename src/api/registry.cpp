@@ -9,7 +9,6 @@
 #include <moldau/protocol/messages/add_partitions_to_txn.h>
 #include <moldau/protocol/messages/alter_configs.h>
 #include <moldau/protocol/messages/alter_replica_log_dirs.h>
-#include <moldau/protocol/messages/alter_share_group_offsets.h>
 #include <moldau/protocol/messages/api_versions.h>
 #include <moldau/protocol/messages/consumer_group_describe.h>
 #include <moldau/protocol/messages/consumer_group_heartbeat.h>
@@ -17,7 +16,6 @@
 #include <moldau/protocol/messages/create_topics.h>
 #include <moldau/protocol/messages/delete_groups.h>
 #include <moldau/protocol/messages/delete_records.h>
-#include <moldau/protocol/messages/delete_share_group_offsets.h>
 #include <moldau/protocol/messages/delete_topics.h>
 #include <moldau/protocol/messages/describe_client_quotas.h>
 #include <moldau/protocol/messages/describe_cluster.h>
@@ -26,7 +24,6 @@
 #include <moldau/protocol/messages/describe_log_dirs.h>
 #include <moldau/protocol/messages/describe_producers.h>
 #include <moldau/protocol/messages/describe_quorum.h>
-#include <moldau/protocol/messages/describe_share_group_offsets.h>
 #include <moldau/protocol/messages/describe_topic_partitions.h>
 #include <moldau/protocol/messages/describe_transactions.h>
 #include <moldau/protocol/messages/describe_user_scram_credentials.h>
@@ -51,10 +48,6 @@
 #include <moldau/protocol/messages/produce.h>
 #include <moldau/protocol/messages/sasl_authenticate.h>
 #include <moldau/protocol/messages/sasl_handshake.h>
-#include <moldau/protocol/messages/share_acknowledge.h>
-#include <moldau/protocol/messages/share_fetch.h>
-#include <moldau/protocol/messages/share_group_describe.h>
-#include <moldau/protocol/messages/share_group_heartbeat.h>
 #include <moldau/protocol/messages/streams_group_describe.h>
 #include <moldau/protocol/messages/streams_group_heartbeat.h>
 #include <moldau/protocol/messages/streams_group_topology_description_update.h>
@@ -69,6 +62,7 @@
 #include "handlers.h"
 #include "handlers/admin/controller_apis.h"
 #include "handlers/security/security_apis.h"
+#include "share_handlers.h"
 #include "streams_group_handlers.h"
 
 namespace moldau::api {
@@ -85,8 +79,6 @@ struct Off {
 
 constexpr Off without_sasl{ErrorCode::illegal_sasl_state,
                            "This listener has no SASL authentication: use security.protocol=PLAINTEXT or SSL."};
-constexpr Off share_groups{ErrorCode::unsupported_version,
-                           "Share groups need share.version=1, which is not supported yet."};
 
 template <const Off& why>
 void serve_off(Shell& /*shell*/, net::Request request, Handler<net::Response> done) {
@@ -162,18 +154,12 @@ std::vector<ServedApi> all_apis() {
         api<protocol::ConsumerGroupDescribeRequest, consumer_group_describe>(),
         api<protocol::ListConfigResourcesRequest, list_config_resources>(),
         api<protocol::DescribeTopicPartitionsRequest, describe_topic_partitions>(),
-        off<protocol::ShareGroupHeartbeatRequest, share_groups>(),
-        off<protocol::ShareGroupDescribeRequest, share_groups>(),
-        off<protocol::ShareFetchRequest, share_groups>(),
-        off<protocol::ShareAcknowledgeRequest, share_groups>(),
         api<protocol::StreamsGroupHeartbeatRequest, streams_group_heartbeat>(),
         api<protocol::StreamsGroupDescribeRequest, streams_group_describe>(),
-        off<protocol::DescribeShareGroupOffsetsRequest, share_groups>(),
-        off<protocol::AlterShareGroupOffsetsRequest, share_groups>(),
-        off<protocol::DeleteShareGroupOffsetsRequest, share_groups>(),
         api<protocol::StreamsGroupTopologyDescriptionUpdateRequest, streams_group_topology_description_update>(),
     };
-    for (const auto& more : {controller_apis(), acl_apis(), account_apis(), token_apis()})
+    for (const auto& more :
+         {controller_apis(), acl_apis(), account_apis(), token_apis(), share_apis(), share_state_apis()})
         std::ranges::copy(more, std::back_inserter(apis));
     std::ranges::sort(apis, {}, &ServedApi::key);
     return apis;

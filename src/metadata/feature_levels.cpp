@@ -18,7 +18,7 @@ constexpr std::array<FeatureRange, 7> known_features{{
     {"group.version", 0, 1, 1},
     {kraft_version_feature, 0, 1, 1},
     {metadata_version_feature, min_metadata_version, latest_metadata_version, latest_metadata_version},
-    {"share.version", 0, 0, 2},
+    {"share.version", 0, 2, 2},
     {"streams.version", 0, 1, 1},
     {"transaction.version", 0, 2, 2},
     {elr_version_feature, 0, 1, 1},

@@ -9,6 +9,7 @@
 #include "cluster_metrics.h"
 #include "group_metrics.h"
 #include "partition_metrics.h"
+#include "share_metrics.h"
 
 namespace moldau::monitor {
 
@@ -115,6 +116,7 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
     if (is_ready)
         leader_offsets = co_await fetch_leader_offsets(home, node.links(home), *view.image, node.options().id, groups);
     add_group_metrics(page, std::move(groups), partitions, std::move(leader_offsets));
+    if (is_ready) co_await add_share_metrics(page, node, world, home);
     co_return page;
 }
 

@@ -13,6 +13,7 @@ moldau_module(node
     coordinators/consumer_group_options.cpp
     coordinators/group_coordinators.cpp
     coordinators/marker_writer.cpp
+    coordinators/share_group_options.cpp
     coordinators/streams_group_options.cpp
     coordinators/transaction_coordinators.cpp
     coordinators/transaction_markers.cpp
@@ -54,7 +55,12 @@ moldau_module(node
     replication/isr_changes.cpp
     replication/replica_fetcher.cpp
     replication/replica_fetchers.cpp
+    shares/dead_letter_writer.cpp
+    shares/high_watermarks.cpp
+    shares/share_partitions.cpp
+    shares/share_state_client.cpp
+    shares/shares.cpp
     view.cpp
   USES moldau::replication moldau::coordinator moldau::controller moldau::raft moldau::net
-  COLD "^(controller|coordinators|lifecycle|partitions|quorum)/"
+  COLD "^(controller|coordinators|lifecycle|partitions|quorum|shares)/"
   ASIO)

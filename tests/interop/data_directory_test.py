@@ -173,8 +173,6 @@ class OpenedByTheOther(unittest.TestCase):
         self.assertEqual(consumed(broker, 2 * len(LINES)), LINES * 2)
         listed = tool(broker, apache_kafka.STREAMS_GROUPS, "--list").stdout
         self.assertEqual(listed.split(), ["word-count"])
-        if interop.target == "moldau":
-            self.assertEqual(broker.log_path.read_text().count("has finalised share.version=2:"), 1)
         broker.stop()
         kafka.start()
         self.assertEqual(groups(), before)

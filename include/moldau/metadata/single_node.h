@@ -20,6 +20,8 @@ bool expects_other_nodes(const Properties& file);
 std::int16_t offsets_topic_replicas(const Image& image, const Properties& file);
 /// Returns the same for __transaction_state, whose setting is transaction.state.log.replication.factor.
 std::int16_t transaction_topic_replicas(const Image& image, const Properties& file);
+/// Returns the same for __share_group_state, whose setting is share.coordinator.state.topic.replication.factor.
+std::int16_t share_topic_replicas(const Image& image, const Properties& file);
 
 /// Returns a sentence for each replication factor in `file` that a cluster of one node cannot reach. Empty if `file`
 /// says that there are other nodes.

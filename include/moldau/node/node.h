@@ -22,6 +22,8 @@
 
 namespace moldau::node {
 
+class Shares;
+
 struct NodeOptions {
     NodeId id{1};
     bool is_broker = true;
@@ -118,6 +120,9 @@ class Node {
 
     /// Connections to the other brokers, of the calling shard. Requires: start() has succeeded.
     BrokerLinks& links(const runtime::Shard& shard);
+
+    /// Requires: start() has succeeded.
+    Shares& shares();
 
     /// Completes once the log starts that DeleteRecords has moved up are on disk.
     runtime::Task<Result<>> commit_log_starts(runtime::Shard& home,

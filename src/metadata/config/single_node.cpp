@@ -7,6 +7,7 @@ namespace {
 
 constexpr std::string_view offsets_key = "offsets.topic.replication.factor";
 constexpr std::string_view transactions_key = "transaction.state.log.replication.factor";
+constexpr std::string_view shares_key = "share.coordinator.state.topic.replication.factor";
 
 BrokerConfig config_of(const Properties& file) {
     const Image no_dynamic_settings;
@@ -37,6 +38,11 @@ std::int16_t offsets_topic_replicas(const Image& image, const Properties& file) 
 std::int16_t transaction_topic_replicas(const Image& image, const Properties& file) {
     if (is_alone(image, file) && !file.contains(transactions_key)) return 1;
     return config_of(file).transaction_topic_replication_factor;
+}
+
+std::int16_t share_topic_replicas(const Image& image, const Properties& file) {
+    if (is_alone(image, file) && !file.contains(shares_key)) return 1;
+    return static_cast<std::int16_t>(parse_integer(ConfigView(image, no_node, file).broker_value(shares_key).value()));
 }
 
 std::vector<std::string> unreachable_replication_factors(const Properties& file) {

@@ -71,6 +71,7 @@ Task<Result<>> Node::Life::start() {
     groups_ = std::make_unique<GroupCoordinators>(world_, options_.id, group_options(), views_);
     transactions_ =
         std::make_unique<TransactionCoordinators>(world_, options_.id, transaction_options(), views_, marker_links_);
+    shares_ = std::make_unique<Shares>(world_, options_, views_, *controller_, control_.remote_nodes());
     publisher_ = std::make_unique<MetadataPublisher>(
         world_, control_shard_,
         MetadataPublisher::Parts{
@@ -78,6 +79,7 @@ Task<Result<>> Node::Life::start() {
             .partitions = *partitions_,
             .groups = *groups_,
             .transactions = *transactions_,
+            .shares = *shares_,
             .views = views_,
             .on_update = [this](const Control::Update& update) { apply_settings(update.delta, *update.image); },
             .on_published = std::bind_front(&Life::on_published, this)});
@@ -138,6 +140,7 @@ Task<bool> Node::Life::stop() {
     }
     if (controller_) co_await controller_->close();
     co_await stop_coordinating();
+    if (shares_) co_await shares_->stop();
     co_await close_links();
     std::vector<std::optional<storage::Checkpoints>> checkpoints;
     if (partitions_) checkpoints = co_await partitions_->close();

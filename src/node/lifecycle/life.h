@@ -8,6 +8,7 @@
 
 #include <moldau/metadata/setting_warnings.h>
 #include <moldau/node/node.h>
+#include <moldau/node/shares.h>
 #include <moldau/replication/partition.h>
 #include <moldau/storage/log_directory.h>
 
@@ -39,6 +40,7 @@ class Node::Life final {
 
     runtime::Task<Result<ProducerId>> next_producer_id() { return producer_ids_->next(); }
     BrokerLinks& links(const runtime::Shard& shard) { return *links_[shard.index()]; }
+    Shares& shares() { return *shares_; }
 
     ActiveController& controller() { return *controller_; }
     Control& control() { return control_; }
@@ -141,6 +143,7 @@ class Node::Life final {
     std::vector<std::unique_ptr<BrokerLinks>> marker_links_;
     std::unique_ptr<GroupCoordinators> groups_;
     std::unique_ptr<TransactionCoordinators> transactions_;
+    std::unique_ptr<Shares> shares_;
 
     std::unique_ptr<BrokerLifecycle> lifecycle_;
     std::unique_ptr<MetadataPublisher> publisher_;

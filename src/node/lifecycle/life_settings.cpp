@@ -9,6 +9,7 @@
 #include <moldau/metadata/topic_name.h>
 
 #include "coordinators/consumer_group_options.h"
+#include "coordinators/share_group_options.h"
 #include "coordinators/streams_group_options.h"
 #include "life.h"
 
@@ -101,6 +102,7 @@ coordinator::GroupOptions Node::Life::group_options() const {
                 std::chrono::milliseconds(std::chrono::minutes(config.offsets_retention_minutes)).count(),
             .retention_check_interval_ms = config.offsets_retention_check_interval_ms,
             .commit_timeout_ms = config.offsets_commit_timeout_ms,
+            .share = share_group_options({*views_[shard_.index()].image, options_.id, options_.file}),
             .consumer = consumer_group_options({*views_[shard_.index()].image, options_.id, options_.file}),
             .streams = streams_group_options({*views_[shard_.index()].image, options_.id, options_.file})};
 }

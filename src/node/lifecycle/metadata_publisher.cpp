@@ -48,6 +48,7 @@ runtime::Task<void> MetadataPublisher::publish() {
         co_await parts_.transactions.apply(*image, partitions.table());
         co_await replace_views(
             {image, partitions.table(), parts_.groups.table(), parts_.transactions.table(), kraft_version});
+        co_await parts_.shares.apply(delta);
         partitions.retire();
     }
     published_end_ = end;

@@ -6,6 +6,8 @@
 #include <functional>
 #include <vector>
 
+#include <moldau/node/shares.h>
+
 #include "controller/control.h"
 #include "coordinators/group_coordinators.h"
 #include "coordinators/transaction_coordinators.h"
@@ -20,6 +22,7 @@ class MetadataPublisher {
         ReplicaStore& partitions;
         GroupCoordinators& groups;
         TransactionCoordinators& transactions;
+        Shares& shares;
         std::vector<View>& views;  ///< by the index of their shard
         /// Called before anything else sees an update.
         std::function<void(const Control::Update&)> on_update;

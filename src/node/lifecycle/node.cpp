@@ -94,6 +94,10 @@ BrokerLinks& Node::links(const runtime::Shard& shard) {
     return life_->links(shard);
 }
 
+Shares& Node::shares() {
+    return life_->shares();
+}
+
 Task<Result<>> Node::commit_log_starts(runtime::Shard& home,
                                        std::vector<std::shared_ptr<replication::Partition>> moved) {
     return runtime::run_on(home, world_.shard(0), [this, moved = std::move(moved)]() mutable {

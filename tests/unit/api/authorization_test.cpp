@@ -91,6 +91,7 @@
 #include <moldau/protocol/messages/update_raft_voter.h>
 #include <moldau/protocol/messages/vote.h>
 #include <moldau/protocol/messages/write_txn_markers.h>
+#include <moldau/share/state_messages.h>
 
 #include "registry.h"
 #include "serving_node.h"
@@ -319,6 +320,16 @@ void Authorization::ask_about_the_cluster() {
 }
 
 void Authorization::ask_as_another_node() {
+    const auto expect_state_refusal = [&](auto request) {
+        request.topics.emplace_back().partitions.emplace_back();
+        EXPECT_EQ(ask(request).results.at(0).partitions.at(0).error_code, ErrorCode::cluster_authorization_failed);
+        EXPECT_EQ(asked(), Asked{"cluster action cluster kafka-cluster"}) << request.message_name;
+    };
+    expect_state_refusal(protocol::InitializeShareGroupStateRequest());
+    expect_state_refusal(protocol::ReadShareGroupStateRequest());
+    expect_state_refusal(protocol::WriteShareGroupStateRequest());
+    expect_state_refusal(protocol::DeleteShareGroupStateRequest());
+    expect_state_refusal(protocol::ReadShareGroupStateSummaryRequest());
     serving_.use_listener("CONTROLLER");
     const auto expect_refusal = [&](const auto&... requests) {
         const auto each = [&](const auto& request) {

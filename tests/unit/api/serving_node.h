@@ -33,6 +33,11 @@ class ServingNode {
     void stop() { EXPECT_TRUE(machine_.stop()); }
     /// Requests come by this listener from now on.
     void use_listener(const std::string& name) { peer_.listener = name; }
+    /// The connection ends, and later requests come by another one.
+    void replace_connection() {
+        if (peer_.on_lost) std::exchange(peer_.on_lost, {})();
+        ++peer_.id;
+    }
 
     /// Nothing while there is no answer.
     using Answer = std::shared_ptr<std::optional<net::Response>>;
@@ -102,6 +107,11 @@ class ServingNode {
 
     runtime::MemoryDisk& disk() { return disk_; }
     metadata::TopicPtr find_topic(std::string_view name) { return machine_.image().find_topic(name); }
+    /// Of partition 0.
+    Offset log_end(std::string_view topic) {
+        const auto& partitions = machine_.node().view(machine_.shard()).partitions;
+        return (*partitions.find(std::pair(find_topic(topic)->id, PartitionIndex(0))))->log().log_end();
+    }
     /// At once, so that a time-out is met to the millisecond.
     void advance(runtime::Duration time) {
         machine_.shard().advance(time);

@@ -104,13 +104,10 @@ TEST(FormatLevels, RefusesWhatThereIsNot) {
 }
 
 TEST(FormatLevels, RefusesWhatTheBrokerWouldNotStartOn) {
-    for (const char* feature : {"share.version"}) {
-        const auto levels = choose_levels("", {{feature, 1}});
-        ASSERT_FALSE(levels) << feature;
-        EXPECT_EQ(levels.error().code, ExitCode::usage);
-        EXPECT_EQ(levels.error().message, fmt::format("--feature {}=1: level 0 alone works here so far", feature));
-        EXPECT_TRUE(choose_levels("", {{feature, 0}})) << feature;
-    }
+    const auto levels = choose_levels("", {{"share.version", 3}});
+    ASSERT_FALSE(levels);
+    EXPECT_EQ(levels.error().code, ExitCode::usage);
+    EXPECT_TRUE(choose_levels("", {{"share.version", 2}}));
     EXPECT_EQ(choose_levels("", {{"metadata.version", 34}}).error().message,
               "--feature metadata.version=34: levels 7 to 33 work here so far");
     EXPECT_TRUE(choose_levels("4.0", {{"eligible.leader.replicas.version", 1}}));

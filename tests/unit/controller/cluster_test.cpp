@@ -247,7 +247,7 @@ TEST(Features, change_only_to_levels_that_work_here) {
     EXPECT_EQ(refused.error_code, ErrorCode::invalid_update_version);
     EXPECT_TRUE(refused.results.empty());
     request.feature_updates[0].feature = "share.version";
-    request.feature_updates[0].max_version_level = 1;
+    request.feature_updates[0].max_version_level = 3;
     EXPECT_EQ(cluster.send(request).error_code, ErrorCode::invalid_update_version);
     EXPECT_TRUE(cluster.last_records.empty());
 }

@@ -319,26 +319,12 @@ TEST(FeatureLevels, LevelThatIsNotKnownIsRefusedByName) {
     EXPECT_NE(refused.error().message.find("share.version at level 3 (here at most 2)"), std::string::npos);
 }
 
-TEST(FeatureLevels, RecordsOfShareGroupsAreKept) {
+TEST(FeatureLevels, ShareGroupsWorkButAreOffInANewCluster) {
     ImageBuilder builder = cluster();
-    EXPECT_TRUE(kept_features(builder.image()).empty());
     replay_all(builder, {feature("share.version", 2), feature("streams.version", 1)});
     EXPECT_TRUE(check_finalized_features(builder.image()).has_value());
-    EXPECT_EQ(kept_features(builder.image()), (std::vector<std::string>{"share.version=2"}));
-}
-
-// A controller refuses a broker that does not announce a finalised level, and may finalise a higher one if it does.
-TEST(FeatureLevels, KeptFeatureIsAnnouncedUpToItsFinalisedLevel) {
-    const auto announced = [](const ImageBuilder& builder) {
-        std::int16_t level = 0;
-        for (const SupportedFeature& each : registered_features(builder.image()))
-            if (each.name == "share.version") level = each.max_version;
-        return level;
-    };
-    ImageBuilder builder = cluster();
-    EXPECT_EQ(announced(builder), 0);
-    replay_all(builder, {feature("share.version", 1)});
-    EXPECT_EQ(announced(builder), 1);
+    EXPECT_TRUE(kept_features(builder.image()).empty());
+    EXPECT_EQ(initial_level("share.version", latest_metadata_version), 0);
 }
 
 TEST(FeatureLevels, one_command_is_told_that_lowers_all_that_is_finalised_beyond_what_works) {

@@ -1,9 +1,10 @@
-// DeleteGroups: empty groups go, with what they have committed.
+// DeleteGroups: empty groups go, with their committed offsets or their share state.
 
 #include <set>
 
 #include "group_call.h"
 #include "handlers.h"
+#include "share_handlers.h"
 
 namespace moldau::api {
 
@@ -21,6 +22,10 @@ Answer<protocol::DeleteGroupsResponse> delete_groups(Call& call, protocol::Delet
         if (!seen.insert(id).second) continue;
         if (!call.allows(Operation::remove, ResourceType::group, id)) {
             forbidden.push_back(id);
+            continue;
+        }
+        if (const ErrorCode error = co_await delete_share_state_of(call, id); error != ErrorCode::none) {
+            refuse(id, error);
             continue;
         }
         const coordinator::DeleteGroup wanted{id.str()};

@@ -1,11 +1,13 @@
-// FindCoordinator: which broker coordinates a group or a transactional id. The internal topic that they are kept in is
-// created when it is first asked for. Nobody coordinates share groups yet.
+// FindCoordinator: which broker coordinates a group, a transactional id or a share partition. The internal topic that
+// they are kept in is created when it is first asked for.
 
 #include <algorithm>
 
 #include <moldau/base/log.h>
+#include <moldau/base/number.h>
 #include <moldau/node/brokers.h>
 #include <moldau/protocol/messages/find_coordinator.h>
+#include <moldau/share/state.h>
 
 #include "group_call.h"
 #include "handlers.h"
@@ -23,6 +25,7 @@ constexpr std::int8_t transaction_type = 1;
 constexpr std::int8_t share_type = 2;
 constexpr std::int16_t first_batched_version = 4;
 constexpr std::int16_t first_version_with_types = 1;
+constexpr std::int16_t first_version_with_shares = 6;
 /// A key may take a byte in the request and takes many in the answer. Clients ask again for what they were not told.
 constexpr std::size_t max_answered_keys = 100'000;
 
@@ -34,7 +37,19 @@ void refuse(Coordinator& told, ErrorCode error, protocol::Text message = {}) {
 }
 
 std::string_view topic_of(std::int8_t type) {
+    if (type == share_type) return metadata::share_group_state_topic;
     return type == transaction_type ? metadata::transaction_state_topic : metadata::consumer_offsets_topic;
+}
+
+/// Returns the key of a share partition, "group:topicId:partition", in its usual spelling; nullopt if it is none.
+std::optional<std::string> normalize_share_key(std::string_view key) {
+    const std::size_t last = key.rfind(':');
+    const std::size_t first = last == std::string_view::npos ? last : key.substr(0, last).rfind(':');
+    if (first == std::string_view::npos || first == 0) return std::nullopt;
+    const auto topic = Uuid::parse(key.substr(first + 1, last - first - 1));
+    const auto partition = parse_number<std::int32_t>(key.substr(last + 1));
+    if (!topic || !partition) return std::nullopt;
+    return share::ShareKey{std::string(key.substr(0, first)), *topic, PartitionIndex(*partition)}.to_string();
 }
 
 /// `missing_topic`: why the internal topic could not be created, if it was tried.
@@ -69,8 +84,9 @@ void tell(const Call& call, std::int8_t type, std::string_view key, std::string_
         case share_type:
             if (!call.allows(Operation::cluster_action, ResourceType::cluster, cluster_resource))
                 return refuse(told, ErrorCode::cluster_authorization_failed);
-            return refuse(told, ErrorCode::invalid_request,
-                          "share groups are not supported by this version of the broker");
+            if (const auto normal = normalize_share_key(key); normal && call.version() >= first_version_with_shares)
+                return tell_coordinator(call, type, *normal, missing_topic, told);
+            return refuse(told, ErrorCode::invalid_request);
         default:
             return refuse(told, ErrorCode::invalid_request, "unknown coordinator type");
     }
@@ -78,6 +94,10 @@ void tell(const Call& call, std::int8_t type, std::string_view key, std::string_
 
 /// Whether the internal topic is missing, and somebody who may ask has asked.
 bool is_wanted(const Call& call, std::int8_t type, const std::vector<std::string_view>& keys) {
+    if (type == share_type)
+        return call.version() >= first_version_with_shares && call.image().find_topic(topic_of(type)) == nullptr &&
+               call.allows_quietly(Operation::cluster_action, ResourceType::cluster, cluster_resource) &&
+               std::ranges::any_of(keys, [](std::string_view key) { return normalize_share_key(key).has_value(); });
     if (type != group_type && type != transaction_type) return false;
     const ResourceType resource = type == group_type ? ResourceType::group : ResourceType::transactional_id;
     return call.image().find_topic(topic_of(type)) == nullptr && std::ranges::any_of(keys, [&](std::string_view key) {
