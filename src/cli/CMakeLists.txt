@@ -84,6 +84,7 @@ moldau_module(cli
     consume/group_reader.cpp
     consume/printer.cpp
     consume/record_format.cpp
+    consume/share_reader.cpp
     container/settings.cpp
     container/setup.cpp
     groups/lag.cpp

@@ -361,6 +361,7 @@ struct Consume {
     std::string null_text;                  ///< stands for a null key or value
     bool read_committed = false;
     std::optional<runtime::Duration> idle_timeout{};  ///< ends the command if no record comes for so long
+    std::string share_group{};                        ///< instead of `group`
 };
 
 struct ClusterApiVersions {};

@@ -8,6 +8,7 @@ moldau_module(client
     groups/group_client.cpp
     groups/group_info.cpp
     groups/membership.cpp
+    groups/share_groups.cpp
     net_connector.cpp
     outage.cpp
     records/accumulator.cpp

@@ -31,6 +31,13 @@ struct Committer {
 
 using PartitionErrors = std::map<TopicPartition, protocol::ErrorCode>;
 
+/// The progress of a share group.
+struct ShareOffsets {
+    TopicPartitionSet partitions;  ///< all that have state
+    PartitionOffsets starts;       ///< of those that were read or reset
+    std::map<TopicPartition, std::int64_t> lags;
+};
+
 class GroupClient {
  public:
     GroupClient(Session& session, Outage::Notify notice);
@@ -38,8 +45,8 @@ class GroupClient {
     /// Of all brokers, by their ids. Empty filters let all pass.
     runtime::Task<Outcome<std::vector<ListedGroup>>> list(std::vector<std::string> states,
                                                           std::vector<std::string> types);
-    /// The ids of those groups that consumers commit offsets in. Kafka's tool for them leaves streams groups out.
-    runtime::Task<Outcome<std::vector<std::string>>> consumer_groups(bool with_streams_groups);
+    /// The ids of those groups that have offsets. Kafka's tool for consumer groups leaves streams and share groups out.
+    runtime::Task<Outcome<std::vector<std::string>>> consumer_groups(bool with_other_kinds);
     /// ExitCode::not_found where there is no such group.
     runtime::Task<Outcome<GroupInfo>> describe(std::string group);
     /// What the group has committed, nothing where there is no such group.
@@ -47,6 +54,13 @@ class GroupClient {
     runtime::Task<Outcome<PartitionErrors>> commit(std::string group, Committer committer, PartitionOffsets offsets);
     runtime::Task<Outcome<PartitionErrors>> delete_offsets(std::string group, TopicPartitionSet partitions);
     runtime::Task<Outcome<>> remove(std::string group);
+
+    /// `nullopt` if there is no such share group.
+    runtime::Task<Outcome<std::optional<GroupInfo>>> describe_share_group(std::string group);
+    runtime::Task<Outcome<ShareOffsets>> share_offsets(std::string group);
+    runtime::Task<Outcome<PartitionErrors>> alter_share_offsets(std::string group, PartitionOffsets offsets);
+    /// Deletes the state of all partitions of their topics.
+    runtime::Task<Outcome<PartitionErrors>> delete_share_offsets(std::string group, TopicPartitionSet partitions);
 
     /// The broker that coordinates the group; asked for once, until it is forgotten.
     runtime::Task<Outcome<NodeId>> coordinator(std::string group) { return coordinators_.find(std::move(group)); }

@@ -41,7 +41,7 @@ struct MemberInfo {
 
 struct GroupInfo {
     std::string id;
-    std::string type;  ///< "classic", "consumer" or "streams"
+    std::string type;  ///< as ListGroups names it
     std::string state;
     std::string protocol_type;
     std::string protocol;  ///< the assignor

@@ -98,6 +98,25 @@ void add_transaction_options(CLI::App& command, Produce& asked) {
         ->type_name("N(ms|s|m|h|d)");
 }
 
+/// Rejects the options that the settings of a share group replace.
+void check_share_group(const CLI::App& command, const std::string& group) {
+    constexpr const char* by_start = "the group's setting share.auto.offset.reset says where a new group begins";
+    constexpr const char* by_isolation = "the group's setting share.isolation.level says which records are read";
+    const std::initializer_list<std::pair<const char*, const char*>> replaced{
+        {"--group", "a member belongs to one group"},
+        {"--partition", "the group says who reads which partition"},
+        {"--exit-at-end", "--idle-timeout or --max-count ends the command"},
+        {"--from-beginning", by_start},
+        {"--offset", by_start},
+        {"--since", by_start},
+        {"--read-committed", by_isolation},
+        {"--isolation-level", by_isolation}};
+    if (group.empty()) throw_wrong_value("--share-group", "it must not be empty");
+    for (const auto& [option, reason] : replaced)
+        if (command.count(option) > 0)
+            throw_wrong_value("--share-group", fmt::format("it excludes {}: {}", option, reason));
+}
+
 }  // namespace
 
 void define_produce(CLI::App& root, Plan& plan) {
@@ -217,6 +236,9 @@ void define_consume(CLI::App& root, Plan& plan) {
     auto* group = command.add_option(
         "-g,--group", asked->group,
         "Share the topic with the other members of this group, and go on behind what they have committed");
+    auto* share_group = command.add_option(
+        "--share-group", asked->share_group,
+        "Use the topic as a queue: each record goes to one member of this share group, and is accepted once printed");
     add_connect_options(command, plan, false);
     command.footer(
         "Without --exit-at-end or --max-count it goes on until it is interrupted.\n"
@@ -227,7 +249,8 @@ void define_consume(CLI::App& root, Plan& plan) {
         "  moldau consume orders --offset -10 --exit-at-end --format '%p@%o %k=%v\\n'\n"
         "  moldau consume orders --since 2026-01-31T10:20:30Z --exit-at-end --json\n"
         "  moldau consume orders --group readers --from-beginning --exit-at-end");
-    command.callback([asked, group, offset, since, partition, &plan] {
+    command.callback([asked, group, share_group, offset, since, partition, &command, &plan] {
+        if (!share_group->empty()) check_share_group(command, asked->share_group);
         if (!group->empty() && asked->group.empty()) throw_wrong_value("--group", "it must not be empty");
         for (const CLI::Option* other : {offset, since})
             if (!group->empty() && !other->empty())

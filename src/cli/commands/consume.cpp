@@ -5,6 +5,7 @@
 #include "commands/moments.h"
 #include "consume/group_reader.h"
 #include "consume/printer.h"
+#include "consume/share_reader.h"
 #include "output/progress.h"
 
 namespace moldau::cli {
@@ -90,11 +91,13 @@ CommandTask consume_alone(const Context& context, const Consume& asked, Printer&
     co_return ExitCode::ok;
 }
 
+/// `Reader`: GroupReader or ShareReader.
+template <class Reader>
 CommandTask consume_in_group(const Context& context, const Consume& asked, Printer& printer) {
     // A group can wait for a topic, but whoever misspelt one would wait for ever.
     const auto partitions = co_await find_partitions(context.session, asked);
     if (!partitions) co_return context.report(partitions.error());
-    GroupReader reader(context.session, asked, printer, context.notices());
+    Reader reader(context.session, asked, printer, context.notices());
     on_end(context, printer, [&reader] { reader.stop(); });
     const Outcome<> done = co_await reader.run();
     on_end(context, printer, {});
@@ -111,8 +114,10 @@ CommandTask consume(const Context& context, const Consume& asked) {
     Progress progress(context.world.shard, terminal, "Read",
                       terminal.error_is_terminal() && !terminal.output_is_terminal());
     Printer printer(context.world, asked, std::move(*format), progress);
-    const ExitCode code = asked.group.empty() ? co_await consume_alone(context, asked, printer)
-                                              : co_await consume_in_group(context, asked, printer);
+    auto* read = &consume_alone;
+    if (!asked.group.empty()) read = &consume_in_group<GroupReader>;
+    if (!asked.share_group.empty()) read = &consume_in_group<ShareReader>;
+    const ExitCode code = co_await read(context, asked, printer);
     progress.finish();
     if (context.is_kafka_tool()) context.note("Processed a total of {} messages", printer.count());
     co_return code;

@@ -28,13 +28,37 @@ Task<Outcome<TopicPartitionSet>> partitions_to_forget(GroupClient& groups, const
     co_return partitions;
 }
 
+/// A share group keeps or loses the state of a topic as a whole.
+Task<Outcome<PartitionErrors>> delete_of_share_group(GroupClient& groups, const GroupDeleteOffsets& asked) {
+    CLI_CO_TRY(offsets, co_await groups.share_offsets(asked.group));
+    TopicPartitionSet partitions;
+    for (const auto& [topic, indexes] : asked.topics) {
+        if (!indexes.empty())
+            co_return failed(ExitCode::usage, fmt::format("'{}' is a share group, whose offsets are deleted by topic: "
+                                                          "name '{}' without partitions",
+                                                          asked.group, topic));
+        const std::size_t before = partitions.size();
+        for (const TopicPartition& partition : offsets.partitions)
+            if (partition.topic == topic) partitions.insert(partition);
+        if (partitions.size() == before)
+            co_return failed(ExitCode::not_found,
+                             fmt::format("share group '{}' has no offsets of topic '{}'", asked.group, topic));
+    }
+    co_return co_await groups.delete_share_offsets(asked.group, std::move(partitions));
+}
+
+Task<Outcome<PartitionErrors>> delete_of_any_group(GroupClient& groups, const GroupDeleteOffsets& asked) {
+    CLI_CO_TRY(share_group, co_await groups.describe_share_group(asked.group));
+    if (share_group) co_return co_await delete_of_share_group(groups, asked);
+    CLI_CO_TRY(partitions, co_await partitions_to_forget(groups, asked));
+    co_return co_await groups.delete_offsets(asked.group, std::move(partitions));
+}
+
 }  // namespace
 
 CommandTask group_delete_offsets(const Context& context, const GroupDeleteOffsets& asked) {
     GroupClient groups(context.session, context.notices());
-    const auto partitions = co_await partitions_to_forget(groups, asked);
-    if (!partitions) co_return context.report(partitions.error());
-    const auto deleted = co_await groups.delete_offsets(asked.group, *partitions);
+    const auto deleted = co_await delete_of_any_group(groups, asked);
     if (!deleted) co_return context.report(deleted.error());
 
     ExitCode code = ExitCode::ok;

@@ -60,7 +60,7 @@ std::string header_of(const Described& described) {
 std::string offsets_table(const Described& described) {
     Table table({{"TOPIC"},
                  {"PARTITION", Align::right},
-                 {"COMMITTED", Align::right},
+                 {described.group.type == "share" ? "START" : "COMMITTED", Align::right},
                  {"LOG END", Align::right},
                  {"LAG", Align::right},
                  {"MEMBER"},
@@ -219,7 +219,13 @@ std::string tables_of(const std::vector<Described>& all, const GroupDescribe& as
 }
 
 Task<Outcome<std::vector<LagRow>>> find_rows(Session& session, GroupClient& groups, const GroupInfo& group) {
+    ShareOffsets of_shares;
+    if (group.type == "share") {
+        CLI_CO_TRY(found, co_await groups.share_offsets(group.id));
+        of_shares = std::move(found);
+    }
     CLI_CO_TRY(committed, co_await groups.committed(group.id));
+    committed.merge(of_shares.starts);
     TopicPartitionSet partitions;
     for (const auto& [partition, offset] : committed) partitions.insert(partition);
     for (const MemberInfo& member : group.members)
@@ -231,7 +237,11 @@ Task<Outcome<std::vector<LagRow>>> find_rows(Session& session, GroupClient& grou
         CLI_CO_TRY(found, co_await log_offsets(session, partitions, latest_offset, groups.outage()));
         ends = std::move(found);
     }
-    co_return lag_rows(group, committed, ends);
+    std::vector<LagRow> rows = lag_rows(group, committed, ends);
+    for (LagRow& row : rows)
+        if (const auto lag = of_shares.lags.find(row.partition); lag != of_shares.lags.end())
+            row.share_lag = lag->second;
+    co_return rows;
 }
 
 /// A task of a streams group has no partition in an input that is narrower than its subtopology.

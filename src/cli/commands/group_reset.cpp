@@ -23,6 +23,7 @@ struct GroupPlan {
     std::string group;
     PartitionOffsets in_file;  ///< for Kind::file
     std::vector<ResetStep> steps;
+    bool is_share_group = false;
 };
 
 /// The groups that are to be reset, each with its offsets in the file where there is one.
@@ -55,14 +56,17 @@ Task<Outcome<std::vector<GroupPlan>>> find_groups(const Context& context, GroupC
 }
 
 /// The members would go on where they are, and commit that. Rows of --export change nothing, also while they run.
-Task<Outcome<>> check_that_nobody_reads(const Context& context, GroupClient& groups, std::string id,
+/// Notes the group's type in the plan.
+Task<Outcome<>> check_that_nobody_reads(const Context& context, GroupClient& groups, GroupPlan& plan,
                                         const GroupReset& asked) {
+    const std::string& id = plan.group;
     const auto group = co_await groups.describe(id);
     if (!group && group.error().code == ExitCode::not_found) {
         context.note("moldau: there is no group '{}' yet{}", id, asked.execute ? "; it is made" : "");
         co_return Outcome<>();
     }
     if (!group) co_return std::unexpected(group.error());
+    plan.is_share_group = group->type == "share";
     if (asked.export_csv && !asked.execute) co_return Outcome<>();
     if (group->members.empty() && (group->state == "Empty" || group->state == "Dead")) co_return Outcome<>();
     co_return failed(
@@ -112,6 +116,10 @@ Task<Outcome<std::vector<ResetStep>>> find_steps(const Context& context, GroupCl
     Session& session = context.session;
     const PartitionOffsets& in_file = plan.in_file;
     CLI_CO_TRY(committed, co_await groups.committed(plan.group));
+    if (plan.is_share_group) {
+        CLI_CO_TRY(of_shares, co_await groups.share_offsets(plan.group));
+        committed = std::move(of_shares.starts);
+    }
     const PartitionOffsets& known = asked.target.kind == Kind::file ? in_file : committed;
     CLI_CO_TRY(partitions, co_await partitions_to_reset(context, asked, asked.topics.empty() ? known : in_file));
     CLI_CO_TRY(starts, co_await log_offsets(session, partitions, earliest_offset, groups.outage()));
@@ -138,7 +146,9 @@ Task<Outcome<std::vector<ResetStep>>> find_steps(const Context& context, GroupCl
 Task<Outcome<ExitCode>> apply(const Context& context, GroupClient& groups, GroupPlan& plan) {
     PartitionOffsets offsets;
     for (const ResetStep& step : plan.steps) offsets[step.partition] = step.offset;
-    CLI_CO_TRY(errors, co_await groups.commit(plan.group, {}, offsets));
+    auto change =
+        plan.is_share_group ? groups.alter_share_offsets(plan.group, offsets) : groups.commit(plan.group, {}, offsets);
+    CLI_CO_TRY(errors, co_await std::move(change));
     ExitCode code = ExitCode::ok;
     for (const auto& [partition, error] : errors) {
         if (error == ErrorCode::unknown_member_id || error == ErrorCode::rebalance_in_progress ||
@@ -158,7 +168,7 @@ Task<Outcome<ExitCode>> apply(const Context& context, GroupClient& groups, Group
 /// Plans the steps of one group, and takes them with --execute. Returns the exit code.
 Task<Outcome<ExitCode>> reset_one(const Context& context, GroupClient& groups, const GroupReset& asked, GroupPlan& plan,
                                   std::optional<Timestamp> time) {
-    CLI_CO_CHECK(co_await check_that_nobody_reads(context, groups, plan.group, asked));
+    CLI_CO_CHECK(co_await check_that_nobody_reads(context, groups, plan, asked));
     CLI_CO_TRY(steps, co_await find_steps(context, groups, asked, plan, time));
     if (steps.empty() && !asked.all_groups)
         co_return failed(ExitCode::not_found,

@@ -25,17 +25,22 @@ Task<Outcome<>> Printer::run(Consumer& consumer) {
     while (!is_full()) {
         CLI_CO_TRY(fetched, co_await consumer.next());
         if (!fetched) break;
-        world_.shard.timers().cancel(idle_timer_);
         for (const FetchedPartition& part : fetched->partitions) {
-            const Result<Offset> printed = print(part);
-            if (const Result<> written = co_await write(); !written) co_return std::unexpected(end_of(written));
-            if (!printed) co_return std::unexpected(failure_of(printed.error()));
-            positions_[part.index] = *printed;
+            CLI_CO_TRY(end, co_await print_part(part, nullptr));
+            positions_[part.index] = end;
             if (is_full()) break;
         }
-        restart_idle_timer();
     }
     co_return Outcome<>();
+}
+
+Task<Outcome<Offset>> Printer::print_part(const FetchedPartition& part, Filter filter) {
+    world_.shard.timers().cancel(idle_timer_);
+    const Result<Offset> printed = print(part, filter);
+    if (const Result<> written = co_await write(); !written) co_return std::unexpected(end_of(written));
+    if (!printed) co_return std::unexpected(failure_of(printed.error()));
+    restart_idle_timer();
+    co_return *printed;
 }
 
 void Printer::on_idle(std::function<void()> end) {
@@ -50,11 +55,12 @@ void Printer::restart_idle_timer() {
         idle_timer_ = shard.timers().add(runtime::after(shard.now(), *asked_.idle_timeout), on_idle_);
 }
 
-Result<Offset> Printer::print(const FetchedPartition& part) {
+Result<Offset> Printer::print(const FetchedPartition& part, const Filter& filter) {
     PrintedRecord printed{asked_.topic, part.index, 0, -1, nullptr};
     Offset behind = end_of_batches(part.records, part.from);
     const Result<> read = reader_.read(part.records, part.from, part.aborted,
                                        [&](Offset offset, Timestamp timestamp, const protocol::RecordView& record) {
+                                           if (filter && !filter(offset)) return true;
                                            if (is_full()) {
                                                behind = offset;
                                                return false;

@@ -31,6 +31,11 @@ class Printer {
     /// output has seen enough.
     runtime::Task<Outcome<>> run(Consumer& consumer);
 
+    /// Accepts the offsets that are to be printed. Null: all.
+    using Filter = std::function<bool(Offset)>;
+    /// Prints the records of one partition until enough is printed. Returns the offset after them. Fails as run() does.
+    runtime::Task<Outcome<Offset>> print_part(const FetchedPartition& part, Filter filter);
+
     bool is_full() const { return asked_.max_count && count_ >= *asked_.max_count; }
 
     /// The offsets behind what was written of each partition since they were cleared.
@@ -39,7 +44,7 @@ class Printer {
 
  private:
     /// Into the buffer; gives the offset behind.
-    Result<Offset> print(const FetchedPartition& part);
+    Result<Offset> print(const FetchedPartition& part, const Filter& filter);
     /// On the I/O pool, so that a slow reader does not keep the next fetch from coming.
     runtime::Task<Result<>> write();
     void restart_idle_timer();

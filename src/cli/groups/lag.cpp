@@ -12,6 +12,7 @@ std::optional<Offset> offset_in(const PartitionOffsets& offsets, const TopicPart
 }  // namespace
 
 std::optional<std::int64_t> LagRow::lag() const {
+    if (share_lag) return share_lag;
     if (!committed || !log_end) return std::nullopt;
     return *log_end - *committed;
 }

@@ -13,6 +13,7 @@ struct LagRow {
     std::optional<Offset> committed;
     std::optional<Offset> log_end;  ///< none: there is no such partition any more
     const MemberInfo* member = nullptr;
+    std::optional<std::int64_t> share_lag{};  ///< of a share group, which finishes records in any order
 
     /// None where nothing is committed, or there is no end to compare it with.
     std::optional<std::int64_t> lag() const;

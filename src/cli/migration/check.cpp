@@ -1,8 +1,6 @@
 #include <algorithm>
-#include <cctype>
 
 #include <moldau/base/json.h>
-#include <moldau/client/group_client.h>
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/runtime/endpoint_text.h>
 
@@ -61,12 +59,6 @@ Task<Outcome<MigrationFacts>> gather_facts(const Context& context) {
     facts.tiered_topics = std::move(tiered);
     CLI_CO_TRY(targets, co_await fetch_replication_targets(session, topics));
     facts.targets = std::move(targets);
-    GroupClient client(session, context.notices());
-    CLI_CO_TRY(groups, co_await client.list({}, {}));
-    for (ListedGroup& group : groups) {
-        for (char& letter : group.type) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
-        facts.groups_by_type[group.type].push_back(group.id);
-    }
     co_return facts;
 }
 

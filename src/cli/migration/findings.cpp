@@ -117,12 +117,6 @@ MigrationFindings judge_migration(const MigrationFacts& facts) {
                         "remote.storage.enable=false and remote.log.delete.on.disable=true, which deletes the remote "
                         "records",
                         some_of(facts.tiered_topics)));
-    for (const auto& [type, groups] : facts.groups_by_type)
-        if (type == "share")
-            findings.obstacles.push_back(
-                fmt::format("Moldau does not serve share groups: {}. Change their programs to consumer groups, then "
-                            "delete the groups with kafka-share-groups.sh",
-                            some_of(groups)));
     judge_replication(facts, findings);
     return findings;
 }

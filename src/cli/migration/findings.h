@@ -19,7 +19,6 @@ struct MigrationFacts {
     std::map<std::string, Feature> features;
     std::map<NodeId, Properties> broker_files;  ///< of Apache Kafka's brokers, without secrets
     std::vector<std::string> tiered_topics;
-    std::map<std::string, std::vector<std::string>> groups_by_type;
     ClusterInfo cluster;
     ReplicationTargets targets;
 };

@@ -84,14 +84,14 @@ Task<Outcome<std::vector<ListedGroup>>> GroupClient::list_once(const protocol::L
     co_return listed;
 }
 
-Task<Outcome<std::vector<std::string>>> GroupClient::consumer_groups(bool with_streams_groups) {
+Task<Outcome<std::vector<std::string>>> GroupClient::consumer_groups(bool with_other_kinds) {
     CLI_CO_TRY(listed, co_await list({}, {}));
     std::vector<std::string> ids;
     for (ListedGroup& group : listed) {
         // Brokers before version 5 of ListGroups name no types; a group that has only offsets names no protocol.
         const bool has_type = group.type.empty() || group.type == "classic" || group.type == "consumer";
         const bool has_protocol = group.protocol_type.empty() || group.protocol_type == "consumer";
-        if ((has_type && has_protocol) || (with_streams_groups && group.type == "streams"))
+        if ((has_type && has_protocol) || (with_other_kinds && (group.type == "streams" || group.type == "share")))
             ids.push_back(std::move(group.id));
     }
     co_return ids;
@@ -113,6 +113,10 @@ Task<Outcome<GroupInfo>> GroupClient::describe(std::string group) {
         if (!consumers) {
             CLI_CO_TRY(streams, co_await describe_streams(group));
             consumers = std::move(streams);
+        }
+        if (!consumers) {
+            CLI_CO_TRY(share_group, co_await describe_share_group(group));
+            consumers = std::move(share_group);
         }
         if (!consumers) co_return std::unexpected(failure_of(error, in_quotes(group), Text("there is no such group")));
         info = std::move(*consumers);

@@ -43,11 +43,10 @@ TEST_F(MigrationFindingsTest, EachObstacleIsListed) {
     facts.broker_files[NodeId(1)]["authorizer.class.name"] = "com.example.Authorizer";
     for (const NodeId id : all) facts.broker_files[id]["principal.builder.class"] = "com.example.Builder";
     facts.tiered_topics = {"archive"};
-    facts.groups_by_type = {{"share", {"workers"}}, {"classic", {"readers"}}, {"streams", {"word-count"}}};
     for (const char* part : {"downgrade --feature future.version=0", "broker 1: authorizer.class.name",
-                             "brokers 1, 2, 3: principal.builder.class", "storage: archive", "share groups: workers"})
+                             "brokers 1, 2, 3: principal.builder.class", "storage: archive"})
         EXPECT_TRUE(obstacles().contains(part)) << part << " in " << obstacles();
-    EXPECT_EQ(judge_migration(facts).obstacles.size(), 5U);
+    EXPECT_EQ(judge_migration(facts).obstacles.size(), 4U);
 }
 
 TEST_F(MigrationFindingsTest, ZooKeeperIsTheOnlyObstacleThatCounts) {

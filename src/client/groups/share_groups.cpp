@@ -1,0 +1,121 @@
+// GroupClient's requests for share groups.
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <moldau/client/group_client.h>
+#include <moldau/protocol/messages/alter_share_group_offsets.h>
+#include <moldau/protocol/messages/delete_share_group_offsets.h>
+#include <moldau/protocol/messages/describe_share_group_offsets.h>
+#include <moldau/protocol/messages/share_group_describe.h>
+
+namespace moldau::cli {
+
+using protocol::ErrorCode;
+using protocol::Text;
+using runtime::Task;
+
+namespace {
+
+std::string share_group_name(const std::string& group) {
+    return fmt::format("share group '{}'", group);
+}
+
+GroupInfo info_of_share_group(const protocol::ShareGroupDescribeResponse::DescribedGroup& group) {
+    GroupInfo info{.id = group.group_id.str(),
+                   .type = "share",
+                   .state = group.group_state.str(),
+                   .protocol_type = "share",
+                   .protocol = group.assignor_name.str(),
+                   .members = {},
+                   .epoch = group.group_epoch,
+                   .target_epoch = group.assignment_epoch};
+    for (const auto& member : group.members) {
+        MemberInfo& added = info.members.emplace_back();
+        added.id = member.member_id.str();
+        added.client_id = member.client_id.str();
+        added.host = member.client_host.str();
+        for (const auto& topic : member.assignment.topic_partitions)
+            for (const PartitionIndex index : topic.partitions)
+                added.partitions.insert({topic.topic_name.str(), index.value()});
+    }
+    std::ranges::sort(info.members, {}, &MemberInfo::id);
+    return info;
+}
+
+}  // namespace
+
+Task<Outcome<std::optional<GroupInfo>>> GroupClient::describe_share_group(std::string group) {
+    protocol::ShareGroupDescribeRequest request;
+    if (!session_.offers(protocol::ShareGroupDescribeRequest::api_key)) co_return std::nullopt;
+    request.group_ids.push_back(Text::borrow(group));
+    const auto error_of = [](const protocol::ShareGroupDescribeResponse& response) {
+        return response.groups.empty() ? ErrorCode::group_id_not_found : response.groups.front().error_code;
+    };
+    CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
+    const ErrorCode error = error_of(answer.message);
+    if (error == ErrorCode::group_id_not_found || error == ErrorCode::unsupported_version) co_return std::nullopt;
+    if (error != ErrorCode::none)
+        co_return std::unexpected(failure_of(error, share_group_name(group), answer->groups.front().error_message));
+    co_return info_of_share_group(answer->groups.front());
+}
+
+Task<Outcome<ShareOffsets>> GroupClient::share_offsets(std::string group) {
+    protocol::DescribeShareGroupOffsetsRequest request;
+    request.groups.push_back({.group_id = Text::borrow(group), .topics = std::nullopt});
+    const auto error_of = [](const protocol::DescribeShareGroupOffsetsResponse& response) {
+        if (response.groups.empty()) return ErrorCode::unknown_server_error;
+        for (const auto& topic : response.groups.front().topics)
+            for (const auto& partition : topic.partitions)
+                if (partition.error_code != ErrorCode::none) return partition.error_code;
+        return response.groups.front().error_code;
+    };
+    CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
+    if (const ErrorCode error = error_of(answer.message); error != ErrorCode::none)
+        co_return std::unexpected(failure_of(error, share_group_name(group)));
+    ShareOffsets offsets;
+    for (const auto& topic : answer->groups.front().topics) {
+        for (const auto& partition : topic.partitions) {
+            const TopicPartition name{topic.topic_name.str(), partition.partition_index.value()};
+            offsets.partitions.insert(name);
+            if (partition.start_offset >= Offset(0)) offsets.starts[name] = partition.start_offset;
+            if (partition.lag >= 0) offsets.lags[name] = partition.lag;
+        }
+    }
+    co_return offsets;
+}
+
+Task<Outcome<PartitionErrors>> GroupClient::alter_share_offsets(std::string group, PartitionOffsets offsets) {
+    protocol::AlterShareGroupOffsetsRequest request{.group_id = Text::borrow(group)};
+    for (const auto& [partition, offset] : offsets) {
+        if (request.topics.empty() || request.topics.back().topic_name != partition.topic)
+            request.topics.emplace_back().topic_name = Text::borrow(partition.topic);
+        request.topics.back().partitions.push_back({PartitionIndex(partition.partition), offset});
+    }
+    const auto error_of = [](const protocol::AlterShareGroupOffsetsResponse& response) { return response.error_code; };
+    CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
+    if (answer->error_code != ErrorCode::none)
+        co_return std::unexpected(failure_of(answer->error_code, share_group_name(group), answer->error_message));
+    PartitionErrors errors;
+    for (const auto& topic : answer->responses)
+        for (const auto& partition : topic.partitions)
+            errors[{topic.topic_name.str(), partition.partition_index.value()}] = partition.error_code;
+    co_return errors;
+}
+
+Task<Outcome<PartitionErrors>> GroupClient::delete_share_offsets(std::string group, TopicPartitionSet partitions) {
+    protocol::DeleteShareGroupOffsetsRequest request{.group_id = Text::borrow(group)};
+    for (const std::string& topic : topics_of(partitions)) request.topics.push_back({Text(topic)});
+    const auto error_of = [](const protocol::DeleteShareGroupOffsetsResponse& response) { return response.error_code; };
+    CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
+    if (answer->error_code != ErrorCode::none)
+        co_return std::unexpected(failure_of(answer->error_code, share_group_name(group), answer->error_message));
+    PartitionErrors errors;
+    for (const auto& topic : answer->responses)
+        for (const TopicPartition& partition : partitions)
+            if (topic.topic_name == partition.topic) errors[partition] = topic.error_code;
+    co_return errors;
+}
+
+}  // namespace moldau::cli
