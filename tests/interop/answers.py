@@ -31,6 +31,8 @@ UNORDERED = {"DeleteTopics": ("responses",), "DescribeConfigs": ("configs",), "A
              "DescribeProducers": ("activeProducers",), "WriteTxnMarkers": ("topics", "partitions"),
              "ConsumerGroupDescribe": ("groups", "members", "topicPartitions"),
              "ConsumerGroupHeartbeat": ("topicPartitions",),
+             "ShareGroupDescribe": ("members", "partitions"), "ShareGroupHeartbeat": ("partitions",),
+             "DescribeShareGroupOffsets": ("partitions",),
              "StreamsGroupDescribe": ("groups", "members"),
              "StreamsGroupHeartbeat": ("activeTasks", "standbyTasks", "activePartitions", "standbyPartitions"),
              "DescribeLogDirs": ("partitions",)}
