@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A cluster of an earlier release is upgraded node by node under load. MOLDAU_BEFORE names the binary of that release."""
+"""A cluster of an earlier release is upgraded node by node under load. MOLDAU_BEFORE names its binary."""
 
 import os
 

@@ -76,7 +76,8 @@ class StreamsProtocol(interop.BrokerTest):
 
         processes.wait_until(is_stable, f"{count} members", WAIT_S)
         members = self.group("--members")["members"]
-        return [sorted(task for member in members for task in member[role]) for role in ("active_tasks", "standby_tasks")]
+        roles = ("active_tasks", "standby_tasks")
+        return [sorted(task for member in members for task in member[role]) for role in roles]
 
     def committed(self):
         rows = self.group()["partitions"]
@@ -112,7 +113,8 @@ class StreamsProtocol(interop.BrokerTest):
         self.assertEqual(self.committed(), 3 * RECORDS)
         self.moldau("group", "reset-offsets", GROUP, "--topic", "numbers", "--to-offset", "5", "--execute")
         self.assertEqual(self.committed(), 10)
-        self.streams_groups("--reset-offsets", "--group", GROUP, "--input-topic", "numbers", "--to-earliest", "--execute")
+        reset = ("--reset-offsets", "--group", GROUP, "--input-topic", "numbers")
+        self.streams_groups(*reset, "--to-earliest", "--execute")
         self.assertEqual(self.committed(), 0)
         self.streams_groups("--delete", "--group", GROUP, "--delete-all-internal-topics")
         self.assertNotIn(GROUP, self.moldau("group", "list") + self.moldau("topic", "list"))
