@@ -112,8 +112,8 @@ class PartitionManager {
                                                                std::uint64_t truncations);
     /// Makes the finished copy at `from` this directory's replica, which the next apply() may open.
     runtime::Task<Result<>> take_in(storage::TopicPartition name, std::string from, storage::Checkpoints offsets);
-    /// Deletes the files of a partition that was released.
-    runtime::Task<Result<>> discard(storage::TopicPartition name);
+    /// Gives the directory of a released partition the name of an unfinished copy. Returns its path.
+    runtime::Task<Result<std::string>> set_aside(storage::TopicPartition name);
 
     /// Closes all partitions, everything durable; returns what to note at a clean shutdown, nothing when some failed.
     runtime::Task<std::optional<storage::Checkpoints>> close();

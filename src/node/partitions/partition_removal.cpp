@@ -220,9 +220,8 @@ std::vector<storage::Departure> PartitionManager::strays(const std::vector<stora
     std::vector<storage::Departure> found;
     std::set<TopicPartition> noted = directory_.noted_at_start();
     for (const storage::PartitionDirectory& each : there) {
-        const bool is_replica_directory =
-            each.name.kind == PartitionDirectoryKind::current || each.name.kind == PartitionDirectoryKind::future;
-        if (!is_replica_directory || is_ours(each.name.partition)) continue;
+        // The replica store removes the copies of moves.
+        if (each.name.kind != PartitionDirectoryKind::current || is_ours(each.name.partition)) continue;
         found.push_back(departure(each.name.partition, PartitionDirectoryKind::stray));
         found.back().from = each.path;
         noted.erase(each.name.partition);

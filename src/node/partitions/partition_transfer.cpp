@@ -43,11 +43,10 @@ Task<Result<>> PartitionManager::take_in(storage::TopicPartition name, std::stri
     co_return taken;
 }
 
-Task<Result<>> PartitionManager::discard(storage::TopicPartition name) {
-    const storage::Departure removal = departure(name, storage::PartitionDirectoryKind::removed);
-    const Result<> renamed = co_await take_away({removal});
-    if (renamed) runtime::spawn(shard_, remove_directories({removal.to}, {}, tasks_.enter()));
-    co_return renamed;
+Task<Result<std::string>> PartitionManager::set_aside(storage::TopicPartition name) {
+    const storage::Departure renaming = departure(name, storage::PartitionDirectoryKind::future);
+    if (auto renamed = co_await take_away({renaming}); !renamed) co_return std::unexpected(std::move(renamed).error());
+    co_return renaming.to;
 }
 
 }  // namespace moldau::node

@@ -87,20 +87,19 @@ Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
     for (const auto& [index, copy] : copies) {
         const NodeDirectory& directory = members_[index].directory;
         const metadata::Partition* partition = find_replica(image, copy.key);
-        // Apache Kafka assigns a copy that has caught up to its directory before it renames the copy.
-        const bool is_last = partition != nullptr && !found_.contains(copy.key) &&
-                             metadata::directory_of(*partition, self_) == directory.id();
-        const std::string name =
-            is_last ? storage::partition_directory_name({image.find_topic(copy.key.first)->name, copy.key.second})
-                    : storage::partition_directory_name(copy.directory.name.partition, PartitionDirectoryKind::removed,
-                                                        shard_.random().uuid());
+        if (partition != nullptr && metadata::directory_of(*partition, self_) == directory.id()) {
+            leftovers_.emplace(copy.key, Leftover{index, copy.directory.path});
+            continue;
+        }
+        const std::string name = storage::partition_directory_name(
+            copy.directory.name.partition, PartitionDirectoryKind::removed, shard_.random().uuid());
         const std::string to = runtime::join_path(directory.path(), name);
         const Result<> renamed = co_await runtime::run_blocking(world_.disk, shard_, [&]() -> Result<> {
             MOLDAU_CHECK(world_.disk.rename(copy.directory.path, to));
             return world_.disk.sync_directory(directory.path());
         });
         if (!renamed) directory.storage->set_offline(renamed.error());
-        if (!is_last) log::warn("{} is an unfinished move and is deleted; start the move again", copy.directory.path);
+        log::warn("{} is an unfinished move and is deleted; start the move again", copy.directory.path);
     }
     co_return Result<>{};
 }
@@ -174,6 +173,7 @@ Task<Result<ReplicaStore::Keys>> ReplicaStore::place(const metadata::Image& imag
                                 .has_leader = partition.leader != no_node,
                                 .is_leader = partition.leader == self_,
                                 .has_successor = has_successor(partition, self_)};
+        replica.has_moved_away = leftovers_.contains(key);
         if (auto found = found_.extract(key)) replica.found_in = std::move(found.mapped());
         if (const auto preferred = preferred_.find(key); preferred != preferred_.end())
             replica.preferred = preferred->second;
@@ -232,6 +232,23 @@ void ReplicaStore::begin_reporting() {
     changed_.notify_all();
 }
 
+Task<void> ReplicaStore::remove_leftovers() {
+    for (auto each = leftovers_.begin(); each != leftovers_.end() && !closing_;) {
+        const auto& [key, leftover] = *each;
+        const std::shared_ptr<const metadata::Image> image = ports_.published();
+        const metadata::Partition* partition = find_replica(*image, key);
+        if (partition != nullptr && home_of(key) != leftover.directory &&
+            metadata::directory_of(*partition, self_) == members_[leftover.directory].directory.id()) {
+            ++each;
+            continue;
+        }
+        const Result<> removed = co_await runtime::run_blocking(
+            world_.disk, shard_, [this, path = leftover.path] { return runtime::remove_all(world_.disk, path); });
+        if (!removed) log::warn("{} stays until the next start: {}", leftover.path, removed.error().message);
+        each = leftovers_.erase(each);
+    }
+}
+
 Task<void> ReplicaStore::report_directories(runtime::Gate::Hold hold) {
     while (!closing_) {
         if (shard_.now() >= next_placement_) ports_.on_retry_due();
@@ -254,6 +271,7 @@ Task<void> ReplicaStore::report_directories(runtime::Gate::Hold hold) {
             unchecked_keys_.insert(keys.begin(), keys.end());
             if (!closing_) co_await changed_.wait(runtime::after(shard_.now(), report_backoff));
         }
+        co_await remove_leftovers();
     }
     (void)hold;
 }

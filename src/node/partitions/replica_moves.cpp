@@ -213,9 +213,12 @@ Task<Result<>> ReplicaStore::switch_directory(Move& move, const metadata::Image&
         co_return moved;
     }
     set_home(move.key, move.target);
-    if (const Result<> discarded = co_await source.manager->discard(move.name); !discarded)
+    if (const Result<std::string> path = co_await source.manager->set_aside(move.name)) {
+        leftovers_.emplace(move.key, Leftover{move.source, *path});
+    } else {
         log::error("the old files of {}-{} stay in {}: {}", move.name.topic, move.name.partition,
-                   source.directory.path(), discarded.error().message);
+                   source.directory.path(), path.error().message);
+    }
     co_return moved;
 }
 

@@ -32,6 +32,9 @@ ReplicaPlacement place_replica(const UnplacedReplica& replica, std::span<const D
     if (std::ranges::count(replica.found_in, named_index) > 0) return {Action::open, named_index};
     if (replica.found_in.size() > 1 && !is_given_up) return {Action::conflict};
 
+    // The controller takes the recorded directory for a good one, and could elect this replica.
+    if (replica.has_moved_away && replica.found_in.empty() && !is_given_up) return {Action::give_up};
+
     const bool is_new = replica.recorded == metadata::unassigned_directory;
     const bool may_be_unreadable = has_unreadable && named == directories.end() && !is_new && !is_given_up;
     if (may_be_unreadable && (replica.found_in.empty() || !metadata::is_unnamed(replica.recorded)))

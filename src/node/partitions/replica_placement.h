@@ -24,6 +24,7 @@ struct UnplacedReplica {
     Uuid recorded;                           ///< its directory in the metadata
     std::vector<std::size_t> found_in{};     ///< the directories that have its files
     std::optional<std::size_t> preferred{};  ///< by AlterReplicaLogDirs
+    bool has_moved_away = false;             ///< from the recorded directory
     bool has_leader = true;
     bool is_leader = false;
     bool has_successor = false;  ///< another replica is eligible, or the last known leader

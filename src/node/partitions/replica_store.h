@@ -78,6 +78,12 @@ class ReplicaStore {
         bool is_abandoned = false;
     };
     using Keys = std::vector<PartitionKey>;
+    /// The files of a replica that has moved on. While the metadata names their directory, they show a start that the
+    /// replica is elsewhere, and must not be created empty.
+    struct Leftover {
+        std::size_t directory;
+        std::string path;
+    };
 
     PartitionManager::Listener listener_of(std::size_t index);
     void on_offline();
@@ -99,6 +105,7 @@ class ReplicaStore {
     /// Asks the controller. After a failure the replicas are placed again soon.
     runtime::Task<bool> assign_unplaced(const Keys& keys, Uuid directory);
     DirectoryState state_of(const Member& member) const;
+    runtime::Task<void> remove_leftovers();
     runtime::Task<void> report_directories(runtime::Gate::Hold hold);
 
     // Moves: replica_moves.cpp.
@@ -125,6 +132,7 @@ class ReplicaStore {
     std::map<PartitionKey, std::size_t> homes_;
     std::map<PartitionKey, std::vector<std::size_t>> found_;  ///< by the survey, until they are placed
     std::map<PartitionKey, std::size_t> preferred_;           ///< for replicas that are yet to come
+    std::multimap<PartitionKey, Leftover> leftovers_;
     std::set<PartitionKey> unplaced_;
     runtime::TimePoint next_placement_ = runtime::never;
     std::set<PartitionKey> changed_keys_;               ///< by apply(), until the views show it

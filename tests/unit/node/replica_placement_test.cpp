@@ -57,6 +57,11 @@ TEST_F(ReplicaPlacementTest, ReplicaOfAReplacedDiskIsGivenUpBeforeItIsCreated) {
     EXPECT_EQ(place({.recorded = metadata::replaced_directory}), (ReplicaPlacement{Action::open, 1}));
 }
 
+TEST_F(ReplicaPlacementTest, ReplicaThatMovedToALostDiskUnreportedIsGivenUp) {
+    EXPECT_EQ(place({.recorded = first_disk, .has_moved_away = true, .is_leader = true}).action, Action::give_up);
+    EXPECT_EQ(place({.recorded = first_disk, .found_in = {1}, .has_moved_away = true}).action, Action::open);
+}
+
 TEST_F(ReplicaPlacementTest, LastReplicaOfAMissingDirectoryWaitsForAnUncleanElection) {
     EXPECT_EQ(place({.recorded = former_disk, .has_leader = false}).action, Action::wait);
     EXPECT_EQ(place({.recorded = former_disk, .has_leader = false, .has_successor = true}).action, Action::give_up);
