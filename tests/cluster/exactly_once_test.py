@@ -83,8 +83,9 @@ class ExactlyOnceTest(rig.FaultTest):
             self.assertFalse(report["wrong"], "\n".join(report["examples"]))
             return report["copied"]
 
-        # The readers have consumed the whole topic.
-        processes.wait_until(lambda: copied() == read["consumed"], "copies of all records", poll_s=1)
+        # The readers have consumed the whole topic. After a long run the copiers may be far behind, but must advance.
+        while (before := copied()) != read["consumed"]:
+            processes.wait_until(lambda: copied() != before, "copies of all records", poll_s=1)
         copiers.finish()
         self.assertEqual(copied(), read["consumed"])
 
