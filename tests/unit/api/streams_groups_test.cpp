@@ -1,4 +1,4 @@
-// What the handlers of streams groups add to the coordinator's answers: rights, internal topics, the feature level.
+// Tests the handlers of streams groups: authorization, internal topics and the feature level.
 
 #include <set>
 

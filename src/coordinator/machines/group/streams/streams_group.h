@@ -33,7 +33,7 @@ struct UserEndpoint {
     bool operator==(const UserEndpoint&) const = default;
 };
 
-/// What a member reports about itself.
+/// The data that a member reports about itself.
 struct MemberMetadata {
     std::optional<std::string> instance_id{};
     std::optional<std::string> rack_id{};

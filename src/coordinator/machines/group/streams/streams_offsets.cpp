@@ -1,4 +1,4 @@
-// Who may commit and fetch the offsets of a streams group, and when they expire.
+// Checks commits and fetches of the offsets of a streams group, and decides when these expire.
 
 #include <algorithm>
 
