@@ -36,6 +36,18 @@ else()
   target_link_libraries(moldau_re2 INTERFACE ${RE2_LINK_LIBRARIES})
 endif()
 
+# Static where possible, like RE2.
+pkg_check_modules(PROTOBUF REQUIRED protobuf)
+find_library(PROTOBUF_ARCHIVE libprotobuf.a)
+find_program(PROTOC protoc REQUIRED)
+add_library(moldau_protobuf INTERFACE)
+target_include_directories(moldau_protobuf SYSTEM INTERFACE ${PROTOBUF_INCLUDE_DIRS})
+if(PROTOBUF_ARCHIVE AND NOT PROTOBUF_STATIC_LIBRARIES MATCHES "absl")
+  target_link_libraries(moldau_protobuf INTERFACE "${PROTOBUF_ARCHIVE}" ZLIB::ZLIB Threads::Threads)
+else()
+  target_link_libraries(moldau_protobuf INTERFACE ${PROTOBUF_LINK_LIBRARIES})
+endif()
+
 find_package(GTest QUIET)
 pkg_check_modules(RDKAFKA QUIET IMPORTED_TARGET rdkafka)
 set(can_test OFF)
