@@ -17,6 +17,7 @@ const boost::json::value* find_member(const boost::json::value& object, std::str
 Result<boost::json::value> parse_json(std::string_view text) {
     boost::json::parse_options options;
     options.allow_trailing_commas = true;
+    options.max_depth = 256;
     boost::json::parser parser({}, options);
     boost::system::error_code error;
     const std::size_t read = parser.write(text.data(), text.size(), error);

@@ -11,7 +11,7 @@
 
 namespace moldau {
 
-/// Accepts trailing commas, which remain when people remove an entry. Errc::invalid names the line.
+/// Accepts 256 levels, and trailing commas, which remain when people remove an entry. Errc::invalid names the line.
 Result<boost::json::value> parse_json(std::string_view text);
 
 /// Return `nullopt` unless `object` is an object with a member of that name and type.

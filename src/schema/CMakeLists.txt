@@ -1,0 +1,5 @@
+moldau_module(schema
+  SOURCES
+    wire.cpp
+  USES moldau::base
+  ALL_CHECKS)
