@@ -1,12 +1,16 @@
 #include "connection.h"
 
+#include <algorithm>
 #include <ctime>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <moldau/base/bytes.h>
 #include <moldau/base/log.h>
+
+#include "foreign_sites.h"
 
 namespace moldau::http {
 
@@ -18,29 +22,30 @@ namespace {
 /// each must be short.
 constexpr std::size_t piece_bytes = 16 * 1024;
 constexpr auto linger_time = std::chrono::seconds(1);
-constexpr unsigned ok = 200;
-constexpr unsigned unauthorized = 401;
-constexpr unsigned not_allowed = 405;
-
-Response refuse(unsigned status, std::string body) {
-    return {.status = status, .body = std::move(body)};
-}
+constexpr unsigned no_content = 204;
+constexpr unsigned not_modified = 304;
 
 std::string date(Timestamp now) {
     return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(static_cast<std::time_t>(now.value() / 1000)));
 }
 
+void append_header(std::string& out, std::string_view name, std::string_view value) {
+    const std::size_t start = out.size();
+    out.append(name).append(": ").append(value);
+    const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
+    std::replace_if(out.begin() + static_cast<std::ptrdiff_t>(start), out.end(), is_control, ' ');
+    out += "\r\n";
+}
+
 }  // namespace
 
-Connection::Connection(runtime::Shard& shard, std::unique_ptr<runtime::Stream> stream, const Routes& routes,
-                       const ServerOptions& options)
-    : shard_(shard), stream_(std::move(stream)), routes_(routes), options_(options), idle_since_(shard.now()) {}
+Connection::Connection(runtime::Shard& shard, std::unique_ptr<runtime::Stream> stream, Site& site)
+    : shard_(shard), stream_(std::move(stream)), site_(site), options_(site.options), idle_since_(shard.now()) {}
 
 Task<void> Connection::run(std::shared_ptr<Connection> self) {
     for (bool goes_on = co_await self->secure(); goes_on;) {
-        const auto head = co_await self->read_head();
-        if (!head) break;
-        goes_on = co_await self->answer(*head);
+        goes_on = co_await self->serve_request();
+        self->set_buffered(0);
         co_await runtime::yield(self->shard_);
     }
     self->close();
@@ -72,27 +77,62 @@ void Connection::arm(runtime::Duration wait) {
     });
 }
 
-Task<std::optional<RequestHead>> Connection::read_head() {
+Task<bool> Connection::serve_request() {
+    RequestParser parser(options_.max_head_bytes, options_.max_body_bytes);
+    if (!co_await read_head(parser)) co_return false;
+    auto handler = route(parser);
+    if (handler && !parser.is_complete() && options_.max_body_bytes > 0) {
+        if (!co_await read_body(parser)) co_return false;
+        if (parser.rejection()) handler = std::unexpected(reject(parser.rejection()->status, parser.rejection()->message));
+    }
+    Response response;
+    if (handler) {
+        parser.request().caller = {stream_->peer(), subject_,
+                                   std::string(parser.request().header("authorization").value_or(""))};
+        arm(options_.handler_timeout);
+        response = co_await (**handler)(parser.request());
+    } else {
+        response = std::move(handler).error();
+    }
+    const bool goes_on = co_await send(std::move(response), parser);
+    if (!parser.is_complete()) co_await linger();
+    co_return goes_on;
+}
+
+Task<bool> Connection::read_head(RequestParser& parser) {
     idle_since_ = shard_.now();
     arm(options_.idle_timeout);
     while (true) {
         if (!input_.empty()) {
-            if (idle_since_ != runtime::never) arm(options_.request_timeout);
-            idle_since_ = runtime::never;
-            auto head = parse_head(input_);
-            if (!head && input_.size() >= options_.max_head_bytes) head = refused_head(431);
-            if (head) {
-                input_.erase(0, head->size_bytes);
-                co_return head;
-            }
+            const bool has_begun = std::exchange(idle_since_, runtime::never) != runtime::never;
+            input_.erase(0, parser.parse(input_));
+            if (parser.has_head() || parser.rejection()) co_return true;
+            if (has_begun) arm(options_.request_timeout);
         }
-        const bool more = co_await read_some();
-        if (!more) co_return std::nullopt;
+        if (!co_await read_some()) co_return false;
     }
 }
 
+Task<bool> Connection::read_body(RequestParser& parser) {
+    if (parser.expects_continue() && input_.empty() && !co_await write("HTTP/1.1 100 Continue\r\n\r\n")) co_return false;
+    arm(options_.request_timeout);
+    while (true) {
+        input_.erase(0, parser.parse(input_));
+        set_buffered(parser.request().body.size());
+        if (site_.buffered_bytes > options_.max_buffered_bytes)
+            parser.reject(503, "Too many large requests are in progress. Try again.");
+        if (parser.is_complete() || parser.rejection()) co_return true;
+        co_await runtime::yield(shard_);
+        if (!co_await read_some()) co_return false;
+    }
+}
+
+void Connection::set_buffered(std::size_t bytes) {
+    site_.buffered_bytes = site_.buffered_bytes - std::exchange(buffered_bytes_, bytes) + bytes;
+}
+
 Result<std::size_t> Connection::read_available() {
-    std::array<std::uint8_t, 4 * 1024> buffer;
+    std::array<std::uint8_t, 16 * 1024> buffer;
     const Result<std::size_t> count = stream_->try_read_some(buffer);
     if (count) input_ += text_of(ByteView(buffer).first(*count));
     return count;
@@ -109,46 +149,65 @@ Task<bool> Connection::read_some() {
     co_return false;
 }
 
-Task<bool> Connection::answer(const RequestHead& head) {
-    Response response = co_await respond(head);
-    const bool goes_on = co_await send(std::move(response), head);
-    if (head.has_body) co_await linger();
-    co_return goes_on;
+Response Connection::reject(unsigned status, std::string message) const {
+    if (options_.make_rejection) return options_.make_rejection(status, std::move(message));
+    return {.status = status, .body = std::move(message) + "\n"};
 }
 
-Task<Response> Connection::respond(const RequestHead& head) const {
-    if (head.refusal != 0) co_return refuse(head.refusal, "This request is not understood.\n");
-    if (head.method == RequestHead::Method::other) co_return refuse(not_allowed, "Only GET and HEAD are served.\n");
-    const auto route = routes_.find(head.path);
-    if (route != routes_.end() && route->second.guard) {
-        Caller caller{stream_->peer(), subject_, head.authorization};
-        const unsigned status = co_await route->second.guard(std::move(caller));
-        if (status != ok) co_return refuse(status, "This page needs a login with the right Describe on the cluster.\n");
+std::expected<const Handler*, Response> Connection::route(RequestParser& parser) const {
+    if (parser.rejection()) return std::unexpected(reject(parser.rejection()->status, parser.rejection()->message));
+    Request& request = parser.request();
+    if (options_.rejects_foreign_sites)
+        if (auto problem = foreign_site_problem(request, site_.local_name))
+            return std::unexpected(reject(403, std::move(*problem)));
+    const Method method = request.method == Method::head ? Method::get : request.method;
+    std::vector<std::string_view> allowed;
+    for (const Route& route : site_.routes) {
+        auto parameters = match_path(route.pattern, request.path);
+        if (parameters && route.method == method) {
+            request.parameters = std::move(*parameters);
+            return &route.handler;
+        }
+        if (parameters) allowed.push_back(route.method == Method::get ? "GET, HEAD" : name_of(route.method));
     }
-    if (route != routes_.end()) co_return co_await route->second.handler();
-    std::string paths;
-    for (const auto& [path, handler] : routes_) paths += path + "\n";
-    co_return refuse(404, "There is no such page. There are:\n" + paths);
+    if (!allowed.empty()) {
+        Response response = reject(405, fmt::format("This path serves only {}.", fmt::join(allowed, ", ")));
+        response.headers.emplace_back("Allow", fmt::format("{}", fmt::join(allowed, ", ")));
+        return std::unexpected(std::move(response));
+    }
+    if (site_.others) return &site_.others;
+    std::string message = "There is no such page. There are:";
+    for (const Route& route : site_.routes) message += "\n" + route.pattern;
+    return std::unexpected(reject(404, std::move(message)));
 }
 
-Task<bool> Connection::send(Response response, const RequestHead& head) {
+std::string Connection::format_head(const Response& response) const {
+    std::string out = fmt::format("HTTP/1.1 {} {}\r\nDate: {}\r\n", response.status, reason_of(response.status),
+                                  date(shard_.clock().wall_time()));
+    append_header(out, "Content-Type", response.content_type);
+    for (const auto& [name, value] : response.headers) append_header(out, name, value);
+    for (const auto& [name, value] : options_.headers)
+        if (!find_field(response.headers, name)) append_header(out, name, value);
+    return out;
+}
+
+Task<bool> Connection::send(Response response, const RequestParser& parser) {
     std::string piece = std::move(response.body);
-    bool more = response.next_piece != nullptr;
+    bool more = response.next_piece || response.stream;
     const auto fill = [&] {
-        while (more && piece.size() < piece_bytes) more = response.next_piece(piece);
+        while (more && response.next_piece && piece.size() < piece_bytes) more = response.next_piece(piece);
     };
     fill();
-    const bool is_chunked = more && head.may_be_chunked;
-    const bool goes_on = head.keep_alive && !head.has_body && (is_chunked || !more);
-    std::string out = fmt::format("HTTP/1.1 {} {}\r\nDate: {}\r\nContent-Type: {}\r\n", response.status,
-                                  reason_of(response.status), date(shard_.clock().wall_time()), response.content_type);
-    if (response.status == not_allowed) out += "Allow: GET, HEAD\r\n";
-    if (response.status == unauthorized) out += "WWW-Authenticate: Basic realm=\"moldau\", charset=\"UTF-8\"\r\n";
+    const bool has_body = response.status != no_content && response.status != not_modified;
+    const bool is_chunked = more && parser.accepts_chunks();
+    const bool goes_on = parser.keeps_alive() && (is_chunked || !more);
+    std::string out = format_head(response);
     if (is_chunked) out += "Transfer-Encoding: chunked\r\n";
-    if (!more) out += fmt::format("Content-Length: {}\r\n", piece.size());
+    if (!more && has_body) out += fmt::format("Content-Length: {}\r\n", piece.size());
     if (!goes_on) out += "Connection: close\r\n";
+    if (goes_on && !parser.accepts_chunks()) out += "Connection: keep-alive\r\n";
     out += "\r\n";
-    if (head.method == RequestHead::Method::head) {
+    if (parser.request().method == Method::head || !has_body) {
         if (!co_await write(out)) co_return false;
         co_return goes_on;
     }
@@ -156,13 +215,24 @@ Task<bool> Connection::send(Response response, const RequestHead& head) {
         if (is_chunked && !piece.empty()) out += fmt::format("{:x}\r\n{}\r\n", piece.size(), piece);
         if (is_chunked && !more) out += "0\r\n\r\n";
         if (!is_chunked) out += piece;
-        if (!co_await write(out)) co_return false;
+        if (!out.empty() && !co_await write(out)) co_return false;
         if (!more) co_return goes_on;
         co_await runtime::yield(shard_);
         out.clear();
         piece.clear();
         fill();
+        if (!response.stream) continue;
+        if (has_client_left()) co_return false;
+        arm(options_.handler_timeout);
+        more = co_await response.stream->next(piece);
     }
+}
+
+bool Connection::has_client_left() {
+    if (closed_) return true;
+    if (input_.size() >= options_.max_head_bytes) return false;  // the next write will tell
+    const Result<std::size_t> count = read_available();
+    return count ? *count == 0 : count.error().code != Errc::would_block;
 }
 
 Task<bool> Connection::write(std::string_view text) {

@@ -2,29 +2,37 @@
 // One connection of the server: reads a request, lets its handler answer, sends the answer, and begins again. Lives on
 // the server's shard, as long as its coroutine runs.
 
-#include <functional>
-#include <map>
+#include <expected>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <moldau/http/server.h>
 
-#include "request_head.h"
+#include "request_parser.h"
 
 namespace moldau::http {
 
 struct Route {
+    Method method;
+    std::string pattern;
     Handler handler;
-    Guard guard;
 };
 
-using Routes = std::map<std::string, Route, std::less<>>;
+/// The state that the connections of a server share.
+struct Site {
+    const ServerOptions options;
+    std::vector<Route> routes{};
+    Handler others{};
+    /// Set on a loopback address without TLS: the host as it was configured.
+    std::optional<std::string> local_name{};
+    std::size_t buffered_bytes = 0;  ///< of request bodies
+};
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-    Connection(runtime::Shard& shard, std::unique_ptr<runtime::Stream> stream, const Routes& routes,
-               const ServerOptions& options);
+    Connection(runtime::Shard& shard, std::unique_ptr<runtime::Stream> stream, Site& site);
 
     /// Until the client or close() ends it. `self` keeps it alive.
     static runtime::Task<void> run(std::shared_ptr<Connection> self);
@@ -36,15 +44,24 @@ class Connection : public std::enable_shared_from_this<Connection> {
  private:
     /// Shakes hands if the server has TLS; false if that fails.
     runtime::Task<bool> secure();
-    /// `nullopt` when the connection has ended, or was idle for too long.
-    runtime::Task<std::optional<RequestHead>> read_head();
+    /// Reads and serves one request. Returns whether the connection may have another one.
+    runtime::Task<bool> serve_request();
+    /// Both return false when the connection has ended or timed out.
+    runtime::Task<bool> read_head(RequestParser& parser);
+    runtime::Task<bool> read_body(RequestParser& parser);
     /// Reads more input, once there is some; false at its end.
     runtime::Task<bool> read_some();
     Result<std::size_t> read_available();
-    /// Returns whether the connection may have another request. So does send().
-    runtime::Task<bool> answer(const RequestHead& head);
-    runtime::Task<Response> respond(const RequestHead& head) const;
-    runtime::Task<bool> send(Response response, const RequestHead& head);
+    /// Returns the request's handler and sets its parameters, or returns the rejection.
+    std::expected<const Handler*, Response> route(RequestParser& parser) const;
+    Response reject(unsigned status, std::string message) const;
+    /// Counts `bytes` as the size of this connection's request body.
+    void set_buffered(std::size_t bytes);
+    /// Returns whether the connection may have another request.
+    runtime::Task<bool> send(Response response, const RequestParser& parser);
+    std::string format_head(const Response& response) const;
+    /// Returns whether the client has closed the connection, without waiting.
+    bool has_client_left();
     /// False when the client cannot be reached any more.
     runtime::Task<bool> write(std::string_view text);
     /// Passes over the rest of a request until the client closes, for a moment. A connection that is closed with unread
@@ -55,12 +72,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
     runtime::Shard& shard_;
     std::unique_ptr<runtime::Stream> stream_;
-    const Routes& routes_;
+    Site& site_;
     const ServerOptions& options_;
     std::optional<std::string> subject_;
     std::string input_;  ///< bytes that no request has used yet
     runtime::TimerQueue::Id timer_;
     runtime::TimePoint idle_since_;
+    std::size_t buffered_bytes_ = 0;
     bool closed_ = false;
 };
 

@@ -6,6 +6,7 @@
 #include <moldau/runtime/async.h>
 
 #include "connection.h"
+#include "foreign_sites.h"
 
 namespace moldau::http {
 
@@ -18,7 +19,7 @@ constexpr auto accept_pause = std::chrono::milliseconds(100);
 
 struct Server::State : std::enable_shared_from_this<Server::State> {
     State(runtime::Transport& by_transport, runtime::Shard& on_shard, const ServerOptions& with)
-        : transport(by_transport), shard(on_shard), options(with), gate(on_shard) {}
+        : transport(by_transport), shard(on_shard), site{.options = with}, gate(on_shard) {}
 
     static Task<void> accept_loop(std::shared_ptr<State> self, runtime::Gate::Hold hold);
     static Task<void> serve(std::shared_ptr<State> self, std::shared_ptr<Connection> connection,
@@ -28,8 +29,7 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
 
     runtime::Transport& transport;
     runtime::Shard& shard;
-    const ServerOptions options;
-    Routes routes;
+    Site site;
     std::unique_ptr<runtime::Listener> listener;
     std::vector<std::shared_ptr<Connection>> open;
     runtime::Gate gate;  ///< held by the accept loop and by each connection
@@ -43,19 +43,24 @@ Server::~Server() {
     state_->open.clear();
 }
 
-void Server::serve(std::string path, Handler handler, Guard guard) {
-    state_->routes.insert_or_assign(std::move(path), Route{std::move(handler), std::move(guard)});
+void Server::serve(Method method, std::string pattern, Handler handler) {
+    state_->site.routes.push_back({method, std::move(pattern), std::move(handler)});
+}
+
+void Server::serve_others(Handler handler) {
+    state_->site.others = std::move(handler);
 }
 
 Result<runtime::Endpoint> Server::listen(const runtime::Endpoint& endpoint) {
     MOLDAU_TRY(listener, state_->transport.listen(state_->shard, endpoint));
     state_->listener = std::move(listener);
+    if (!state_->site.options.tls && is_loopback(state_->listener->local().host)) state_->site.local_name = endpoint.host;
     runtime::spawn(state_->shard, State::accept_loop(state_, state_->gate.enter()));
     return state_->listener->local();
 }
 
 bool Server::State::make_room() {
-    if (open.size() < options.max_connections) return true;
+    if (open.size() < site.options.max_connections) return true;
     const auto idlest = std::ranges::min_element(open, {}, [](const auto& each) { return each->idle_since(); });
     if ((*idlest)->idle_since() == runtime::never) return false;
     (*idlest)->close();
@@ -70,7 +75,7 @@ Task<void> Server::State::accept_loop(std::shared_ptr<State> self, runtime::Gate
             auto hold = self->gate.enter();
             if (!hold || !self->make_room()) continue;
             auto connection =
-                std::make_shared<Connection>(self->shard, std::move(*stream), self->routes, self->options);
+                std::make_shared<Connection>(self->shard, std::move(*stream), self->site);
             self->open.push_back(connection);
             runtime::spawn(self->shard, serve(self, std::move(connection), std::move(hold)));
             continue;

@@ -44,12 +44,14 @@ Monitor::Monitor(const runtime::World& world, runtime::Shard& control, node::Nod
       node_(node),
       started_at_(world.shard(0).clock().wall_time()),
       security_(std::move(security)),
-      server_(world.transport, world.shard(0), {.tls = security_.tls}) {
+      server_(world.transport, world.shard(0), {.tls = security_.tls, .handler_timeout = std::chrono::seconds(10)}) {
+    using http::Method::get;
+    using http::Request;
     // Any answer shows that the first shard runs.
-    server_.serve("/healthz", []() -> Task<Response> { co_return Response{.body = "alive\n"}; });
-    server_.serve("/readyz", [this] { return readiness(); });
-    server_.serve("/syncz", [this] { return sync_state(); });
-    server_.serve("/metrics", [this] { return metrics(); }, security_.metrics_guard);
+    server_.serve(get, "/healthz", [](const Request&) -> Task<Response> { co_return Response{.body = "alive\n"}; });
+    server_.serve(get, "/metrics", [this](const Request& request) { return metrics(request); });
+    server_.serve(get, "/readyz", [this](const Request&) { return readiness(); });
+    server_.serve(get, "/syncz", [this](const Request&) { return sync_state(); });
 }
 
 Task<Response> Monitor::readiness() const {
@@ -72,7 +74,13 @@ Task<Response> Monitor::sync_state() const {
     co_return Response{.status = unavailable, .body = reason + "\n"};
 }
 
-Task<Response> Monitor::metrics() const {
+Task<Response> Monitor::metrics(const http::Request& request) const {
+    if (security_.metrics_guard) {
+        const unsigned status = co_await security_.metrics_guard(request.caller);
+        Response denial{.status = status, .body = "This page needs a login with the right Describe on the cluster.\n"};
+        if (status == 401) co_return http::ask_for_login(std::move(denial));
+        if (status != 200) co_return denial;
+    }
     const bool is_ready = unready_reason(node_, world_.shard(0), phase_).empty();
     Page page = co_await make_metrics_page(world_, control_, node_, is_ready, started_at_);
     if (security_.certificate_expiries) add_certificate_metrics(page, security_.certificate_expiries());

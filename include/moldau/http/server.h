@@ -19,10 +19,11 @@ struct ServerOptions {
     std::shared_ptr<runtime::Tls> tls{};     ///< null: plain HTTP
     std::size_t max_connections = 32;        ///< one more closes the one that has been idle longest, or is rejected
     std::size_t max_head_bytes = 16 * 1024;  ///< request line and headers; more gets 431
-    std::size_t max_body_bytes = 0;          ///< more gets 413
+    std::size_t max_body_bytes = 0;          ///< more gets 413. 0: bodies are ignored
     std::size_t max_buffered_bytes = 64 * 1024 * 1024;  ///< of the bodies of all connections; more gets 503
     /// For a request's head, for its body, and for a write to progress.
     runtime::Duration request_timeout = std::chrono::seconds(10);
+    runtime::Duration handler_timeout = std::chrono::minutes(2);  ///< the connection closes if a handler takes longer
     runtime::Duration idle_timeout = std::chrono::minutes(5);  ///< between requests
     /// Protects against web pages of other sites. Rejects methods other than GET and HEAD with a foreign Origin, and on
     /// a loopback address without TLS all requests with a foreign Host.

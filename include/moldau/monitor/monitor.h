@@ -16,7 +16,8 @@ std::string unready_reason(const node::Node& node, const runtime::Shard& shard, 
 
 struct MonitorSecurity {
     std::shared_ptr<runtime::Tls> tls{};
-    http::Guard metrics_guard{};  ///< the probes stay open
+    /// Returns 200 to let a caller read /metrics, or else 401 or 403. The probes stay open.
+    std::function<runtime::Task<unsigned>(http::Caller)> metrics_guard{};
     /// Returns when the certificate of each listener expires.
     std::function<std::map<std::string, Timestamp>()> certificate_expiries{};
 };
@@ -38,7 +39,7 @@ class Monitor {
  private:
     runtime::Task<http::Response> readiness() const;
     runtime::Task<http::Response> sync_state() const;
-    runtime::Task<http::Response> metrics() const;
+    runtime::Task<http::Response> metrics(const http::Request& request) const;
 
     const runtime::World world_;
     runtime::Shard& control_;

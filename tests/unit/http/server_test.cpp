@@ -52,10 +52,38 @@ class HttpServer : public testing::Test {
         EXPECT_EQ(stream.try_write(parts), text.size());
     }
 
+    /// Reads until the input ends with `end`.
+    static Task<std::string> read_until(Stream& stream, std::string end) {
+        std::string input;
+        while (!input.ends_with(end)) {
+            std::array<std::uint8_t, 1> byte;
+            const auto count = stream.try_read_some(byte);
+            if (count ? *count == 0 : co_await is_over(stream, count.error())) break;
+            if (count) input += text_of(byte);
+        }
+        co_return input;
+    }
+
  protected:
     posix::Shards shards_{{.count = 1}};
+    bool has_tail_ended_ = false;
 
  private:
+    /// Sends one piece, and then nothing for ever.
+    class Tail final : public BodyStream {
+     public:
+        explicit Tail(HttpServer& test) : test_(test) {}
+        ~Tail() override { test_.has_tail_ended_ = true; }
+        Task<bool> next(std::string& out) override {
+            if (!std::exchange(has_begun_, true)) out = "first";
+            co_return co_await runtime::sleep_until(test_.shards_[0], test_.shards_[0].now() + 1ms);
+        }
+
+     private:
+        HttpServer& test_;
+        bool has_begun_ = false;
+    };
+
     static Task<bool> is_over(Stream& stream, const Error& error) {
         if (error.code != Errc::would_block) co_return true;
         const auto readable = co_await stream.wait_readable();
@@ -63,8 +91,14 @@ class HttpServer : public testing::Test {
     }
     Task<bool> listen(ServerOptions options) {
         server_.emplace(transport_, shards_[0], options);
-        server_->serve("/page", []() -> Task<Response> { co_return Response{.body = "content"}; });
-        server_->serve("/long", [] { return long_page(); });
+        server_->serve(Method::get, "/long", [](const Request&) { return long_page(); });
+        server_->serve(Method::get, "/page", [](const Request&) -> Task<Response> { co_return Response{.body = "content"}; });
+        server_->serve(Method::put, "/echo/{name}", [](const Request& request) -> Task<Response> {
+            co_return Response{.body = request.body, .headers = {{"Name", std::string(request.parameter("name"))}}};
+        });
+        server_->serve(Method::get, "/tail", [this](const Request&) -> Task<Response> {
+            co_return Response{.stream = std::make_unique<Tail>(*this)};
+        });
         const auto local = server_->listen({"127.0.0.1", 0});
         EXPECT_TRUE(local);
         endpoint_ = *local;
@@ -124,6 +158,48 @@ TEST_F(HttpServer, RefusesWhatIsNoRequestAndHeadsThatAreTooLarge) {
     EXPECT_TRUE(exchange("nonsense\r\n\r\n").starts_with("HTTP/1.1 400 Bad Request\r\n"));
     const std::string endless = "GET /page HTTP/1.1\r\nX: " + std::string(5000, 'x');
     EXPECT_TRUE(exchange(endless).starts_with("HTTP/1.1 431 Request Header Fields Too Large\r\n"));
+}
+
+TEST_F(HttpServer, HandlerGetsBodyAndParameters) {
+    start({.max_body_bytes = 5, .headers = {{"Common", "yes"}}});
+    const std::string responses = exchange(
+        "PUT /echo/a%0D%0Ab HTTP/1.1\r\nContent-Length: 5\r\n\r\nhello"
+        "PUT /echo/c HTTP/1.1\r\nContent-Length: 6\r\n\r\nhello!");
+    EXPECT_NE(responses.find("\r\nName: a  b\r\nCommon: yes\r\n"), std::string::npos) << responses;
+    EXPECT_NE(responses.find("\r\n\r\nhelloHTTP/1.1 413 "), std::string::npos) << responses;
+}
+
+TEST_F(HttpServer, BodiesPastTheCommonLimitGet503) {
+    start({.max_body_bytes = 10, .max_buffered_bytes = 4});
+    const std::string head = "PUT /echo/a HTTP/1.1\r\nConnection: close\r\nContent-Length: ";
+    EXPECT_TRUE(exchange(head + "5\r\n\r\nhello").starts_with("HTTP/1.1 503 "));
+    EXPECT_EQ(parts_of(exchange(head + "4\r\n\r\nfits")).second, "fits");
+}
+
+TEST_F(HttpServer, WaitingClientIsAskedForItsBody) {
+    start({.max_body_bytes = 5});
+    const auto talk = [this]() -> Task<std::string> {
+        const auto stream = co_await connect();
+        write(*stream, "PUT /echo/a HTTP/1.1\r\nExpect: 100-continue\r\nConnection: close\r\nContent-Length: 2\r\n\r\n");
+        const std::string interim = co_await read_until(*stream, "\r\n\r\n");
+        write(*stream, "hi");
+        co_return interim + parts_of(co_await read_to_end(*stream)).second;
+    };
+    EXPECT_EQ(posix::run_to_end(shards_[0], talk()), "HTTP/1.1 100 Continue\r\n\r\nhi");
+}
+
+TEST_F(HttpServer, SilentStreamEndsWhenItsClientLeaves) {
+    start();
+    const auto talk = [this]() -> Task<std::string> {
+        const auto stream = co_await connect();
+        write(*stream, "GET /tail HTTP/1.1\r\n\r\n");
+        const std::string begin = co_await read_until(*stream, "first\r\n");
+        EXPECT_FALSE(has_tail_ended_);
+        stream->close();
+        while (!has_tail_ended_) co_await runtime::sleep_until(shards_[0], shards_[0].now() + 1ms);
+        co_return parts_of(begin).second;
+    };
+    EXPECT_EQ(posix::run_to_end(shards_[0], talk()), "5\r\nfirst\r\n");
 }
 
 TEST_F(HttpServer, AConnectionServesSeveralRequests) {

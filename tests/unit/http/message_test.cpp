@@ -1,0 +1,50 @@
+#include <gtest/gtest.h>
+
+#include <moldau/http/message.h>
+
+#include "foreign_sites.h"
+
+namespace moldau::http {
+namespace {
+
+TEST(HttpMessage, PathIsSplitBeforeItIsDecoded) {
+    EXPECT_EQ(match_path("/s/{name}/v/{number}", "/s/a%2Fb+c/v/1/"), (Fields{{"name", "a/b+c"}, {"number", "1"}}));
+    EXPECT_EQ(match_path("/", "/"), Fields{});
+    for (const char* path : {"/s/a/b", "/s/", "/s//", "/s", "/t/a", "", "/"})
+        EXPECT_FALSE(match_path("/s/{name}", path)) << path;
+}
+
+TEST(HttpMessage, QueryAndCookiesAreDecoded) {
+    Request request{.headers = {{"cookie", "a=1; session=x=y"}}};
+    request.set_target("/p?a=b+c%26&flag&&bad=%zz%4");
+    EXPECT_EQ(request.query, (Fields{{"a", "b c&"}, {"flag", ""}, {"bad", "%zz%4"}}));
+    EXPECT_EQ(request.cookie("session"), "x=y");
+    EXPECT_FALSE(request.cookie("b"));
+    EXPECT_EQ(percent_encoded("a/ä ~"), "a%2F%C3%A4%20~");
+    EXPECT_EQ(percent_decoded("a%2f%C3%A4"), "a/ä");
+}
+
+bool passes(Method method, Fields headers, const std::optional<std::string>& local_name = std::nullopt) {
+    return !foreign_site_problem({.method = method, .headers = std::move(headers)}, local_name);
+}
+
+TEST(ForeignSites, ChangesNeedTheOwnOrigin) {
+    EXPECT_TRUE(passes(Method::post, {{"host", "a:1"}}));
+    EXPECT_TRUE(passes(Method::post, {{"host", "A:1"}, {"origin", "http://a:1"}}));
+    EXPECT_TRUE(passes(Method::post, {{"host", "a:1"}, {"origin", "https://b"}, {"x-forwarded-host", "b"}}));
+    EXPECT_TRUE(passes(Method::post, {{"host", "a:1"}, {"origin", "https://b"}, {"sec-fetch-site", "same-origin"}}));
+    EXPECT_TRUE(passes(Method::get, {{"host", "a:1"}, {"origin", "http://b"}}));
+    EXPECT_FALSE(passes(Method::post, {{"host", "a:1"}, {"origin", "http://a:2"}}));
+    EXPECT_FALSE(passes(Method::remove, {{"host", "a:1"}, {"origin", "null"}}));
+    EXPECT_FALSE(passes(Method::put, {{"host", "a:1"}, {"sec-fetch-site", "same-site"}}));
+}
+
+TEST(ForeignSites, LoopbackListenerAcceptsOnlyLocalHosts) {
+    for (const char* host : {"localhost", "LOCALHOST:80", "127.0.0.1:1", "[::1]:1", "app.localhost", "mine:1"})
+        EXPECT_TRUE(passes(Method::get, {{"host", host}}, "mine")) << host;
+    for (const char* host : {"site.example", "localhost.example:1", "127.0.0.1.example", "[", ""})
+        EXPECT_FALSE(passes(Method::get, {{"host", host}}, "mine")) << host;
+}
+
+}  // namespace
+}  // namespace moldau::http
