@@ -23,17 +23,7 @@ moldau_module(cli
     arguments/transaction.cpp
     arguments/unexpected_argument.cpp
     arguments/values.cpp
-    balance/check_moves.cpp
-    balance/layout.cpp
-    balance/planner.cpp
-    cluster/brokers.cpp
-    cluster/disks.cpp
-    cluster/moves.cpp
     cluster/new_controller.cpp
-    cluster/problems.cpp
-    cluster/quorum.cpp
-    cluster/saved_tails.cpp
-    cluster/survey.cpp
     commands/cluster_add_controller.cpp
     commands/cluster_api_versions.cpp
     commands/cluster_describe.cpp
@@ -46,7 +36,6 @@ moldau_module(cli
     commands/cluster_unregister.cpp
     commands/config_alter.cpp
     commands/config_describe.cpp
-    commands/configs.cpp
     commands/consume.cpp
     commands/group_delete.cpp
     commands/group_delete_offsets.cpp
@@ -87,11 +76,8 @@ moldau_module(cli
     consume/share_reader.cpp
     container/settings.cpp
     container/setup.cpp
-    groups/lag.cpp
-    groups/log_offsets.cpp
     groups/offset_file.cpp
     groups/offset_json.cpp
-    groups/reset.cpp
     input/encoding.cpp
     input/rows.cpp
     kafka_tools/kafka_text.cpp
@@ -105,7 +91,6 @@ moldau_module(cli
     migration/check.cpp
     migration/findings.cpp
     migration/status.cpp
-    moves/cluster_layout.cpp
     moves/directory_moves.cpp
     moves/move_file.cpp
     moves/move_watch.cpp
@@ -113,8 +98,6 @@ moldau_module(cli
     moves/partition_commands.cpp
     moves/plan_text.cpp
     moves/planned_commands.cpp
-    moves/requests.cpp
-    moves/throttle.cpp
     output/csv.cpp
     output/progress.cpp
     output/table.cpp
@@ -135,14 +118,9 @@ moldau_module(cli
     storage/metadata_log.cpp
     storage/node_properties.cpp
     storage/readiness.cpp
-    topics/delete_records.cpp
-    topics/replication.cpp
     topics/selection.cpp
     topics/topic_pattern.cpp
-    transactions/hanging.cpp
-    transactions/partition_producers.cpp
-    transactions/transaction_client.cpp
   USES moldau::client moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
     moldau::tls CLI11::CLI11
-  COLD "^(arguments|cluster|commands|completion|container|groups|kafka_tools|migration|moves|security|storage|topics|transactions)/"
+  COLD "^(arguments|cluster|commands|completion|container|groups|kafka_tools|migration|moves|security|storage|topics)/"
   ASIO)

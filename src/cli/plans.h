@@ -11,6 +11,9 @@
 #include <variant>
 #include <vector>
 
+#include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/reset.h>
+#include <moldau/client/admin/transaction_client.h>
 #include <moldau/client/start_position.h>
 #include <moldau/protocol/compression.h>
 #include <moldau/raft/types.h>
@@ -24,8 +27,6 @@
 namespace moldau::cli {
 
 enum class OutputFormat { table, json, kafka };  ///< kafka: the text of Apache Kafka's tools
-
-using KeyValues = std::vector<std::pair<std::string, std::string>>;
 
 /// A point in time as the user gave it.
 struct Moment {
@@ -88,12 +89,6 @@ struct TopicDelete {
 };
 
 /// What a configuration belongs to.
-struct ConfigEntity {
-    enum class Kind : std::int8_t { topic = 2, broker = 4, logger = 8, group = 32 };
-    Kind kind = Kind::topic;
-    std::string name;  ///< of a topic or group, or a node's id; empty: the defaults of all brokers
-};
-
 struct ConfigDescribe {
     ConfigEntity entity;
     bool all = false;               ///< defaults too
@@ -203,13 +198,6 @@ struct GroupDescribe {
 };
 
 /// Where the offsets of a group are to be.
-struct ResetTarget {
-    enum class Kind { earliest, latest, current, offset, shift, time, ago, file };
-    Kind kind = Kind::latest;
-    std::int64_t value = 0;  ///< an offset, a distance, ms since 1970, or ms before now
-    friend bool operator==(const ResetTarget&, const ResetTarget&) = default;
-};
-
 struct GroupReset {
     std::vector<std::string> groups;
     bool all_groups = false;              ///< instead of `groups`
@@ -228,13 +216,6 @@ struct GroupDelete {
 struct GroupDeleteOffsets {
     std::string group;
     std::vector<TopicPartitions> topics;
-};
-
-struct TransactionList {
-    std::vector<std::string> states;            ///< none: all, as brokers name them
-    std::vector<std::int64_t> producer_ids;     ///< none: all
-    std::optional<runtime::Duration> open_for;  ///< only transactions that are open for longer
-    std::optional<std::string> pattern;         ///< of the id; the brokers match it
 };
 
 struct TransactionDescribe {

@@ -1,5 +1,31 @@
 moldau_module(client
   SOURCES
+    admin/acls.cpp
+    admin/brokers.cpp
+    admin/cluster_layout.cpp
+    admin/configs.cpp
+    admin/delete_records.cpp
+    admin/disks.cpp
+    admin/group_progress.cpp
+    admin/hanging.cpp
+    admin/lag.cpp
+    admin/log_offsets.cpp
+    admin/move_requests.cpp
+    admin/partition_producers.cpp
+    admin/problems.cpp
+    admin/quorum.cpp
+    admin/replication.cpp
+    admin/reset.cpp
+    admin/saved_tails.cpp
+    admin/stuck_moves.cpp
+    admin/survey.cpp
+    admin/throttle.cpp
+    admin/topics.cpp
+    admin/transaction_client.cpp
+    admin/users.cpp
+    balance/check_moves.cpp
+    balance/layout.cpp
+    balance/planner.cpp
     coordinators.cpp
     failure.cpp
     features.cpp
@@ -20,6 +46,6 @@ moldau_module(client
     records/transactional_id.cpp
     session.cpp
     time_span.cpp
-  USES moldau::protocol moldau::runtime moldau::net
-  COLD ^groups/
+  USES moldau::protocol moldau::runtime moldau::net moldau::metadata moldau::raft moldau::storage
+  COLD "^(admin|groups)/"
   ASIO)

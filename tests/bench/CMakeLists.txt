@@ -7,6 +7,5 @@ add_library(slow_sync MODULE slow_sync.cpp)
 target_link_libraries(slow_sync PRIVATE moldau_options)
 
 add_executable(moldau_bench_planner planner.cpp)
-target_include_directories(moldau_bench_planner PRIVATE "${CMAKE_SOURCE_DIR}/src/cli")
-target_link_libraries(moldau_bench_planner PRIVATE moldau::cli)
+target_link_libraries(moldau_bench_planner PRIVATE moldau::client)
 moldau_precompiled(moldau_bench_planner OFF)

@@ -1,9 +1,9 @@
 // Times the planner: moldau_bench_planner [partitions]. Forty of fifty brokers hold partitions of very uneven sizes.
 
-#include "balance/planner.h"
-
 #include <chrono>
 #include <random>
+
+#include <moldau/client/admin/planner.h>
 
 using namespace moldau;
 using namespace moldau::cli;

@@ -1,7 +1,7 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/brokers.h>
 #include <moldau/protocol/messages/add_raft_voter.h>
 
-#include "cluster/brokers.h"
 #include "commands/commands.h"
 
 namespace moldau::cli {

@@ -1,8 +1,8 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/brokers.h>
+#include <moldau/client/admin/quorum.h>
 #include <moldau/runtime/endpoint_text.h>
 
-#include "cluster/brokers.h"
-#include "cluster/quorum.h"
 #include "commands/commands.h"
 #include "output/table.h"
 

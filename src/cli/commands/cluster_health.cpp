@@ -1,8 +1,8 @@
 #include <utility>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/survey.h>
 
-#include "cluster/survey.h"
 #include "commands/commands.h"
 
 namespace moldau::cli {

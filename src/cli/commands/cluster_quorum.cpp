@@ -1,4 +1,5 @@
-#include "cluster/quorum.h"
+#include <moldau/client/admin/quorum.h>
+
 #include "commands/commands.h"
 #include "output/table.h"
 

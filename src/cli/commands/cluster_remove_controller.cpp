@@ -1,9 +1,9 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/brokers.h>
+#include <moldau/client/admin/quorum.h>
 #include <moldau/protocol/messages/remove_raft_voter.h>
 #include <moldau/protocol/messages/unregister_controller.h>
 
-#include "cluster/brokers.h"
-#include "cluster/quorum.h"
 #include "commands/commands.h"
 
 namespace moldau::cli {

@@ -1,8 +1,8 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/brokers.h>
 
-#include "cluster/brokers.h"
 #include "commands/commands.h"
 
 namespace moldau::cli {

@@ -79,9 +79,6 @@ CommandTask produce(const Context& context, const Produce& asked);
 CommandTask consume(const Context& context, const Consume& asked);
 CommandTask perf(const Context& context, const Perf& asked);
 
-/// Waits a few seconds at most until the bootstrap broker knows the topics.
-runtime::Task<void> wait_until_known(Session& session, std::vector<std::string> names);
-
 /// A sequence of numbers, or of ids, with commas between.
 template <class Range>
 std::string joined(const Range& range) {

@@ -1,7 +1,8 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/config/config_def.h>
 
-#include "commands/configs.h"
+#include "commands/commands.h"
 #include "kafka_tools/kafka_text.h"
 
 namespace moldau::cli {

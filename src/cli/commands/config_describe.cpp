@@ -1,9 +1,10 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/config/config_def.h>
 
-#include "commands/configs.h"
+#include "commands/commands.h"
 #include "kafka_tools/kafka_text.h"
 #include "output/table.h"
 

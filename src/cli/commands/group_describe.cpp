@@ -1,12 +1,13 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/group_progress.h>
+#include <moldau/client/admin/lag.h>
+#include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
 #include <moldau/runtime/endpoint_text.h>
 
 #include "commands/commands.h"
-#include "groups/lag.h"
-#include "groups/log_offsets.h"
 #include "kafka_tools/kafka_text.h"
 #include "output/table.h"
 
@@ -218,51 +219,12 @@ std::string tables_of(const std::vector<Described>& all, const GroupDescribe& as
     return text;
 }
 
-Task<Outcome<std::vector<LagRow>>> find_rows(Session& session, GroupClient& groups, const GroupInfo& group) {
-    ShareOffsets of_shares;
-    if (group.type == "share") {
-        CLI_CO_TRY(found, co_await groups.share_offsets(group.id));
-        of_shares = std::move(found);
-    }
-    CLI_CO_TRY(committed, co_await groups.committed(group.id));
-    committed.merge(of_shares.starts);
-    TopicPartitionSet partitions;
-    for (const auto& [partition, offset] : committed) partitions.insert(partition);
-    for (const MemberInfo& member : group.members)
-        partitions.insert(member.partitions.begin(), member.partitions.end());
-    PartitionOffsets ends;
-    if (!partitions.empty()) {
-        CLI_CO_CHECK(co_await refresh_topics_of(session, partitions));
-        std::erase_if(partitions, [&](const TopicPartition& partition) { return !is_there(session, partition); });
-        CLI_CO_TRY(found, co_await log_offsets(session, partitions, latest_offset, groups.outage()));
-        ends = std::move(found);
-    }
-    std::vector<LagRow> rows = lag_rows(group, committed, ends);
-    for (LagRow& row : rows)
-        if (const auto lag = of_shares.lags.find(row.partition); lag != of_shares.lags.end())
-            row.share_lag = lag->second;
-    co_return rows;
-}
-
-/// A task of a streams group has no partition in an input that is narrower than its subtopology.
-Task<Outcome<>> drop_absent_partitions(Session& session, GroupInfo& group) {
-    TopicPartitionSet partitions;
-    for (const MemberInfo& member : group.members)
-        partitions.insert(member.partitions.begin(), member.partitions.end());
-    if (partitions.empty()) co_return Outcome<>();
-    CLI_CO_CHECK(co_await refresh_topics_of(session, partitions));
-    for (MemberInfo& member : group.members)
-        std::erase_if(member.partitions,
-                      [&](const TopicPartition& partition) { return !is_there(session, partition); });
-    co_return Outcome<>();
-}
-
 Task<Outcome<Described>> describe_one(Session& session, GroupClient& groups, std::string id, View view) {
     CLI_CO_TRY(group, co_await groups.describe(std::move(id)));
     if (group.type == "streams") CLI_CO_CHECK(co_await drop_absent_partitions(session, group));
     Described described{std::move(group), coordinator_text(session, group.coordinator), {}};
     if (view != View::offsets) co_return described;
-    CLI_CO_TRY(rows, co_await find_rows(session, groups, described.group));
+    CLI_CO_TRY(rows, co_await fetch_lag_rows(session, groups, described.group));
     described.rows = std::move(rows);
     co_return described;
 }

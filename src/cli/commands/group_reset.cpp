@@ -1,12 +1,13 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/group_progress.h>
+#include <moldau/client/admin/log_offsets.h>
+#include <moldau/client/admin/reset.h>
 #include <moldau/client/group_client.h>
 #include <moldau/client/offsets.h>
 
 #include "commands/commands.h"
 #include "commands/moments.h"
-#include "groups/log_offsets.h"
 #include "groups/offset_file.h"
-#include "groups/reset.h"
 #include "kafka_tools/kafka_text.h"
 #include "output/table.h"
 
@@ -115,30 +116,12 @@ Task<Outcome<std::vector<ResetStep>>> find_steps(const Context& context, GroupCl
                                                  const GroupPlan& plan, std::optional<Timestamp> time) {
     Session& session = context.session;
     const PartitionOffsets& in_file = plan.in_file;
-    CLI_CO_TRY(committed, co_await groups.committed(plan.group));
-    if (plan.is_share_group) {
-        CLI_CO_TRY(of_shares, co_await groups.share_offsets(plan.group));
-        committed = std::move(of_shares.starts);
-    }
+    CLI_CO_TRY(committed, co_await fetch_group_offsets(groups, plan.group, plan.is_share_group));
     const PartitionOffsets& known = asked.target.kind == Kind::file ? in_file : committed;
     CLI_CO_TRY(partitions, co_await partitions_to_reset(context, asked, asked.topics.empty() ? known : in_file));
-    CLI_CO_TRY(starts, co_await log_offsets(session, partitions, earliest_offset, groups.outage()));
-    CLI_CO_TRY(ends, co_await log_offsets(session, partitions, latest_offset, groups.outage()));
-    PartitionOffsets at_time;
-    if (time) {
-        CLI_CO_TRY(found, co_await log_offsets(session, partitions, *time, groups.outage()));
-        at_time = std::move(found);
-    }
-    std::vector<ResetInput> inputs;
-    for (const TopicPartition& partition : partitions) {
-        ResetInput& input = inputs.emplace_back();
-        input.partition = partition;
-        if (const auto found = committed.find(partition); found != committed.end()) input.committed = found->second;
-        input.log_start = starts[partition];
-        input.log_end = ends[partition];
-        if (const auto found = at_time.find(partition); found != at_time.end()) input.at_time = found->second;
-        if (const auto found = in_file.find(partition); found != in_file.end()) input.in_file = found->second;
-    }
+    CLI_CO_TRY(inputs, co_await fetch_reset_inputs(session, partitions, committed, time, groups.outage()));
+    for (ResetInput& input : inputs)
+        if (const auto found = in_file.find(input.partition); found != in_file.end()) input.in_file = found->second;
     co_return plan_reset(asked.target, inputs);
 }
 
@@ -146,16 +129,9 @@ Task<Outcome<std::vector<ResetStep>>> find_steps(const Context& context, GroupCl
 Task<Outcome<ExitCode>> apply(const Context& context, GroupClient& groups, GroupPlan& plan) {
     PartitionOffsets offsets;
     for (const ResetStep& step : plan.steps) offsets[step.partition] = step.offset;
-    auto change =
-        plan.is_share_group ? groups.alter_share_offsets(plan.group, offsets) : groups.commit(plan.group, {}, offsets);
-    CLI_CO_TRY(errors, co_await std::move(change));
+    CLI_CO_TRY(errors, co_await set_group_offsets(groups, plan.group, plan.is_share_group, offsets));
     ExitCode code = ExitCode::ok;
     for (const auto& [partition, error] : errors) {
-        if (error == ErrorCode::unknown_member_id || error == ErrorCode::rebalance_in_progress ||
-            error == ErrorCode::illegal_generation)
-            co_return failed(ExitCode::failed, fmt::format("group '{}' has got members meanwhile, and nothing was "
-                                                           "reset: stop its members first",
-                                                           plan.group));
         if (error != ErrorCode::none) code = first_failure(code, context.report(failure_of(error, to_text(partition))));
     }
     std::erase_if(plan.steps, [&](const ResetStep& step) {

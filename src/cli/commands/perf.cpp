@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/topics.h>
 #include <moldau/client/consumer.h>
 #include <moldau/client/offsets.h>
 #include <moldau/client/producer.h>

@@ -1,42 +1,26 @@
 #include <moldau/base/json.h>
-#include <moldau/protocol/messages/create_partitions.h>
+#include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/topics.h>
 
-#include "commands/configs.h"
+#include "commands/commands.h"
 #include "topics/selection.h"
 #include "topics/topic_pattern.h"
 
 namespace moldau::cli {
 
-using protocol::ErrorCode;
-
 namespace {
-
-runtime::Task<Outcome<>> add_partitions(Session& session, const TopicAlter& asked, std::string name, bool dry_run) {
-    protocol::CreatePartitionsRequest request;
-    request.timeout_ms = 30'000;
-    request.validate_only = dry_run;
-    auto& topic = request.topics.emplace_back();
-    topic.name = protocol::Text::borrow(name);
-    topic.count = *asked.partitions;
-    topic.assignments.reset();
-    CLI_CO_TRY(answer, co_await session.call(request));
-    for (const auto& result : answer->results)
-        if (result.error_code != ErrorCode::none)
-            co_return std::unexpected(
-                failure_of(result.error_code, fmt::format("topic '{}'", name), result.error_message));
-    co_return Outcome<>();
-}
 
 /// All changes to one topic, or none.
 runtime::Task<Outcome<>> alter_one(Session& session, const TopicAlter& asked, std::string name) {
     const bool changes_settings = !asked.add.empty() || !asked.remove.empty();
     // What is refused then leaves the settings as they are.
-    if (changes_settings && asked.partitions) CLI_CO_CHECK(co_await add_partitions(session, asked, name, true));
+    if (changes_settings && asked.partitions)
+        CLI_CO_CHECK(co_await add_partitions(session, name, *asked.partitions, true));
     if (changes_settings)
         CLI_CO_CHECK(co_await change_configs(session, {ConfigEntity::Kind::topic, name}, asked.add, asked.remove,
                                              asked.dry_run));
     if (!asked.partitions) co_return Outcome<>();
-    Outcome<> added = co_await add_partitions(session, asked, name, asked.dry_run);
+    Outcome<> added = co_await add_partitions(session, name, *asked.partitions, asked.dry_run);
     if (!added && changes_settings && !asked.dry_run)
         added.error().message += "; its settings are altered, its partitions are not";
     co_return added;

@@ -1,4 +1,5 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/topics.h>
 #include <moldau/protocol/messages/create_topics.h>
 
 #include "commands/commands.h"
@@ -33,21 +34,6 @@ protocol::CreateTopicsRequest request_of(const TopicCreate& asked) {
 }
 
 }  // namespace
-
-// A broker answers before it has heard of the topics itself; what the user does next should find them.
-runtime::Task<void> wait_until_known(Session& session, std::vector<std::string> names) {
-    runtime::Shard& shard = session.shard();
-    const runtime::TimePoint deadline = runtime::after(shard.now(), std::chrono::seconds(5));
-    while (shard.now() < deadline) {
-        const Outcome<> known = co_await session.refresh(names);
-        if (known && std::ranges::all_of(names, [&](const std::string& name) {
-                const TopicInfo* topic = session.topic(name);
-                return topic != nullptr && topic->error == ErrorCode::none;
-            }))
-            co_return;
-        co_await runtime::sleep_until(shard, runtime::after(shard.now(), std::chrono::milliseconds(10)));
-    }
-}
 
 CommandTask topic_create(const Context& context, const TopicCreate& asked) {
     const protocol::CreateTopicsRequest request = request_of(asked);

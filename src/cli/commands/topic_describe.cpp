@@ -1,9 +1,10 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/replication.h>
 
-#include "commands/configs.h"
+#include "commands/commands.h"
 #include "kafka_tools/kafka_text.h"
 #include "output/table.h"
-#include "topics/replication.h"
 #include "topics/selection.h"
 
 namespace moldau::cli {

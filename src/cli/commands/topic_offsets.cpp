@@ -1,9 +1,9 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
 
 #include "commands/commands.h"
 #include "commands/moments.h"
-#include "groups/log_offsets.h"
 #include "output/table.h"
 #include "topics/selection.h"
 

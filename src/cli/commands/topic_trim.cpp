@@ -1,13 +1,13 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/delete_records.h>
+#include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
 #include <moldau/runtime/disk.h>
 
 #include "commands/commands.h"
 #include "commands/moments.h"
-#include "groups/log_offsets.h"
 #include "groups/offset_file.h"
 #include "output/table.h"
-#include "topics/delete_records.h"
 #include "topics/selection.h"
 
 namespace moldau::cli {

@@ -1,9 +1,9 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/hanging.h>
+#include <moldau/client/admin/partition_producers.h>
 
 #include "commands/commands.h"
 #include "topics/selection.h"
-#include "transactions/hanging.h"
-#include "transactions/partition_producers.h"
 
 namespace moldau::cli {
 

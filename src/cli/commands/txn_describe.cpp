@@ -1,10 +1,10 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/transaction_client.h>
 #include <moldau/client/time_span.h>
 
 #include "arguments/times.h"
 #include "commands/commands.h"
 #include "output/table.h"
-#include "transactions/transaction_client.h"
 
 namespace moldau::cli {
 

@@ -1,10 +1,10 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/partition_producers.h>
 
 #include "arguments/times.h"
 #include "commands/commands.h"
 #include "output/table.h"
 #include "topics/selection.h"
-#include "transactions/partition_producers.h"
 
 namespace moldau::cli {
 

@@ -1,13 +1,13 @@
 #include <chrono>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/hanging.h>
 #include <moldau/client/time_span.h>
 
 #include "arguments/times.h"
 #include "commands/commands.h"
 #include "output/table.h"
 #include "topics/selection.h"
-#include "transactions/hanging.h"
 
 namespace moldau::cli {
 

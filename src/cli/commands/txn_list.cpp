@@ -1,8 +1,8 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/transaction_client.h>
 
 #include "commands/commands.h"
 #include "output/table.h"
-#include "transactions/transaction_client.h"
 
 namespace moldau::cli {
 

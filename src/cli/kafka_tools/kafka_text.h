@@ -4,9 +4,11 @@
 #include <string>
 #include <vector>
 
-#include "commands/configs.h"
-#include "groups/lag.h"
-#include "groups/reset.h"
+#include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/lag.h>
+#include <moldau/client/admin/reset.h>
+
+#include "commands/commands.h"
 
 namespace moldau::cli {
 

@@ -1,11 +1,12 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/brokers.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/runtime/endpoint_text.h>
 
-#include "cluster/brokers.h"
-#include "commands/configs.h"
+#include "commands/commands.h"
 #include "migration/commands.h"
 #include "migration/findings.h"
 #include "storage/readiness.h"

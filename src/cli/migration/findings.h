@@ -7,10 +7,9 @@
 #include <vector>
 
 #include <moldau/base/properties.h>
+#include <moldau/client/admin/quorum.h>
+#include <moldau/client/admin/replication.h>
 #include <moldau/client/features.h>
-
-#include "cluster/quorum.h"
-#include "topics/replication.h"
 
 namespace moldau::cli {
 

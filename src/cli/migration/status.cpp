@@ -1,9 +1,9 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/brokers.h>
 #include <moldau/protocol/messages/describe_configs.h>
 
-#include "cluster/brokers.h"
 #include "migration/commands.h"
 #include "migration/findings.h"
 #include "output/table.h"

@@ -6,10 +6,10 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/config/directory_path.h>
 #include <moldau/protocol/messages/alter_replica_log_dirs.h>
 
-#include "commands/configs.h"
 #include "moves/commands.h"
 #include "moves/move_watch.h"
 #include "moves/mover.h"

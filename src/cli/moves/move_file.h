@@ -6,8 +6,7 @@
 #include <string_view>
 
 #include <moldau/base/result.h>
-
-#include "balance/layout.h"
+#include <moldau/client/admin/layout.h>
 
 namespace moldau::cli {
 

@@ -2,11 +2,12 @@
 
 #include <algorithm>
 
+#include <moldau/client/admin/move_requests.h>
+#include <moldau/client/admin/throttle.h>
+
 #include "moves/move_file.h"
 #include "moves/move_watch.h"
 #include "moves/plan_text.h"
-#include "moves/requests.h"
-#include "moves/throttle.h"
 
 namespace moldau::cli {
 
@@ -36,13 +37,6 @@ Task<Outcome<MoveProgress>> poll_reassignments(Session& session, const Moves& mo
     co_return progress;
 }
 
-std::vector<std::string> moved_topics(const Moves& moves) {
-    std::vector<std::string> topics;
-    for (const auto& [name, move] : moves)
-        if (topics.empty() || topics.back() != name.topic) topics.push_back(name.topic);
-    return topics;
-}
-
 const PartitionInfo* find_info(const Session& session, const TopicPartition& name) {
     const TopicInfo* topic = session.topic(name.topic);
     if (topic == nullptr) return nullptr;
@@ -54,7 +48,7 @@ const PartitionInfo* find_info(const Session& session, const TopicPartition& nam
 Task<Outcome<TopicPartitionSet>> find_diverted(Session& session, const Moves& moves) {
     const runtime::TimePoint deadline = runtime::after(session.shard().now(), std::chrono::seconds(5));
     while (true) {
-        CLI_CO_CHECK(co_await session.refresh(moved_topics(moves)));
+        CLI_CO_CHECK(co_await session.refresh(topics_of(moves)));
         TopicPartitionSet diverted;
         for (const auto& [name, move] : moves)
             if (const PartitionInfo* info = find_info(session, name); info != nullptr && info->replicas != move.to)
@@ -65,11 +59,6 @@ Task<Outcome<TopicPartitionSet>> find_diverted(Session& session, const Moves& mo
 }
 
 }  // namespace
-
-Moves with_running(Moves planned, const Moves& running) {
-    for (const auto& [name, move] : running) planned.try_emplace(name, move).first->second.from = move.from;
-    return planned;
-}
 
 void print_result(const Context& context, const std::string& line) {
     context.json() ? context.note("{}", line) : context.print(line + "\n");
@@ -128,28 +117,6 @@ Task<Outcome<>> finish_moves(const Context& context, const Moves& moves) {
     if (diverted.empty()) co_return Outcome<>();
     co_return failed(ExitCode::failed, fmt::format("{} moves were cancelled or changed meanwhile, among them {}",
                                                    diverted.size(), to_text(*diverted.begin())));
-}
-
-Task<Outcome<std::map<TopicPartition, std::int64_t>>> fetch_missing_bytes(Session& session, const Moves& running) {
-    CLI_CO_CHECK(co_await session.refresh(moved_topics(running)));
-    std::map<NodeId, TopicPartitionSet> wanted;
-    for (const auto& [name, move] : running) {
-        wanted[session.leader_of(name.topic, name.partition)].insert(name);
-        for (const NodeId id : move.added()) wanted[id].insert(name);
-    }
-    std::map<NodeId, BrokerStorage> storages;
-    for (const auto& [id, names] : wanted) {
-        if (!session.cluster().brokers.contains(id)) continue;
-        CLI_CO_TRY(storage, co_await fetch_storage(session, id, &names));
-        storages[id] = std::move(storage);
-    }
-    std::map<TopicPartition, std::int64_t> missing;
-    for (const auto& [name, move] : running) {
-        const std::int64_t size = storages[session.leader_of(name.topic, name.partition)].sizes[name];
-        for (const NodeId id : move.added())
-            missing[name] += std::max<std::int64_t>(size - storages[id].sizes[name], 0);
-    }
-    co_return missing;
 }
 
 }  // namespace moldau::cli

@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/move_requests.h>
+#include <moldau/client/admin/planner.h>
+#include <moldau/client/admin/throttle.h>
 
-#include "balance/planner.h"
 #include "moves/commands.h"
 #include "moves/move_file.h"
 #include "moves/mover.h"
-#include "moves/requests.h"
-#include "moves/throttle.h"
 #include "output/progress.h"
 #include "output/table.h"
 #include "topics/selection.h"

@@ -3,9 +3,8 @@
 
 #include <string>
 
+#include <moldau/client/admin/layout.h>
 #include <moldau/runtime/time.h>
-
-#include "balance/layout.h"
 
 namespace moldau::cli {
 

@@ -2,16 +2,16 @@
 
 #include <algorithm>
 
+#include <moldau/client/admin/brokers.h>
+#include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/move_requests.h>
+#include <moldau/client/admin/planner.h>
+#include <moldau/client/admin/quorum.h>
 #include <moldau/client/features.h>
 #include <moldau/metadata/directories.h>
 
-#include "balance/planner.h"
-#include "cluster/brokers.h"
-#include "cluster/quorum.h"
-#include "commands/configs.h"
 #include "moves/commands.h"
 #include "moves/mover.h"
-#include "moves/requests.h"
 #include "topics/selection.h"
 
 namespace moldau::cli {

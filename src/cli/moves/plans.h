@@ -8,7 +8,8 @@
 #include <variant>
 #include <vector>
 
-#include "balance/layout.h"
+#include <moldau/client/admin/layout.h>
+
 #include "topics/partition_filter.h"
 
 namespace moldau::cli {

@@ -1,12 +1,9 @@
 #include <ranges>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/acls.h>
 #include <moldau/config/config_def.h>
-#include <moldau/config/supported.h>
 #include <moldau/metadata/acl_index.h>
-#include <moldau/protocol/messages/create_acls.h>
-#include <moldau/protocol/messages/delete_acls.h>
-#include <moldau/protocol/messages/describe_acls.h>
 #include <moldau/protocol/messages/describe_configs.h>
 
 #include "../output/table.h"
@@ -19,88 +16,6 @@ using metadata::Acl;
 using metadata::AclFilter;
 using metadata::AclPattern;
 using metadata::AclPermission;
-
-Failure acl_failure(protocol::ErrorCode error, const std::optional<protocol::Text>& message) {
-    if (error != protocol::ErrorCode::security_disabled) return failure_of(error, "the ACLs", message);
-    return {ExitCode::failed,
-            fmt::format("ACLs are off; all nodes need authorizer.class.name={}", metadata::standard_authorizer)};
-}
-
-template <class Message>
-void copy_filter(const AclFilter& filter, Message& message) {
-    const auto text = [](const std::optional<std::string>& field) {
-        return field ? std::optional<protocol::Text>(*field) : std::nullopt;
-    };
-    message.resource_type_filter = static_cast<std::int8_t>(filter.resource);
-    message.resource_name_filter = text(filter.name);
-    message.pattern_type_filter = static_cast<std::int8_t>(filter.pattern);
-    message.principal_filter = text(filter.principal);
-    message.host_filter = text(filter.host);
-    message.operation = static_cast<std::int8_t>(filter.operation);
-    message.permission_type = static_cast<std::int8_t>(filter.permission);
-}
-
-runtime::Task<Outcome<std::set<Acl>>> fetch_acls(Session& session, std::vector<AclFilter> filters) {
-    std::set<Acl> acls;
-    for (const AclFilter& filter : filters) {
-        protocol::DescribeAclsRequest request;
-        copy_filter(filter, request);
-        CLI_CO_TRY(answer, co_await session.call(request));
-        if (answer->error_code != protocol::ErrorCode::none)
-            co_return std::unexpected(acl_failure(answer->error_code, answer->error_message));
-        for (const auto& resource : answer->resources)
-            for (const auto& entry : resource.acls)
-                acls.insert({static_cast<metadata::AclResource>(resource.resource_type),
-                             static_cast<AclPattern>(resource.pattern_type), resource.resource_name.str(),
-                             entry.principal.str(), entry.host.str(),
-                             static_cast<metadata::AclOperation>(entry.operation),
-                             static_cast<AclPermission>(entry.permission_type)});
-    }
-    co_return acls;
-}
-
-CommandTask add_acls(const Context& context, const std::vector<Acl>& acls) {
-    protocol::CreateAclsRequest request;
-    for (const Acl& acl : acls) {
-        auto& creation = request.creations.emplace_back();
-        metadata::copy_acl(acl, creation, creation.resource_pattern_type);
-    }
-    const auto answer = co_await context.session.call(request);
-    if (!answer) co_return context.report(answer.error());
-    std::optional<Failure> failure;
-    for (std::size_t i = 0; i < std::min(acls.size(), (*answer)->results.size()); ++i) {
-        const auto& result = (*answer)->results[i];
-        if (result.error_code == protocol::ErrorCode::none)
-            context.print(visible(fmt::format("Added: {}\n", acls[i].to_string())));
-        else
-            failure = acl_failure(result.error_code, result.error_message);
-    }
-    co_return failure ? context.report(*failure) : ExitCode::ok;
-}
-
-CommandTask remove_acls(const Context& context, const std::vector<Acl>& acls) {
-    protocol::DeleteAclsRequest request;
-    for (const Acl& acl : acls)
-        copy_filter({acl.resource, acl.pattern, acl.name, acl.principal,
-                     acl.host == "*" ? std::nullopt : std::optional(acl.host), acl.operation, acl.permission},
-                    request.filters.emplace_back());
-    const auto answer = co_await context.session.call(request);
-    if (!answer) co_return context.report(answer.error());
-    std::optional<Failure> failure;
-    bool has_removed = false;
-    for (const auto& result : (*answer)->filter_results) {
-        if (result.error_code != protocol::ErrorCode::none)
-            failure = acl_failure(result.error_code, result.error_message);
-        for (const auto& acl : result.matching_acls)
-            context.print(visible(fmt::format("Removed: {}\n", metadata::to_acl(acl, acl.pattern_type).to_string())));
-        has_removed |= !result.matching_acls.empty();
-    }
-    if (!failure && !has_removed)
-        failure = Failure{ExitCode::not_found,
-                          "there is no such ACL; 'moldau acl list' shows all. Name a prefix as it was granted, and "
-                          "remove a denial with --denials"};
-    co_return failure ? context.report(*failure) : ExitCode::ok;
-}
 
 struct AuthorizerSettings {
     std::string super_users;
@@ -163,7 +78,16 @@ CommandTask run_command(const Context& context, const AclList& asked) {
 }
 
 CommandTask run_command(const Context& context, const AclChange& asked) {
-    return asked.is_removal ? remove_acls(context, asked.acls) : add_acls(context, asked.acls);
+    std::vector<AclFilter> filters;
+    for (const Acl& acl : asked.acls) {
+        filters.push_back(exact_filter(acl));
+        if (acl.host == "*") filters.back().host.reset();
+    }
+    auto change = asked.is_removal ? remove_acls(context.session, filters) : add_acls(context.session, asked.acls);
+    const AclChanges changes = co_await std::move(change);
+    for (const Acl& acl : changes.done)
+        context.print(visible(fmt::format("{}: {}\n", asked.is_removal ? "Removed" : "Added", acl.to_string())));
+    co_return changes.failure ? context.report(*changes.failure) : ExitCode::ok;
 }
 
 CommandTask run_command(const Context& context, const AclExplain& asked) {

@@ -1,8 +1,7 @@
+#include <moldau/client/admin/lag.h>
 #include <moldau/client/consumer_protocol.h>
 #include <moldau/protocol/records/consumer_protocol_assignment.h>
 #include <moldau/protocol/writer.h>
-
-#include "groups/lag.h"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
-#include "balance/planner.h"
-
 #include <algorithm>
 #include <random>
 #include <ranges>
 
 #include <gtest/gtest.h>
+
+#include <moldau/client/admin/planner.h>
 
 namespace moldau::cli {
 namespace {

@@ -1,8 +1,8 @@
 // States of partitions as kafka-topics judges them, and the problems that `cluster health` finds.
 
-#include "cluster/problems.h"
-
 #include <gtest/gtest.h>
+
+#include <moldau/client/admin/problems.h>
 
 namespace moldau::cli {
 namespace {

@@ -1,8 +1,8 @@
-#include "groups/reset.h"
-
 #include <limits>
 
 #include <gtest/gtest.h>
+
+#include <moldau/client/admin/reset.h>
 
 namespace moldau::cli {
 namespace {

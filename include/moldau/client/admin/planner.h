@@ -1,0 +1,28 @@
+#pragma once
+// Plans moves of replicas, and checks plans. Pure and deterministic.
+
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+
+#include <moldau/base/result.h>
+#include <moldau/client/admin/layout.h>
+
+namespace moldau::cli {
+
+struct PlanGoals {
+    std::set<NodeId> leaving{};                                ///< brokers that give up all their replicas
+    std::map<std::string, std::size_t> replication_factors{};  ///< by topic
+    bool evens_replicas = false;  ///< spreads partitions over racks, and evens out the brokers' replicas and bytes
+    bool evens_leaders = false;
+};
+
+/// Returns moves that reach the goals and copy few replicas. No move takes a partition to fewer racks unless the goals
+/// require it. Errc::invalid names the obstacle.
+Result<Moves> plan_moves(const Layout& layout, const PlanGoals& goals);
+
+/// Checks that the cluster accepts the moves and can complete them. Errc::invalid names the first obstacle.
+Result<> check_moves(const Layout& layout, const Moves& moves);
+
+}  // namespace moldau::cli

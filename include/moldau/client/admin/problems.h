@@ -1,0 +1,47 @@
+#pragma once
+// What is wrong with a cluster, and what an operator can do about it. Pure.
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <moldau/client/admin/brokers.h>
+#include <moldau/client/admin/disks.h>
+#include <moldau/client/admin/hanging.h>
+#include <moldau/client/admin/quorum.h>
+#include <moldau/client/admin/replication.h>
+#include <moldau/client/admin/stuck_moves.h>
+
+namespace moldau::cli {
+
+struct Problem {
+    std::string_view kind;  ///< for programs
+    std::string message;
+    std::string remedy;
+    std::vector<NodeId> nodes{};
+    std::vector<TopicPartition> partitions{};
+};
+
+/// What the cluster tells of itself.
+struct ClusterState {
+    RegisteredBrokers brokers;
+    ClusterInfo metadata;  ///< of all topics
+    ReplicationTargets targets;
+    Outcome<Quorum> quorum;
+    std::vector<UnusableDisk> unusable_disks;
+    bool can_add_voters = false;                      ///< by kraft.version
+    bool has_topics = true;                           ///< false if only controllers could be asked
+    std::size_t configured_controllers = 0;           ///< in the longest controller.quorum.bootstrap.servers of a node
+    std::vector<runtime::Endpoint> other_clusters{};  ///< bootstrap addresses that lead to another quorum
+    std::map<NodeId, std::string> unreachable{};      ///< active brokers, with the error at their advertised address
+    StuckMoves stuck_moves{};
+    std::vector<OpenTransaction> hanging_transactions{};
+    std::map<std::string, std::string> failed_checks{};  ///< errors by subject, such as "the moves"
+    std::vector<Problem> tail_problems{};
+};
+
+/// Returns causes before their effects: disks, controllers, brokers, partitions.
+std::vector<Problem> find_problems(const ClusterState& state);
+
+}  // namespace moldau::cli

@@ -1,0 +1,89 @@
+#include <moldau/client/admin/group_progress.h>
+#include <moldau/client/admin/log_offsets.h>
+#include <moldau/client/offsets.h>
+
+namespace moldau::cli {
+
+using protocol::ErrorCode;
+using runtime::Task;
+
+Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient& groups, const GroupInfo& group) {
+    ShareOffsets of_shares;
+    if (group.type == "share") {
+        CLI_CO_TRY(found, co_await groups.share_offsets(group.id));
+        of_shares = std::move(found);
+    }
+    CLI_CO_TRY(committed, co_await groups.committed(group.id));
+    committed.merge(of_shares.starts);
+    TopicPartitionSet partitions;
+    for (const auto& [partition, offset] : committed) partitions.insert(partition);
+    for (const MemberInfo& member : group.members)
+        partitions.insert(member.partitions.begin(), member.partitions.end());
+    PartitionOffsets ends;
+    if (!partitions.empty()) {
+        CLI_CO_CHECK(co_await refresh_topics_of(session, partitions));
+        std::erase_if(partitions, [&](const TopicPartition& partition) { return !is_there(session, partition); });
+        CLI_CO_TRY(found, co_await log_offsets(session, partitions, latest_offset, groups.outage()));
+        ends = std::move(found);
+    }
+    std::vector<LagRow> rows = lag_rows(group, committed, ends);
+    for (LagRow& row : rows)
+        if (const auto lag = of_shares.lags.find(row.partition); lag != of_shares.lags.end())
+            row.share_lag = lag->second;
+    co_return rows;
+}
+
+Task<Outcome<>> drop_absent_partitions(Session& session, GroupInfo& group) {
+    TopicPartitionSet partitions;
+    for (const MemberInfo& member : group.members)
+        partitions.insert(member.partitions.begin(), member.partitions.end());
+    if (partitions.empty()) co_return Outcome<>();
+    CLI_CO_CHECK(co_await refresh_topics_of(session, partitions));
+    for (MemberInfo& member : group.members)
+        std::erase_if(member.partitions,
+                      [&](const TopicPartition& partition) { return !is_there(session, partition); });
+    co_return Outcome<>();
+}
+
+Task<Outcome<PartitionOffsets>> fetch_group_offsets(GroupClient& groups, std::string group, bool is_share_group) {
+    if (!is_share_group) co_return co_await groups.committed(std::move(group));
+    CLI_CO_TRY(offsets, co_await groups.share_offsets(std::move(group)));
+    co_return std::move(offsets.starts);
+}
+
+Task<Outcome<std::vector<ResetInput>>> fetch_reset_inputs(Session& session, const TopicPartitionSet& partitions,
+                                                          const PartitionOffsets& committed,
+                                                          std::optional<Timestamp> time, Outage& outage) {
+    CLI_CO_TRY(starts, co_await log_offsets(session, partitions, earliest_offset, outage));
+    CLI_CO_TRY(ends, co_await log_offsets(session, partitions, latest_offset, outage));
+    PartitionOffsets at_time;
+    if (time) {
+        CLI_CO_TRY(found, co_await log_offsets(session, partitions, *time, outage));
+        at_time = std::move(found);
+    }
+    std::vector<ResetInput> inputs;
+    for (const TopicPartition& partition : partitions) {
+        ResetInput& input = inputs.emplace_back();
+        input.partition = partition;
+        if (const auto found = committed.find(partition); found != committed.end()) input.committed = found->second;
+        input.log_start = starts[partition];
+        input.log_end = ends[partition];
+        if (const auto found = at_time.find(partition); found != at_time.end()) input.at_time = found->second;
+    }
+    co_return inputs;
+}
+
+Task<Outcome<PartitionErrors>> set_group_offsets(GroupClient& groups, std::string group, bool is_share_group,
+                                                 PartitionOffsets offsets) {
+    auto change = is_share_group ? groups.alter_share_offsets(group, offsets) : groups.commit(group, {}, offsets);
+    CLI_CO_TRY(errors, co_await std::move(change));
+    for (const auto& [partition, error] : errors)
+        if (error == ErrorCode::unknown_member_id || error == ErrorCode::rebalance_in_progress ||
+            error == ErrorCode::illegal_generation)
+            co_return failed(ExitCode::failed, fmt::format("group '{}' has got members meanwhile, and nothing was "
+                                                           "reset: stop its members first",
+                                                           group));
+    co_return errors;
+}
+
+}  // namespace moldau::cli

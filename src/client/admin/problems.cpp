@@ -1,0 +1,361 @@
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <moldau/client/admin/problems.h>
+#include <moldau/runtime/endpoint_text.h>
+
+namespace moldau::cli {
+
+namespace {
+
+using Nodes = std::set<NodeId>;
+
+constexpr std::string_view standalone_advice =
+    "Each node that was formatted with --standalone is a cluster of its own. Keep one; save the records of the others, "
+    "format them again with --no-initial-controllers, and add them.";
+
+/// "1 partition has", "3 partitions have"
+std::string count_of(const std::vector<TopicPartition>& partitions) {
+    return fmt::format("{} partition{}", partitions.size(), partitions.size() == 1 ? " has" : "s have");
+}
+
+/// "broker 3", "brokers 3, 5"
+std::string named(std::string_view role, const Nodes& nodes) {
+    return fmt::format("{}{} {}", role, nodes.size() == 1 ? "" : "s", fmt::join(nodes, ", "));
+}
+
+/// Returns how many voters have to fail to leave no majority: "2 of its 3 voters".
+std::string fatal_loss(std::size_t voters) {
+    return voters == 1 ? "its only voter" : fmt::format("{} of its {} voters", (voters + 1) / 2, voters);
+}
+
+std::string capitalised(std::string text) {
+    if (!text.empty() && text.front() >= 'a' && text.front() <= 'z')
+        text.front() = static_cast<char>(text.front() - 'a' + 'A');
+    return text;
+}
+
+std::vector<NodeId> list_of(const Nodes& nodes) {
+    return {nodes.begin(), nodes.end()};
+}
+
+/// Partitions that share a problem, with the brokers that the remedy is about.
+struct Affected {
+    std::vector<TopicPartition> partitions;
+    Nodes brokers;
+};
+
+class Search {
+ public:
+    explicit Search(const ClusterState& state) : state_(state) {}
+
+    std::vector<Problem> run() && {
+        check_disks();
+        problems_.insert(problems_.end(), state_.tail_problems.begin(), state_.tail_problems.end());
+        check_controllers();
+        check_addresses();
+        check_brokers();
+        check_partitions();
+        check_internal_topic("__consumer_offsets", "offsets-unreplicated",
+                             "the offsets that consumer groups have committed", "groups");
+        check_internal_topic("__transaction_state", "transactions-unreplicated", "the state of transactions",
+                             "transactions");
+        check_moves();
+        check_transactions();
+        report_failed_checks();
+        return std::move(problems_);
+    }
+
+ private:
+    bool is_active(NodeId broker) const { return state_.metadata.brokers.contains(broker); }
+
+    void check_disks() {
+        for (const UnusableDisk& disk : state_.unusable_disks) {
+            if (disk.has_failed) {
+                problems_.push_back(
+                    {.kind = "disk-failed",
+                     .message = fmt::format("The log directory {} of broker {} has failed. Its replicas are offline.",
+                                            disk.directory, disk.broker),
+                     .remedy = "Stop the broker. Replace the disk and run 'moldau storage format --ignore-formatted', "
+                               "or take the directory out of log.dirs. After the start, the leaders refill it.",
+                     .nodes = {disk.broker}});
+                continue;
+            }
+            problems_.push_back(
+                {.kind = "disk-full",
+                 .message = fmt::format("The disk of broker {} is full: {} bytes are free in {}. Clients "
+                                        "cannot write there.",
+                                        disk.broker, disk.free_bytes, disk.directory),
+                 .remedy = "Delete old records: 'moldau topic sizes' shows the largest topics, and 'moldau topic trim "
+                           "TOPIC --to-time 7d --execute' works without an active controller, too.",
+                 .nodes = {disk.broker}});
+        }
+    }
+
+    void check_controllers() {
+        if (!state_.quorum) {
+            problems_.push_back(
+                {.kind = "no-active-controller",
+                 .message = fmt::format("There is no active controller, so nothing can be created or changed, and no "
+                                        "partition gets a new leader: {}",
+                                        state_.quorum.error().message),
+                 .remedy = "Start controllers until a majority of them runs. Their logs name those that they do not "
+                           "reach, and a disk without room for metadata. A controller with a new or restored volume "
+                           "waits for all others; if most have one, see 'moldau storage skip-recovery --help'."});
+            return;
+        }
+        constexpr std::int64_t long_behind_ms = 10'000;
+        Nodes silent;
+        Nodes behind;
+        Nodes observing;
+        std::size_t voters = 0;
+        for (const QuorumReplica& replica : state_.quorum->replicas) {
+            if (!replica.is_voter()) {
+                const bool was_formatted_anew = state_.quorum->find(replica.node)->is_voter();
+                if (replica.is_controller() && !replica.is_silent() && !was_formatted_anew)
+                    observing.insert(replica.node);
+                continue;
+            }
+            ++voters;
+            if (replica.node == state_.quorum->leader) continue;
+            if (replica.is_silent()) {
+                silent.insert(replica.node);
+            } else if (replica.lag > 0 && replica.caught_up_age_ms.value_or(long_behind_ms) >= long_behind_ms) {
+                behind.insert(replica.node);
+            }
+        }
+        if (!silent.empty())
+            problems_.push_back(
+                {.kind = "controller-silent",
+                 .message = fmt::format("{} of {} controllers are left: the active one hears nothing from {}.",
+                                        voters - silent.size(), voters, named("controller", silent)),
+                 .remedy = "Start the node again, or read its log. If it is lost or has a new directory id, replace "
+                           "it: 'moldau cluster quorum "
+                           "remove-controller', then 'add-controller'.",
+                 .nodes = list_of(silent)});
+        if (!behind.empty())
+            problems_.push_back({.kind = "controller-behind",
+                                 .message = fmt::format("More than {} s behind the active controller: {}.",
+                                                        long_behind_ms / 1000, named("controller", behind)),
+                                 .remedy = "If 'moldau cluster quorum' shows that the lag does not shrink, check disk "
+                                           "and network there.",
+                                 .nodes = list_of(behind)});
+        if (!observing.empty() && state_.can_add_voters) {
+            problems_.push_back(
+                {.kind = "controller-not-voter",
+                 .message = fmt::format("Running, but not a voter: {}. The cluster stops if it loses {}.",
+                                        named("controller", observing), fatal_loss(voters)),
+                 .remedy = "Run 'moldau cluster quorum add-controller --config server.properties' on that node.",
+                 .nodes = list_of(observing)});
+        } else {
+            check_voter_count(voters);
+        }
+    }
+
+    void check_voter_count(std::size_t voters) {
+        if (voters == 2)
+            problems_.push_back(
+                {.kind = "two-voters",
+                 .message = "The quorum has two voters and needs both. The cluster stops if it loses either.",
+                 .remedy = fmt::format(
+                     "Add a third controller with 'moldau cluster quorum add-controller'{}.",
+                     state_.can_add_voters ? "" : ", after 'moldau cluster features upgrade kraft.version=1'")});
+        if (voters == 1 && state_.configured_controllers > 1)
+            problems_.push_back(
+                {.kind = "single-voter",
+                 .message = fmt::format(
+                     "Controller {} is the only voter, but controller.quorum.bootstrap.servers names {} controllers.",
+                     state_.quorum->leader, state_.configured_controllers),
+                 .remedy =
+                     fmt::format("Start and add the others, or remove them from the setting. {}", standalone_advice),
+                 .nodes = {state_.quorum->leader}});
+    }
+
+    void check_addresses() {
+        for (const runtime::Endpoint& address : state_.other_clusters)
+            problems_.push_back(
+                {.kind = "separate-cluster",
+                 .message = fmt::format("The node at {} belongs to another quorum.", runtime::to_text(address)),
+                 .remedy = fmt::format("Check the addresses in --bootstrap. {}", standalone_advice)});
+        for (const auto& [broker, error] : state_.unreachable)
+            problems_.push_back(
+                {.kind = "broker-unreachable",
+                 .message = fmt::format("Broker {} cannot be reached at its advertised address {}: {}.", broker,
+                                        runtime::to_text(state_.brokers.by_id.at(broker).endpoint), error),
+                 .remedy = "If it runs, correct its advertised.listeners, or check name resolution and firewalls.",
+                 .nodes = {broker}});
+    }
+
+    void check_brokers() {
+        if (state_.brokers.by_id.empty())
+            problems_.push_back({.kind = "no-brokers",
+                                 .message = "The node that was asked lists no brokers.",
+                                 .remedy = "Start the brokers. If they run, name one in --bootstrap: a controller "
+                                           "without a quorum may not know them, and Apache Kafka's never list them."});
+        Nodes fenced;
+        for (const auto& [id, broker] : state_.brokers.by_id)
+            if (broker.is_fenced) fenced.insert(id);
+        if (!fenced.empty())
+            problems_.push_back(
+                {.kind = "broker-fenced",
+                 .message = fmt::format("Fenced: {}. A fenced broker has stopped, or does not reach the controllers.",
+                                        named("broker", fenced)),
+                 .remedy = "Start the node again, or read its log. If it is lost, start a new node with its id, or run "
+                           "'moldau cluster decommission'.",
+                 .nodes = list_of(fenced)});
+        Affected missing;
+        Affected without_files;
+        for_each_partition([&](const TopicPartition& name, const PartitionInfo& partition) {
+            for (const NodeId replica : partition.replicas)
+                if (!state_.brokers.by_id.contains(replica) && !is_active(replica)) add(missing, name, {replica});
+            for (const NodeId replica : partition.offline)
+                if (is_active(replica)) add(without_files, name, {replica});
+        });
+        report(missing, "broker-missing",
+               fmt::format("{} replicas on {}, which the cluster does not know.", count_of(missing.partitions),
+                           named("broker", missing.brokers)),
+               "Start it, or move these replicas to other brokers with 'moldau cluster decommission'.");
+        report(without_files, "replica-offline",
+               fmt::format("{} files that {} cannot use.", count_of(without_files.partitions),
+                           named("broker", without_files.brokers)),
+               "The log of the broker names file and cause.");
+    }
+
+    void check_partitions() {
+        Affected leaderless;
+        Affected under_min_isr;
+        Affected under_replicated;
+        for_each_partition([&](const TopicPartition& name, const PartitionInfo& partition) {
+            const ReplicationState state = replication_state(state_.metadata, state_.targets, name, partition);
+            Nodes behind(partition.replicas.begin(), partition.replicas.end());
+            for (const NodeId replica : partition.isr) behind.erase(replica);
+            if (state.is_unavailable) {
+                // Only these can lead without a loss of records.
+                const Nodes in_sync(partition.isr.begin(), partition.isr.end());
+                add(leaderless, name, in_sync.empty() ? behind : in_sync);
+            } else if (state.is_under_replicated) {
+                add(state.is_under_min_isr ? under_min_isr : under_replicated, name, behind);
+            }
+        });
+        report(leaderless, "partition-offline",
+               fmt::format("{} no leader and can be neither written nor read.", count_of(leaderless.partitions)),
+               advice_on_leaderless(leaderless.brokers));
+        report(under_min_isr, "partition-under-min-isr",
+               fmt::format("{} fewer replicas in sync than min.insync.replicas, so records with acks=all are refused.",
+                           count_of(under_min_isr.partitions)),
+               advice_on_lagging(under_min_isr.brokers));
+        report(under_replicated, "partition-under-replicated",
+               fmt::format("{} replicas that are not in sync.", count_of(under_replicated.partitions)),
+               advice_on_lagging(under_replicated.brokers));
+    }
+
+    /// The topic keeps the replicas that it got at its first use, perhaps on a single node.
+    void check_internal_topic(std::string_view topic, std::string_view kind, std::string_view content,
+                              std::string_view users) {
+        constexpr std::size_t usual_replicas = 3;
+        if (state_.brokers.by_id.size() < usual_replicas) return;
+        Affected unreplicated;
+        for_each_partition([&](const TopicPartition& name, const PartitionInfo& partition) {
+            if (name.topic == topic && partition.replicas.size() == 1)
+                add(unreplicated, name, {partition.replicas.front()});
+        });
+        report(unreplicated, kind,
+               fmt::format("{} a single copy of {}. If {} fails, {} stop.", count_of(unreplicated.partitions), content,
+                           (unreplicated.brokers.size() > 1 ? "one of " : "") + named("broker", unreplicated.brokers),
+                           users),
+               "Give them more replicas with 'moldau cluster balance --replication-factor 3'.");
+    }
+
+    void check_moves() {
+        for (const auto& [broker, partitions] : state_.stuck_moves) {
+            const Affected moves{{partitions.begin(), partitions.end()}, {broker}};
+            report(moves, "move-stuck",
+                   fmt::format("{} a move to broker {}, which {}.", count_of(moves.partitions), broker,
+                               is_active(broker) ? "copies nothing" : "does not run"),
+                   fmt::format("{}, or cancel the move with 'moldau partition cancel'.",
+                               is_active(broker) ? "Read the broker's log, raise the throttle" : "Start the broker"));
+        }
+    }
+
+    void check_transactions() {
+        if (state_.hanging_transactions.empty()) return;
+        Affected hanging;
+        for (const OpenTransaction& each : state_.hanging_transactions) add(hanging, each.partition, {});
+        const auto& [partition, producer] = state_.hanging_transactions.front();
+        report(
+            hanging, "transaction-hanging",
+            fmt::format("{} an open transaction that no coordinator will end. Readers of committed records stop there.",
+                        count_of(hanging.partitions)),
+            fmt::format("'moldau txn abort {} --partition {} --start-offset {}' ends the first of them.",
+                        partition.topic, partition.partition, producer.transaction_start.value_or(no_offset)));
+    }
+
+    void report_failed_checks() {
+        for (const auto& [subject, error] : state_.failed_checks)
+            problems_.push_back({.kind = "check-failed",
+                                 .message = fmt::format("Could not check {}: {}", subject, error),
+                                 .remedy = "Run the command again. If the error stays, read the logs of the brokers."});
+    }
+
+    Nodes stopped_of(const Nodes& brokers) const {
+        Nodes stopped;
+        for (const NodeId broker : brokers)
+            if (!is_active(broker)) stopped.insert(broker);
+        return stopped;
+    }
+
+    std::string advice_on_leaderless(const Nodes& brokers) const {
+        const Nodes stopped = stopped_of(brokers);
+        if (stopped.empty())
+            return fmt::format(
+                "Running, but without the latest data: {}. Check that log.dirs names all its directories. Otherwise "
+                "restore it from a copy, or delete the topic. If other "
+                "replicas exist, unclean.leader.election.enable=true lets one lead, without the records that it lacks.",
+                named("broker", brokers));
+        return fmt::format(
+            "Start {}, where the data is whole. As a last resort, unclean.leader.election.enable=true lets "
+            "other replicas lead, and the records that they lack are lost.",
+            named("broker", stopped));
+    }
+
+    std::string advice_on_lagging(const Nodes& brokers) const {
+        const Nodes stopped = stopped_of(brokers);
+        if (!stopped.empty()) return fmt::format("Start {}; the replicas then catch up.", named("broker", stopped));
+        return fmt::format("{} should catch up alone. If not, check disk, network and log there.",
+                           capitalised(named("broker", brokers)));
+    }
+
+    template <class Visit>
+    void for_each_partition(Visit visit) const {
+        for (const auto& [topic, info] : state_.metadata.topics)
+            for (const auto& [index, partition] : info.partitions) visit(TopicPartition{topic, index}, partition);
+    }
+
+    static void add(Affected& affected, const TopicPartition& name, const Nodes& brokers) {
+        if (affected.partitions.empty() || affected.partitions.back() != name) affected.partitions.push_back(name);
+        affected.brokers.insert(brokers.begin(), brokers.end());
+    }
+
+    void report(const Affected& affected, std::string_view kind, std::string message, std::string remedy) {
+        if (affected.partitions.empty()) return;
+        problems_.push_back({.kind = kind,
+                             .message = std::move(message),
+                             .remedy = std::move(remedy),
+                             .nodes = list_of(affected.brokers),
+                             .partitions = affected.partitions});
+    }
+
+    const ClusterState& state_;
+    std::vector<Problem> problems_;
+};
+
+}  // namespace
+
+std::vector<Problem> find_problems(const ClusterState& state) {
+    return Search(state).run();
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,97 @@
+#include <algorithm>
+
+#include <moldau/base/number.h>
+#include <moldau/client/admin/replication.h>
+#include <moldau/protocol/messages/describe_configs.h>
+#include <moldau/protocol/messages/list_partition_reassignments.h>
+
+namespace moldau::cli {
+
+using protocol::ErrorCode;
+using protocol::Text;
+using runtime::Task;
+
+namespace {
+
+constexpr const char* min_isr_key = "min.insync.replicas";
+
+Task<Outcome<>> fetch_min_insync_replicas(Session& session, std::vector<std::string> topics,
+                                          ReplicationTargets& targets) {
+    constexpr std::int8_t topic_type = 2;
+    protocol::DescribeConfigsRequest request;
+    for (const std::string& topic : topics) {
+        auto& resource = request.resources.emplace_back();
+        resource.resource_type = topic_type;
+        resource.resource_name = Text::borrow(topic);
+        resource.configuration_keys.emplace().push_back(Text::borrow(min_isr_key));
+    }
+    if (topics.empty()) co_return Outcome<>();
+    CLI_CO_TRY(answer, co_await session.call(request));
+    for (const auto& result : answer->results) {
+        const std::string topic = result.resource_name.str();
+        if (result.error_code == ErrorCode::unknown_topic_or_partition) continue;  // deleted since it was listed
+        if (result.error_code != ErrorCode::none)
+            co_return std::unexpected(
+                failure_of(result.error_code, fmt::format("topic '{}'", topic), result.error_message));
+        for (const auto& config : result.configs)
+            if (config.name == min_isr_key && config.value)
+                targets.min_insync_replicas[topic] = parse_number<std::int32_t>(config.value->view()).value_or(1);
+    }
+    co_return Outcome<>();
+}
+
+/// Does without them if there is no answer. Only the active controller knows reassignments, and partitions must be
+/// shown while there is none.
+Task<void> fetch_adding_replicas(Session& session, ReplicationTargets& targets) {
+    if (!session.offers(protocol::ListPartitionReassignmentsRequest::api_key)) co_return;
+    const protocol::ListPartitionReassignmentsRequest request;
+    const auto patience = std::min<runtime::Duration>(session.timeout(), std::chrono::seconds(3));
+    const auto answer = co_await session.call(request, {.timeout = patience});
+    if (!answer) co_return;
+    for (const auto& topic : (*answer)->topics)
+        for (const auto& partition : topic.partitions)
+            targets.adding_replicas[{topic.name.str(), partition.partition_index.value()}] =
+                partition.adding_replicas.size();
+}
+
+bool lacks_replicas(const Session& session, const std::vector<std::string>& topics) {
+    for (const std::string& name : topics) {
+        const TopicInfo* topic = session.topic(name);
+        if (topic == nullptr) continue;
+        for (const auto& [index, partition] : topic->partitions)
+            if (partition.isr.size() < partition.replicas.size()) return true;
+    }
+    return false;
+}
+
+}  // namespace
+
+Task<Outcome<ReplicationTargets>> fetch_replication_targets(Session& session, std::vector<std::string> topics) {
+    ReplicationTargets targets;
+    if (lacks_replicas(session, topics)) co_await fetch_adding_replicas(session, targets);
+    CLI_CO_CHECK(co_await fetch_min_insync_replicas(session, std::move(topics), targets));
+    co_return targets;
+}
+
+std::string_view ReplicationState::name() const {
+    if (is_unavailable) return "offline";
+    // A topic with fewer replicas than min.insync.replicas accepts records while all of them are in sync.
+    if (!is_under_replicated) return "ok";
+    return is_under_min_isr ? "under-min-isr" : "under-replicated";
+}
+
+ReplicationState replication_state(const ClusterInfo& cluster, const ReplicationTargets& targets,
+                                   const TopicPartition& name, const PartitionInfo& partition) {
+    const auto min_isr = targets.min_insync_replicas.find(name.topic);
+    const auto adding = targets.adding_replicas.find(name);
+    const std::size_t wanted =
+        min_isr == targets.min_insync_replicas.end() ? 1 : static_cast<std::size_t>(min_isr->second);
+    const std::size_t added = adding == targets.adding_replicas.end() ? 0 : adding->second;
+    const bool has_files = std::ranges::count(partition.offline, partition.leader) == 0;
+    return {.is_unavailable = !cluster.brokers.contains(partition.leader) || !has_files,
+            .is_under_replicated = partition.isr.size() + added < partition.replicas.size(),
+            .is_under_min_isr = partition.leader == no_node || partition.isr.size() < wanted,
+            .is_at_min_isr = partition.isr.size() == wanted};
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,81 @@
+#include <limits>
+
+#include <fmt/format.h>
+
+#include <moldau/client/admin/reset.h>
+
+namespace moldau::cli {
+
+namespace {
+
+using Kind = ResetTarget::Kind;
+
+Offset shifted(Offset from, std::int64_t by) {
+    std::int64_t sum = 0;
+    if (__builtin_add_overflow(from.value(), by, &sum))
+        sum = by < 0 ? std::numeric_limits<std::int64_t>::min() : std::numeric_limits<std::int64_t>::max();
+    return Offset(sum);
+}
+
+ResetStep step_within_log(const ResetInput& input, Offset wanted) {
+    ResetStep step{input.partition, input.committed, wanted, {}};
+    if (wanted > input.log_end) {
+        step.offset = input.log_end;
+        step.notice =
+            fmt::format("{}: offset {} is behind the end; taking {}", to_text(input.partition), wanted, input.log_end);
+    } else if (wanted < input.log_start) {
+        step.offset = input.log_start;
+        step.notice = fmt::format("{}: offset {} is before the first record; taking {}", to_text(input.partition),
+                                  wanted, input.log_start);
+    }
+    return step;
+}
+
+ResetStep step_at_time(const ResetInput& input) {
+    ResetStep step{input.partition, input.committed, input.at_time, {}};
+    if (input.at_time == no_offset) {
+        step.offset = input.log_end;
+        step.notice =
+            fmt::format("{}: no record is as late; taking its end, {}", to_text(input.partition), input.log_end);
+    }
+    return step;
+}
+
+Outcome<ResetStep> step_of(const ResetTarget& target, const ResetInput& input) {
+    const auto at = [&input](Offset offset) { return ResetStep{input.partition, input.committed, offset, {}}; };
+    switch (target.kind) {
+        case Kind::earliest:
+            return at(input.log_start);
+        case Kind::latest:
+            return at(input.log_end);
+        case Kind::current:
+            return at(input.committed.value_or(input.log_end));
+        case Kind::offset:
+            return step_within_log(input, Offset(target.value));
+        case Kind::file:
+            return step_within_log(input, input.in_file);
+        case Kind::time:
+        case Kind::ago:
+            return step_at_time(input);
+        case Kind::shift:
+            break;
+    }
+    if (!input.committed)
+        return failed(ExitCode::failed,
+                      fmt::format("{}: nothing is committed that --shift-by could shift", to_text(input.partition)));
+    return step_within_log(input, shifted(*input.committed, target.value));
+}
+
+}  // namespace
+
+Outcome<std::vector<ResetStep>> plan_reset(const ResetTarget& target, const std::vector<ResetInput>& inputs) {
+    std::vector<ResetStep> steps;
+    for (const ResetInput& input : inputs) {
+        Outcome<ResetStep> step = step_of(target, input);
+        if (!step) return std::unexpected(std::move(step).error());
+        steps.push_back(std::move(*step));
+    }
+    return steps;
+}
+
+}  // namespace moldau::cli

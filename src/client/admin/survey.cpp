@@ -1,0 +1,190 @@
+#include <algorithm>
+
+#include <moldau/client/admin/saved_tails.h>
+#include <moldau/client/admin/survey.h>
+#include <moldau/client/features.h>
+#include <moldau/config/quorum_settings.h>
+#include <moldau/config/resource_type.h>
+#include <moldau/protocol/messages/describe_configs.h>
+#include <moldau/runtime/all.h>
+
+namespace moldau::cli {
+
+using runtime::Task;
+
+namespace {
+
+/// For nodes whose machine may be gone.
+constexpr runtime::Duration probe_timeout = std::chrono::seconds(5);
+/// Longer than the window over which a throttle measures its rate.
+constexpr runtime::Duration move_watch_time = std::chrono::seconds(15);
+/// Transactions that have just written are left out, which spares the coordinators most of the questions.
+constexpr std::int64_t min_transaction_idle_ms = 1000;
+
+std::unique_ptr<Session> probe_session(const Session& origin, std::vector<runtime::Endpoint> endpoints) {
+    return origin.another({std::move(endpoints), std::min(origin.timeout(), probe_timeout)});
+}
+
+std::vector<runtime::Endpoint> active_endpoints(const RegisteredBrokers& brokers) {
+    std::vector<runtime::Endpoint> endpoints;
+    for (const auto& [id, broker] : brokers.by_id)
+        if (!broker.is_fenced) endpoints.push_back(broker.endpoint);
+    return endpoints;
+}
+
+/// Counts the controllers in the configuration of `node`. Fails if the session leads to another node.
+Task<Outcome<>> count_configured_controllers(Session& session, NodeId node, ClusterState& state) {
+    protocol::DescribeConfigsRequest request;
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = static_cast<std::int8_t>(metadata::ResourceType::broker);
+    resource.resource_name = protocol::Text(std::to_string(node.value()));
+    resource.configuration_keys.emplace().emplace_back("controller.quorum.bootstrap.servers");
+    CLI_CO_TRY(answer, co_await session.call(request));
+    for (const auto& result : answer->results) {
+        if (result.error_code == protocol::ErrorCode::invalid_request)
+            co_return failed(ExitCode::failed, "another node responds there");
+        if (result.configs.empty() || !result.configs.front().value) continue;
+        if (const auto servers = metadata::parse_bootstrap_servers(result.configs.front().value->view(), ""))
+            state.configured_controllers = std::max(state.configured_controllers, servers->size());
+    }
+    co_return Outcome<>();
+}
+
+/// Returns whether the broker responds at its advertised address.
+Task<bool> probe_broker(std::unique_ptr<Session> session, NodeId broker, ClusterState& state) {
+    if (const Outcome<> reached = co_await count_configured_controllers(*session, broker, state); !reached) {
+        // Advice about --bootstrap follows the semicolon, and does not apply here.
+        const std::string& message = reached.error().message;
+        state.unreachable[broker] = message.substr(0, message.find(';'));
+        co_return false;
+    }
+    co_await add_tail_problems(*session, broker, state);
+    const auto disks = co_await fetch_unusable_disks(*session, broker);
+    if (disks) {
+        state.unusable_disks.insert(state.unusable_disks.end(), disks->begin(), disks->end());
+    } else {
+        state.failed_checks[fmt::format("the disks of broker {}", broker)] = disks.error().message;
+    }
+    co_return true;
+}
+
+/// Returns whether all active brokers respond.
+Task<bool> probe_brokers(Session& session, ClusterState& state) {
+    std::vector<Task<bool>> probes;
+    for (const auto& [id, broker] : state.brokers.by_id)
+        if (!broker.is_fenced) probes.push_back(probe_broker(probe_session(session, {broker.endpoint}), id, state));
+    const std::vector<bool> reached = co_await runtime::all(session.shard(), std::move(probes));
+    std::ranges::sort(state.unusable_disks, {}, &UnusableDisk::broker);
+    co_return std::ranges::count(reached, false) == 0;
+}
+
+/// Returns whether the session leads to a quorum that shares no voter with `ours`.
+Task<bool> has_other_quorum(std::unique_ptr<Session> session, const Quorum& ours) {
+    const Outcome<Quorum> theirs = co_await fetch_quorum(*session);
+    if (!theirs) co_return false;
+    co_return std::ranges::none_of(theirs->replicas, [&ours](const QuorumReplica& replica) {
+        const QuorumReplica* own = ours.find(replica.node);
+        return replica.is_voter() && own != nullptr && own->is_voter() && own->directory_id == replica.directory_id;
+    });
+}
+
+Task<void> compare_quorums(Session& session, std::vector<runtime::Endpoint> addresses, ClusterState& state) {
+    if (!state.quorum || addresses.size() < 2) co_return;
+    std::vector<Task<bool>> probes;
+    probes.reserve(addresses.size());
+    for (const runtime::Endpoint& address : addresses)
+        probes.push_back(has_other_quorum(probe_session(session, {address}), *state.quorum));
+    const std::vector<bool> differs = co_await runtime::all(session.shard(), std::move(probes));
+    for (std::size_t i = 0; i < addresses.size(); ++i)
+        if (differs[i]) state.other_clusters.push_back(addresses[i]);
+}
+
+Task<Outcome<std::vector<OpenTransaction>>> find_hanging_transactions(Session& session) {
+    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    TopicPartitionSet partitions;
+    for (const auto& [topic, info] : session.cluster().topics) {
+        for (const auto& [index, partition] : info.partitions) {
+            const TopicPartition name{topic, index};
+            if (!replication_state(session.cluster(), {}, name, partition).is_unavailable) {
+                partitions.insert(name);
+            } else if (topic == "__transaction_state") {
+                co_return std::vector<OpenTransaction>();  // all transactions of that coordinator would seem to hang
+            }
+        }
+    }
+    TransactionClient client(session, [](const std::string&) {});
+    CLI_CO_TRY(producers, co_await describe_producers(session, partitions, std::nullopt, client.outage()));
+    auto open = old_transactions(producers, session.shard().clock().wall_time(), min_transaction_idle_ms);
+    if (open.empty()) co_return open;
+    std::vector<ProducerId> owners;
+    owners.reserve(open.size());
+    for (const OpenTransaction& each : open) owners.push_back(each.producer.id);
+    CLI_CO_TRY(known, co_await client.find(std::move(owners)));
+    auto hanging = hanging_among(std::move(open), known);
+    // A transaction may have ended before its coordinator was asked, so the partitions are asked again.
+    partitions.clear();
+    for (const OpenTransaction& each : hanging) partitions.insert(each.partition);
+    CLI_CO_TRY(later, co_await describe_producers(session, partitions, std::nullopt, client.outage()));
+    std::erase_if(hanging, [&later](const OpenTransaction& each) {
+        return std::ranges::count(later[each.partition], each.producer.transaction_start,
+                                  &PartitionProducer::transaction_start) == 0;
+    });
+    co_return hanging;
+}
+
+/// Requires: all active brokers respond.
+Task<void> survey_moves_and_transactions(const Session& origin, ClusterState& state) {
+    const auto session = probe_session(origin, active_endpoints(state.brokers));
+    if (!state.targets.adding_replicas.empty()) {
+        auto moves = co_await find_stuck_moves(*session, std::min(origin.timeout(), move_watch_time));
+        if (moves) {
+            state.stuck_moves = std::move(*moves);
+        } else {
+            state.failed_checks["the moves"] = moves.error().message;
+        }
+    }
+    auto hanging = co_await find_hanging_transactions(*session);
+    if (hanging) {
+        state.hanging_transactions = std::move(*hanging);
+    } else {
+        state.failed_checks["the transactions"] = hanging.error().message;
+    }
+}
+
+Task<Outcome<>> survey_topics(Session& session, ClusterState& state) {
+    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    state.metadata = session.cluster();
+    std::vector<std::string> names;
+    names.reserve(state.metadata.topics.size());
+    for (const auto& [name, topic] : state.metadata.topics) names.push_back(name);
+    CLI_CO_TRY(targets, co_await fetch_replication_targets(session, std::move(names)));
+    state.targets = std::move(targets);
+    co_return Outcome<>();
+}
+
+}  // namespace
+
+Task<Outcome<ClusterState>> survey_cluster(const Session& origin) {
+    const auto session = origin.another();
+    ClusterState state;
+    CLI_CO_TRY(brokers, co_await fetch_brokers(*session));
+    state.brokers = std::move(brokers);
+    CLI_CO_TRY(features, co_await fetch_features(*session));
+    state.can_add_voters = features["kraft.version"].finalized > 0;
+    const bool began_at_controller = session->is_at_controller();
+    if (began_at_controller) {
+        state.quorum = co_await fetch_quorum(*session);
+        if (state.quorum) CLI_CO_CHECK(co_await count_configured_controllers(*session, state.quorum->leader, state));
+        CLI_CO_CHECK(co_await session->prefer(active_endpoints(state.brokers)));
+    }
+    state.has_topics = !session->is_at_controller();
+    if (state.has_topics) CLI_CO_CHECK(co_await survey_topics(*session, state));
+    if (!began_at_controller) state.quorum = co_await fetch_quorum(*session);
+    co_await compare_quorums(*session, origin.bootstrap(), state);
+    const bool all_respond = co_await probe_brokers(*session, state);
+    if (all_respond && state.quorum && !state.metadata.brokers.empty())
+        co_await survey_moves_and_transactions(origin, state);
+    co_return state;
+}
+
+}  // namespace moldau::cli
