@@ -1,5 +1,36 @@
 moldau_module(schema
   SOURCES
+    avro/avro_schema.cpp
+    avro/parser.cpp
+    avro/printer.cpp
+    avro/resolution.cpp
+    avro/types.cpp
+    comparison.cpp
+    findings.cpp
+    json/compiler.cpp
+    json/inclusion.cpp
+    json/json_schema.cpp
+    json/locator.cpp
+    json/rules.cpp
+    json/validator.cpp
+    json_tree.cpp
+    path.cpp
+    protobuf/builtin_imports.cpp
+    protobuf/evolution.cpp
+    protobuf/linker.cpp
+    protobuf/options.cpp
+    protobuf/printer.cpp
+    protobuf/protobuf_schema.cpp
+    protobuf/source.cpp
+    records/avro_decoder.cpp
+    records/avro_encoder.cpp
+    records/calendar.cpp
+    records/decimal.cpp
+    records/protobuf_decoder.cpp
+    records/protobuf_encoder.cpp
+    records/protobuf_records.cpp
+    schema.cpp
     wire.cpp
-  USES moldau::base
+  USES moldau::base moldau_protobuf moldau_re2
+  COLD "^(avro|json|protobuf)/|^[a-z_]+\\.cpp$"
   ALL_CHECKS)

@@ -1,0 +1,15 @@
+#pragma once
+// Avro's binary encoding to and from JSON. docs/SCHEMAS.md describes the JSON. Pure.
+//
+// If the whole schema is "bytes", the record is these bytes without a length, as Confluent's serializers write it.
+
+#include "avro/types.h"
+
+namespace moldau::schema::avro {
+
+Result<std::string> decode_record(const Type& type, ByteView data);
+
+/// Returns `prefix` and the record.
+Result<std::string> encode_record(const Type& type, const JsonNode& value, std::string prefix);
+
+}  // namespace moldau::schema::avro

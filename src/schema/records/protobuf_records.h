@@ -1,0 +1,35 @@
+#pragma once
+// Protobuf's binary encoding to and from JSON. docs/SCHEMAS.md describes the JSON. Pure.
+//
+// libprotobuf's DynamicMessage is not used, because two bytes of a record can make it allocate a whole message.
+
+#include <moldau/schema/wire.h>
+
+#include "json_tree.h"
+#include "protobuf/descriptors.h"
+
+namespace moldau::schema::protobuf {
+
+Result<std::string> decode_record(const pb::FileDescriptor& file, const Framed& record);
+
+/// Returns `prefix`, the path of the message, and the record.
+Result<std::string> encode_record(const pb::Descriptor& message, const JsonNode& value, std::string prefix);
+
+enum class WireType : std::uint8_t { varint = 0, fixed64 = 1, sized = 2, group = 3, group_end = 4, fixed32 = 5 };
+
+WireType wire_type_of(const Field& field);
+
+/// The messages that have a JSON form of their own.
+enum class Special {
+    none,
+    timestamp,
+    duration,
+    decimal,  ///< confluent.type.Decimal
+    wrapper,  ///< appears as its only field: the wrappers of scalars, Struct and ListValue
+    value,    ///< google.protobuf.Value
+};
+
+/// Checks the fields too, because a schema can declare other messages by these names.
+Special special_form(const pb::Descriptor& message);
+
+}  // namespace moldau::schema::protobuf

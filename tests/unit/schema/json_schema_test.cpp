@@ -1,0 +1,102 @@
+#include "schemas.h"
+
+namespace moldau::schema {
+namespace {
+
+std::string in_braces(std::string_view keywords) {
+    return fmt::format("{{{}}}", keywords);
+}
+
+TEST(JsonSchema, TextKeepsOrderAndNumbers) {
+    const SchemaPtr schema = parsed(Format::json, R"({ "type": "number", "title": "T", "multipleOf": 0.010 })");
+    EXPECT_EQ(schema->text(), R"({"type":"number","title":"T","multipleOf":0.010})");
+    EXPECT_EQ(schema->normalized_text(), R"({"multipleOf":0.010,"title":"T","type":"number"})");
+    EXPECT_EQ(schema->name(), "T");
+}
+
+TEST(JsonSchema, InvalidSchemaNamesTheKeyword) {
+    const std::pair<std::string_view, std::string_view> cases[] = {
+        {R"({"properties":{"a":{"type":"int"}}})", R"("type" in "a" must be one of the types)"},
+        {R"({"required":"a"})", "an array of strings"},
+        {R"({"multipleOf":0})", "a positive number"},
+        {R"({"$ref":"#/$defs/missing"})", "names nothing"},
+        {R"({"$ref":"file:///schemas/other.json"})", "add a reference"},
+        {"[]", "must be a schema"}};
+    for (const auto& [text, mistake] : cases) EXPECT_TRUE(has(error_of(parse(Format::json, text)), mistake));
+}
+
+TEST(JsonSchema, ReferencesResolveByNameIdAndAnchor) {
+    const SchemaPtr common = parsed(
+        Format::json, R"({"$id":"https://shop.test/common.json","$defs":{"a/b":{"$anchor":"cents","type":"integer"}}})");
+    for (const std::string_view url : {"Common#/$defs/a~1b", "../common.json#cents", "https://shop.test/common.json#cents"}) {
+        const std::string text = fmt::format(R"({{"$id":"https://shop.test/v1/order.json","$ref":"{}"}})", url);
+        EXPECT_TRUE(has(round_trip(*parsed(Format::json, text, {{"Common", common}}), "1.5"), "expected integer"));
+    }
+}
+
+TEST(JsonSchema, ReaderMustAcceptEveryDocument) {
+    expect_verdicts(
+        Format::json, in_braces,
+        {{R"("type":"integer","maximum":5)", R"("type":["number","null"],"exclusiveMaximum":6)"},
+         {R"("multipleOf":0.3)", R"("multipleOf":0.1)"},
+         {R"("enum":[1.0,"a"])", R"("enum":["a","b",1])"},
+         {R"("type":["string","null"])", R"("oneOf":[{"type":"null"},{"type":"string"}])"},
+         {R"("anyOf":[{"type":"null"},{"type":"string"}])", R"("type":["string","null"])"},
+         {R"("additionalProperties":false)", R"("properties":{"a":{"type":"string","default":""}},"required":["a"])"},
+         {R"("properties":{"x1":{"type":"integer"}},"additionalProperties":false)",
+          R"("patternProperties":{"^x":{"type":"number"}},"additionalProperties":false)"},
+         {R"("type":"object","properties":{"next":{"$ref":"#"}})",
+          R"("$ref":"#/$defs/n","$defs":{"n":{"properties":{"next":{"$ref":"#/$defs/n"}}}})"},
+         {R"("if":{"required":["a"]},"then":{"required":["b","c"]})", R"("if":{"required":["a"]},"then":{"required":["b"]})"},
+         {R"("type":"object")", R"("properties":{"a":{"type":"string"}})", "field 'a': only the new schema declares it"},
+         {R"("properties":{"a":{}},"additionalProperties":false)", R"("additionalProperties":false)",
+          "field 'a': the old schema allows it, and the new schema does not"},
+         {R"("type":"object")", R"("required":["a"])", "field 'a': only the new schema requires it; make it optional"},
+         {R"("items":{"type":"number"})", R"("items":{"type":"integer"})", "field '[]': the old schema allows number"},
+         {R"("maximum":5)", R"("exclusiveMaximum":5)", "has exclusiveMaximum 5"},
+         {R"("enum":["a","b"])", R"("const":"a")", R"(allows the value "b")"},
+         {R"("type":"string")", R"("anyOf":[{"type":"null"},{"type":"string","maxLength":3}])", "has maxLength 3"},
+         {R"("not":{"type":"integer"})", R"("not":{"type":"number"})", R"(has "not")"}});
+}
+
+TEST(JsonSchema, ManyChoicesAreNotMultiplied) {
+    const std::string text =
+        R"({"allOf":[)" + repeated(R"({"anyOf":[{"required":["a"]},{"required":["b"]}]},)", 40) + "{}]}";
+    EXPECT_EQ(problems(Format::json, text, text), "");
+}
+
+TEST(JsonSchema, FailedAssumptionIsForgotten) {
+    // "b" is first compared while "a" is assumed to be compatible, which it is not.
+    const auto schema = [](std::string_view type, std::string_view first) {
+        return fmt::format(R"({{"properties":{{"first":{},"second":{{"$ref":"#/$defs/b"}}}},"$defs":{{)"
+                           R"("a":{{"properties":{{"b":{{"$ref":"#/$defs/b"}},"n":{{"type":"{}"}}}}}},)"
+                           R"("b":{{"properties":{{"a":{{"$ref":"#/$defs/a"}}}}}}}}}})",
+                           first, type);
+    };
+    EXPECT_TRUE(has(problems(Format::json, schema("integer", R"({"anyOf":[{"$ref":"#/$defs/a"},{}]})"),
+                             schema("string", R"({"$ref":"#/$defs/a"})")),
+                    "field 'second.a.n'"));
+}
+
+TEST(JsonSchema, EncodingValidatesAndNamesTheField) {
+    const SchemaPtr schema = parsed(Format::json, R"({"required":["id"],"additionalProperties":false,"properties":{
+        "id":{"type":"integer","minimum":1},"price":{"multipleOf":0.01},
+        "tags":{"anyOf":[{"type":"null"},{"type":"array","uniqueItems":true,"items":{"pattern":"^[a-z]+$"}}]}}})");
+    EXPECT_EQ(round_trip(*schema, R"({ "id": 1, "price": 19.99, "tags": ["a"] })"), R"({"id":1,"price":19.99,"tags":["a"]})");
+    EXPECT_EQ(round_trip(*schema, "{}"), "field 'id': it is missing, and required");
+    EXPECT_EQ(round_trip(*schema, R"({"id":0})"), "field 'id': 0 violates minimum 1");
+    EXPECT_EQ(round_trip(*schema, R"({"id":1,"x":1})"), "field 'x': the schema does not allow it");
+    EXPECT_EQ(round_trip(*schema, R"({"id":1,"price":0.015})"), "field 'price': 0.015 is no multiple of 0.01");
+    EXPECT_TRUE(has(round_trip(*schema, R"({"id":1,"tags":["a","B"]})"), "field 'tags[1]': \"B\" does not match"));
+    EXPECT_TRUE(has(round_trip(*parsed(Format::json, R"({"$ref":"#"})"), "1"), "limit of 600 levels"));
+}
+
+TEST(JsonSchema, DecodingKeepsTextsAndRejectsOtherData) {
+    const SchemaPtr schema = parsed(Format::json, "{}");
+    EXPECT_EQ(decoded(*schema, "{\n \"a b\": \"\\\\\" , \"c\": [1.10, \"\\\" \"]}"), R"({"a b":"\\","c":[1.10,"\" "]})");
+    EXPECT_TRUE(has(decoded(*schema, "{} x"), "this is not JSON"));
+    EXPECT_TRUE(has(decoded(*schema, ""), "this is not JSON"));
+}
+
+}  // namespace
+}  // namespace moldau::schema
