@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include <moldau/protocol/conditional_append.h>
 #include <moldau/protocol/messages/api_versions.h>
 
 #include "announced_features.h"
@@ -59,6 +60,8 @@ Answer<protocol::ApiVersionsResponse> api_versions(Call& call, protocol::ApiVers
         if (is_served_on(api, controller))
             response.api_keys.push_back({api.key, api.advertised_minimum, api.max_version});
     add_features(call.shell.node.view(call.shard()), call.version(), response);
+    if (!controller && peer.client_software_name == protocol::registry_software_name)
+        response.supported_features.push_back({protocol::Text::borrow(protocol::registry_feature), 1, 1});
     co_return response;
 }
 

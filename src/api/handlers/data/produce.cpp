@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <moldau/metadata/topic_name.h>
+#include <moldau/protocol/conditional_append.h>
 #include <moldau/protocol/messages/produce.h>
 #include <moldau/protocol/reader.h>
 #include <moldau/replication/partition.h>
@@ -54,6 +55,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
         PartitionIndex index;
         std::shared_ptr<Partition> where;  ///< until the parts are sent out
         MutableBytes records;
+        Offset expected_log_end = no_offset;  ///< no_offset: the append has no condition
         AppendOutcome outcome;
         bool waits = false;        ///< for its commit
         bool is_replaced = false;  ///< a later part is for the same partition, and alone counts
@@ -176,6 +178,7 @@ void ProduceOperation::add_parts(const ProduceRequest::TopicProduceData& topic) 
         Part& part = parts_.emplace_back();
         part.topic = topics_.size() - 1;
         part.index = partition.index;
+        part.expected_log_end = partition.expected_log_end;
         // The frame is ours alone and may be written to: offsets go into the batch where it lies.
         const ByteView records = partition.records.view();
         part.records = MutableBytes(const_cast<std::uint8_t*>(records.data()), records.size());
@@ -235,7 +238,11 @@ void ProduceOperation::append_here(const std::vector<Order>& orders, replication
         .acks_all = acks_ == acks_of_all, .produce_version = raw_.api_version, .allowance = &allowance, .guard = guard};
     for (const Order& order : orders) {
         Part& part = parts_[order.part];
-        part.outcome = order.where->append(part.records, how);
+        // The check and the append are in one turn of the partition's shard, so no other batch comes between them.
+        const bool is_allowed =
+            part.expected_log_end == no_offset || part.expected_log_end == order.where->log().log_end();
+        part.outcome =
+            is_allowed ? order.where->append(part.records, how) : AppendOutcome{protocol::unexpected_log_end};
     }
 }
 
