@@ -41,9 +41,12 @@ class Service {
     /// Requires: on the service's shard.
     virtual Result<runtime::Endpoint> listen(const runtime::Endpoint& endpoint) = 0;
 
-    /// Closes all connections and waits for the service's tasks. Also called after listen() has failed. Requires: on the
-    /// service's shard.
+    /// Closes all connections and waits for the service's tasks. Also called after listen() has failed. Requires: on
+    /// the service's shard.
     virtual runtime::Task<void> stop() = 0;
+
+    /// Appends its part of /metrics in Prometheus' text format. Requires: on the service's shard.
+    virtual void write_metrics(std::string& /*out*/) const {}
 };
 
 }  // namespace moldau::service

@@ -30,8 +30,8 @@ class Users {
     virtual runtime::Task<bool> allows(Principal principal, Operation operation, std::optional<std::string> topic) = 0;
 
     using TopicFilter = std::function<bool(std::string_view topic)>;
-    /// Returns a function that tells whether the principal may describe a topic, by the current ACLs. It leaves no trace
-    /// in logs. Null: all topics pass.
+    /// Returns a function that tells whether the principal may describe a topic, by the current ACLs. It leaves no
+    /// trace in logs. Null: all topics pass.
     virtual runtime::Task<TopicFilter> visible_topics(Principal principal) = 0;
 };
 

@@ -1,0 +1,18 @@
+#pragma once
+// The metadata and the rule set of a schema, as canonical JSON. Clients run the rules; the registry stores them. Pure.
+
+#include "definition.h"
+
+namespace moldau::registry {
+
+/// Merges `own` over the config's default<kind>, and its override<kind> over that. `kind`: "Metadata" or "RuleSet".
+/// Objects merge by key, rules by name, and tags as sets.
+std::string merge_with_config(const boost::json::object& config, std::string_view kind, const std::string& own);
+
+/// Returns a member of the metadata's `properties`.
+std::optional<std::string> property_of(const std::string& metadata, std::string_view name);
+
+/// Rejects rules that clients could not read.
+Outcome<> check_rule_set(const std::string& rule_set);
+
+}  // namespace moldau::registry

@@ -1,0 +1,33 @@
+#pragma once
+// The keys of the records in _schemas (docs/formats/schemas-topic.md). Pure.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace moldau::registry {
+
+struct Record {
+    std::string key;
+    std::optional<std::string> value;  ///< `nullopt`: a tombstone
+    bool operator==(const Record&) const = default;
+};
+
+enum class KeyType : std::uint8_t { schema, config, mode, delete_subject, clear_subject, noop };
+
+struct Key {
+    KeyType type = KeyType::noop;
+    std::string subject{};     ///< as the record spells it; empty: null, which means global
+    std::int32_t version = 0;  ///< of a SCHEMA
+
+    /// Returns `nullopt` if the key is broken or of an unknown type.
+    static std::optional<Key> parse(std::string_view text);
+    /// Returns Confluent's spelling. Compaction compares bytes, so the order of the fields matters.
+    std::string text() const;
+};
+
+/// The subject, in each context, of the NOOP record whose value holds the highest id.
+inline constexpr std::string_view highest_id_subject = "moldau.highest.id";
+
+}  // namespace moldau::registry

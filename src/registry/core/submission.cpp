@@ -1,0 +1,243 @@
+#include "submission.h"
+
+#include <algorithm>
+#include <limits>
+#include <ranges>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "contracts.h"
+#include "settings.h"
+#include "subject.h"
+
+namespace moldau::registry {
+namespace {
+
+constexpr std::int32_t max_number = std::numeric_limits<std::int32_t>::max();
+
+std::string registration_response(std::int32_t number, const Version& version) {
+    Json json;
+    json.begin_object().field("id", version.id).field("version", number).field("guid", version.stored->guid());
+    // Serializers need the rules that the version has inherited.
+    const Definition& definition = version.stored->definition;
+    if (!definition.metadata.empty() || !definition.rule_set.empty())
+        write_definition(json, definition, definition.text);
+    return json.end_object().take();
+}
+
+const Level& level_of(const boost::json::object& config) {
+    const Level* level = find_level(string_of(config, "compatibilityLevel").value_or(""));
+    return level != nullptr ? *level : *find_level("BACKWARD");
+}
+
+/// Returns `nullopt` for the values by which clients say "none": absent, null, or below `lowest`.
+Outcome<std::optional<std::int32_t>> read_number(const boost::json::object& body, const char* name,
+                                                 std::int32_t lowest) {
+    const auto number = number_of(body, name);
+    if (!number && member_of(body, name) != nullptr)
+        return problem(Code::unprocessable, fmt::format("'{}' must be an integer up to {}.", name, max_number));
+    return number >= lowest ? number : std::nullopt;
+}
+
+}  // namespace
+
+Submission::Submission(const Store& store, Schemas& schemas, std::string subject)
+    : store_(store),
+      schemas_(schemas),
+      subject_(std::move(subject)),
+      context_(split_subject(subject_).context),
+      config_(config_in_force(store, subject_)) {}
+
+Outcome<Submission> Submission::read(const Store& store, Schemas& schemas, std::string subject,
+                                     const boost::json::object& body, bool normalize) {
+    Submission self(store, schemas, std::move(subject));
+    MOLDAU_TRY(definition, read_definition(body));
+    const std::size_t size = definition.text.size() + definition.metadata.size() + definition.rule_set.size();
+    if (size > schema::max_schema_bytes)
+        return problem(Code::too_large, fmt::format("The schema has {} bytes, and the limit is {}. Split it by "
+                                                    "references.",
+                                                    size, schema::max_schema_bytes));
+    MOLDAU_CHECK(check_rule_set(definition.rule_set));
+    MOLDAU_TRY(id, read_number(body, "id", 1));
+    MOLDAU_TRY(version, read_number(body, "version", 1));
+    self.id_ = id;
+    self.version_ = version;
+    self.has_metadata_ = member_of(body, "metadata") != nullptr;
+    self.has_rule_set_ = member_of(body, "ruleSet") != nullptr;
+    const boost::json::value* always = member_of(self.config_, "normalize");
+    self.normalize_ = normalize || (always != nullptr && *always == true);
+    self.sent_words_ = word_hash(definition.text);
+    self.definition_ = std::move(definition);
+    MOLDAU_CHECK(self.resolve_references());
+    MOLDAU_TRY(parsed, schemas.parse(self.definition_, self.context_));
+    self.definition_.type = schema::format_name(parsed->format());
+    self.definition_.text = self.normalize_ ? parsed->normalized_text() : parsed->text();
+    // A stored schema past the limit could not be parsed again.
+    if (self.definition_.text.size() > schema::max_schema_bytes)
+        return problem(Code::too_large,
+                       fmt::format("In its canonical form the schema has {} bytes, and the limit is {}.",
+                                   self.definition_.text.size(), schema::max_schema_bytes));
+    self.parsed_ = std::move(parsed);
+    return self;
+}
+
+Outcome<> Submission::resolve_references() {
+    if (definition_.references.size() > schema::max_references)
+        return problem(Code::invalid_schema,
+                       fmt::format("Invalid schema: it references more than {} schemas.", schema::max_references));
+    for (Reference& reference : definition_.references)
+        if (reference.target.version == latest_version)
+            if (const auto latest = find_version(store_, target_of(reference, context_), false))
+                reference.target.version = latest->key.version;
+    if (normalize_) std::ranges::sort(definition_.references, {}, &Reference::name);
+    return {};
+}
+
+Definition Submission::completed() const {
+    Definition definition = definition_;
+    if (const auto latest = find_version(store_, {subject_, latest_version}, false)) {
+        const Definition& previous = latest->version->stored->definition;
+        if (!has_metadata_) definition.metadata = previous.metadata;
+        if (!has_rule_set_) definition.rule_set = previous.rule_set;
+    }
+    definition.metadata = merge_with_config(config_, "Metadata", definition.metadata);
+    definition.rule_set = merge_with_config(config_, "RuleSet", definition.rule_set);
+    return definition;
+}
+
+std::optional<Found> Submission::look_up(bool with_deleted) const {
+    const Schemas::Matcher is_same_schema(schemas_, definition_, *parsed_, normalize_);
+    const Definition merged = completed();
+    const auto has_same_contract = [&](const Definition& other) {
+        return (!has_metadata_ || other.metadata == definition_.metadata || other.metadata == merged.metadata) &&
+               (!has_rule_set_ || other.rule_set == definition_.rule_set || other.rule_set == merged.rule_set);
+    };
+    std::optional<Found> deleted;
+    for (const auto& [number, version] : std::views::reverse(store_.versions(subject_))) {
+        if (version.is_deleted && (!with_deleted || deleted)) continue;
+        if (!has_same_contract(version.stored->definition) || !is_same_schema(version.stored)) continue;
+        if (!version.is_deleted) return Found{{subject_, number}, &version};
+        deleted = Found{{subject_, number}, &version};
+    }
+    return deleted;
+}
+
+std::vector<std::string> Submission::conflicts_with(const Found& older) const {
+    const Level& level = level_of(config_);
+    if (!level.is_backward && !level.is_forward) return {};
+    const auto old = schemas_.parse(older.version->stored);
+    if (!old)
+        return {fmt::format("Version {} cannot be parsed for the comparison; delete it, or set the level NONE. {}",
+                            older.key.version, old.error().message)};
+    std::vector<std::string> reasons;
+    if (level.is_backward) reasons = schema::can_read(*parsed_, **old, schema::Direction::backward);
+    if (level.is_forward)
+        std::ranges::move(schema::can_read(**old, *parsed_, schema::Direction::forward), std::back_inserter(reasons));
+    if (!reasons.empty())
+        reasons.push_back(
+            fmt::format("The old schema is version {}, and the level is {}.", older.key.version, level.name));
+    return reasons;
+}
+
+std::vector<std::string> Submission::conflicts() const {
+    const auto group_property = string_of(config_, "compatibilityGroup");
+    const auto group = group_property ? property_of(completed().metadata, *group_property) : std::nullopt;
+    for (const auto& [number, version] : std::views::reverse(store_.versions(subject_))) {
+        if (version.is_deleted) continue;
+        if (group && property_of(version.stored->definition.metadata, *group_property) != group) continue;
+        std::vector<std::string> reasons = conflicts_with({{subject_, number}, &version});
+        if (!reasons.empty() || !level_of(config_).is_transitive) return reasons;
+    }
+    return {};
+}
+
+std::optional<SchemaId> Submission::find_equal_id(const Definition& definition) const {
+    const Schemas::Matcher is_same_schema(schemas_, definition_, *parsed_, normalize_);
+    const auto is_equal = [&](SchemaId id) {
+        const StoredPtr& stored = store_.find_id(context_, id)->stored;
+        return stored->definition.metadata == definition.metadata &&
+               stored->definition.rule_set == definition.rule_set && is_same_schema(stored);
+    };
+    for (const auto& [number, version] : store_.versions(subject_))
+        if (is_equal(version.id)) return version.id;
+    // Another registry may have stored the text as its client sent it.
+    for (const std::uint64_t words : {word_hash(definition.text), sent_words_})
+        for (const SchemaId id : store_.ids_by_words(context_, words))
+            if (is_equal(id)) return id;
+    return std::nullopt;
+}
+
+Outcome<std::int32_t> Submission::next_number() const {
+    const Versions& versions = store_.versions(subject_);
+    const std::int32_t last = versions.empty() ? 0 : versions.rbegin()->first;
+    if (last < max_number) return last + 1;
+    return problem(Code::not_permitted, fmt::format("Subject {} has the highest possible version.", subject_));
+}
+
+Outcome<std::pair<std::int32_t, Version>> Submission::next_version() const {
+    if (id_)
+        return problem(
+            Code::not_permitted,
+            fmt::format("Subject {} is not in import mode. Leave 'id' out, or set the mode IMPORT.", subject_));
+    MOLDAU_TRY(number, next_number());
+    if (version_ && version_ != number)
+        return problem(Code::invalid_schema,
+                       fmt::format("Version is not one more than previous version: the next is {}.", number));
+    if (const std::vector<std::string> reasons = conflicts(); !reasons.empty())
+        return problem(Code::incompatible,
+                       fmt::format("Schema being registered is incompatible with an earlier schema for subject \"{}\", "
+                                   "details: [{}]",
+                                   subject_, fmt::join(reasons, " ")));
+    Definition definition = completed();
+    if (const auto id = find_equal_id(definition))
+        return std::pair(number, Version{*id, store_.find_id(context_, *id)->stored});
+    const SchemaId highest = store_.highest_id(context_);
+    if (highest == max_number)
+        return problem(Code::not_permitted, "The highest possible id is in use. Use another context.");
+    return std::pair(number, Version{highest + 1, std::make_shared<Stored>(Stored{std::move(definition), context_})});
+}
+
+Outcome<std::pair<std::int32_t, Version>> Submission::imported_version() const {
+    if (!id_)
+        return problem(Code::not_permitted,
+                       fmt::format("Subject {} is not in read-write mode. An import needs an 'id'.", subject_));
+    Version version{*id_, std::make_shared<Stored>(Stored{definition_, context_})};
+    if (const IdEntry* known = store_.find_id(context_, *id_)) {
+        const Definition& other = known->stored->definition;
+        if (other.metadata != definition_.metadata || other.rule_set != definition_.rule_set ||
+            !Schemas::Matcher(schemas_, definition_, *parsed_, normalize_)(known->stored))
+            return problem(Code::not_permitted, fmt::format("Overwrite new schema with id {} is not permitted.", *id_));
+        version.stored = known->stored;
+    }
+    MOLDAU_TRY(number, version_ ? *version_ : next_number());
+    // Replacing the version could take the last use from its id, which records still carry.
+    if (const Version* present = store_.find({subject_, number}); present != nullptr && present->id != *id_)
+        return problem(Code::not_permitted,
+                       fmt::format("Version {} of subject {} already exists with id {}. Delete it permanently first.",
+                                   number, subject_, present->id));
+    return std::pair(number, std::move(version));
+}
+
+Outcome<Change> Submission::register_version() const {
+    MOLDAU_CHECK(check_subject(subject_));
+    if (split_subject(subject_).name.empty())
+        return problem(Code::invalid_subject, "The specified subject is not valid: it names only a context.");
+    if (const auto known = look_up(false);
+        known && (!id_ || id_ == known->version->id) && (!version_ || version_ == known->key.version))
+        return Change{registration_response(known->key.version, *known->version)};
+    MOLDAU_CHECK(check_writable(store_, subject_));
+    const bool is_import = mode_in_force(store_, subject_) == "IMPORT";
+    for (const Reference& reference : definition_.references)
+        if (const VersionKey target = target_of(reference, context_); !is_import && store_.find(target)->is_deleted)
+            return problem(Code::invalid_schema, fmt::format("Invalid schema: it references version {} of '{}', which "
+                                                             "is deleted.",
+                                                             target.version, target.subject));
+    MOLDAU_TRY(added, is_import ? imported_version() : next_version());
+    const auto& [number, version] = added;
+    return Change{.response = registration_response(number, version),
+                  .records = {record_of({subject_, number}, version)},
+                  .summary = fmt::format("registered version {} of '{}' with id {}", number, subject_, version.id)};
+}
+
+}  // namespace moldau::registry

@@ -1,0 +1,70 @@
+#pragma once
+// The topic _schemas over Kafka's protocol, with the node's own credentials.
+
+#include <moldau/client/net_connector.h>
+#include <moldau/client/records_reader.h>
+#include <moldau/client/session.h>
+#include <moldau/registry/registry.h>
+
+#include "topic.h"
+
+namespace moldau::registry {
+
+class KafkaTopic final : public Topic {
+ public:
+    KafkaTopic(runtime::Shard& shard, runtime::Transport& transport, Brokers brokers);
+
+    runtime::Task<Outcome<Page>> read(Offset from) override;
+    runtime::Task<Outcome<>> prove_current() override;
+    runtime::Task<Outcome<>> prepare_writes() override;
+    runtime::Task<Outcome<Appended>> append(Offset expected_end, std::span<const Record> records) override;
+    void close() override;
+
+ private:
+    struct Leader {
+        TopicId topic_id;
+        NodeId node;
+        LeaderEpoch epoch;
+        bool has_followers;
+    };
+
+    // kafka_reads.cpp
+
+    /// Returns `nullopt` if the topic does not exist.
+    runtime::Task<Outcome<std::optional<Leader>>> find_leader();
+    runtime::Task<Outcome<Page>> read_from(Leader leader, Offset from);
+    runtime::Task<Outcome<Offset>> find_offset(Leader leader, std::int64_t timestamp);
+    Page restart();
+
+    // kafka_writes.cpp
+
+    /// Returns the controller's error code.
+    runtime::Task<Outcome<protocol::ErrorCode>> request_topic(std::int16_t replicas, bool is_dry_run);
+    runtime::Task<Outcome<>> create();
+    runtime::Task<Outcome<>> check_cleanup_policy();
+    runtime::Task<Outcome<>> check_other_registry();
+    /// Connects `writer_` to the leader, and checks on that connection that it honours the condition.
+    runtime::Task<Outcome<>> connect_writer(NodeId leader);
+
+    runtime::Shard& shard_;
+    cli::NetConnector connector_;
+    cli::Session session_;
+    /// For the requests that may wait for a controller or a coordinator. They would hold up reads.
+    cli::Session admin_;
+    cli::RecordsReader reader_;
+    bool is_closed_ = false;
+
+    std::optional<Leader> leader_;  ///< that the last read came from
+    bool is_leader_stale_ = true;
+    LeaderEpoch last_batch_epoch_ = no_leader_epoch;
+
+    std::shared_ptr<cli::Connection> writer_;
+    NodeId writer_node_ = no_node;
+};
+
+inline constexpr const char* schemas_topic = "_schemas";
+
+std::unexpected<Problem> retry_after(const cli::Failure& failure);
+std::unexpected<Problem> retry_after(protocol::ErrorCode error);
+
+}  // namespace moldau::registry

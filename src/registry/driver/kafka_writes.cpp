@@ -1,0 +1,204 @@
+#include <algorithm>
+
+#include <moldau/base/log.h>
+#include <moldau/base/version.h>
+#include <moldau/protocol/batch_builder.h>
+#include <moldau/protocol/conditional_append.h>
+#include <moldau/protocol/messages/api_versions.h>
+#include <moldau/protocol/messages/create_topics.h>
+#include <moldau/protocol/messages/describe_configs.h>
+#include <moldau/protocol/messages/describe_groups.h>
+#include <moldau/protocol/messages/find_coordinator.h>
+#include <moldau/protocol/messages/produce.h>
+
+#include "kafka_topic.h"
+
+namespace moldau::registry {
+
+using protocol::ErrorCode;
+using runtime::Task;
+
+namespace {
+
+/// In this group Confluent's registry and Karapace elect their writer.
+constexpr const char* election_group = "schema-registry";
+constexpr const char* offsets_topic = "__consumer_offsets";
+constexpr std::int8_t topic_resource = 2;
+constexpr std::int32_t request_timeout_ms = 2000;
+constexpr runtime::Duration writer_timeout = std::chrono::seconds(4);
+constexpr std::int16_t api_versions_with_features = 3;
+constexpr std::int16_t produce_with_topic_ids = 13;
+constexpr std::int16_t single_coordinator_version = 3;
+
+template <class Request>
+Task<Result<net::Reply<typename Request::Response>>> call_over(cli::Connection& connection, const Request& request,
+                                                               std::int16_t version, runtime::TimePoint deadline) {
+    protocol::Writer writer;
+    request.encode(writer, version);
+    Result<net::Answer> answer = co_await connection.call({Request::api_key, version, writer.take(), deadline});
+    if (!answer) co_return std::unexpected(std::move(answer).error());
+    co_return net::decode_reply<typename Request::Response>(std::move(*answer), version);
+}
+
+Bytes batch_of(std::span<const Record> records, Timestamp now) {
+    protocol::BatchBuilder batch({});
+    for (const Record& record : records)
+        batch.append({.timestamp = now,
+                      .key = bytes_of(record.key),
+                      .value = record.value ? std::optional(bytes_of(*record.value)) : std::nullopt});
+    return batch.finish();
+}
+
+Outcome<Appended> outcome_of(const protocol::ProduceResponse& response) {
+    if (response.responses.empty() || response.responses[0].partition_responses.empty())
+        return retry_after(ErrorCode::unknown_server_error);
+    const auto& partition = response.responses[0].partition_responses[0];
+    const ErrorCode error = partition.error_code;
+    if (error == ErrorCode::none) return Appended::committed;
+    if (error == protocol::unexpected_log_end) return Appended::conflict;
+    const cli::Failure failure = cli::failure_of(error, "Writing to _schemas", partition.error_message);
+    if (error == ErrorCode::message_too_large)
+        return problem(Code::too_large, failure.message + ". Raise max.message.bytes of the topic.");
+    return problem(failure.retriable ? Code::no_leader : Code::store_failed, failure.message);
+}
+
+}  // namespace
+
+Task<Outcome<ErrorCode>> KafkaTopic::request_topic(std::int16_t replicas, bool is_dry_run) {
+    protocol::CreateTopicsRequest request;
+    request.timeout_ms = request_timeout_ms;
+    request.validate_only = is_dry_run;
+    auto& topic = request.topics.emplace_back();
+    topic.name = protocol::Text::borrow(schemas_topic);
+    topic.num_partitions = 1;
+    topic.replication_factor = replicas;
+    // JSON's escapes can make a record several times as large as its schema.
+    for (const auto& [name, value] : {std::pair("cleanup.policy", "compact"), std::pair("max.message.bytes", "8388608"),
+                                      std::pair("min.insync.replicas", replicas == 3 ? "2" : "1"),
+                                      std::pair("unclean.leader.election.enable", "false")}) {
+        auto& config = topic.configs.emplace_back();
+        config.name = protocol::Text::borrow(name);
+        config.value = protocol::Text::borrow(value);
+    }
+    const auto response = co_await admin_.call(request);
+    if (!response) co_return retry_after(response.error());
+    co_return response->message.topics.empty() ? ErrorCode::unknown_server_error
+                                               : response->message.topics[0].error_code;
+}
+
+Task<Outcome<>> KafkaTopic::create() {
+    // The controller also counts the brokers that are down.
+    for (std::int16_t replicas = 3;; --replicas) {
+        const Outcome<ErrorCode> error = co_await request_topic(replicas, false);
+        if (!error) co_return std::unexpected(error.error());
+        if (*error == ErrorCode::invalid_replication_factor && replicas > 1) continue;
+        if (*error == ErrorCode::none) log::info("schema registry: created _schemas with {} replicas", replicas);
+        if (*error == ErrorCode::none || *error == ErrorCode::topic_already_exists) co_return Outcome<>();
+        const cli::Failure failure = cli::failure_of(*error, "Creating the topic _schemas");
+        co_return problem(failure.retriable ? Code::no_leader : Code::store_failed, failure.message);
+    }
+}
+
+Task<Outcome<>> KafkaTopic::prepare_writes() {
+    const auto refreshed = co_await admin_.refresh(std::vector<std::string>{schemas_topic, offsets_topic});
+    if (!refreshed) co_return retry_after(refreshed.error());
+    const auto is_missing = [this](const char* name) {
+        const cli::TopicInfo* topic = admin_.topic(name);
+        return topic != nullptr && topic->error == ErrorCode::unknown_topic_or_partition;
+    };
+    // Without that topic there are no groups, and asking for one would create it.
+    if (!is_missing(offsets_topic))
+        if (Outcome<> alone = co_await check_other_registry(); !alone) co_return alone;
+    if (is_missing(schemas_topic))
+        if (Outcome<> created = co_await create(); !created) co_return created;
+    co_return co_await check_cleanup_policy();
+}
+
+Task<Outcome<>> KafkaTopic::check_cleanup_policy() {
+    protocol::DescribeConfigsRequest request;
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = topic_resource;
+    resource.resource_name = protocol::Text::borrow(schemas_topic);
+    resource.configuration_keys->emplace_back("cleanup.policy");
+    const auto response = co_await admin_.call(request);
+    if (!response) co_return retry_after(response.error());
+    for (const auto& result : response->message.results) {
+        if (result.error_code != ErrorCode::none) co_return retry_after(result.error_code);
+        for (const auto& config : result.configs)
+            if (config.value && config.value->view().contains("delete"))
+                co_return problem(Code::store_failed,
+                                  fmt::format("The topic _schemas has cleanup.policy={}, so retention would delete "
+                                              "schemas. Run: moldau topic alter _schemas --add cleanup.policy=compact",
+                                              config.value->view()));
+    }
+    co_return Outcome<>();
+}
+
+Task<Outcome<>> KafkaTopic::check_other_registry() {
+    protocol::FindCoordinatorRequest find;
+    find.key = protocol::Text::borrow(election_group);
+    const auto found = co_await admin_.call(find, {.max_version = single_coordinator_version});
+    if (!found) co_return retry_after(found.error());
+    if (found->message.error_code != ErrorCode::none) co_return retry_after(found->message.error_code);
+    protocol::DescribeGroupsRequest describe;
+    describe.groups.push_back(protocol::Text::borrow(election_group));
+    const auto described = co_await admin_.call(describe, {.node = found->message.node_id});
+    if (!described) co_return retry_after(described.error());
+    for (const auto& group : described->message.groups) {
+        if (group.error_code != ErrorCode::none && group.error_code != ErrorCode::group_id_not_found)
+            co_return retry_after(group.error_code);
+        if (!group.members.empty())
+            co_return problem(Code::not_permitted,
+                              fmt::format("Another schema registry writes to _schemas: the group '{}' has a member at "
+                                          "{}. Send changes there, or stop it.",
+                                          election_group, group.members[0].client_host.view()));
+    }
+    co_return Outcome<>();
+}
+
+Task<Outcome<>> KafkaTopic::connect_writer(NodeId leader) {
+    if (writer_ && writer_node_ == leader) co_return Outcome<>();
+    const auto broker = session_.cluster().brokers.find(leader);
+    if (broker == session_.cluster().brokers.end()) co_return retry_after(ErrorCode::leader_not_available);
+    const auto connection = co_await connector_.connect(broker->second.endpoint, shard_.now() + writer_timeout);
+    if (!connection) co_return problem(Code::no_leader, connection.error().message);
+    if (is_closed_) co_return retry_after(ErrorCode::broker_not_available);
+    writer_ = *connection;
+    writer_node_ = no_node;
+    protocol::ApiVersionsRequest request;
+    request.client_software_name = protocol::Text::borrow(protocol::registry_software_name);
+    request.client_software_version = protocol::Text::borrow(program_version);
+    const auto reply = co_await call_over(*writer_, request, api_versions_with_features, shard_.now() + writer_timeout);
+    if (!reply) co_return problem(Code::no_leader, reply.error().message);
+    if (std::ranges::none_of(reply->message.supported_features,
+                             [](const auto& feature) { return feature.name.view() == protocol::registry_feature; }))
+        co_return problem(
+            Code::not_permitted,
+            fmt::format("Broker {} leads _schemas, but is Apache Kafka or an older Moldau, so schemas can "
+                        "only be read. Move the leadership to a current Moldau broker.",
+                        leader));
+    writer_node_ = leader;
+    co_return Outcome<>();
+}
+
+Task<Outcome<Appended>> KafkaTopic::append(Offset expected_end, std::span<const Record> records) {
+    if (!leader_) co_return retry_after(ErrorCode::unknown_topic_or_partition);
+    const Leader leader = *leader_;
+    if (const Outcome<> connected = co_await connect_writer(leader.node); !connected)
+        co_return std::unexpected(connected.error());
+    const Bytes batch = batch_of(records, shard_.clock().wall_time());
+    protocol::ProduceRequest request;
+    request.acks = -1;
+    request.timeout_ms = request_timeout_ms;
+    auto& topic = request.topic_data.emplace_back();
+    topic.topic_id = leader.topic_id;
+    auto& partition = topic.partition_data.emplace_back();
+    partition.records = protocol::Records::borrow(batch);
+    partition.expected_log_end = expected_end;
+    const auto reply = co_await call_over(*writer_, request, produce_with_topic_ids, shard_.now() + writer_timeout);
+    if (reply) co_return outcome_of(reply->message);
+    writer_.reset();
+    co_return problem(Code::no_leader, reply.error().message);
+}
+
+}  // namespace moldau::registry

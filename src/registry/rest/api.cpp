@@ -1,0 +1,107 @@
+#include "api.h"
+
+#include <fmt/format.h>
+
+#include <moldau/base/json_reader.h>
+#include <moldau/base/log.h>
+#include <moldau/base/utf8.h>
+
+#include "core/settings.h"
+#include "core/subject.h"
+
+namespace moldau::registry {
+
+using runtime::Task;
+
+namespace {
+
+constexpr const char* media_type = "application/vnd.schemaregistry.v1+json";
+
+Outcome<boost::json::object> body_of(const http::Request& request) {
+    constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+    if (request.method != http::Method::post && request.method != http::Method::put) return {};
+    std::string_view text = request.body;
+    if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
+    if (text.empty()) return {};
+    auto json = parse_json(text);
+    if (!json) return problem(Code::bad_request, "The body of the request: " + json.error().message);
+    if (!json->is_object()) return problem(Code::bad_request, "The body of the request must be a JSON object.");
+    return std::move(json->get_object());
+}
+
+bool is_miss(const Outcome<Change>& outcome) {
+    return !outcome && outcome.error().status() == 404 && outcome.error().code != Code::no_such_path;
+}
+
+}  // namespace
+
+http::Response response_of(const Problem& problem) {
+    // Messages quote the request, which need not be UTF-8.
+    const std::string message = is_utf8(problem.message) ? problem.message : http::percent_encoded(problem.message);
+    Json json;
+    json.begin_object().field("error_code", static_cast<int>(problem.code)).field("message", message).end_object();
+    return {.status = problem.status(), .body = json.take(), .content_type = media_type};
+}
+
+Task<http::Response> Api::serve(const service::Principal& principal, http::Request request) {
+    Outcome<Change> change = co_await decide(principal, request);
+    if (!change) co_return response_of(change.error());
+    if (!change->records.empty()) log::info("schema registry: {} {}", principal.name, change->summary);
+    co_return http::Response{.body = std::move(change->response), .content_type = media_type};
+}
+
+Task<Outcome<Change>> Api::decide(const service::Principal& principal, http::Request& request) {
+    const Outcome<Match> match = match_route(request);
+    if (!match) co_return std::unexpected(match.error());
+    const Route& route = *match->route;
+    const Outcome<boost::json::object> body = body_of(request);
+    if (!body) co_return std::unexpected(body.error());
+    const service::Users::TopicFilter filter = co_await users_.visible_topics(principal);
+    Call call{request, *body, replica_.store(), replica_.schemas(), filter, match->context, ""};
+
+    if (route.freshness == Freshness::known && replica_.is_loaded())
+        if (Outcome<Change> known = route.handler(call)) co_return known;
+    Outcome<> current = co_await replica_.catch_up();
+    if (!replica_.is_loaded()) co_return std::unexpected(std::move(current).error());
+    Outcome<Change> change = co_await run(principal, route, call);
+    if (current && is_miss(change)) {
+        // Clients retry 500, but take 404 as final.
+        const std::uint64_t revision = replica_.revision();
+        current = co_await replica_.catch_up_with_proof();
+        if (current && replica_.revision() != revision) change = co_await run(principal, route, call);
+    }
+    if (!change && change.error().code == Code::denied && route.need != Need::login) co_return change;
+
+    const bool is_hit = change && change->records.empty() && route.freshness != Freshness::leader;
+    if (is_hit || (current && (!change || change->records.empty()))) co_return change;
+    if (!route.is_change()) co_return std::unexpected(std::move(current).error());
+    const std::uint64_t revision = replica_.revision();
+    co_return co_await replica_.write([&] { return replica_.revision() == revision ? change : route.handler(call); });
+}
+
+Task<Outcome<Change>> Api::run(const service::Principal& principal, const Route& route, Call& call) {
+    call.subject = qualified_subject(call.request.parameter("subject"), call.context);
+    if (route.follows_alias()) call.subject = resolve_alias(call.store, std::move(call.subject));
+    if (Outcome<> allowed = co_await authorize(principal, route.need, call); !allowed)
+        co_return std::unexpected(std::move(allowed).error());
+    co_return route.handler(call);
+}
+
+Task<Outcome<>> Api::authorize(const service::Principal& principal, Need need, const Call& call) {
+    using service::Operation;
+    const std::string_view topic = topic_of_subject(call.subject);
+    const bool is_read = need == Need::describe || need == Need::describe_version;
+    if (need == Need::login || (is_read && (topic.empty() || call.may_read(call.subject)))) co_return Outcome<>();
+    if (need == Need::describe_version)
+        if (const auto key = call.version_key(); key && call.may_read(*key)) co_return Outcome<>();
+    const auto [operation, name] = is_read                ? std::pair(Operation::describe, "Describe")
+                                   : need == Need::write  ? std::pair(Operation::write, "Write")
+                                   : need == Need::remove ? std::pair(Operation::remove, "Delete")
+                                                          : std::pair(Operation::alter_configs, "AlterConfigs");
+    const auto resource = topic.empty() ? std::nullopt : std::optional<std::string>(topic);
+    if (co_await users_.allows(principal, operation, resource)) co_return Outcome<>();
+    co_return denied(topic.empty() ? fmt::format("{} on the cluster", name)
+                                   : fmt::format("{} on the topic '{}'", name, topic));
+}
+
+}  // namespace moldau::registry

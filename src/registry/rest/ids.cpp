@@ -1,0 +1,106 @@
+// /schemas.
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <moldau/base/number.h>
+
+#include "core/subject.h"
+#include "handlers.h"
+
+namespace moldau::registry::handlers {
+namespace {
+
+bool may_read_id(const Call& call, const IdEntry& entry) {
+    return !call.is_visible_topic ||
+           std::ranges::any_of(entry.users, [&](const VersionKey& user) { return call.may_read(user); });
+}
+
+/// The query's `subject` selects the context.
+Outcome<const IdEntry*> entry_of_path(const Call& call) {
+    const auto id = parse_number<SchemaId>(call.request.parameter("id"));
+    if (!id) return problem(Code::no_such_path, "HTTP 404 Not Found");
+    const std::string subject = qualified_subject(call.request.argument("subject").value_or(""), call.context);
+    const IdEntry* entry = call.store.find_id(split_subject(subject).context, *id);
+    if (entry == nullptr) return problem(Code::no_such_schema, fmt::format("Schema {} not found", *id));
+    if (!may_read_id(call, *entry)) return denied(fmt::format("Describe on the subjects of schema {}", *id));
+    return entry;
+}
+
+Change schema_response(const Call& call, const StoredPtr& stored) {
+    Json json;
+    json.begin_object().field("guid", stored->guid());
+    write_definition(json, stored->definition, call.text_of(stored));
+    if (call.flag("fetchMaxId")) json.field("maxId", call.store.highest_id(stored->context));
+    return {json.end_object().take()};
+}
+
+Outcome<std::vector<VersionKey>> listed_users(const Call& call) {
+    MOLDAU_TRY(entry, entry_of_path(call));
+    const bool with_deleted = call.flag("deleted");
+    std::vector<VersionKey> users;
+    for (const VersionKey& user : entry->users)
+        if ((with_deleted || !call.store.find(user)->is_deleted) && call.may_read(user)) users.push_back(user);
+    return users;
+}
+
+}  // namespace
+
+Outcome<Change> list_types(const Call& /*call*/) {
+    return Change{R"(["JSON","PROTOBUF","AVRO"])"};
+}
+
+Outcome<Change> list_schemas(const Call& call) {
+    const std::string prefix = qualified_subject(call.request.argument("subjectPrefix").value_or(""), call.context);
+    const bool with_deleted = call.flag("deleted");
+    const bool is_latest_only = call.flag("latestOnly");
+    PagedList list(call);
+    for (const auto& [subject, versions] : call.store.subjects()) {
+        if (!has_subject_prefix(subject, prefix) || !call.may_read(subject)) continue;
+        const std::vector<Found> all = list_versions(call.store, subject, with_deleted);
+        for (const Found& found : all)
+            if (!is_latest_only || &found == &all.back())
+                if (Json* json = list.next()) write_version(*json, found, found.version->stored->definition.text);
+    }
+    return list.finish();
+}
+
+Outcome<Change> get_by_id(const Call& call) {
+    MOLDAU_TRY(entry, entry_of_path(call));
+    return schema_response(call, entry->stored);
+}
+
+Outcome<Change> get_text_by_id(const Call& call) {
+    MOLDAU_TRY(entry, entry_of_path(call));
+    return Change{call.text_of(entry->stored)};
+}
+
+Outcome<Change> get_subjects_of_id(const Call& call) {
+    MOLDAU_TRY(users, listed_users(call));
+    PagedList list(call);
+    std::string_view previous;
+    for (const VersionKey& user : users)
+        if (std::exchange(previous, user.subject) != user.subject)
+            if (Json* json = list.next()) json->value(user.subject);
+    return list.finish();
+}
+
+Outcome<Change> get_versions_of_id(const Call& call) {
+    MOLDAU_TRY(users, listed_users(call));
+    PagedList list(call);
+    for (const VersionKey& user : users)
+        if (Json* json = list.next())
+            json->begin_object().field("subject", user.subject).field("version", user.version).end_object();
+    return list.finish();
+}
+
+Outcome<Change> get_by_guid(const Call& call) {
+    const auto entries = call.store.find_guid(http::lower_case(call.request.parameter("guid")));
+    if (entries.empty()) return no_such_schema();
+    for (const IdEntry* entry : entries)
+        if (may_read_id(call, *entry)) return schema_response(call, entry->stored);
+    return denied("Describe on the subjects of this schema");
+}
+
+}  // namespace moldau::registry::handlers
