@@ -188,6 +188,15 @@ runtime::Task<HttpVerdict> ApiServices::check_http(HttpCaller caller) {
     return check_http_caller(*shells_.front(), std::move(caller));
 }
 
+runtime::Task<std::expected<std::string, HttpVerdict>> ApiServices::identify_http(std::string listener,
+                                                                                  HttpCaller caller) {
+    return identify_http_caller(*shells_.front(), std::move(listener), std::move(caller));
+}
+
+Authorizer& ApiServices::first_authorizer() {
+    return shells_.front()->authorizer;
+}
+
 net::Service& ApiServices::on_shard(unsigned index) {
     return *services_[index];
 }

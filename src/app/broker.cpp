@@ -30,6 +30,7 @@
 
 #include "logging.h"
 #include "node_security.h"
+#include "services.h"
 
 namespace moldau::app {
 namespace {
@@ -55,7 +56,10 @@ class Broker {
           controller_services_(node_, control_, authorizer_, &security_->for_services()),
           controller_server_({*disk_, transport_, control_}, {&controller_services_.on_shard(0)},
                              options_.controller_server),
-          monitor_(world_, shards_.control(), node_, security_->for_monitor(services_)) {}
+          monitor_(world_, shards_.control(), node_, security_->for_monitor(services_)),
+          http_services_(options_, *security_, services_, shards_[0], transport_) {
+        monitor_.add_metrics([this] { return http_services_.metrics(); });
+    }
 
     int run();
 
@@ -96,6 +100,7 @@ class Broker {
     api::ApiServices controller_services_;
     net::Server controller_server_;
     monitor::Monitor monitor_;
+    Services http_services_;
 
     std::map<std::string, runtime::Endpoint> bound_;  ///< by the listener's name
 
@@ -113,6 +118,7 @@ int Broker::run() {
     shards_.start();
     wait_for_signals();
     signals_.run();
+    http_services_.join();
     shards_.stop();
     shards_.join();
     security_->finish();
@@ -160,6 +166,7 @@ Task<void> Broker::live() {
     }
     while (!stopping_) co_await stop_.wait();
     monitor_.set_phase(monitor::Phase::stopping);
+    co_await http_services_.stop();
     co_await node_.leave();
     co_await node_.stop_coordinating();
     const bool drained = co_await server_.stop(runtime::after(shards_[0].now(), drain_time));
@@ -197,6 +204,7 @@ Task<Result<>> Broker::start() {
     if (auto open = listen(Role::broker); !open) co_return open;
     if (auto unfenced = co_await node_.unfence(); !unfenced) co_return unfenced;
     server_.accept();
+    if (auto started = co_await http_services_.start(bound_); !started) co_return started;
     monitor_.set_phase(monitor::Phase::serving);
     const auto took = std::chrono::duration_cast<std::chrono::microseconds>(shards_[0].now() - began_);
     for (const auto& [key, value] : options_.node.file) {
@@ -270,6 +278,7 @@ Result<> share_files(BrokerOptions& options) {
     options.server.max_connections = std::min(options.server.max_connections, shared / 8 * 3);
     options.server.max_node_connections = shared / 8;
     options.server.max_trial_connections = std::min(options.server.max_trial_connections, shared / 64);
+    options.max_service_connections = std::min(options.max_service_connections, shared / 16);
     options.controller_server = options.server;
     // Both servers share the descriptors. The only clients of a controller are admin tools.
     if (options.node.is_broker)

@@ -14,10 +14,10 @@
 
 #include <moldau/config/config_def.h>
 #include <moldau/config/config_providers.h>
-#include <moldau/metadata/configs.h>
 #include <moldau/config/directory_path.h>
-#include <moldau/metadata/single_node.h>
 #include <moldau/config/supported.h>
+#include <moldau/metadata/configs.h>
+#include <moldau/metadata/single_node.h>
 #include <moldau/posix/host_name.h>
 
 #include "http_listener.h"
@@ -37,6 +37,8 @@ Properties embedded(const std::string& default_directory) {
             {"offsets.topic.replication.factor", "1"},
             {"group.initial.rebalance.delay.ms", "0"},
             {std::string(http_listener_key), "127.0.0.1:9644"},
+            {std::string(registry_listener_key), "127.0.0.1:8081"},
+            {std::string(console_listener_key), "127.0.0.1:8080"},
             {"transaction.state.log.replication.factor", "1"},
             {"transaction.state.log.min.isr", "1"},
             {"share.coordinator.state.topic.replication.factor", "1"},
@@ -121,11 +123,38 @@ std::vector<std::string> notes_on(const metadata::PropertiesReview& review) {
     return notes;
 }
 
-Result<HttpOptions> http_options(const Properties& properties, bool is_told) {
-    const std::string value = value_of(properties, http_listener_key);
+/// `told`: the properties without the defaults.
+Result<HttpOptions> http_options(const Properties& properties, const Properties& told, std::string_view key) {
+    const std::string value = value_of(properties, key);
     if (value.empty()) return HttpOptions{};
-    MOLDAU_TRY(listener, parse_http_listener(value));
-    return HttpOptions{.listener = std::move(listener), .is_optional = !is_told};
+    MOLDAU_TRY(listener, parse_http_listener(key, value));
+    return HttpOptions{.listener = std::move(listener), .is_optional = !told.contains(key)};
+}
+
+Result<ServiceOptions> service_options(const Properties& properties, const Properties& told, std::string_view key,
+                                       std::string_view security_key, const BrokerOptions& options) {
+    MOLDAU_TRY(http, http_options(properties, told, key));
+    if (!http.listener || (!options.node.is_broker && http.is_optional)) return ServiceOptions{};
+    if (!options.node.is_broker)
+        return fail(Errc::invalid,
+                    fmt::format("{} is set, but this node is only a controller; set it on brokers", key));
+    std::string name = metadata::upper_case(value_of(properties, security_key));
+    const auto is_named = [&](const ListenerOptions& each) { return each.name == name && !each.controller; };
+    if (!name.empty() && std::ranges::none_of(options.listeners.all, is_named))
+        return fail(Errc::invalid,
+                    fmt::format("{}={}: 'listeners' has no such listener for clients", security_key, name));
+    return ServiceOptions{std::move(http), std::move(name)};
+}
+
+Result<> set_http_options(const Properties& properties, const Properties& told, BrokerOptions& options) {
+    MOLDAU_TRY(http, http_options(properties, told, http_listener_key));
+    MOLDAU_TRY(registry, service_options(properties, told, registry_listener_key, "moldau.registry.security", options));
+    MOLDAU_TRY(console, service_options(properties, told, console_listener_key, "moldau.console.security", options));
+    options.http = std::move(http);
+    options.registry = std::move(registry);
+    options.console = std::move(console);
+    options.is_console_read_only = metadata::upper_case(value_of(properties, "moldau.console.read.only")) == "TRUE";
+    return {};
 }
 
 struct Told {
@@ -163,7 +192,7 @@ void set_directories(const Properties& properties, const metadata::DirectorySett
 
 Result<BrokerOptions> options_of(const BrokerArguments& arguments, const std::string& default_directory,
                                  Properties properties, const metadata::PropertiesReview& told) {
-    const bool is_http_told = properties.contains(http_listener_key);
+    const Properties without_defaults = properties;
     if (!arguments.config_file) {
         if (default_directory.empty() && !properties.contains("log.dirs") && !properties.contains("log.dir"))
             return fail(Errc::invalid,
@@ -196,8 +225,7 @@ Result<BrokerOptions> options_of(const BrokerArguments& arguments, const std::st
             .push_back(listener.advertised);
     std::ranges::copy(options.listeners.warnings, std::back_inserter(options.warnings));
     if (const std::string rack = value_of(properties, "broker.rack"); !rack.empty()) options.node.rack = rack;
-    MOLDAU_TRY(http, http_options(properties, is_http_told));
-    options.http = std::move(http);
+    MOLDAU_CHECK(set_http_options(properties, without_defaults, options));
     options.node.format_if_empty = !arguments.config_file && !metadata::expects_other_nodes(properties);
     if (const std::string shards = value_of(properties, "moldau.shards"); !shards.empty())
         options.shards = static_cast<unsigned>(metadata::parse_integer(shards));

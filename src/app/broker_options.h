@@ -19,14 +19,22 @@ namespace moldau::app {
 using cli::BrokerArguments;
 
 struct HttpOptions {
-    std::optional<runtime::Endpoint> listener;  ///< nothing: monitoring is off
+    std::optional<runtime::Endpoint> listener;  ///< `nullopt`: it is off
     bool is_optional = false;                   ///< nobody asked for it: the broker runs without it where it must
+};
+
+struct ServiceOptions : HttpOptions {
+    std::string security;  ///< the listener whose TLS and users it shares. If empty, NodeSecurity::load() chooses one.
 };
 
 struct BrokerOptions {
     node::NodeOptions node;
     Listeners listeners;
     HttpOptions http;
+    ServiceOptions registry;
+    ServiceOptions console;
+    bool is_console_read_only = false;
+    std::size_t max_service_connections = 1024;  ///< of each; run_broker() may lower it
     net::ServerOptions server;
     net::ServerOptions controller_server;  ///< set by run_broker(): `server` with its own share of descriptors
     posix::SocketOptions sockets;

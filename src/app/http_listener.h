@@ -1,5 +1,5 @@
 #pragma once
-// The setting moldau.http.listener: where monitoring finds the broker. Pure.
+// The settings that name HTTP listeners: of monitoring, the schema registry and the console. Pure.
 
 #include <string_view>
 
@@ -10,8 +10,10 @@
 namespace moldau::app {
 
 inline constexpr std::string_view http_listener_key = "moldau.http.listener";
+inline constexpr std::string_view registry_listener_key = "moldau.registry.listener";
+inline constexpr std::string_view console_listener_key = "moldau.console.listener";
 
 /// `host:port`; an empty host is every address, an IPv6 address stands in brackets. Errors name the key and the value.
-Result<runtime::Endpoint> parse_http_listener(std::string_view value);
+Result<runtime::Endpoint> parse_http_listener(std::string_view key, std::string_view value);
 
 }  // namespace moldau::app

@@ -31,6 +31,24 @@ runtime::Task<unsigned> http_status(api::ApiServices& services, http::Caller cal
     co_return verdict == api::HttpVerdict::allowed ? 200U : verdict == api::HttpVerdict::denied ? 403U : 401U;
 }
 
+security::TlsSettings without_certificate(security::TlsSettings settings) {
+    settings.key_store = {};
+    settings.client_auth = security::ClientAuth::none;
+    return settings;
+}
+
+/// Prefers logins to TLS alone, so that a service is no way around them. Among secured listeners it prefers those for
+/// clients. Among the others it prefers the one between brokers, whose addresses this node is sure to reach.
+std::string best_secured_listener(const BrokerOptions& options, const security::NodeSettings& settings) {
+    const auto rank = [&](const ListenerOptions& listener) {
+        const security::ListenerSecurity* secured = settings.find(listener.name);
+        const bool is_between_brokers = listener.name == options.node.inter_broker_listener;
+        return std::tuple(!listener.controller, secured != nullptr && has_sasl(secured->protocol),
+                          secured != nullptr && has_tls(secured->protocol), is_between_brokers == (secured == nullptr));
+    };
+    return std::ranges::max_element(options.listeners.all, {}, rank)->name;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options) {
@@ -63,6 +81,8 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
     node.broker_credentials = self->credentials_for(node.inter_broker_listener);
     node.controller_credentials = self->credentials_for(node.controller_listener);
 
+    MOLDAU_CHECK(self->secure_services(options));
+
     const metadata::Image empty;
     const auto number = [&](std::string_view key) {
         return metadata::parse_integer(*metadata::ConfigView(empty, node.id, node.file).broker_value(key));
@@ -72,6 +92,24 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
     options.server.max_login_request_bytes =
         static_cast<std::size_t>(std::max<std::int64_t>(number("sasl.server.max.receive.size"), 1));
     return self;
+}
+
+Result<> NodeSecurity::secure_services(BrokerOptions& options) {
+    for (ServiceOptions* service : {&options.registry, &options.console})
+        if (service->listener && service->security.empty())
+            service->security = best_secured_listener(options, services_->settings);
+    const std::string& name = options.console.security;
+    const auto listener = listeners_.find(name);
+    if (listener == listeners_.end()) return {};
+    MOLDAU_TRY(settings, security::read_listener_tls(options.node.file, name, *services_->settings.find(name)));
+    MOLDAU_TRY(context, tls::Context::open(without_certificate(std::move(settings)), host_));
+    listener->second.anonymous = std::move(context);
+    return {};
+}
+
+std::shared_ptr<runtime::Tls> NodeSecurity::anonymous_tls_of(const std::string& listener) const {
+    const auto found = listeners_.find(listener);
+    return found == listeners_.end() ? nullptr : found->second.anonymous;
 }
 
 std::shared_ptr<runtime::Tls> NodeSecurity::tls_of(const std::string& listener) const {
@@ -126,7 +164,13 @@ void NodeSecurity::reload(const Properties& properties) {
     for (auto& [name, listener] : listeners_) {
         const Result<bool> changed =
             security::and_then(security::read_listener_tls(properties, name, *services_->settings.find(name)),
-                               [&](const security::TlsSettings& tls) { return listener.context->reload(tls, host_); });
+                               [&](const security::TlsSettings& tls) {
+                                   Result<bool> reloaded = listener.context->reload(tls, host_);
+                                   // It reads the same trust store, so it fails only if the line above has.
+                                   if (reloaded && listener.anonymous)
+                                       (void)listener.anonymous->reload(without_certificate(tls), host_);
+                                   return reloaded;
+                               });
         const std::string error = changed ? "" : changed.error().message;
         if (std::exchange(listener.last_error, error) != error && !changed)
             log::error("listener {} keeps its former stores: {}", name, error);

@@ -23,6 +23,8 @@ class NodeSecurity {
     api::Security& for_services() { return *services_; }
     /// Returns null for a listener without TLS.
     std::shared_ptr<runtime::Tls> tls_of(const std::string& listener) const;
+    /// Returns the TLS by which the console verifies a listener, without the node's certificate. May be null.
+    std::shared_ptr<runtime::Tls> anonymous_tls_of(const std::string& listener) const;
     monitor::MonitorSecurity for_monitor(api::ApiServices& services) const;
 
     /// Applies the stores that are set in the metadata, also while run() is under way.
@@ -36,11 +38,13 @@ class NodeSecurity {
  private:
     struct Listener {
         std::shared_ptr<tls::Context> context;
+        std::shared_ptr<tls::Context> anonymous{};  ///< only for the console's listener
         std::string last_error{};
         Timestamp warned_at{0};
     };
 
     NodeSecurity() = default;
+    Result<> secure_services(BrokerOptions& options);
     net::Credentials credentials_for(const std::string& listener) const;
     /// Both wait for the disk.
     void reload(const Properties& properties);

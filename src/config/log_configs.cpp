@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 106> log_config_table{{
+const std::array<ConfigDef, 109> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -23,7 +23,8 @@ const std::array<ConfigDef, 106> log_config_table{{
     {"follower.replication.throttled.rate", long_integer, "9223372036854775807", at_least(0), medium, cluster_wide,
      works, "Bytes a second that this broker fetches for throttled replicas that are not in sync.", internal},
     {"leader.imbalance.check.interval.seconds", long_integer, "300", at_least(1), high, read_only, works,
-     "Interval at which the controller looks for partitions that the preferred replica does not lead. For an hour after "
+     "Interval at which the controller looks for partitions that the preferred replica does not lead. For an hour "
+     "after "
      "a broker has started it is at most 5 s."},
     {"leader.replication.throttled.rate", long_integer, "9223372036854775807", at_least(0), medium, cluster_wide, works,
      "Bytes a second that this broker sends to followers that are not in sync, for throttled partitions.", internal},
@@ -54,7 +55,8 @@ const std::array<ConfigDef, 106> log_config_table{{
      "Directory of the data when log.dirs is not set."},
     {"log.dir.failure.timeout.ms", long_integer, "30000", at_least(1), low, read_only, ignored,
      "A failed directory that the controller has not heard of for so long stops the broker."},
-    {"log.dirs", list, nullptr, non_empty_elements(), high, read_only, works, "Directories of the data, usually one on each disk."},
+    {"log.dirs", list, nullptr, non_empty_elements(), high, read_only, works,
+     "Directories of the data, usually one on each disk."},
     {"log.flush.interval.messages", long_integer, "9223372036854775807", at_least(1), high, cluster_wide, later,
      "Records after which a log is flushed, beside moldau.durability."},
     {"log.flush.interval.ms", long_integer, nullptr, any, high, cluster_wide, later,
@@ -114,12 +116,18 @@ const std::array<ConfigDef, 106> log_config_table{{
      "Largest batch that is accepted, after compression."},
     {"min.insync.replicas", integer, "1", at_least(1), high, cluster_wide, works,
      "Replicas that must be in sync, the leader included, for a partition to accept records with acks=all."},
+    {"moldau.console.listener", string, "", any, medium, read_only, works,
+     "Address of the web console, as host:port. Empty: none."},
+    {"moldau.console.read.only", boolean, "false", any, medium, read_only, works,
+     "Whether the web console rejects all changes."},
     {"moldau.durability", string, "disk", one_of("disk, page-cache"), high, cluster_wide, works,
      "When acks=all is answered: after the disk has the record, or the page cache."},
     {"moldau.http.listener", string, "", any, medium, read_only, works,
      "Address for monitoring, as host:port: /metrics, /healthz and /readyz. Empty: none."},
     {"moldau.journal.bytes", integer, "134217728", at_least(0), medium, read_only, works,
      "Largest size of the journal, by which one sync covers small batches of all partitions; 0 turns it off."},
+    {"moldau.registry.listener", string, "", any, medium, read_only, works,
+     "Address of the schema registry, as host:port. Empty: none."},
     {"moldau.shards", integer, "0", between(0, 1024), medium, read_only, works,
      "Threads that own connections and partitions; 0: as many as processors."},
     {"num.recovery.threads.per.data.dir", integer, "2", at_least(1), high, cluster_wide, ignored,

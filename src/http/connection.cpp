@@ -83,7 +83,8 @@ Task<bool> Connection::serve_request() {
     auto handler = route(parser);
     if (handler && !parser.is_complete() && options_.max_body_bytes > 0) {
         if (!co_await read_body(parser)) co_return false;
-        if (parser.rejection()) handler = std::unexpected(reject(parser.rejection()->status, parser.rejection()->message));
+        if (parser.rejection())
+            handler = std::unexpected(reject(parser.rejection()->status, parser.rejection()->message));
     }
     Response response;
     if (handler) {
@@ -114,7 +115,8 @@ Task<bool> Connection::read_head(RequestParser& parser) {
 }
 
 Task<bool> Connection::read_body(RequestParser& parser) {
-    if (parser.expects_continue() && input_.empty() && !co_await write("HTTP/1.1 100 Continue\r\n\r\n")) co_return false;
+    if (parser.expects_continue() && input_.empty() && !co_await write("HTTP/1.1 100 Continue\r\n\r\n"))
+        co_return false;
     arm(options_.request_timeout);
     while (true) {
         input_.erase(0, parser.parse(input_));

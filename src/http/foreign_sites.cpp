@@ -22,9 +22,7 @@ bool has_own_origin(const Request& request) {
     const std::size_t scheme_end = origin->find("://");
     if (scheme_end == std::string_view::npos) return false;
     const std::string authority = lower_case(origin->substr(scheme_end + 3));
-    const auto equals = [&](std::string_view name) {
-        return request.header(name).transform(lower_case) == authority;
-    };
+    const auto equals = [&](std::string_view name) { return request.header(name).transform(lower_case) == authority; };
     return equals("host") || equals("x-forwarded-host");
 }
 

@@ -54,7 +54,8 @@ void Server::serve_others(Handler handler) {
 Result<runtime::Endpoint> Server::listen(const runtime::Endpoint& endpoint) {
     MOLDAU_TRY(listener, state_->transport.listen(state_->shard, endpoint));
     state_->listener = std::move(listener);
-    if (!state_->site.options.tls && is_loopback(state_->listener->local().host)) state_->site.local_name = endpoint.host;
+    if (!state_->site.options.tls && is_loopback(state_->listener->local().host))
+        state_->site.local_name = endpoint.host;
     runtime::spawn(state_->shard, State::accept_loop(state_, state_->gate.enter()));
     return state_->listener->local();
 }
@@ -74,8 +75,7 @@ Task<void> Server::State::accept_loop(std::shared_ptr<State> self, runtime::Gate
         if (stream) {
             auto hold = self->gate.enter();
             if (!hold || !self->make_room()) continue;
-            auto connection =
-                std::make_shared<Connection>(self->shard, std::move(*stream), self->site);
+            auto connection = std::make_shared<Connection>(self->shard, std::move(*stream), self->site);
             self->open.push_back(connection);
             runtime::spawn(self->shard, serve(self, std::move(connection), std::move(hold)));
             continue;

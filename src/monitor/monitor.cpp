@@ -45,8 +45,8 @@ Monitor::Monitor(const runtime::World& world, runtime::Shard& control, node::Nod
       started_at_(world.shard(0).clock().wall_time()),
       security_(std::move(security)),
       server_(world.transport, world.shard(0), {.tls = security_.tls, .handler_timeout = std::chrono::seconds(10)}) {
-    using http::Method::get;
     using http::Request;
+    using http::Method::get;
     // Any answer shows that the first shard runs.
     server_.serve(get, "/healthz", [](const Request&) -> Task<Response> { co_return Response{.body = "alive\n"}; });
     server_.serve(get, "/metrics", [this](const Request& request) { return metrics(request); });
@@ -84,6 +84,10 @@ Task<Response> Monitor::metrics(const http::Request& request) const {
     const bool is_ready = unready_reason(node_, world_.shard(0), phase_).empty();
     Page page = co_await make_metrics_page(world_, control_, node_, is_ready, started_at_);
     if (security_.certificate_expiries) add_certificate_metrics(page, security_.certificate_expiries());
+    if (collect_more_) {
+        std::string more = co_await collect_more_();
+        page.add_text([more = std::move(more)](std::string& out) { out += more; });
+    }
     co_return Response{
         .body = {},
         .content_type = std::string(metrics::text_format_type),

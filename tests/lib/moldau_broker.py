@@ -60,6 +60,8 @@ class MoldauBroker:
             "inter.broker.listener.name": "PLAINTEXT",
             "log.dirs": str(self.data),
             "moldau.http.listener": "",  # its default port is for one broker of a machine
+            "moldau.registry.listener": "",
+            "moldau.console.listener": "",
             **self._overrides,
         }
 

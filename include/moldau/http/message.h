@@ -56,8 +56,8 @@ struct Request {
 class BodyStream {
  public:
     virtual ~BodyStream() = default;
-    /// Appends the next piece, which is sent at once; returns false after the last one. Called when the socket has taken
-    /// the previous piece. Must return within about a second, if need be with an empty piece, because the server
+    /// Appends the next piece, which is sent at once; returns false after the last one. Called when the socket has
+    /// taken the previous piece. Must return within about a second, if need be with an empty piece, because the server
     /// notices a departed client and its own stop only between pieces.
     virtual runtime::Task<bool> next(std::string& out) = 0;
 };

@@ -24,7 +24,7 @@ struct ServerOptions {
     /// For a request's head, for its body, and for a write to progress.
     runtime::Duration request_timeout = std::chrono::seconds(10);
     runtime::Duration handler_timeout = std::chrono::minutes(2);  ///< the connection closes if a handler takes longer
-    runtime::Duration idle_timeout = std::chrono::minutes(5);  ///< between requests
+    runtime::Duration idle_timeout = std::chrono::minutes(5);     ///< between requests
     /// Protects against web pages of other sites. Rejects methods other than GET and HEAD with a foreign Origin, and on
     /// a loopback address without TLS all requests with a foreign Host.
     bool rejects_foreign_sites = false;

@@ -34,6 +34,9 @@ class Monitor {
     /// `serving` once the broker's listeners are open, `stopping` before they close.
     void set_phase(Phase phase) { phase_ = phase; }
 
+    /// `collect` returns more text for /metrics.
+    void add_metrics(std::function<runtime::Task<std::string>()> collect) { collect_more_ = std::move(collect); }
+
     runtime::Task<void> stop() { return server_.stop(); }
 
  private:
@@ -46,6 +49,7 @@ class Monitor {
     node::Node& node_;
     const Timestamp started_at_;
     const MonitorSecurity security_;
+    std::function<runtime::Task<std::string>()> collect_more_;
     Phase phase_ = Phase::starting;
     http::Server server_;
 };

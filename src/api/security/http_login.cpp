@@ -54,17 +54,18 @@ Result<Identity> check_authorization(const security::ListenerSecurity& listener,
 
 }  // namespace
 
-runtime::Task<HttpVerdict> check_http_caller(Shell& shell, HttpCaller caller) {
+runtime::Task<std::expected<std::string, HttpVerdict>> identify_http_caller(Shell& shell, std::string listener,
+                                                                            HttpCaller caller) {
     net::Peer peer;
-    peer.listener = shell.security->settings.http_listener;
+    peer.listener = std::move(listener);
     peer.address = caller.address;
-    if (!identify_peer(shell, peer, caller.subject)) co_return HttpVerdict::denied;
+    if (!identify_peer(shell, peer, caller.subject)) co_return std::unexpected(HttpVerdict::denied);
     if (peer.login) {
         // The listener opens before the node has read its users.
         if (caller.authorization.empty() || shell.node.view(shell.shard).image->metadata_version() == 0)
-            co_return HttpVerdict::unknown_caller;
-        auto check = [&listener = *shell.security->settings.find(peer.listener), header = caller.authorization,
-                      lookup = scram_lookup(shell)] { return check_authorization(listener, header, lookup); };
+            co_return std::unexpected(HttpVerdict::unknown_caller);
+        auto check = [&settings = *shell.security->settings.find(peer.listener), header = caller.authorization,
+                      lookup = scram_lookup(shell)] { return check_authorization(settings, header, lookup); };
         const Result<Identity> identity =
             co_await runtime::run_on_worker(shell.security->workers, shell.shard, std::move(check));
         if (identity) peer.principal = identity->principal;
@@ -75,9 +76,19 @@ runtime::Task<HttpVerdict> check_http_caller(Shell& shell, HttpCaller caller) {
                           identity.error().message);
             const runtime::Duration delay = runtime::duration_of_ms(shell.security->settings.failure_delay_ms);
             co_await runtime::sleep_until(shell.shard, runtime::after(shell.shard.now(), delay));
-            co_return HttpVerdict::unknown_caller;
+            co_return std::unexpected(HttpVerdict::unknown_caller);
         }
     }
+    co_return peer.principal;
+}
+
+runtime::Task<HttpVerdict> check_http_caller(Shell& shell, HttpCaller caller) {
+    net::Peer peer;
+    peer.listener = shell.security->settings.http_listener;
+    peer.address = caller.address;
+    const auto principal = co_await identify_http_caller(shell, peer.listener, std::move(caller));
+    if (!principal) co_return principal.error();
+    peer.principal = *principal;
     const bool is_allowed = shell.authorizer.allows(peer, Operation::describe, ResourceType::cluster, cluster_resource);
     co_return is_allowed ? HttpVerdict::allowed : HttpVerdict::denied;
 }

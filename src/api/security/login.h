@@ -22,6 +22,9 @@ security::ScramLookup scram_lookup(const Shell& shell);
 void report_login(Shell& shell, const net::Peer& peer, std::string_view mechanism, std::string_view claimed_user,
                   const Error* failure);
 
+/// Implement the functions of ApiServices for HTTP.
+runtime::Task<std::expected<std::string, HttpVerdict>> identify_http_caller(Shell& shell, std::string listener,
+                                                                            HttpCaller caller);
 runtime::Task<HttpVerdict> check_http_caller(Shell& shell, HttpCaller caller);
 
 }  // namespace moldau::api

@@ -1,7 +1,5 @@
 // What becomes of settings: a table of server.properties and options. Each row is what a user may write.
 
-#include <moldau/metadata/configs.h>
-
 #include "broker_options.h"
 
 #include <algorithm>
@@ -12,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include <moldau/config/supported.h>
+#include <moldau/metadata/configs.h>
 
 #include "broker_command.h"
 #include "support/localhost.h"
@@ -71,6 +70,17 @@ TEST(BrokerOptions, MonitoringIsOnByDefaultOnlyWithoutAConfiguration) {
     EXPECT_EQ(embedded.listener, (runtime::Endpoint{"127.0.0.1", 9644}));
     EXPECT_TRUE(embedded.is_optional);
     EXPECT_FALSE(options({"moldau.http.listener="}).http.listener);
+}
+
+TEST(BrokerOptions, RegistryAndConsoleAreOptionalOnLoopbackWithoutAConfiguration) {
+    const BrokerOptions embedded = options({});
+    EXPECT_EQ(embedded.registry.listener, (runtime::Endpoint{"127.0.0.1", 8081}));
+    EXPECT_EQ(embedded.console.listener, (runtime::Endpoint{"127.0.0.1", 8080}));
+    EXPECT_TRUE(embedded.registry.is_optional && embedded.console.is_optional);
+    EXPECT_FALSE(options({"moldau.registry.listener=:1"}).registry.is_optional);
+    EXPECT_FALSE(options({"moldau.console.listener="}).console.listener);
+    EXPECT_TRUE(refusal({"moldau.registry.listener=8081"}).contains("moldau.registry.listener=8081"));
+    EXPECT_TRUE(refusal({"moldau.console.security=CONTROLLER"}).contains("no such listener for clients"));
 }
 
 TEST(BrokerOptions, TheAddressForMonitoringIsHostAndPort) {

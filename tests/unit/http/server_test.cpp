@@ -92,7 +92,8 @@ class HttpServer : public testing::Test {
     Task<bool> listen(ServerOptions options) {
         server_.emplace(transport_, shards_[0], options);
         server_->serve(Method::get, "/long", [](const Request&) { return long_page(); });
-        server_->serve(Method::get, "/page", [](const Request&) -> Task<Response> { co_return Response{.body = "content"}; });
+        server_->serve(Method::get, "/page",
+                       [](const Request&) -> Task<Response> { co_return Response{.body = "content"}; });
         server_->serve(Method::put, "/echo/{name}", [](const Request& request) -> Task<Response> {
             co_return Response{.body = request.body, .headers = {{"Name", std::string(request.parameter("name"))}}};
         });
@@ -180,7 +181,8 @@ TEST_F(HttpServer, WaitingClientIsAskedForItsBody) {
     start({.max_body_bytes = 5});
     const auto talk = [this]() -> Task<std::string> {
         const auto stream = co_await connect();
-        write(*stream, "PUT /echo/a HTTP/1.1\r\nExpect: 100-continue\r\nConnection: close\r\nContent-Length: 2\r\n\r\n");
+        write(*stream,
+              "PUT /echo/a HTTP/1.1\r\nExpect: 100-continue\r\nConnection: close\r\nContent-Length: 2\r\n\r\n");
         const std::string interim = co_await read_until(*stream, "\r\n\r\n");
         write(*stream, "hi");
         co_return interim + parts_of(co_await read_to_end(*stream)).second;

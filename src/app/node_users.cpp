@@ -1,0 +1,72 @@
+#include "node_users.h"
+
+#include <moldau/security/crypto.h>
+
+namespace moldau::app {
+
+using runtime::Task;
+
+namespace {
+
+/// A password check takes milliseconds. A changed password or an expired token works for this much longer.
+constexpr runtime::Duration login_cache_time = std::chrono::seconds(5);
+constexpr std::size_t max_cached_logins = 4096;
+
+api::Operation acl_operation(service::Operation operation) {
+    constexpr api::Operation operations[] = {api::Operation::describe, api::Operation::write, api::Operation::remove,
+                                             api::Operation::alter_configs};
+    return operations[static_cast<std::size_t>(operation)];
+}
+
+}  // namespace
+
+NodeUsers::NodeUsers(runtime::Shard& home, runtime::Shard& first, api::ApiServices& services,
+                     const api::Security& security, std::string listener)
+    : home_(home), first_(first), services_(services), security_(security), listener_(std::move(listener)) {}
+
+Task<std::optional<service::Principal>> NodeUsers::log_in(http::Caller caller) {
+    const std::string host = caller.address.host;
+    if (security_.settings.find(listener_) == nullptr) co_return service::Principal{.host = host};
+    const std::string key = security::hash(
+        security::Digest::sha256, fmt::format("{}\n{}\n{}", host, caller.authorization, caller.subject.value_or("")));
+    if (const auto known = logins_.find(key); known != logins_.end() && home_.now() < known->second.expires_at)
+        co_return service::Principal{known->second.principal, host};
+    const auto principal = co_await runtime::run_on(home_, first_, [&] {
+        return services_.identify_http(listener_, {caller.address, caller.subject, caller.authorization});
+    });
+    if (!principal) co_return std::nullopt;
+    if (logins_.size() >= max_cached_logins) logins_.clear();
+    logins_[key] = {*principal, home_.now() + login_cache_time};
+    co_return service::Principal{*principal, host};
+}
+
+std::shared_ptr<net::Peer> NodeUsers::peer_of(service::Principal principal) const {
+    auto peer = std::make_shared<net::Peer>();
+    peer->listener = listener_;
+    peer->address.host = std::move(principal.host);
+    peer->principal = std::move(principal.name);
+    return peer;
+}
+
+Task<bool> NodeUsers::allows(service::Principal principal, service::Operation operation,
+                             std::optional<std::string> topic) {
+    if (!security_.settings.acls.is_enforced && !security_.audit.is_enabled()) co_return true;
+    const auto peer = peer_of(std::move(principal));
+    co_return co_await runtime::call_on(home_, first_, [&] {
+        return services_.first_authorizer().allows(*peer, acl_operation(operation),
+                                                   topic ? api::ResourceType::topic : api::ResourceType::cluster,
+                                                   topic ? std::string_view(*topic) : api::cluster_resource);
+    });
+}
+
+Task<service::Users::TopicFilter> NodeUsers::visible_topics(service::Principal principal) {
+    if (!security_.settings.acls.is_enforced) co_return nullptr;
+    const auto peer = peer_of(std::move(principal));
+    TopicFilter filter = co_await runtime::call_on(home_, first_, [&] {
+        return services_.first_authorizer().filter(*peer, api::Operation::describe, api::ResourceType::topic);
+    });
+    // The filter refers to the peer.
+    co_return [peer, filter = std::move(filter)](std::string_view topic) { return filter(topic); };
+}
+
+}  // namespace moldau::app

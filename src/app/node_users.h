@@ -1,0 +1,39 @@
+#pragma once
+// Gives a service the node's logins and ACLs, which live on the first shard. Owned by Services; on the service's shard.
+
+#include <map>
+
+#include <moldau/api/api_service.h>
+#include <moldau/api/security.h>
+#include <moldau/service/users.h>
+
+namespace moldau::app {
+
+class NodeUsers final : public service::Users {
+ public:
+    /// `listener`: the Kafka listener whose rules apply.
+    NodeUsers(runtime::Shard& home, runtime::Shard& first, api::ApiServices& services, const api::Security& security,
+              std::string listener);
+
+    runtime::Task<std::optional<service::Principal>> log_in(http::Caller caller) override;
+    runtime::Task<bool> allows(service::Principal principal, service::Operation operation,
+                               std::optional<std::string> topic) override;
+    runtime::Task<TopicFilter> visible_topics(service::Principal principal) override;
+
+ private:
+    struct Login {
+        std::string principal;
+        runtime::TimePoint expires_at;
+    };
+
+    std::shared_ptr<net::Peer> peer_of(service::Principal principal) const;
+
+    runtime::Shard& home_;
+    runtime::Shard& first_;
+    api::ApiServices& services_;
+    const api::Security& security_;
+    const std::string listener_;
+    std::map<std::string, Login> logins_;  ///< by a hash of the credentials
+};
+
+}  // namespace moldau::app

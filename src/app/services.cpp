@@ -1,0 +1,148 @@
+#include "services.h"
+
+#include <ranges>
+
+#include <moldau/base/log.h>
+#include <moldau/posix/shards.h>
+#include <moldau/registry/registry.h>
+#include <moldau/runtime/endpoint_text.h>
+
+#include "http_listener.h"
+#include "logging.h"
+#include "node_users.h"
+
+namespace moldau::app {
+
+using runtime::Endpoint;
+using runtime::Task;
+
+/// Reaches this node's own listeners at their bound addresses. An advertised address may work only from outside, as a
+/// container's published port does.
+class Services::LocalShortcut final : public runtime::Transport {
+ public:
+    explicit LocalShortcut(runtime::Transport& inner) : inner_(inner) {}
+
+    void add(const Endpoint& advertised, Endpoint bound) {
+        if (bound.host.empty() || bound.host == "0.0.0.0" || bound.host == "::") bound.host = "127.0.0.1";
+        local_.emplace(advertised, std::move(bound));
+    }
+
+    Result<std::unique_ptr<runtime::Listener>> listen(runtime::Shard& shard, const Endpoint& endpoint) override {
+        return inner_.listen(shard, endpoint);
+    }
+    void async_connect(runtime::Shard& shard, const Endpoint& endpoint, runtime::TimePoint deadline,
+                       runtime::Handler<Result<std::unique_ptr<runtime::Stream>>> handler) override {
+        const auto local = local_.find(endpoint);
+        inner_.async_connect(shard, local == local_.end() ? endpoint : local->second, deadline, std::move(handler));
+    }
+
+ private:
+    runtime::Transport& inner_;
+    std::map<Endpoint, Endpoint> local_;  // complete before the threads start
+};
+
+struct Services::Kind {
+    std::string_view name;
+    std::string_view setting;
+};
+
+struct Services::Running {
+    // A turn may compare large schemas or search records, and delays no Kafka client.
+    posix::Shards thread{{.count = 1, .slow_turn_limit = std::chrono::seconds(1)}};
+    std::optional<NodeUsers> users;
+    std::optional<service::Host> host;
+    std::unique_ptr<service::Service> service;
+};
+
+Services::Services(const BrokerOptions& options, NodeSecurity& security, api::ApiServices& apis, runtime::Shard& first,
+                   runtime::Transport& transport)
+    : options_(options),
+      security_(security),
+      apis_(apis),
+      first_(first),
+      transport_(std::make_unique<LocalShortcut>(transport)) {}
+
+Services::~Services() {
+    join();
+    // The console refers to the registry.
+    while (!running_.empty()) running_.pop_back();
+}
+
+Endpoint Services::advertised(const std::string& listener) const {
+    const auto found = std::ranges::find(options_.listeners.all, listener, &ListenerOptions::name);
+    MOLDAU_ASSERT(found != options_.listeners.all.end());
+    return {found->advertised.host, static_cast<std::uint16_t>(found->advertised.port)};
+}
+
+service::KafkaListener Services::describe(const std::string& listener) const {
+    service::KafkaListener described{listener, advertised(listener), security_.anonymous_tls_of(listener)};
+    if (const security::ListenerSecurity* settings = security_.for_services().settings.find(listener))
+        for (const auto& [name, mechanism] : settings->mechanisms) described.mechanisms.push_back(name);
+    return described;
+}
+
+Task<Result<>> Services::start(const std::map<std::string, Endpoint>& bound) {
+    for (const ListenerOptions& listener : options_.listeners.all)
+        if (!listener.controller) transport_->add(advertised(listener.name), bound.at(listener.name));
+
+    registry::Registry* registry = nullptr;
+    const Make make_registry = [&](const service::Host& host) {
+        auto made = registry::make_registry(
+            host, {advertised(options_.node.inter_broker_listener), options_.node.broker_credentials});
+        registry = made.get();
+        return made;
+    };
+    const Result<> started =
+        co_await start({"schema registry", registry_listener_key}, options_.registry, make_registry);
+    if (!started) co_return started;
+    // CONSOLE: start({"console", console_listener_key}, options_.console, ...) with `registry`, which may be null, and
+    // options_.is_console_read_only.
+    is_started_ = true;
+    co_return started;
+}
+
+Task<Result<>> Services::start(const Kind& kind, const ServiceOptions& options, Make make) {
+    if (!options.listener) co_return Result<>();
+    Running& running = *running_.emplace_back(std::make_unique<Running>());
+    runtime::Shard& shard = running.thread[0];
+    running.users.emplace(shard, first_, apis_, security_.for_services(), options.security);
+    running.host.emplace(service::Host{shard, *transport_, options_.node.id, security_.tls_of(options.security),
+                                       options_.max_service_connections, describe(options.security), *running.users,
+                                       security_.for_services().workers});
+    running.thread.start();
+    Result<Endpoint> bound = co_await runtime::call_on(first_, shard, [&] {
+        running.service = make(*running.host);
+        return running.service->listen(*options.listener);
+    });
+    if (bound) {
+        log::info("{} on http{}://{}", kind.name, running.host->tls ? "s" : "", runtime::to_text(*bound));
+    } else if (options.is_optional) {
+        log::warn("no {}: {}; {} names another address", kind.name, bound.error().message, kind.setting);
+    } else {
+        co_return std::unexpected(std::move(bound).error().within(kind.setting));
+    }
+    co_return Result<>();
+}
+
+Task<void> Services::stop() {
+    is_started_ = false;
+    for (const auto& running : std::views::reverse(running_))
+        co_await runtime::run_on(first_, running->thread[0], [&] { return running->service->stop(); });
+}
+
+void Services::join() {
+    for (const auto& running : running_) {
+        running->thread.stop();
+        running->thread.join();
+    }
+}
+
+Task<std::string> Services::metrics() {
+    std::string text;
+    if (!is_started_) co_return text;
+    for (const auto& running : running_)
+        co_await runtime::call_on(first_, running->thread[0], [&] { running->service->write_metrics(text); });
+    co_return text;
+}
+
+}  // namespace moldau::app

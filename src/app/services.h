@@ -1,0 +1,49 @@
+#pragma once
+// Runs the schema registry and the console, each on a thread of its own. Owned by the broker; on the first shard.
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include <moldau/service/service.h>
+
+#include "node_security.h"
+
+namespace moldau::app {
+
+class Services {
+ public:
+    Services(const BrokerOptions& options, NodeSecurity& security, api::ApiServices& apis, runtime::Shard& first,
+             runtime::Transport& transport);
+    ~Services();
+
+    /// Starts the services that have a listener. `bound`: the addresses of the Kafka listeners, by name. Requires: the
+    /// broker serves clients.
+    runtime::Task<Result<>> start(const std::map<std::string, runtime::Endpoint>& bound);
+    runtime::Task<void> stop();
+    /// Ends the threads. Requires: stop() has completed; not on a shard.
+    void join();
+
+    /// Returns their part of /metrics.
+    runtime::Task<std::string> metrics();
+
+ private:
+    class LocalShortcut;
+    struct Running;
+    struct Kind;
+    using Make = std::function<std::unique_ptr<service::Service>(const service::Host&)>;
+
+    runtime::Task<Result<>> start(const Kind& kind, const ServiceOptions& options, Make make);
+    runtime::Endpoint advertised(const std::string& listener) const;
+    service::KafkaListener describe(const std::string& listener) const;
+
+    const BrokerOptions& options_;
+    NodeSecurity& security_;
+    api::ApiServices& apis_;
+    runtime::Shard& first_;
+    std::unique_ptr<LocalShortcut> transport_;
+    std::vector<std::unique_ptr<Running>> running_;  ///< in the order of their start
+    bool is_started_ = false;
+};
+
+}  // namespace moldau::app
