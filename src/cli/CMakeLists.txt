@@ -13,6 +13,7 @@ moldau_module(cli
     arguments/moves.cpp
     arguments/perf.cpp
     arguments/produce_and_consume.cpp
+    arguments/schema.cpp
     arguments/security.cpp
     arguments/setting_values.cpp
     arguments/short_options.cpp
@@ -105,6 +106,10 @@ moldau_module(cli
     produce/lines.cpp
     produce/transactions.cpp
     run.cpp
+    schemas/commands.cpp
+    schemas/connection.cpp
+    schemas/record_encoder.cpp
+    schemas/schema_file.cpp
     security/acls.cpp
     security/check.cpp
     security/client_files.cpp
@@ -122,5 +127,5 @@ moldau_module(cli
     topics/topic_pattern.cpp
   USES moldau::client moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
     moldau::tls CLI11::CLI11
-  COLD "^(arguments|cluster|commands|completion|container|groups|kafka_tools|migration|moves|security|storage|topics)/"
+  COLD "^(arguments|cluster|commands|completion|container|groups|kafka_tools|migration|moves|schemas|security|storage|topics)/"
   ASIO)

@@ -21,6 +21,7 @@
 #include <moldau/runtime/transport.h>
 
 #include "moves/plans.h"
+#include "schemas/plans.h"
 #include "security/plans.h"
 #include "topics/partition_filter.h"
 
@@ -41,6 +42,7 @@ struct ConnectOptions {
     OutputFormat output = OutputFormat::table;
     std::string command_config{};       ///< a file; empty: no security
     bool is_bootstrap_default = false;  ///< the file's bootstrap.servers take precedence
+    std::string registry{};             ///< URLs; empty: those of the file, or the default
 };
 
 struct TopicCreate {
@@ -328,6 +330,8 @@ struct Produce {
     runtime::Duration linger = std::chrono::milliseconds(5);
     runtime::Duration delivery_timeout = std::chrono::seconds(120);
     std::optional<TransactionOptions> transactions;  ///< none: each record counts by itself
+    std::optional<SchemaChoice> key_schema{};
+    std::optional<SchemaChoice> value_schema{};
 };
 
 struct Consume {
@@ -343,6 +347,7 @@ struct Consume {
     bool read_committed = false;
     std::optional<runtime::Duration> idle_timeout{};  ///< ends the command if no record comes for so long
     std::string share_group{};                        ///< instead of `group`
+    bool decode = false;
 };
 
 struct ClusterApiVersions {};
@@ -378,7 +383,8 @@ using Command =
                  GroupDeleteOffsets, TransactionList, TransactionDescribe, TransactionProducers, TransactionFindHanging,
                  TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck,
                  StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand,
-                 SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck, MigrateStatus>;
+                 SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck, MigrateStatus,
+                 SchemaCommand>;
 
 struct Plan {
     ConnectOptions connect;

@@ -11,6 +11,7 @@
 #include "kafka_tools/waiting.h"
 #include "migration/commands.h"
 #include "moves/commands.h"
+#include "schemas/commands.h"
 #include "security/commands.h"
 
 namespace moldau::cli {
@@ -141,6 +142,8 @@ ExitCode execute(std::vector<std::string> arguments, Environment& environment, b
         environment.terminal().write_error(fmt::format("moldau: {}\n", visible(security.error().message)));
         return security.error().code;
     }
+    if (const auto* asked = std::get_if<SchemaCommand>(&plan.command))
+        return schema_command(environment, plan.connect, *security, *asked);
     return environment.run_online([&](OnlineWorld& world) { return execute_over_network(plan, world, *security); });
 }
 
@@ -156,7 +159,7 @@ ExitCode execute_kafka_tool(std::string_view tool, const std::vector<std::string
 
 CommandTask execute_online(const Plan& plan, OnlineWorld& world, Connector& connector, const ClientSecurity* security) {
     Session session(world.shard, connector, {plan.connect.bootstrap, plan.connect.timeout});
-    const Context context{session, world, plan.connect.output, security};
+    const Context context{session, world, plan.connect.output, security, &plan.connect};
     if (std::get_if<SecurityCheck>(std::get_if<SecurityCommand>(&plan.command)) != nullptr)
         co_return co_await begin(context, plan.command);
     // These connect by themselves, because --wait outlasts nodes that do not listen yet.

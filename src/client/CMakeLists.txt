@@ -44,8 +44,10 @@ moldau_module(client
     records/producer.cpp
     records/records_reader.cpp
     records/transactional_id.cpp
+    schemas/schema_decoder.cpp
+    schemas/registry_client.cpp
     session.cpp
     time_span.cpp
-  USES moldau::protocol moldau::runtime moldau::net moldau::metadata moldau::raft moldau::storage
-  COLD "^(admin|groups)/"
+  USES moldau::protocol moldau::runtime moldau::net moldau::metadata moldau::raft moldau::storage moldau::schema
+  COLD "^(admin|groups|schemas)/"
   ASIO)

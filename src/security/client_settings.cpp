@@ -109,6 +109,9 @@ Result<ClientSettings> read_client_settings(std::string_view file_content, const
     MOLDAU_TRY(properties, read_client_properties(file_content, host));
     const Scope scope(properties);
     ClientSettings settings{.bootstrap_servers = scope.get("bootstrap.servers")};
+    settings.registry = {.url = scope.get("schema.registry.url"),
+                         .user_info = scope.get("basic.auth.user.info"),
+                         .bearer_token = scope.get("bearer.auth.token")};
     const std::string name = scope.get("security.protocol");
     if (name.empty() &&
         std::ranges::none_of(properties, [](const auto& each) { return is_about_security(each.first); }))
@@ -131,6 +134,7 @@ Result<ClientSettings> read_client_settings(std::string_view file_content, const
     MOLDAU_TRY(login, make_client_mechanism(scope, mechanism, entry, "the client", host));
     settings.login = std::move(login);
     settings.user = entry.option("username");
+    settings.password = entry.option("password");
     return settings;
 }
 

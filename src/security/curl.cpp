@@ -25,10 +25,15 @@ const Curl& curl() {
     return functions;
 }
 
+struct BoundedBody {
+    std::size_t max_bytes;
+    std::string text{};
+};
+
 std::size_t append_body(const char* data, std::size_t /*one*/, std::size_t size, void* target) {
-    auto& body = *static_cast<std::string*>(target);
-    if (body.size() + size > max_security_file_bytes) return 0;
-    body.append(data, size);
+    auto& body = *static_cast<BoundedBody*>(target);
+    if (body.text.size() + size > body.max_bytes) return 0;
+    body.text.append(data, size);
     return size;
 }
 
@@ -38,7 +43,7 @@ Result<> check_curl() {
     return curl().library.check();
 }
 
-Result<std::string> fetch_with_curl(const HttpRequest& request) {
+Result<HttpResponse> exchange_with_curl(const HttpRequest& request) {
     MOLDAU_CHECK(check_curl());
     const Curl& api = curl();
     const std::unique_ptr<curl_slist, decltype(api.free_list)> headers(api.append(nullptr, "Accept: application/json"),
@@ -46,8 +51,9 @@ Result<std::string> fetch_with_curl(const HttpRequest& request) {
     const std::unique_ptr<CURL, decltype(api.destroy)> handle(api.create(), api.destroy);
     if (!headers || !handle) return fail(Errc::io, "libcurl cannot be initialized");
     if (!request.authorization.empty()) api.append(headers.get(), ("Authorization: " + request.authorization).c_str());
+    if (!request.json.empty()) api.append(headers.get(), "Content-Type: application/json");
 
-    std::string body;
+    BoundedBody body{request.max_response_bytes};
     const auto set = [&](CURLoption option, auto value) { return api.set(handle.get(), option, value); };
     set(CURLOPT_URL, request.url.c_str());
     set(CURLOPT_NOSIGNAL, 1L);
@@ -57,6 +63,14 @@ Result<std::string> fetch_with_curl(const HttpRequest& request) {
     set(CURLOPT_WRITEFUNCTION, &append_body);
     set(CURLOPT_WRITEDATA, &body);
     if (!request.form.empty()) set(CURLOPT_POSTFIELDS, request.form.c_str());
+    if (!request.json.empty()) set(CURLOPT_POSTFIELDS, request.json.c_str());
+    if (!request.method.empty()) set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
+    std::string identity = request.identity;
+    curl_blob identity_blob{identity.data(), identity.size(), CURL_BLOB_COPY};
+    if (!identity.empty()) {
+        set(CURLOPT_SSLCERT_BLOB, &identity_blob);
+        set(CURLOPT_SSLKEY_BLOB, &identity_blob);
+    }
     std::string trusted = request.trusted_pem;
     curl_blob blob{trusted.data(), trusted.size(), CURL_BLOB_COPY};
     if (!trusted.empty()) {
@@ -68,7 +82,13 @@ Result<std::string> fetch_with_curl(const HttpRequest& request) {
         return fail(Errc::io, fmt::format("{}: {}", request.url, api.describe(code)));
     long status = 0;
     api.get(handle.get(), CURLINFO_RESPONSE_CODE, &status);
-    if (status >= 200 && status < 300) return body;
+    return HttpResponse{status, std::move(body.text)};
+}
+
+Result<std::string> fetch_with_curl(const HttpRequest& request) {
+    MOLDAU_TRY(response, exchange_with_curl(request));
+    const long status = response.status;
+    if (status >= 200 && status < 300) return std::move(response.body);
     const bool is_denial = status == 400 || status == 401 || status == 403;
     return fail(is_denial ? Errc::invalid : Errc::io, fmt::format("{} responds with status {}", request.url, status));
 }

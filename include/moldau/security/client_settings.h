@@ -11,12 +11,21 @@
 
 namespace moldau::security {
 
+/// For a schema registry, by the names of Confluent's clients.
+struct RegistrySettings {
+    std::string url{};
+    std::string user_info{};  ///< user:password
+    std::string bearer_token{};
+};
+
 struct ClientSettings {
     metadata::SecurityProtocol protocol = metadata::SecurityProtocol::plaintext;
     std::optional<TlsSettings> tls{};
     std::shared_ptr<ClientMechanism> login{};
     std::string user{};  ///< if the mechanism is PLAIN or SCRAM
+    std::string password{};
     std::string bootstrap_servers{};
+    RegistrySettings registry{};
 };
 
 /// Ignores settings that have nothing to do with security. Unknown ones that have, and conflicts, are errors.

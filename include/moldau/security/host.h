@@ -11,6 +11,9 @@
 
 namespace moldau::security {
 
+/// Stores, key sets and JAAS files are far smaller.
+inline constexpr std::size_t max_security_file_bytes = 8 << 20;
+
 struct HttpRequest {
     std::string url;
     std::string authorization{};  ///< the value of the header; may be empty
@@ -18,8 +21,19 @@ struct HttpRequest {
     std::string trusted_pem{};    ///< empty: the system's authorities
     std::int64_t connect_timeout_ms = 5'000;
     std::int64_t timeout_ms = 10'000;
+    std::string method{};    ///< empty: GET or POST
+    std::string json{};      ///< the body, instead of `form`
+    std::string identity{};  ///< a client's key and certificates in PEM; may be empty
+    std::size_t max_response_bytes = max_security_file_bytes;
 };
 
+struct HttpResponse {
+    long status = 0;
+    std::string body;
+};
+
+/// Returns the response with any status, by libcurl. Follows no redirects.
+Result<HttpResponse> exchange_with_curl(const HttpRequest& request);
 /// Returns the body of a successful response, by libcurl. Errc::invalid for the statuses 400, 401 and 403.
 Result<std::string> fetch_with_curl(const HttpRequest& request);
 /// Fails with the name of the package if libcurl is missing.
@@ -38,8 +52,5 @@ auto and_then(Result<T> result, F next) -> decltype(next(*result)) {
     if (!result) return std::unexpected(std::move(result).error());
     return next(*result);
 }
-
-/// Stores, key sets and JAAS files are far smaller.
-inline constexpr std::size_t max_security_file_bytes = 8 << 20;
 
 }  // namespace moldau::security

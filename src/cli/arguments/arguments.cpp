@@ -176,7 +176,11 @@ void add_connect_options(CLI::App& command, Plan& plan, bool with_output) {
         .add_option("--command-config", connect.command_config,
                     "Settings for TLS and the login, by Java's or librdkafka's names (or MOLDAU_COMMAND_CONFIG)")
         ->type_name("FILE");
-    if (!with_output) return;
+    if (with_output) add_output_option(command, plan);
+}
+
+void add_output_option(CLI::App& command, Plan& plan) {
+    ConnectOptions& connect = plan.connect;
     command
         .add_option_function<std::string>(
             "-o,--output",
@@ -201,6 +205,7 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
     define_cluster(root, plan);
     define_produce(root, plan);
     define_consume(root, plan);
+    define_schema(root, plan);
     define_perf(root, plan);
     define_group(root, plan);
     define_transactions(root, plan);
@@ -238,6 +243,7 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
     if (!generated.empty()) return Finished{ExitCode::ok, std::move(generated), {}};
     if (plan.connect.command_config.empty())
         plan.connect.command_config = variables("MOLDAU_COMMAND_CONFIG").value_or("");
+    if (plan.connect.registry.empty()) plan.connect.registry = variables("MOLDAU_REGISTRY").value_or("");
     if (plan.connect.bootstrap.empty()) {
         std::string text = variables("MOLDAU_BOOTSTRAP").value_or("");
         plan.connect.is_bootstrap_default = text.empty();

@@ -32,6 +32,7 @@ void define_quotas(CLI::App& root, Plan& plan);
 void define_security(CLI::App& root, Plan& plan);
 void define_log(CLI::App& root, Plan& plan);
 void define_storage(CLI::App& root, Plan& plan);
+void define_schema(CLI::App& root, Plan& plan);
 void define_produce(CLI::App& root, Plan& plan);
 void define_consume(CLI::App& root, Plan& plan);
 
@@ -40,6 +41,13 @@ void define_completion(CLI::App& root, std::string& generated);
 
 /// --bootstrap, --timeout, --command-config and, where `with_output`, --output.
 void add_connect_options(CLI::App& command, Plan& plan, bool with_output = true);
+
+/// --registry.
+CLI::Option* add_registry_option(CLI::App& command, Plan& plan);
+/// --schema, --key-schema and their details.
+void add_schema_options(CLI::App& command, Plan& plan, Produce& asked);
+/// --output.
+void add_output_option(CLI::App& command, Plan& plan);
 
 /// --execute, --throttle and --no-wait. Returns them in that order.
 std::array<CLI::Option*, 3> add_move_options(CLI::App& command, MoveOptions& options);

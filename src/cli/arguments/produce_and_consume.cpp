@@ -155,6 +155,7 @@ void define_produce(CLI::App& root, Plan& plan) {
                  "How long a batch waits to be filled (default 5ms)");
     add_duration(command, "--delivery-timeout", asked->delivery_timeout, parse_timeout,
                  "How long to try to deliver a record (default 120s)");
+    add_schema_options(command, plan, *asked);
     add_transaction_options(command, *asked);
     add_replaced(command, {"--property", "--reader-property"},
                  "--key-separator, --header-separator and --null say how a line is read, such as --key-separator :");
@@ -175,6 +176,8 @@ void define_produce(CLI::App& root, Plan& plan) {
         if (idempotence->value_or(false) && asked->acks != -1)
             throw CLI::ValidationError("--idempotent", "it needs --acks all");
         asked->idempotent = idempotence->value_or(asked->acks == -1);
+        if (asked->key_schema && !asked->key_separator)
+            throw_wrong_value("--key-schema", "it needs --key-separator, such as --key-separator '\\t'");
         if (asked->transactions && !asked->idempotent)
             throw_wrong_value("--transactional", "it needs --acks all and --idempotent, which are the defaults");
         plan.command = *asked;
@@ -221,6 +224,9 @@ void define_consume(CLI::App& root, Plan& plan) {
         "How to print a record: %k key, %v value, %h headers, %t topic, %p partition, %o offset, %T time in ms, "
         "%K and %V their sizes, %%; \\n, \\t, \\0, \\xHH");
     command.add_flag("--json", asked->json, "Print a JSON object a line")->excludes(format);
+    auto* decode = command.add_flag("--decode", asked->decode,
+                                    "Print keys and values that name a schema (Avro, Protobuf, JSON Schema) as JSON");
+    add_registry_option(command, plan)->needs(decode);
     command.add_option("--null", asked->null_text, "What stands for a null key or value (default: nothing)");
     auto* committed = command.add_flag("--read-committed", asked->read_committed,
                                        "Leave out records of open and aborted transactions");

@@ -20,6 +20,7 @@ struct Context {
     OnlineWorld& world;
     OutputFormat output = OutputFormat::table;
     const ClientSecurity* security = nullptr;  ///< null: the connections have none
+    const ConnectOptions* connect = nullptr;
 
     void print(std::string_view text) const {
         // A reader that is gone has no use for what is left; of any other failure run() tells.

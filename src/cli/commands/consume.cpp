@@ -7,6 +7,7 @@
 #include "consume/printer.h"
 #include "consume/share_reader.h"
 #include "output/progress.h"
+#include "schemas/connection.h"
 
 namespace moldau::cli {
 
@@ -110,10 +111,16 @@ CommandTask consume_in_group(const Context& context, const Consume& asked, Print
 CommandTask consume(const Context& context, const Consume& asked) {
     Result<RecordFormat> format = format_of(asked);
     if (!format) co_return context.report({ExitCode::usage, format.error().message});
+    std::optional<SchemaDecoder> decoder;
+    if (asked.decode) {
+        Outcome<RegistryClient> registry = connect_to_registry(*context.connect, context.security);
+        if (!registry) co_return context.report(registry.error());
+        decoder.emplace(std::move(*registry), context.notices());
+    }
     Terminal& terminal = context.world.terminal;
     Progress progress(context.world.shard, terminal, "Read",
                       terminal.error_is_terminal() && !terminal.output_is_terminal());
-    Printer printer(context.world, asked, std::move(*format), progress);
+    Printer printer(context.world, asked, std::move(*format), progress, decoder ? &*decoder : nullptr);
     auto* read = &consume_alone;
     if (!asked.group.empty()) read = &consume_in_group<GroupReader>;
     if (!asked.share_group.empty()) read = &consume_in_group<ShareReader>;

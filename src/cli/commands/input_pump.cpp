@@ -28,13 +28,14 @@ std::size_t size_of_lines(std::string_view text, std::int64_t count) {
 }  // namespace
 
 InputPump::InputPump(const Context& context, const Produce& asked, Producer& producer, Transactions* transactions,
-                     std::vector<std::int32_t> partitions)
+                     std::vector<std::int32_t> partitions, RecordEncoder encoder)
     : context_(context),
       asked_(asked),
       producer_(producer),
       transactions_(transactions),
       partitions_(std::move(partitions)),
       parser_(asked),
+      encoder_(std::move(encoder)),
       sticky_(context.world.shard.random().next() >> 1) {
     producer_.on_batch_closed([this](std::int32_t partition) {
         if (partition == sticky_.current(partitions_)) sticky_.move_on();
@@ -88,8 +89,11 @@ void InputPump::take(std::string_view line) {
     if (!input_failure_.empty()) return;
     if (!asked_.raw && !check_text(line)) return;
     ++lines_;
-    if (const Result<> parsed = parser_.parse(line, record_); !parsed) {
+    Result<> parsed = parser_.parse(line, record_);
+    if (parsed && encoder_.is_used()) parsed = encoder_.encode(record_);
+    if (!parsed) {
         // Blank lines between records with separators, or behind them.
+        if (line.starts_with(utf8_mark) && encoder_.is_used()) line.remove_prefix(utf8_mark.size());
         if (!asked_.raw && line.find_first_not_of(" \t\r") == std::string_view::npos) return;
         refuse(parsed.error().message);
         return;
@@ -123,7 +127,7 @@ bool InputPump::check_text(std::string_view line) {
             "it is UTF-16 or UTF-32, whose lines would fall apart: convert it to UTF-8, such as with iconv "
             "-f UTF-16 -t UTF-8, or send its bytes with --raw";
     if (!input_failure_.empty()) return false;
-    if (is_utf8_so_far_ && !is_utf8(line)) {
+    if (is_utf8_so_far_ && !asked_.value_schema && !is_utf8(line)) {
         is_utf8_so_far_ = false;
         context_.note(
             "moldau: line {} is not UTF-8, and is sent as it is. Convert text first, such as with iconv -f "

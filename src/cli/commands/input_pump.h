@@ -12,6 +12,7 @@
 #include "commands/commands.h"
 #include "produce/lines.h"
 #include "produce/transactions.h"
+#include "schemas/record_encoder.h"
 
 namespace moldau::cli {
 
@@ -19,7 +20,7 @@ class InputPump {
  public:
     /// `transactions`: null if records are sent without them.
     InputPump(const Context& context, const Produce& asked, Producer& producer, Transactions* transactions,
-              std::vector<std::int32_t> partitions);
+              std::vector<std::int32_t> partitions, RecordEncoder encoder);
     InputPump(const InputPump&) = delete;
     InputPump& operator=(const InputPump&) = delete;
 
@@ -56,6 +57,7 @@ class InputPump {
     std::vector<std::int32_t> partitions_;
     LineSplitter splitter_;
     LineParser parser_;
+    RecordEncoder encoder_;
     LineRecord record_;
     StickyPartition sticky_;
     Timestamp timestamp_{0};

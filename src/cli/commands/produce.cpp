@@ -99,7 +99,8 @@ bool shows_progress(Terminal& terminal) {
     return terminal.error_is_terminal() && !terminal.input_is_terminal();
 }
 
-CommandTask produce_plainly(const Context& context, const Produce& asked, std::vector<std::int32_t> partitions) {
+CommandTask produce_plainly(const Context& context, const Produce& asked, std::vector<std::int32_t> partitions,
+                            RecordEncoder encoder) {
     AccumulatorOptions batches = batches_of(asked);
     if (asked.idempotent) {
         const Outcome<> taken = co_await take_producer_id(context, batches);
@@ -113,7 +114,7 @@ CommandTask produce_plainly(const Context& context, const Produce& asked, std::v
     Producer producer(context.session, options_of(asked), batches, std::bind_front(&Progress::add, &progress));
     producer.on_stopped([&terminal] { terminal.end_input(); });
     producer.on_notice(context.notices());
-    InputPump pump(context, asked, producer, nullptr, std::move(partitions));
+    InputPump pump(context, asked, producer, nullptr, std::move(partitions), std::move(encoder));
     co_await pump.run();
     if (pump.interrupted()) tell_of_interrupt();  // the shard may not have come to it yet
     co_await producer.finish();
@@ -147,7 +148,7 @@ void report_uncommitted(const Context& context, const Transactions& transactions
 }
 
 CommandTask produce_in_transactions(const Context& context, const Produce& asked,
-                                    std::vector<std::int32_t> partitions) {
+                                    std::vector<std::int32_t> partitions, RecordEncoder encoder) {
     const TransactionOptions& options = *asked.transactions;
     TransactionalId id(context.session, id_of(options, context.world.shard.random()), options.timeout,
                        context.notices());
@@ -174,7 +175,7 @@ CommandTask produce_in_transactions(const Context& context, const Produce& asked
         producer.abandon({});
     });
     Transactions transactions(options, id, producer);
-    InputPump pump(context, asked, producer, &transactions, std::move(partitions));
+    InputPump pump(context, asked, producer, &transactions, std::move(partitions), std::move(encoder));
     co_await pump.run();
 
     Failure failure;
@@ -198,8 +199,14 @@ CommandTask produce_in_transactions(const Context& context, const Produce& asked
 CommandTask produce(const Context& context, const Produce& asked) {
     auto partitions = co_await find_partitions(context.session, asked);
     if (!partitions) co_return context.report(partitions.error());
-    if (asked.transactions) co_return co_await produce_in_transactions(context, asked, std::move(*partitions));
-    co_return co_await produce_plainly(context, asked, std::move(*partitions));
+    Outcome<RecordEncoder> encoder;
+    if (asked.key_schema || asked.value_schema)
+        encoder = co_await runtime::run_blocking(context.world.disk, context.world.shard, [&] {
+            return RecordEncoder::load(asked, *context.connect, context.security);
+        });
+    if (!encoder) co_return context.report(encoder.error());
+    auto* send = asked.transactions ? &produce_in_transactions : &produce_plainly;
+    co_return co_await send(context, asked, std::move(*partitions), std::move(*encoder));
 }
 
 }  // namespace moldau::cli

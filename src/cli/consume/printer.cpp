@@ -36,6 +36,7 @@ Task<Outcome<>> Printer::run(Consumer& consumer) {
 
 Task<Outcome<Offset>> Printer::print_part(const FetchedPartition& part, Filter filter) {
     world_.shard.timers().cancel(idle_timer_);
+    if (decoder_ != nullptr) CLI_CO_CHECK(co_await fetch_schemas(part, filter));
     const Result<Offset> printed = print(part, filter);
     if (const Result<> written = co_await write(); !written) co_return std::unexpected(end_of(written));
     if (!printed) co_return std::unexpected(failure_of(printed.error()));
@@ -55,6 +56,29 @@ void Printer::restart_idle_timer() {
         idle_timer_ = shard.timers().add(runtime::after(shard.now(), *asked_.idle_timeout), on_idle_);
 }
 
+Task<Outcome<>> Printer::fetch_schemas(const FetchedPartition& part, const Filter& filter) {
+    std::set<schema::SchemaId> ids;
+    std::int64_t count = count_;
+    const auto collect = [&](Offset offset, Timestamp, const protocol::RecordView& record) {
+        if (filter && !filter(offset)) return true;
+        if (asked_.max_count && count++ >= *asked_.max_count) return false;
+        for (const RecordPart each : {RecordPart::key, RecordPart::value})
+            if (const auto framed = format_.prints(each) ? framed_part(record, each) : std::nullopt) ids.insert(framed->id);
+        return true;
+    };
+    (void)reader_.read(part.records, part.from, part.aborted, collect);  // print() reports a damaged batch
+    if (!decoder_->lacks(ids)) co_return Outcome<>();
+    co_return co_await runtime::run_blocking(world_.disk, world_.shard, [this, &ids] { return decoder_->fetch(ids); });
+}
+
+void Printer::decode(PrintedRecord& printed) {
+    const auto decoded = [&](RecordPart part) {
+        return format_.prints(part) ? decoder_->decode(*printed.record, part, printed.partition, printed.offset) : std::nullopt;
+    };
+    printed.decoded_key = decoded(RecordPart::key);
+    printed.decoded_value = decoded(RecordPart::value);
+}
+
 Result<Offset> Printer::print(const FetchedPartition& part, const Filter& filter) {
     PrintedRecord printed{asked_.topic, part.index, 0, -1, nullptr};
     Offset behind = end_of_batches(part.records, part.from);
@@ -68,6 +92,7 @@ Result<Offset> Printer::print(const FetchedPartition& part, const Filter& filter
                                            printed.offset = offset.value();
                                            printed.timestamp_ms = timestamp.value();
                                            printed.record = &record;
+                                           if (decoder_ != nullptr) decode(printed);
                                            format_.print(printed, buffer_);
                                            ++count_;
                                            return true;

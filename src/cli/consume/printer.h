@@ -16,9 +16,10 @@ namespace moldau::cli {
 
 class Printer {
  public:
-    /// All outlive the printer.
-    Printer(OnlineWorld& world, const Consume& asked, RecordFormat format, Progress& progress)
-        : world_(world), asked_(asked), format_(std::move(format)), progress_(progress) {}
+    /// All outlive the printer. `decoder`: null to print bytes as they are.
+    Printer(OnlineWorld& world, const Consume& asked, RecordFormat format, Progress& progress,
+            SchemaDecoder* decoder = nullptr)
+        : world_(world), asked_(asked), format_(std::move(format)), progress_(progress), decoder_(decoder) {}
     ~Printer() { world_.shard.timers().cancel(idle_timer_); }
     Printer(const Printer&) = delete;
     Printer& operator=(const Printer&) = delete;
@@ -43,6 +44,9 @@ class Printer {
     void clear_positions() { positions_.clear(); }
 
  private:
+    /// Has the decoder fetch the schemas of the records that will be printed.
+    runtime::Task<Outcome<>> fetch_schemas(const FetchedPartition& part, const Filter& filter);
+    void decode(PrintedRecord& printed);
     /// Into the buffer; gives the offset behind.
     Result<Offset> print(const FetchedPartition& part, const Filter& filter);
     /// On the I/O pool, so that a slow reader does not keep the next fetch from coming.
@@ -53,6 +57,7 @@ class Printer {
     const Consume& asked_;
     RecordFormat format_;
     Progress& progress_;
+    SchemaDecoder* decoder_;
     RecordsReader reader_;
     std::string buffer_;
     std::map<std::int32_t, Offset> positions_;

@@ -71,10 +71,10 @@ void RecordFormat::print_piece(const Piece& piece, const PrintedRecord& record, 
             out += piece.literal;
             break;
         case Field::key:
-            print_bytes(record.record->key, out);
+            print_bytes(record.decoded_key ? bytes_of(record.decoded_key->json) : record.record->key, out);
             break;
         case Field::value:
-            print_bytes(record.record->value, out);
+            print_bytes(record.decoded_value ? bytes_of(record.decoded_value->json) : record.record->value, out);
             break;
         case Field::key_size:
             size(record.record->key);
@@ -108,15 +108,26 @@ void RecordFormat::print_piece(const Piece& piece, const PrintedRecord& record, 
     }
 }
 
+void RecordFormat::add_json_field(std::string_view name, const std::optional<ByteView>& bytes,
+                                  const std::optional<DecodedData>& decoded) {
+    if (!decoded) {
+        json_.bytes_field(name, bytes);
+    } else if (const auto* id = std::get_if<std::int32_t>(&decoded->id)) {
+        json_.key(name).json(decoded->json).field(fmt::format("{}_schema_id", name), *id);
+    } else {
+        json_.key(name).json(decoded->json).field(fmt::format("{}_schema_guid", name), schema::id_text(decoded->id));
+    }
+}
+
 void RecordFormat::print_json(const PrintedRecord& record, std::string& out) {
     json_.clear();
     json_.begin_object()
         .field("topic", record.topic)
         .field("partition", record.partition)
         .field("offset", record.offset)
-        .field("timestamp", record.timestamp_ms)
-        .bytes_field("key", record.record->key)
-        .bytes_field("value", record.record->value);
+        .field("timestamp", record.timestamp_ms);
+    add_json_field("key", record.record->key, record.decoded_key);
+    add_json_field("value", record.record->value, record.decoded_value);
     if (record.record->header_count > 0) {
         json_.key("headers").begin_array();
         protocol::HeaderView header;

@@ -1,6 +1,7 @@
 #pragma once
 // How a consumed record is printed: by a format string, or as JSON. Pure. Owned by the consume command.
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -8,6 +9,7 @@
 
 #include <moldau/base/json.h>
 #include <moldau/base/result.h>
+#include <moldau/client/schema_decoder.h>
 #include <moldau/protocol/record.h>
 
 namespace moldau::cli {
@@ -19,6 +21,8 @@ struct PrintedRecord {
     std::int64_t offset = 0;
     std::int64_t timestamp_ms = -1;
     const protocol::RecordView* record = nullptr;
+    std::optional<DecodedData> decoded_key{};  ///< is printed instead of the bytes
+    std::optional<DecodedData> decoded_value{};
 };
 
 class RecordFormat {
@@ -26,6 +30,10 @@ class RecordFormat {
     /// See `moldau consume --help` for the directives. Errc::invalid names the one that there is not.
     static Result<RecordFormat> parse(std::string_view format, std::string null_text);
     static RecordFormat json_lines();
+
+    bool prints(RecordPart part) const {
+        return is_json_ || std::ranges::count(pieces_, part == RecordPart::key ? Field::key : Field::value, &Piece::field) > 0;
+    }
 
     /// Appends the record to `out`.
     void print(const PrintedRecord& record, std::string& out);
@@ -39,6 +47,7 @@ class RecordFormat {
 
     void print_piece(const Piece& piece, const PrintedRecord& record, std::string& out) const;
     void print_bytes(const std::optional<ByteView>& bytes, std::string& out) const;
+    void add_json_field(std::string_view name, const std::optional<ByteView>& bytes, const std::optional<DecodedData>& decoded);
     void print_json(const PrintedRecord& record, std::string& out);
 
     std::vector<Piece> pieces_;

@@ -1,0 +1,77 @@
+#pragma once
+// A client of a schema registry with Confluent's REST API. Its calls block, and one thread uses it at a time.
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <moldau/client/failure.h>
+#include <moldau/schema/schema.h>
+
+namespace moldau::cli {
+
+struct RegistryResponse {
+    int status = 0;
+    std::string body;
+};
+
+/// Sends a request. `target` is a path with its query; `json` may be empty. Fails only if there is no response.
+using RegistryTransport =
+    std::function<Outcome<RegistryResponse>(std::string_view method, const std::string& target, const std::string& json)>;
+
+struct SchemaReference {
+    std::string name;
+    std::string subject;
+    std::int32_t version = 0;
+};
+
+struct SchemaText {
+    schema::Format format = schema::Format::avro;
+    std::string text{};
+    std::vector<SchemaReference> references{};
+};
+
+struct SchemaVersion {
+    std::string subject{};  ///< empty, and `version` is 0, if the schema was found by its id
+    std::int32_t version = 0;
+    std::int32_t id = 0;
+    SchemaText schema{};
+};
+
+inline constexpr std::int32_t latest_version = -1;
+
+/// Failures have the registry's message: ExitCode::not_found for 404, ExitCode::denied for 401 and 403.
+class RegistryClient {
+ public:
+    explicit RegistryClient(RegistryTransport transport) : transport_(std::move(transport)) {}
+
+    /// Sends a request that needs no rights.
+    Outcome<> check_login();
+    /// Returns the live versions of the subjects that begin with `prefix`, sorted.
+    Outcome<std::vector<SchemaVersion>> list(std::string_view prefix, bool is_latest_only);
+    Outcome<SchemaVersion> get(std::string_view subject, std::int32_t version);
+    /// `subject` selects the context; it may be empty.
+    Outcome<SchemaVersion> get(const schema::SchemaId& id, std::string_view subject);
+    /// Returns the version that has the schema, which may have existed before.
+    Outcome<SchemaVersion> add(std::string_view subject, const SchemaText& schema, bool normalize);
+    /// Returns the reasons why add() would reject the schema as incompatible.
+    Outcome<std::vector<std::string>> check(std::string_view subject, const SchemaText& schema, bool normalize);
+    /// Deletes one version, or all. Returns their numbers. A permanent delete includes the soft one.
+    Outcome<std::vector<std::int32_t>> remove(std::string_view subject, std::optional<std::int32_t> version,
+                                              bool is_permanent);
+
+    /// Fetches the references too. ExitCode::usage if this program cannot parse the schema.
+    Outcome<schema::SchemaPtr> parse(const SchemaText& schema);
+
+ private:
+    using Parsed = std::map<std::pair<std::string, std::int32_t>, schema::SchemaPtr>;  // by subject and version
+
+    /// Returns the body of a successful response.
+    Outcome<std::string> call(std::string_view method, const std::string& target, const std::string& json = {});
+    Outcome<schema::SchemaPtr> parse(const SchemaText& schema, Parsed& parsed);
+
+    RegistryTransport transport_;
+};
+
+}  // namespace moldau::cli

@@ -1,0 +1,118 @@
+#include "schemas/connection.h"
+
+#include <thread>
+
+#include <moldau/base/base64.h>
+#include <moldau/cli/security_host.h>
+#include <moldau/config/config_def.h>
+#include <moldau/security/authority.h>
+
+namespace moldau::cli {
+namespace {
+
+constexpr std::string_view default_registry = "http://127.0.0.1:8081";
+constexpr std::size_t max_registry_response_bytes = 256 << 20;
+
+std::string basic_login(std::string_view user_info) {
+    return "Basic " + base64(bytes_of(user_info));
+}
+
+/// Returns the request for one URL, without its path.
+Outcome<security::HttpRequest> request_for(std::string_view url, const security::ClientSettings& settings) {
+    const std::size_t scheme_end = url.find("://");
+    const std::string_view scheme = scheme_end == std::string_view::npos ? "http" : url.substr(0, scheme_end);
+    if (scheme_end != std::string_view::npos) url.remove_prefix(scheme_end + 3);
+    while (url.ends_with('/')) url.remove_suffix(1);
+    if ((scheme != "http" && scheme != "https") || url.empty() || url.find_first_of("@?# ") != std::string_view::npos)
+        return failed(ExitCode::usage, fmt::format("the registry's URL must look like {}, or begin with https; a login "
+                                                   "belongs into --command-config",
+                                                   default_registry));
+    security::HttpRequest request{.url = fmt::format("{}://{}", scheme, url), .max_response_bytes = max_registry_response_bytes};
+    const std::string_view host = url.substr(0, url.starts_with('[') ? url.find(']') + 1 : url.find_first_of(":/"));
+    const bool is_private = scheme == "https" || host == "127.0.0.1" || host == "localhost" || host == "[::1]";
+    if (!settings.registry.user_info.empty()) {
+        request.authorization = basic_login(settings.registry.user_info);
+    } else if (!settings.registry.bearer_token.empty()) {
+        request.authorization = "Bearer " + settings.registry.bearer_token;
+    } else if (!settings.password.empty() && is_private) {
+        // SCRAM never shows the password to the network, so neither does this.
+        request.authorization = basic_login(settings.user + ":" + settings.password);
+    }
+    return request;
+}
+
+Result<> add_stores(const security::TlsSettings& tls, security::HttpRequest& request) {
+    const security::Host host = make_security_host();
+    if (tls.trust_store.is_set()) {
+        MOLDAU_TRY(content, tls.trust_store.read(host));
+        MOLDAU_TRY(store, security::read_trust_store(content, tls.trust_store.password));
+        request.trusted_pem = to_pem(store);
+    }
+    if (tls.key_store.is_set()) {
+        MOLDAU_TRY(content, tls.key_store.read(host));
+        MOLDAU_TRY(store, security::read_key_store(content, tls.key_store.password, tls.key_password));
+        request.identity = to_pem(store);
+    }
+    return {};
+}
+
+/// Tries the URLs in turn, from the one that last worked.
+class RegistryNodes {
+ public:
+    explicit RegistryNodes(std::vector<security::HttpRequest> nodes) : nodes_(std::move(nodes)) {}
+
+    /// Repeats a request for some seconds while the registry has a failure of its own, such as no leader.
+    Outcome<RegistryResponse> operator()(std::string_view method, const std::string& target, const std::string& json) {
+        for (std::chrono::milliseconds pause(100);; pause *= 2) {
+            Outcome<RegistryResponse> response = try_each(method, target, json);
+            if (!response || response->status < 500 || pause > std::chrono::seconds(2)) return response;
+            std::this_thread::sleep_for(pause);
+        }
+    }
+
+ private:
+    Outcome<RegistryResponse> try_each(std::string_view method, const std::string& target, const std::string& json) {
+        Outcome<RegistryResponse> result;
+        for (std::size_t i = 0; i < nodes_.size(); ++i) {
+            security::HttpRequest request = nodes_.front();
+            request.url += target;
+            request.method = method;
+            request.json = json;
+            if (Result<security::HttpResponse> response = security::exchange_with_curl(request)) {
+                result = RegistryResponse{static_cast<int>(response->status), std::move(response->body)};
+                if (result->status < 500) break;
+            } else if (!result || result->status == 0) {
+                result = failed(ExitCode::cannot_connect,
+                                fmt::format("cannot reach the schema registry: {}; --registry or MOLDAU_REGISTRY names it",
+                                            response.error().message));
+            }
+            std::ranges::rotate(nodes_, nodes_.begin() + 1);
+        }
+        return result;
+    }
+
+    std::vector<security::HttpRequest> nodes_;
+};
+
+}  // namespace
+
+Outcome<RegistryClient> connect_to_registry(const ConnectOptions& connect, const ClientSecurity* security) {
+    const security::ClientSettings settings = security != nullptr ? security->settings : security::ClientSettings();
+    std::string_view urls = connect.registry.empty() ? settings.registry.url : connect.registry;
+    if (urls.empty()) urls = default_registry;
+    std::vector<security::HttpRequest> nodes;
+    while (!urls.empty()) {
+        const std::string_view url = urls.substr(0, urls.find(','));
+        urls.remove_prefix(std::min(url.size() + 1, urls.size()));
+        MOLDAU_TRY(request, request_for(metadata::trimmed(url), settings));
+        request.timeout_ms = std::chrono::ceil<std::chrono::milliseconds>(connect.timeout).count();
+        request.connect_timeout_ms = std::min(request.connect_timeout_ms, request.timeout_ms);
+        if (settings.tls && request.url.starts_with("https"))
+            if (const Result<> added = add_stores(*settings.tls, request); !added)
+                return failed(ExitCode::usage, added.error().message);
+        nodes.push_back(std::move(request));
+    }
+    return RegistryClient(RegistryNodes(std::move(nodes)));
+}
+
+}  // namespace moldau::cli

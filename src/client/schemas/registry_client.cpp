@@ -1,0 +1,191 @@
+#include <cctype>
+
+#include <moldau/base/json.h>
+#include <moldau/base/json_reader.h>
+#include <moldau/client/registry_client.h>
+
+namespace moldau::cli {
+namespace {
+
+std::string url_escaped(std::string_view text) {
+    std::string escaped;
+    for (const char c : text) {
+        const auto byte = static_cast<unsigned char>(c);
+        // Dots alone would be read as a relative path.
+        const bool is_plain = std::isalnum(byte) != 0 || c == '-' || c == '_' || (c == '.' && text.size() > 2);
+        escaped += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
+    }
+    return escaped;
+}
+
+std::string version_path(std::string_view subject, std::int32_t version) {
+    return fmt::format("/subjects/{}/versions/{}", url_escaped(subject),
+                       version == latest_version ? "latest" : std::to_string(version));
+}
+
+std::string request_body(const SchemaText& schema) {
+    Json json;
+    json.begin_object().field("schemaType", format_name(schema.format)).field("schema", schema.text);
+    json.key("references").begin_array();
+    for (const auto& [name, subject, version] : schema.references)
+        json.begin_object().field("name", name).field("subject", subject).field("version", version).end_object();
+    return json.end_array().end_object().take();
+}
+
+std::unexpected<Failure> foreign_response() {
+    return failed(ExitCode::failed, "the response is not that of a schema registry; check --registry");
+}
+
+boost::json::value json_of(std::string_view body) {
+    return parse_json(body).value_or(nullptr);
+}
+
+const boost::json::array* array_member(const boost::json::value& object, std::string_view name) {
+    const boost::json::value* member = object.is_object() ? object.get_object().if_contains(name) : nullptr;
+    return member != nullptr ? member->if_array() : nullptr;
+}
+
+std::int32_t number_member(const boost::json::value& object, std::string_view name) {
+    return static_cast<std::int32_t>(integer_member(object, name).value_or(0));
+}
+
+Outcome<SchemaVersion> read_version(const boost::json::value& json) {
+    const auto text = string_member(json, "schema");
+    const auto format = schema::parse_format(string_member(json, "schemaType").value_or("AVRO"));
+    if (!text || !format) return foreign_response();
+    SchemaVersion found{std::string(string_member(json, "subject").value_or("")), number_member(json, "version"),
+                        number_member(json, "id"), {*format, std::string(*text)}};
+    if (const boost::json::array* references = array_member(json, "references"))
+        for (const boost::json::value& each : *references)
+            found.schema.references.push_back({std::string(string_member(each, "name").value_or("")),
+                                               std::string(string_member(each, "subject").value_or("")),
+                                               number_member(each, "version")});
+    return found;
+}
+
+}  // namespace
+
+Outcome<std::string> RegistryClient::call(std::string_view method, const std::string& target, const std::string& json) {
+    MOLDAU_TRY(response, transport_(method, target, json));
+    if (response.status / 100 == 2) return std::move(response.body);
+    const boost::json::value error = json_of(response.body);
+    const auto message = string_member(error, "message");
+    ExitCode code = ExitCode::failed;
+    if (response.status == 404 && message) code = ExitCode::not_found;
+    if (response.status == 401 || response.status == 403) code = ExitCode::denied;
+    if (response.status == 401)
+        return failed(code, "the schema registry needs a valid login; set basic.auth.user.info=USER:PASSWORD in the file "
+                            "of --command-config");
+    if (message) return failed(code, std::string(*message));
+    return failed(code, fmt::format("the schema registry responds with status {}; check --registry", response.status));
+}
+
+Outcome<> RegistryClient::check_login() {
+    MOLDAU_CHECK(call("GET", "/schemas/types"));
+    return {};
+}
+
+Outcome<std::vector<SchemaVersion>> RegistryClient::list(std::string_view prefix, bool is_latest_only) {
+    constexpr std::size_t page_size = 1'000;  // the most that Confluent's registry returns
+    std::vector<SchemaVersion> versions;
+    for (std::size_t received = page_size; received == page_size;) {
+        MOLDAU_TRY(body, call("GET", fmt::format("/schemas?latestOnly={}&offset={}&limit={}{}{}", is_latest_only,
+                                                 versions.size(), page_size, prefix.empty() ? "" : "&subjectPrefix=",
+                                                 url_escaped(prefix))));
+        const boost::json::value page = json_of(body);
+        if (!page.is_array()) return foreign_response();
+        for (const boost::json::value& each : page.get_array()) {
+            MOLDAU_TRY(version, read_version(each));
+            versions.push_back(std::move(version));
+        }
+        received = page.get_array().size();
+    }
+    std::ranges::sort(versions, {}, [](const SchemaVersion& each) { return std::tie(each.subject, each.version); });
+    return versions;
+}
+
+Outcome<SchemaVersion> RegistryClient::get(std::string_view subject, std::int32_t version) {
+    MOLDAU_TRY(body, call("GET", version_path(subject, version)));
+    return read_version(json_of(body));
+}
+
+Outcome<SchemaVersion> RegistryClient::get(const schema::SchemaId& id, std::string_view subject) {
+    const auto* number = std::get_if<std::int32_t>(&id);
+    std::string target = fmt::format("/schemas/{}/{}", number != nullptr ? "ids" : "guids", schema::id_text(id));
+    if (number != nullptr && !subject.empty()) target += "?subject=" + url_escaped(subject);
+    MOLDAU_TRY(body, call("GET", target));
+    MOLDAU_TRY(found, read_version(json_of(body)));
+    return SchemaVersion{.id = number != nullptr ? *number : found.id, .schema = std::move(found.schema)};
+}
+
+Outcome<SchemaVersion> RegistryClient::add(std::string_view subject, const SchemaText& schema, bool normalize) {
+    const std::string path = "/subjects/" + url_escaped(subject);
+    const std::string query = normalize ? "?normalize=true" : "";
+    MOLDAU_CHECK(call("POST", path + "/versions" + query, request_body(schema)));
+    // Not every registry names the version in its response.
+    MOLDAU_TRY(body, call("POST", path + query, request_body(schema)));
+    return read_version(json_of(body));
+}
+
+Outcome<std::vector<std::string>> RegistryClient::check(std::string_view subject, const SchemaText& schema,
+                                                        bool normalize) {
+    MOLDAU_TRY(body, call("POST", fmt::format("/compatibility/subjects/{}/versions?verbose=true{}", url_escaped(subject),
+                                              normalize ? "&normalize=true" : ""),
+                          request_body(schema)));
+    const boost::json::value json = json_of(body);
+    const boost::json::value* verdict = json.is_object() ? json.get_object().if_contains("is_compatible") : nullptr;
+    if (verdict == nullptr || !verdict->is_bool()) return foreign_response();
+    std::vector<std::string> reasons;
+    if (verdict->get_bool()) return reasons;
+    if (const boost::json::array* messages = array_member(json, "messages"))
+        for (const boost::json::value& each : *messages)
+            if (each.is_string()) reasons.emplace_back(std::string_view(each.get_string()));
+    if (reasons.empty()) reasons.emplace_back("the registry names no reason");
+    return reasons;
+}
+
+Outcome<std::vector<std::int32_t>> RegistryClient::remove(std::string_view subject, std::optional<std::int32_t> version,
+                                                          bool is_permanent) {
+    if (version == latest_version) {
+        // After the soft delete, "latest" would be another version.
+        MOLDAU_TRY(latest, get(subject, latest_version));
+        version = latest.version;
+    }
+    const std::string target = version ? version_path(subject, *version) : "/subjects/" + url_escaped(subject);
+    Outcome<std::string> body = call("DELETE", target);
+    if (is_permanent && (body || body.error().code == ExitCode::not_found)) body = call("DELETE", target + "?permanent=true");
+    if (!body) return std::unexpected(body.error());
+    if (version) return std::vector{*version};
+    const boost::json::value json = json_of(*body);
+    if (!json.is_array()) return foreign_response();
+    std::vector<std::int32_t> versions;
+    for (const boost::json::value& each : json.get_array())
+        if (each.is_int64()) versions.push_back(static_cast<std::int32_t>(each.get_int64()));
+    return versions;
+}
+
+Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema) {
+    Parsed parsed;
+    return parse(schema, parsed);
+}
+
+Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema, Parsed& parsed) {
+    std::vector<schema::Reference> references;
+    for (const auto& [name, subject, version] : schema.references) {
+        const auto [entry, is_new] = parsed.try_emplace({subject, version});
+        if (is_new && parsed.size() <= schema::max_references) {
+            MOLDAU_TRY(body, call("GET", version_path(subject, version) + "?deleted=true"));
+            MOLDAU_TRY(found, read_version(json_of(body)));
+            MOLDAU_TRY(referenced, parse(found.schema, parsed));
+            entry->second = std::move(referenced);
+        }
+        if (!entry->second)
+            return failed(ExitCode::usage, fmt::format("the references form a cycle, or are more than {}", schema::max_references));
+        references.push_back({name, entry->second});
+    }
+    Result<schema::SchemaPtr> result = schema::parse(schema.format, schema.text, std::move(references));
+    if (!result) return failed(ExitCode::usage, std::move(result).error().message);
+    return std::move(*result);
+}
+
+}  // namespace moldau::cli
