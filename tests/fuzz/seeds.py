@@ -17,6 +17,18 @@ def encodings():
                 yield name, int(version), bytes.fromhex(encoding)
 
 
+def schema_inputs():
+    """The schemas of the interop tests, each with a record as JSON."""
+    schemas = GOLDEN.parent / "interop" / "schemas"
+    line = (schemas / "parts" / "line.proto").read_text().partition("parts;")[2]
+    proto = (schemas / "order.proto").read_text().replace("message Unused {}", "").replace("parts.Line", "Line")
+    texts = ((schemas / "order.avsc").read_text(), proto.replace('import "parts/line.proto";', "") + line,
+             (schemas / "order.json").read_text())
+    order = b'{"id":1,"note":"a","state":"PAID","lines":[{"item":"b","price":0.5}],"stock":{"c":2}}'
+    for number, text in enumerate(texts):
+        yield bytes([number]) + b"\xff".join((text.encode(), text.encode(), order, bytes(5)))
+
+
 def write_all(directory, inputs):
     directory.mkdir(parents=True, exist_ok=True)
     for number, content in enumerate(inputs):
@@ -33,6 +45,7 @@ def main():
     batches = [path.read_bytes() for path in sorted((GOLDEN / "batches" / "data").glob("*.bin"))]
     batches += [path.read_bytes() for path in sorted((GOLDEN / "log" / "old-formats-0").glob("*.log"))]
     write_all(corpus / "batch_fuzz", (bytes([choices]) + batch for batch in batches for choices in (0x01, 0x21, 0x41)))
+    write_all(corpus / "schema_fuzz", schema_inputs())
 
 
 if __name__ == "__main__":
