@@ -383,8 +383,8 @@ using Command =
                  GroupDeleteOffsets, TransactionList, TransactionDescribe, TransactionProducers, TransactionFindHanging,
                  TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck,
                  StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand,
-                 SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck, MigrateStatus,
-                 SchemaCommand>;
+                 SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck,
+                 MigrateStatus, SchemaCommand>;
 
 struct Plan {
     ConnectOptions connect;

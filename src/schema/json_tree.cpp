@@ -12,9 +12,8 @@ namespace {
 void sort_keys(JsonNode& object) {
     object.by_key.resize(object.children.size());
     std::iota(object.by_key.begin(), object.by_key.end(), 0U);
-    std::ranges::sort(object.by_key, {}, [&](std::uint32_t i) {
-        return std::pair(std::string_view(object.children[i].key), i);
-    });
+    std::ranges::sort(object.by_key, {},
+                      [&](std::uint32_t i) { return std::pair(std::string_view(object.children[i].key), i); });
 }
 
 void index_members(JsonNode& object) {
@@ -112,7 +111,8 @@ Result<> run_parser(std::string_view text, Comments comments, JsonNode* root) {
     boost::json::error_code code;
     const std::size_t size = parser.write_some(false, text.empty() ? "" : text.data(), text.size(), code);
     if (code == boost::json::error::too_deep)
-        return fail(Errc::invalid, fmt::format("the JSON is nested deeper than the limit of {} levels", max_json_depth));
+        return fail(Errc::invalid,
+                    fmt::format("the JSON is nested deeper than the limit of {} levels", max_json_depth));
     if (code == boost::json::error::array_too_large)
         return fail(Errc::invalid, fmt::format("the JSON has more values than the limit of {}", max_json_values));
     if (!code && size == text.size()) return {};
@@ -123,8 +123,8 @@ Result<> run_parser(std::string_view text, Comments comments, JsonNode* root) {
 }  // namespace
 
 const JsonNode* JsonNode::find(std::string_view name) const {
-    const auto found =
-        std::ranges::lower_bound(by_key, name, {}, [this](std::uint32_t i) { return std::string_view(children[i].key); });
+    const auto found = std::ranges::lower_bound(by_key, name, {},
+                                                [this](std::uint32_t i) { return std::string_view(children[i].key); });
     return found != by_key.end() && children[*found].key == name ? &children[*found] : nullptr;
 }
 

@@ -35,7 +35,8 @@ void check_input(Format format, std::string_view input) {
     if (!first) return;
     const Schema& schema = **first;
     check_texts(schema);
-    if (const Result<SchemaPtr> second = parse(format, take_part(input), {{"first", *first}})) can_read(**second, schema);
+    if (const Result<SchemaPtr> second = parse(format, take_part(input), {{"first", *first}}))
+        can_read(**second, schema);
     for (const std::string& problem : can_read(schema, schema)) MOLDAU_ASSERT(problem.contains("limit"));
     if (const Result<std::string> record = schema.encode(1, take_part(input), "")) {
         const Result<std::string> json = schema.decode(*read_prefix(bytes_of(*record)));
@@ -49,6 +50,7 @@ void check_input(Format format, std::string_view input) {
 }  // namespace moldau::schema
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    if (size > 0) moldau::schema::check_input(moldau::schema::Format(data[0] % 3), moldau::text_of({data + 1, size - 1}));
+    if (size > 0)
+        moldau::schema::check_input(moldau::schema::Format(data[0] % 3), moldau::text_of({data + 1, size - 1}));
     return 0;
 }

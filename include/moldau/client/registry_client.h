@@ -17,8 +17,8 @@ struct RegistryResponse {
 };
 
 /// Sends a request. `target` is a path with its query; `json` may be empty. Fails only if there is no response.
-using RegistryTransport =
-    std::function<Outcome<RegistryResponse>(std::string_view method, const std::string& target, const std::string& json)>;
+using RegistryTransport = std::function<Outcome<RegistryResponse>(std::string_view method, const std::string& target,
+                                                                  const std::string& json)>;
 
 struct SchemaReference {
     std::string name;

@@ -65,7 +65,8 @@ class Schema {
     /// empty.
     virtual std::string name() const = 0;
 
-    /// Returns the record as JSON on one line. Errc::invalid names the field; bytes after the record's end are an error.
+    /// Returns the record as JSON on one line. Errc::invalid names the field; bytes after the record's end are an
+    /// error.
     virtual Result<std::string> decode(const Framed& record) const = 0;
     /// Returns the record for `json`, with the prefix for `id`. It accepts the output of decode(). `message` is the
     /// name of a Protobuf message; empty: the first. Errc::not_found if it is unknown; Errc::invalid names the field.

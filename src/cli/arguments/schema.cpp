@@ -39,8 +39,11 @@ CLI::Option* add_subject(CLI::App& command, std::string& target, const char* hel
 template <class Asked>
 void finish_schema_command(CLI::App& command, Plan& plan, std::shared_ptr<Asked> asked, const char* footer_text) {
     add_registry_option(command, plan);
-    add_duration(command, "--timeout", plan.connect.timeout, parse_timeout, "How long to wait for a response (default 30s)");
-    command.add_option("--command-config", plan.connect.command_config, "Settings for TLS and the login (or MOLDAU_COMMAND_CONFIG)")
+    add_duration(command, "--timeout", plan.connect.timeout, parse_timeout,
+                 "How long to wait for a response (default 30s)");
+    command
+        .add_option("--command-config", plan.connect.command_config,
+                    "Settings for TLS and the login (or MOLDAU_COMMAND_CONFIG)")
         ->type_name("FILE");
     add_output_option(command, plan);
     command.footer(footer_text);
@@ -48,7 +51,8 @@ void finish_schema_command(CLI::App& command, Plan& plan, std::shared_ptr<Asked>
 }
 
 void add_schema_file(CLI::App& command, std::string& subject, SchemaFile& file) {
-    add_subject(command, subject, "The subject: TOPIC-value for the values of a topic, TOPIC-key for its keys")->required();
+    add_subject(command, subject, "The subject: TOPIC-value for the values of a topic, TOPIC-key for its keys")
+        ->required();
     command.add_option("FILE", file.path, "The schema; - is standard input")->required()->option_text(" ");
     add_parsed<schema::Format>(command, "--type", file.format, parse_schema_type,
                                "avro, protobuf or json (default: by the file's name and content)");
@@ -64,7 +68,8 @@ void define_schema_list(CLI::App& group, Plan& plan) {
     CLI::App& command = *group.add_subcommand("list", "List the subjects, or the versions of one");
     auto* subject = add_subject(command, asked->subject, "List all versions of this subject");
     command.add_option("--prefix", asked->prefix, "Only subjects that begin like this")->excludes(subject);
-    finish_schema_command(command, plan, asked, "Without SUBJECT it shows the latest version of each.\n"
+    finish_schema_command(command, plan, asked,
+                          "Without SUBJECT it shows the latest version of each.\n"
                           "\nExamples:\n  moldau schema list\n  moldau schema list orders-value -o json");
 }
 
@@ -74,12 +79,16 @@ void define_schema_get(CLI::App& group, Plan& plan) {
     add_subject(command, asked->subject, "The subject");
     auto* version = add_parsed<std::int32_t>(command, "--version", asked->version, parse_schema_version,
                                              "The version (default: latest)");
-    command.add_option_function<std::int32_t>("--id", [asked](std::int32_t id) { asked->id = id; }, "The schema with this id")
+    command
+        .add_option_function<std::int32_t>(
+            "--id", [asked](std::int32_t id) { asked->id = id; }, "The schema with this id")
         ->check(whole_number(0))
         ->excludes(version);
-    finish_schema_command(command, plan, asked, "With --output json it also shows the id and the references.\n"
-                          "\nExamples:\n  moldau schema get orders-value\n  moldau schema get orders-value --version 1\n"
-                          "  moldau schema get --id 1");
+    finish_schema_command(
+        command, plan, asked,
+        "With --output json it also shows the id and the references.\n"
+        "\nExamples:\n  moldau schema get orders-value\n  moldau schema get orders-value --version 1\n"
+        "  moldau schema get --id 1");
     command.callback([asked, &plan] {
         if (asked->subject.empty() && !asked->id) throw_wrong_value("SUBJECT", "it is required, or --id");
         plan.command = SchemaCommand(*asked);
@@ -90,7 +99,8 @@ void define_schema_register(CLI::App& group, Plan& plan) {
     auto asked = std::make_shared<SchemaRegister>();
     CLI::App& command = *group.add_subcommand("register", "Add a schema to a subject, as its next version");
     add_schema_file(command, asked->subject, asked->file);
-    finish_schema_command(command, plan, asked, "A schema that the subject already has keeps its version.\n"
+    finish_schema_command(command, plan, asked,
+                          "A schema that the subject already has keeps its version.\n"
                           "\nExamples:\n  moldau schema register orders-value order.avsc\n"
                           "  moldau schema register orders-value order.proto --reference money.proto=money:1");
 }
@@ -99,7 +109,8 @@ void define_schema_check(CLI::App& group, Plan& plan) {
     auto asked = std::make_shared<SchemaCheck>();
     CLI::App& command = *group.add_subcommand("check", "Check whether a schema is compatible with a subject");
     add_schema_file(command, asked->subject, asked->file);
-    finish_schema_command(command, plan, asked, "It changes nothing. The exit code is 1 if the schema is not compatible.\n"
+    finish_schema_command(command, plan, asked,
+                          "It changes nothing. The exit code is 1 if the schema is not compatible.\n"
                           "\nExamples:\n  moldau schema check orders-value order.avsc");
 }
 
@@ -109,8 +120,10 @@ void define_schema_delete(CLI::App& group, Plan& plan) {
     add_subject(command, asked->subject, "The subject")->required();
     add_parsed<std::int32_t>(command, "--version", asked->version, parse_schema_version,
                              "Only this version: a number, or latest");
-    command.add_flag("--permanent", asked->is_permanent, "Also forget the schemas, so that their records cannot be decoded");
-    finish_schema_command(command, plan, asked, "Without --permanent, the schemas can still be read by their ids.\n"
+    command.add_flag("--permanent", asked->is_permanent,
+                     "Also forget the schemas, so that their records cannot be decoded");
+    finish_schema_command(command, plan, asked,
+                          "Without --permanent, the schemas can still be read by their ids.\n"
                           "\nExamples:\n  moldau schema delete orders-value --version 1\n"
                           "  moldau schema delete orders-value --permanent");
 }
@@ -129,7 +142,9 @@ void add_schema_choice(CLI::App& group, const std::string& prefix, std::string_v
     group
         .add_option_function<std::string>(
             version,
-            [choice, version](const std::string& text) { choice().version = or_throw(version.c_str(), parse_schema_version(text)); },
+            [choice, version](const std::string& text) {
+                choice().version = or_throw(version.c_str(), parse_schema_version(text));
+            },
             "The version of that subject (default: latest)")
         ->type_name("N")
         ->needs(subject);
@@ -152,7 +167,8 @@ CLI::Option* add_registry_option(CLI::App& command, Plan& plan) {
 }
 
 void add_schema_options(CLI::App& command, Plan& plan, Produce& asked) {
-    CLI::App& group = *command.add_option_group("Schemas", "Records in Avro, Protobuf or JSON Schema, from lines of JSON");
+    CLI::App& group =
+        *command.add_option_group("Schemas", "Records in Avro, Protobuf or JSON Schema, from lines of JSON");
     add_schema_choice(group, "--", "value", asked.value_schema);
     add_schema_choice(group, "--key-", "key", asked.key_schema);
     add_registry_option(group, plan);

@@ -147,8 +147,8 @@ void report_uncommitted(const Context& context, const Transactions& transactions
     }
 }
 
-CommandTask produce_in_transactions(const Context& context, const Produce& asked,
-                                    std::vector<std::int32_t> partitions, RecordEncoder encoder) {
+CommandTask produce_in_transactions(const Context& context, const Produce& asked, std::vector<std::int32_t> partitions,
+                                    RecordEncoder encoder) {
     const TransactionOptions& options = *asked.transactions;
     TransactionalId id(context.session, id_of(options, context.world.shard.random()), options.timeout,
                        context.notices());

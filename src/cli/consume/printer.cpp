@@ -63,7 +63,8 @@ Task<Outcome<>> Printer::fetch_schemas(const FetchedPartition& part, const Filte
         if (filter && !filter(offset)) return true;
         if (asked_.max_count && count++ >= *asked_.max_count) return false;
         for (const RecordPart each : {RecordPart::key, RecordPart::value})
-            if (const auto framed = format_.prints(each) ? framed_part(record, each) : std::nullopt) ids.insert(framed->id);
+            if (const auto framed = format_.prints(each) ? framed_part(record, each) : std::nullopt)
+                ids.insert(framed->id);
         return true;
     };
     (void)reader_.read(part.records, part.from, part.aborted, collect);  // print() reports a damaged batch
@@ -73,7 +74,8 @@ Task<Outcome<>> Printer::fetch_schemas(const FetchedPartition& part, const Filte
 
 void Printer::decode(PrintedRecord& printed) {
     const auto decoded = [&](RecordPart part) {
-        return format_.prints(part) ? decoder_->decode(*printed.record, part, printed.partition, printed.offset) : std::nullopt;
+        return format_.prints(part) ? decoder_->decode(*printed.record, part, printed.partition, printed.offset)
+                                    : std::nullopt;
     };
     printed.decoded_key = decoded(RecordPart::key);
     printed.decoded_value = decoded(RecordPart::value);

@@ -32,7 +32,8 @@ class RecordFormat {
     static RecordFormat json_lines();
 
     bool prints(RecordPart part) const {
-        return is_json_ || std::ranges::count(pieces_, part == RecordPart::key ? Field::key : Field::value, &Piece::field) > 0;
+        return is_json_ ||
+               std::ranges::count(pieces_, part == RecordPart::key ? Field::key : Field::value, &Piece::field) > 0;
     }
 
     /// Appends the record to `out`.
@@ -47,7 +48,8 @@ class RecordFormat {
 
     void print_piece(const Piece& piece, const PrintedRecord& record, std::string& out) const;
     void print_bytes(const std::optional<ByteView>& bytes, std::string& out) const;
-    void add_json_field(std::string_view name, const std::optional<ByteView>& bytes, const std::optional<DecodedData>& decoded);
+    void add_json_field(std::string_view name, const std::optional<ByteView>& bytes,
+                        const std::optional<DecodedData>& decoded);
     void print_json(const PrintedRecord& record, std::string& out);
 
     std::vector<Piece> pieces_;

@@ -28,7 +28,8 @@ class SchemaCommands {
     Outcome<> operator()(const SchemaList& asked) {
         const bool is_overview = asked.subject.empty();
         MOLDAU_TRY(versions, registry_.list(is_overview ? asked.prefix : asked.subject, is_overview));
-        std::erase_if(versions, [&](const SchemaVersion& each) { return !is_overview && each.subject != asked.subject; });
+        std::erase_if(versions,
+                      [&](const SchemaVersion& each) { return !is_overview && each.subject != asked.subject; });
         if (versions.empty() && !is_overview)
             return failed(ExitCode::not_found,
                           fmt::format("there is no subject '{}'; 'moldau schema list' shows all", asked.subject));
@@ -49,7 +50,8 @@ class SchemaCommands {
     }
 
     Outcome<> operator()(const SchemaGet& asked) {
-        MOLDAU_TRY(found, asked.id ? registry_.get(*asked.id, asked.subject) : registry_.get(asked.subject, asked.version));
+        MOLDAU_TRY(found,
+                   asked.id ? registry_.get(*asked.id, asked.subject) : registry_.get(asked.subject, asked.version));
         write_version(found, true, json_);
         const std::string& text = found.schema.text;
         print((terminal_.output_is_terminal() ? visible(text) : text) + (text.ends_with('\n') ? "" : "\n"));
@@ -61,7 +63,8 @@ class SchemaCommands {
         const Outcome<SchemaVersion> added = registry_.add(asked.subject, schema, asked.file.normalize);
         if (!added) return about(asked.file, added.error());
         write_version(*added, false, json_);
-        print(visible(fmt::format("The schema is version {} of '{}', with id {}.\n", added->version, asked.subject, added->id)));
+        print(visible(
+            fmt::format("The schema is version {} of '{}', with id {}.\n", added->version, asked.subject, added->id)));
         return {};
     }
 
@@ -89,8 +92,8 @@ class SchemaCommands {
         for (const std::int32_t version : versions) json_.value(version);
         json_.end_array().end_object();
         print(visible(fmt::format("Deleted version{} {} of '{}'{}.\n", versions.size() == 1 ? "" : "s",
-                                         joined(versions), asked.subject,
-                                         asked.is_permanent ? " permanently" : "; existing records stay readable")));
+                                  joined(versions), asked.subject,
+                                  asked.is_permanent ? " permanently" : "; existing records stay readable")));
         return {};
     }
 
@@ -118,8 +121,9 @@ ExitCode schema_command(Environment& environment, const ConnectOptions& connect,
     Terminal& terminal = environment.terminal();
     Outcome<RegistryClient> registry = connect_to_registry(connect, &security);
     const Outcome<> done =
-        registry ? std::visit(SchemaCommands(terminal, std::move(*registry), connect.output == OutputFormat::json), asked)
-                 : std::unexpected(registry.error());
+        registry
+            ? std::visit(SchemaCommands(terminal, std::move(*registry), connect.output == OutputFormat::json), asked)
+            : std::unexpected(registry.error());
     if (done) return ExitCode::ok;
     if (!done.error().message.empty()) terminal.write_error(fmt::format("moldau: {}\n", visible(done.error().message)));
     return done.error().code;

@@ -27,7 +27,8 @@ Outcome<security::HttpRequest> request_for(std::string_view url, const security:
         return failed(ExitCode::usage, fmt::format("the registry's URL must look like {}, or begin with https; a login "
                                                    "belongs into --command-config",
                                                    default_registry));
-    security::HttpRequest request{.url = fmt::format("{}://{}", scheme, url), .max_response_bytes = max_registry_response_bytes};
+    security::HttpRequest request{.url = fmt::format("{}://{}", scheme, url),
+                                  .max_response_bytes = max_registry_response_bytes};
     const std::string_view host = url.substr(0, url.starts_with('[') ? url.find(']') + 1 : url.find_first_of(":/"));
     const bool is_private = scheme == "https" || host == "127.0.0.1" || host == "localhost" || host == "[::1]";
     if (!settings.registry.user_info.empty()) {
@@ -82,9 +83,10 @@ class RegistryNodes {
                 result = RegistryResponse{static_cast<int>(response->status), std::move(response->body)};
                 if (result->status < 500) break;
             } else if (!result || result->status == 0) {
-                result = failed(ExitCode::cannot_connect,
-                                fmt::format("cannot reach the schema registry: {}; --registry or MOLDAU_REGISTRY names it",
-                                            response.error().message));
+                result =
+                    failed(ExitCode::cannot_connect,
+                           fmt::format("cannot reach the schema registry: {}; --registry or MOLDAU_REGISTRY names it",
+                                       response.error().message));
             }
             std::ranges::rotate(nodes_, nodes_.begin() + 1);
         }

@@ -15,12 +15,14 @@ Outcome<> RecordEncoder::Part::load(RegistryClient& registry, const SchemaChoice
                                                        found.error().message, subject));
     if (!found) return std::unexpected(found.error());
     const Outcome<schema::SchemaPtr> parsed = registry.parse(found->schema);
-    if (!parsed) return failed(ExitCode::failed, fmt::format("the schema of '{}': {}", subject, parsed.error().message));
+    if (!parsed)
+        return failed(ExitCode::failed, fmt::format("the schema of '{}': {}", subject, parsed.error().message));
     schema = *parsed;
     id = found->id;
     message = choice.message;
     if (!message.empty() && schema->format() != schema::Format::protobuf)
-        return failed(ExitCode::usage, fmt::format("the schema of '{}' is not Protobuf, so it has no messages", subject));
+        return failed(ExitCode::usage,
+                      fmt::format("the schema of '{}' is not Protobuf, so it has no messages", subject));
     if (const auto trial = schema->encode(id, "{}", message); !trial && trial.error().code == Errc::not_found)
         return failed(ExitCode::not_found, trial.error().message);
     return {};

@@ -9,7 +9,8 @@ namespace moldau::cli {
 class RecordEncoder {
  public:
     /// Fetches the schemas that `asked` names, if any. Blocks.
-    static Outcome<RecordEncoder> load(const Produce& asked, const ConnectOptions& connect, const ClientSecurity* security);
+    static Outcome<RecordEncoder> load(const Produce& asked, const ConnectOptions& connect,
+                                       const ClientSecurity* security);
 
     bool is_used() const { return key_.schema || value_.schema; }
     /// Replaces the JSON by views that are valid until the next call. Null stays null. Errc::invalid names the field.

@@ -59,7 +59,8 @@ Outcome<SchemaText> read_schema_file(Terminal& terminal, const SchemaFile& file)
     if (!is_utf8(*text)) return wrong("it is not UTF-8; convert it, such as with iconv -f WINDOWS-1252 -t UTF-8");
     const std::optional<schema::Format> format = file.format ? file.format : guess_format(file.path, *text);
     if (!format)
-        return failed(ExitCode::usage, fmt::format("{}: its format is unclear; add --type avro, protobuf or json", file.name()));
+        return failed(ExitCode::usage,
+                      fmt::format("{}: its format is unclear; add --type avro, protobuf or json", file.name()));
     return SchemaText{*format, std::move(*text), file.references};
 }
 

@@ -53,8 +53,10 @@ Outcome<SchemaVersion> read_version(const boost::json::value& json) {
     const auto text = string_member(json, "schema");
     const auto format = schema::parse_format(string_member(json, "schemaType").value_or("AVRO"));
     if (!text || !format) return foreign_response();
-    SchemaVersion found{std::string(string_member(json, "subject").value_or("")), number_member(json, "version"),
-                        number_member(json, "id"), {*format, std::string(*text)}};
+    SchemaVersion found{std::string(string_member(json, "subject").value_or("")),
+                        number_member(json, "version"),
+                        number_member(json, "id"),
+                        {*format, std::string(*text)}};
     if (const boost::json::array* references = array_member(json, "references"))
         for (const boost::json::value& each : *references)
             found.schema.references.push_back({std::string(string_member(each, "name").value_or("")),
@@ -74,8 +76,9 @@ Outcome<std::string> RegistryClient::call(std::string_view method, const std::st
     if (response.status == 404 && message) code = ExitCode::not_found;
     if (response.status == 401 || response.status == 403) code = ExitCode::denied;
     if (response.status == 401)
-        return failed(code, "the schema registry needs a valid login; set basic.auth.user.info=USER:PASSWORD in the file "
-                            "of --command-config");
+        return failed(code,
+                      "the schema registry needs a valid login; set basic.auth.user.info=USER:PASSWORD in the file "
+                      "of --command-config");
     if (message) return failed(code, std::string(*message));
     return failed(code, fmt::format("the schema registry responds with status {}; check --registry", response.status));
 }
@@ -90,8 +93,8 @@ Outcome<std::vector<SchemaVersion>> RegistryClient::list(std::string_view prefix
     std::vector<SchemaVersion> versions;
     for (std::size_t received = page_size; received == page_size;) {
         MOLDAU_TRY(body, call("GET", fmt::format("/schemas?latestOnly={}&offset={}&limit={}{}{}", is_latest_only,
-                                                 versions.size(), page_size, prefix.empty() ? "" : "&subjectPrefix=",
-                                                 url_escaped(prefix))));
+                                                 versions.size(), page_size,
+                                                 prefix.empty() ? "" : "&subjectPrefix=", url_escaped(prefix))));
         const boost::json::value page = json_of(body);
         if (!page.is_array()) return foreign_response();
         for (const boost::json::value& each : page.get_array()) {
@@ -129,8 +132,9 @@ Outcome<SchemaVersion> RegistryClient::add(std::string_view subject, const Schem
 
 Outcome<std::vector<std::string>> RegistryClient::check(std::string_view subject, const SchemaText& schema,
                                                         bool normalize) {
-    MOLDAU_TRY(body, call("POST", fmt::format("/compatibility/subjects/{}/versions?verbose=true{}", url_escaped(subject),
-                                              normalize ? "&normalize=true" : ""),
+    MOLDAU_TRY(body, call("POST",
+                          fmt::format("/compatibility/subjects/{}/versions?verbose=true{}", url_escaped(subject),
+                                      normalize ? "&normalize=true" : ""),
                           request_body(schema)));
     const boost::json::value json = json_of(body);
     const boost::json::value* verdict = json.is_object() ? json.get_object().if_contains("is_compatible") : nullptr;
@@ -153,7 +157,8 @@ Outcome<std::vector<std::int32_t>> RegistryClient::remove(std::string_view subje
     }
     const std::string target = version ? version_path(subject, *version) : "/subjects/" + url_escaped(subject);
     Outcome<std::string> body = call("DELETE", target);
-    if (is_permanent && (body || body.error().code == ExitCode::not_found)) body = call("DELETE", target + "?permanent=true");
+    if (is_permanent && (body || body.error().code == ExitCode::not_found))
+        body = call("DELETE", target + "?permanent=true");
     if (!body) return std::unexpected(body.error());
     if (version) return std::vector{*version};
     const boost::json::value json = json_of(*body);
@@ -180,7 +185,8 @@ Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema, Parse
             entry->second = std::move(referenced);
         }
         if (!entry->second)
-            return failed(ExitCode::usage, fmt::format("the references form a cycle, or are more than {}", schema::max_references));
+            return failed(ExitCode::usage,
+                          fmt::format("the references form a cycle, or are more than {}", schema::max_references));
         references.push_back({name, entry->second});
     }
     Result<schema::SchemaPtr> result = schema::parse(schema.format, schema.text, std::move(references));

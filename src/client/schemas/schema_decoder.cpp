@@ -51,8 +51,9 @@ std::optional<DecodedData> SchemaDecoder::decode(const protocol::RecordView& rec
     const std::string id = schema::id_text(framed->id);
     const bool is_unknown = !schema && schema.error().code == ExitCode::not_found;
     if (causes_.size() < max_warnings && causes_.insert(fmt::format("{} {}", noun, is_unknown ? "unknown" : id)).second)
-        warn_(fmt::format("the {} at offset {} of partition {} is printed as it is, and so are others like it: schema {}: {}",
-                          noun, offset, partition, id, json.error().message));
+        warn_(fmt::format(
+            "the {} at offset {} of partition {} is printed as it is, and so are others like it: schema {}: {}", noun,
+            offset, partition, id, json.error().message));
     return std::nullopt;
 }
 

@@ -14,7 +14,8 @@ class AvroSchema final : public Schema {
 
     Result<> load() {
         std::vector<const Types*> referenced;
-        for (const Reference* reference : all_references(references())) referenced.push_back(&types_of(*reference->schema));
+        for (const Reference* reference : all_references(references()))
+            referenced.push_back(&types_of(*reference->schema));
         MOLDAU_CHECK(parse_types(document_, referenced, types_));
         set_text(canonical_text(types_, Order::as_written));
         return {};

@@ -81,8 +81,8 @@ class Parser {
         if (node.is_array()) return read_union(add(Kind::choice, node, result), space, path);
         const std::string* name = node.is_string() ? &node.text : node.find_string("type");
         if (name == nullptr)
-            return findings_.reject(path, "a type is a name, an array, or an object with a name in \"type\"; this is {}",
-                                    excerpt(node));
+            return findings_.reject(
+                path, "a type is a name, an array, or an object with a name in \"type\"; this is {}", excerpt(node));
         std::optional<Kind> kind = kind_named(*name, Kind::null, node.is_object() ? Kind::map : Kind::string);
         if (node.is_object() && *name == "error") kind = Kind::record;
         if (!kind) return find_named(*name, space, path, result);
@@ -106,8 +106,8 @@ class Parser {
                     result = found->second;
                     return true;
                 }
-        return findings_.reject(path, "the type '{}' is not defined; define it before its first use, or add a reference",
-                                name);
+        return findings_.reject(
+            path, "the type '{}' is not defined; define it before its first use, or add a reference", name);
     }
 
     bool read_details(Type& type, std::string_view space, const Path& path) {
@@ -132,7 +132,8 @@ class Parser {
                findings_.reject(path, "'{}' is no valid name; use letters, digits and _, and no digit first", name);
     }
 
-    bool read_strings(const JsonNode& node, std::string_view key, const Path& path, std::vector<std::string_view>& out) {
+    bool read_strings(const JsonNode& node, std::string_view key, const Path& path,
+                      std::vector<std::string_view>& out) {
         const JsonNode* list = node.find(key);
         if (list == nullptr) return true;
         if (!list->is_array() || !std::ranges::all_of(list->children, &JsonNode::is_string))
@@ -148,14 +149,16 @@ class Parser {
         type.full_name = qualify(*name, space);
         if (type.full_name.size() > max_name_bytes) return findings_.pass_limit("bytes in a name", max_name_bytes);
         if (!check_name(simple_name_of(type.full_name), path)) return false;
-        if (primitive_named(type.full_name)) return findings_.reject(path, "'{}' is the name of a primitive type", *name);
+        if (primitive_named(type.full_name))
+            return findings_.reject(path, "'{}' is the name of a primitive type", *name);
         if (!types_.names.emplace(type.full_name, &type).second)
             return findings_.reject(path, "'{}' is defined twice; write only its name the second time", type.full_name);
 
         std::vector<std::string_view> aliases;
         if (!read_strings(*type.source, "aliases", path, aliases)) return false;
         if (!findings_.step(aliases.size() * (type.full_name.size() / 8))) return false;
-        for (const std::string_view alias : aliases) type.aliases.push_back(qualify(alias, namespace_of(type.full_name)));
+        for (const std::string_view alias : aliases)
+            type.aliases.push_back(qualify(alias, namespace_of(type.full_name)));
         return true;
     }
 

@@ -41,10 +41,9 @@ class Printer {
     /// Returns the shortest name that means `full_name` in `space`.
     std::string use_of(const std::string& full_name, std::string_view space) const {
         const std::string_view name = simple_name_of(full_name);
-        const bool is_keyword = std::ranges::any_of(
-            std::array{Kind::null, Kind::boolean, Kind::int32, Kind::int64, Kind::float32, Kind::float64, Kind::bytes,
-                       Kind::string},
-            [name](Kind kind) { return kind_name(kind) == name; });
+        const bool is_keyword = std::ranges::any_of(std::array{Kind::null, Kind::boolean, Kind::int32, Kind::int64,
+                                                               Kind::float32, Kind::float64, Kind::bytes, Kind::string},
+                                                    [name](Kind kind) { return kind_name(kind) == name; });
         if (namespace_of(full_name) == space && !is_keyword) return std::string(name);
         const bool is_hidden = name == full_name && types_.names.contains(fmt::format("{}.{}", space, name));
         return is_hidden ? "." + full_name : full_name;
@@ -113,7 +112,8 @@ class Printer {
     void print_others(const JsonNode& node, std::initializer_list<std::string_view> printed) {
         for (std::size_t i = 0; i < node.children.size(); ++i) {
             const JsonNode& member = node.children[order_ == Order::sorted ? node.by_key[i] : i];
-            if (std::ranges::find(printed, member.key) == printed.end()) write_json(member, order_, out_.key(member.key));
+            if (std::ranges::find(printed, member.key) == printed.end())
+                write_json(member, order_, out_.key(member.key));
         }
     }
 

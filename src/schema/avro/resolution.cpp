@@ -55,10 +55,11 @@ class Resolver {
 
     bool compare_same_kind(const Type& reader, const Type& writer, const Path& path) {
         if (reader.element != nullptr) return compare(*reader.element, *writer.element, path.any_item());
-        bool verdict = names_match(reader, writer) ||
-                       comparison_.reject(path, "the {} is named {} in {} and {} in {}; {}", kind_name(reader.kind),
-                                          writer.full_name, comparison_.writer(), reader.full_name, comparison_.reader(),
-                                          comparison_.remedy("add the old name to its \"aliases\"", "keep the name"));
+        bool verdict =
+            names_match(reader, writer) ||
+            comparison_.reject(path, "the {} is named {} in {} and {} in {}; {}", kind_name(reader.kind),
+                               writer.full_name, comparison_.writer(), reader.full_name, comparison_.reader(),
+                               comparison_.remedy("add the old name to its \"aliases\"", "keep the name"));
         if (reader.size != writer.size)
             return comparison_.reject(path, "{} has {} bytes in {} and {} in {}; keep the size", reader.full_name,
                                       writer.size, comparison_.writer(), reader.size, comparison_.reader());

@@ -12,7 +12,22 @@
 
 namespace moldau::schema::avro {
 
-enum class Kind { null, boolean, int32, int64, float32, float64, bytes, string, record, enumeration, fixed, array, map, choice };
+enum class Kind {
+    null,
+    boolean,
+    int32,
+    int64,
+    float32,
+    float64,
+    bytes,
+    string,
+    record,
+    enumeration,
+    fixed,
+    array,
+    map,
+    choice
+};
 
 /// Returns the name in Avro's specification.
 std::string_view kind_name(Kind kind);

@@ -72,7 +72,8 @@ class Compiler {
         }
         // Without subschemas that could evaluate them, unevaluated members are the additional ones.
         if (!rule.all_of.empty() || !rule.any_of.empty() || !rule.one_of.empty() || rule.condition != nullptr) return;
-        if (const JsonNode* rest = node.find("unevaluatedProperties"); rest != nullptr && rule.other_properties == nullptr)
+        if (const JsonNode* rest = node.find("unevaluatedProperties");
+            rest != nullptr && rule.other_properties == nullptr)
             rule.other_properties = rule_of(*rest);
         if (const JsonNode* rest = node.find("unevaluatedItems"); rest != nullptr && rule.other_items == nullptr)
             rule.other_items = rule_of(*rest);
@@ -96,13 +97,16 @@ class Compiler {
             rule.pattern = &graph_.patterns.emplace_back(keyword.text);
             rule.implied_types |= string_type;
         }
-        if (key == "multipleOf" && check(is_short_number(keyword) && number_of(keyword) > 0, keyword, "a positive number")) {
+        if (key == "multipleOf" &&
+            check(is_short_number(keyword) && number_of(keyword) > 0, keyword, "a positive number")) {
             rule.multiple_of = &keyword;
             rule.implied_types |= number_types;
         }
     }
 
-    static bool is_short_number(const JsonNode& value) { return value.is_number() && std::ssize(value.text) <= max_decimal_digits; }
+    static bool is_short_number(const JsonNode& value) {
+        return value.is_number() && std::ssize(value.text) <= max_decimal_digits;
+    }
 
     TypeSet read_types(const JsonNode& keyword) {
         TypeSet types = 0;
@@ -133,9 +137,10 @@ class Compiler {
             rule.all_of.push_back(rule_of(*target));
             rule.has_default |= target->find("default") != nullptr;
         } else if (error_.empty() && !keyword.text.contains("://json-schema.org/")) {
-            error_ = fmt::format("the $ref \"{:.500}\" names nothing in the schema or its references; correct it, or "
-                                 "add a reference with this name",
-                                 keyword.text);
+            error_ = fmt::format(
+                "the $ref \"{:.500}\" names nothing in the schema or its references; correct it, or "
+                "add a reference with this name",
+                keyword.text);
         }
     }
 

@@ -5,7 +5,7 @@ namespace {
 
 /// The documents that satisfy all of some rules of the writer.
 struct Written {
-    Rules parts{};                            ///< with their allOf and $ref
+    Rules parts{};                          ///< with their allOf and $ref
     std::vector<const Rules*> undecided{};  ///< their anyOf and oneOf from which no alternative is among the parts
     TypeSet types = all_types;
 
@@ -70,7 +70,8 @@ class Inclusion {
         key.insert(key.end(), written.undecided.begin(), written.undecided.end());
         return comparison_.once(std::move(key), [&] {
             if (written.undecided.empty()) return compare_keywords(reader, written, path);
-            return quietly([&] { return compare_keywords(reader, written, path); }) || compare_cases(reader, written, path);
+            return quietly([&] { return compare_keywords(reader, written, path); }) ||
+                   compare_cases(reader, written, path);
         });
     }
 
@@ -78,7 +79,8 @@ class Inclusion {
     bool compare_cases(const Rule& reader, Written written, const Path& path) {
         const Rules& choice = *written.undecided.back();
         written.undecided.pop_back();
-        return std::ranges::all_of(choice, [&](const Rule* each) { return compare(reader, narrowed(written, {each}), path); });
+        return std::ranges::all_of(choice,
+                                   [&](const Rule* each) { return compare(reader, narrowed(written, {each}), path); });
     }
 
     /// Reports a keyword of the reader that the writer does not guarantee.
@@ -89,8 +91,8 @@ class Inclusion {
 
     bool compare_keywords(const Rule& reader, const Written& written, const Path& path) {
         if (reader.types == 0)
-            return comparison_.reject(path, "{} allows it, and {} does not; {}", comparison_.writer(), comparison_.reader(),
-                                      comparison_.remedy("keep allowing it", "do not add it"));
+            return comparison_.reject(path, "{} allows it, and {} does not; {}", comparison_.writer(),
+                                      comparison_.reader(), comparison_.remedy("keep allowing it", "do not add it"));
         if (reader.values && !compare_values(reader, written, path)) return false;
         if ((written.types & ~reader.types) != 0 && !reader.values)
             return comparison_.reject(path, "{} allows {}, and {} only {}; {}", comparison_.writer(),
@@ -110,7 +112,8 @@ class Inclusion {
     }
 
     bool compare_values(const Rule& reader, const Written& written, const Path& path) {
-        static const std::map<std::string, TypeSet> literals{{"null", null_type}, {"true", boolean_type}, {"false", boolean_type}};
+        static const std::map<std::string, TypeSet> literals{
+            {"null", null_type}, {"true", boolean_type}, {"false", boolean_type}};
         const auto* values = (written.types & ~(null_type | boolean_type)) == 0 ? &literals : nullptr;
         for (const Rule* part : written.parts)
             if (part->values) values = &*part->values;
@@ -120,8 +123,9 @@ class Inclusion {
             const auto excludes = [&](const Rule& part) { return part.values && !part.values->contains(value); };
             if ((type & written.types) == 0 || written.any(excludes)) continue;
             if (excludes(reader) || (type & reader.types) == 0)
-                return comparison_.reject(path, "{} allows the value {:.100}, and {} does not; {}", comparison_.writer(),
-                                          value, comparison_.reader(), comparison_.remedy("keep it", "do not add it"));
+                return comparison_.reject(path, "{} allows the value {:.100}, and {} does not; {}",
+                                          comparison_.writer(), value, comparison_.reader(),
+                                          comparison_.remedy("keep it", "do not add it"));
         }
         return true;
     }
@@ -154,7 +158,8 @@ class Inclusion {
 
     Rules written_property(const Written& written, std::string_view name) {
         Rules rules;
-        for (const Rule* part : written.parts) std::ranges::copy(part->rules_for(name, comparison_), std::back_inserter(rules));
+        for (const Rule* part : written.parts)
+            std::ranges::copy(part->rules_for(name, comparison_), std::back_inserter(rules));
         return rules;
     }
 
@@ -177,8 +182,9 @@ class Inclusion {
                     verdict = comparison_.reject(
                         path.field(name), "only {} declares it, and the open object of {} allows any value there; {}",
                         comparison_.reader(), comparison_.writer(),
-                        comparison_.remedy("properties can be added only to objects with \"additionalProperties\": false",
-                                           "keep the property"));
+                        comparison_.remedy(
+                            "properties can be added only to objects with \"additionalProperties\": false",
+                            "keep the property"));
                 }
             }
         }
@@ -189,7 +195,8 @@ class Inclusion {
         bool verdict = true;
         for (const auto& [pattern, rule] : reader.pattern_properties) {
             const Rules writer = written.collect([&](const Rule& part) {
-                const Rule* same = comparison_.step(1 + part.pattern_properties.size()) ? rule_for_pattern(part, *pattern) : nullptr;
+                const Rule* same =
+                    comparison_.step(1 + part.pattern_properties.size()) ? rule_for_pattern(part, *pattern) : nullptr;
                 return same != nullptr ? same : part.other_properties;
             });
             verdict &= accepts(rule, writer, path.field(pattern->text()));
@@ -197,7 +204,8 @@ class Inclusion {
         if (reader.other_properties != nullptr) {
             for (const Rule* part : written.parts)
                 for (const auto& [pattern, rule] : part->pattern_properties)
-                    if (comparison_.step(1 + reader.pattern_properties.size()) && rule_for_pattern(reader, *pattern) == nullptr)
+                    if (comparison_.step(1 + reader.pattern_properties.size()) &&
+                        rule_for_pattern(reader, *pattern) == nullptr)
                         verdict &= accepts(reader.other_properties, {rule}, path.field(pattern->text()));
             const Rules writer = written.collect(&Rule::other_properties);
             verdict &= writer.empty() ? accepts_or_report(reader.other_properties, writer, path, "additionalProperties")
@@ -206,7 +214,8 @@ class Inclusion {
         if (reader.property_names == nullptr) return verdict;
         Written names = narrowed({}, written.collect(&Rule::property_names));
         names.types &= string_type;
-        return (quietly([&] { return compare(*reader.property_names, names, path); }) || stricter(path, "\"propertyNames\"")) &&
+        return (quietly([&] { return compare(*reader.property_names, names, path); }) ||
+                stricter(path, "\"propertyNames\"")) &&
                verdict;
     }
 
@@ -215,18 +224,22 @@ class Inclusion {
     }
 
     bool compare_required(const Rule& reader, const Written& written, const Path& path) {
-        const std::size_t count = reader.required.size() + reader.dependent_required.size() + reader.dependent_rules.size();
+        const std::size_t count =
+            reader.required.size() + reader.dependent_required.size() + reader.dependent_rules.size();
         if (!comparison_.step(count * (1 + written.parts.size()))) return false;
         const auto is_required = [&](std::string_view name) {
             return written.any([name](const Rule& part) { return part.required.contains(name); });
         };
-        const auto is_forbidden = [&](std::string_view name) { return narrowed({}, written_property(written, name)).types == 0; };
+        const auto is_forbidden = [&](std::string_view name) {
+            return narrowed({}, written_property(written, name)).types == 0;
+        };
         bool verdict = true;
         for (const std::string_view name : reader.required) {
             const auto declared = reader.properties.find(name);
             if (!is_required(name) && (declared == reader.properties.end() || !declared->second->has_default))
-                verdict = comparison_.reject(path.field(name), "only {} requires it; {}", comparison_.reader(),
-                                             comparison_.remedy("make it optional, or give it a \"default\"", "keep it required"));
+                verdict = comparison_.reject(
+                    path.field(name), "only {} requires it; {}", comparison_.reader(),
+                    comparison_.remedy("make it optional, or give it a \"default\"", "keep it required"));
         }
         for (const auto& pair : reader.dependent_required)
             if (!is_required(pair.second) && !is_forbidden(pair.first) &&
@@ -250,7 +263,8 @@ class Inclusion {
         for (std::size_t i = 0; i <= count; ++i)
             verdict &= accepts(reader.rule_for(i), written.collect([i](const Rule& part) { return part.rule_for(i); }),
                                i < count ? path.item(i) : path.any_item());
-        if (reader.has_unique_items && !written.any(&Rule::has_unique_items)) verdict = stricter(path, "\"uniqueItems\"");
+        if (reader.has_unique_items && !written.any(&Rule::has_unique_items))
+            verdict = stricter(path, "\"uniqueItems\"");
         if (reader.contains == nullptr) return verdict;
         const Rules contained = written.collect(&Rule::contains);
         if (contained.empty()) return stricter(path, "\"contains\"");

@@ -9,7 +9,8 @@ namespace {
 std::string absolute_url(std::string_view base, std::string_view url) {
     if (url.find(':') < url.find('/')) return std::string(url);
     const std::size_t scheme_end = base.find("://");
-    const std::size_t host_end = scheme_end == std::string_view::npos ? 0 : std::min(base.find('/', scheme_end + 3), base.size());
+    const std::size_t host_end =
+        scheme_end == std::string_view::npos ? 0 : std::min(base.find('/', scheme_end + 3), base.size());
     const std::string_view host = base.substr(0, host_end);
     if (url.starts_with('/')) return fmt::format("{}{}", host, url);
     std::string_view folder = base.substr(host_end, base.substr(host_end).rfind('/') + 1);
@@ -24,7 +25,8 @@ std::string unescape(std::string_view token) {
     for (std::size_t i = 0; i < token.size(); ++i) {
         std::uint8_t byte = 0;
         const char* digits = token.data() + i + 1;
-        if (token[i] == '%' && i + 2 < token.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
+        if (token[i] == '%' && i + 2 < token.size() &&
+            std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
             name += static_cast<char>(byte);
             i += 2;
         } else if (token[i] == '~' && i + 1 < token.size()) {

@@ -11,10 +11,12 @@ namespace {
 
 void write_identity(const JsonNode& value, Json& out) {
     if (value.is_number()) {
-        std::string text = Decimal::parse(value.text).value_or(Decimal()).text();
+        const std::optional<Decimal> number = Decimal::parse(value.text);
+        std::string text = number ? number->text() : "";
         if (text.contains('.')) text.erase(text.find_last_not_of('0') + 1);
         if (text.ends_with('.')) text.pop_back();
-        out.json(text.size() > 2 * value.text.size() + 20 ? value.text : text);
+        // A large exponent stays, because its zeros would take much more memory than the schema.
+        out.json(!number || text.size() > value.text.size() + 40 ? value.text : text);
     } else if (value.is_array()) {
         out.begin_array();
         for (const JsonNode& item : value.children) write_identity(item, out);
@@ -59,7 +61,8 @@ std::string identity_of(const JsonNode& value) {
 bool is_multiple(const JsonNode& number, const JsonNode& divisor) {
     const long double quotient = number_of(number) / number_of(divisor);
     // Allows for the rounding of decimal fractions such as 0.01.
-    return std::abs(quotient - std::round(quotient)) <= std::abs(quotient) * 4 * std::numeric_limits<long double>::epsilon();
+    return std::abs(quotient - std::round(quotient)) <=
+           std::abs(quotient) * 4 * std::numeric_limits<long double>::epsilon();
 }
 
 std::optional<bool> Pattern::matches(std::string_view subject, Findings& findings) const {
@@ -72,7 +75,8 @@ std::optional<bool> Pattern::matches(std::string_view subject, Findings& finding
         compiled_ = std::make_shared<RE2>(re2::StringPiece(text_.data(), text_.size()), options);
         is_first_use = true;
     });
-    if (!findings.step((is_first_use ? steps_to_compile : 4) + subject.size() / 16) || !compiled_->ok()) return std::nullopt;
+    if (!findings.step((is_first_use ? steps_to_compile : 4) + subject.size() / 16) || !compiled_->ok())
+        return std::nullopt;
     return RE2::PartialMatch(re2::StringPiece(subject.data(), subject.size()), *compiled_);
 }
 
@@ -90,7 +94,8 @@ std::string Bound::text() const {
 
 Rules Rule::rules_for(std::string_view property, Findings& findings) const {
     Rules rules;
-    if (const auto declared = properties.find(property); declared != properties.end()) rules.push_back(declared->second);
+    if (const auto declared = properties.find(property); declared != properties.end())
+        rules.push_back(declared->second);
     for (const auto& [name_pattern, rule] : pattern_properties) {
         if (!findings.step()) break;
         if (name_pattern->matches(property, findings).value_or(false)) rules.push_back(rule);

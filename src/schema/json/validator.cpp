@@ -20,8 +20,9 @@ class Validator {
         if (!findings_.step(1 + value.text.size() / 64 + value.children.size())) return false;
         if (depth_ >= max_comparison_depth) return findings_.pass_limit("levels of schemas", max_comparison_depth);
         ++depth_;
-        const bool verdict = check_value(*rule, value, path) && (!value.is_object() || check_object(*rule, value, path)) &&
-                             (!value.is_array() || check_array(*rule, value, path)) && check_combined(*rule, value, path);
+        const bool verdict =
+            check_value(*rule, value, path) && (!value.is_object() || check_object(*rule, value, path)) &&
+            (!value.is_array() || check_array(*rule, value, path)) && check_combined(*rule, value, path);
         --depth_;
         return verdict;
     }
@@ -48,13 +49,15 @@ class Validator {
                 return findings_.reject(path, "{} violates {}", excerpt(value), bound.text());
         if (value.is_number() && rule.multiple_of != nullptr && !is_multiple(value, *rule.multiple_of))
             return findings_.reject(path, "{} is no multiple of {}", excerpt(value), rule.multiple_of->text);
-        if (value.is_string() && rule.pattern != nullptr && !rule.pattern->matches(value.text, findings_).value_or(true))
+        if (value.is_string() && rule.pattern != nullptr &&
+            !rule.pattern->matches(value.text, findings_).value_or(true))
             return findings_.reject(path, "{} does not match the pattern {}", excerpt(value), rule.pattern->text());
         return true;
     }
 
     bool check_object(const Rule& rule, const JsonNode& value, const Path& path) {
-        if (!findings_.step(rule.required.size() + rule.dependent_required.size() + rule.dependent_rules.size())) return false;
+        if (!findings_.step(rule.required.size() + rule.dependent_required.size() + rule.dependent_rules.size()))
+            return false;
         for (const std::string_view name : rule.required)
             if (value.find(name) == nullptr) return findings_.reject(path.field(name), "it is missing, and required");
         for (const auto& [cause, name] : rule.dependent_required)
@@ -89,14 +92,16 @@ class Validator {
         for (const Rule* each : rule.all_of)
             if (!check(each, value, path)) return false;
         const auto fits_value = [&](const Rule* each) { return fits(each, value); };
-        if (!rule.any_of.empty() && std::ranges::none_of(rule.any_of, fits_value)) return fits_none(rule.any_of, value, path);
+        if (!rule.any_of.empty() && std::ranges::none_of(rule.any_of, fits_value))
+            return fits_none(rule.any_of, value, path);
         if (!rule.one_of.empty()) {
             const auto count = std::ranges::count_if(rule.one_of, fits_value);
             if (count == 0) return fits_none(rule.one_of, value, path);
             if (count > 1) return findings_.reject(path, "it fits {} alternatives of \"oneOf\"", count);
         }
         if (rule.negation != nullptr && fits(rule.negation, value)) return findings_.reject(path, "it fits \"not\"");
-        return rule.condition == nullptr || check(fits(rule.condition, value) ? rule.then : rule.otherwise, value, path);
+        return rule.condition == nullptr ||
+               check(fits(rule.condition, value) ? rule.then : rule.otherwise, value, path);
     }
 
     /// If only one alternative has the type of the value, its message is the better one.

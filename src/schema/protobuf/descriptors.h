@@ -1,11 +1,10 @@
 #pragma once
 // The names by which this module uses libprotobuf's descriptors.
 
+#include <google/protobuf/descriptor.h>
 #include <string>
 #include <string_view>
 #include <vector>
-
-#include <google/protobuf/descriptor.h>
 
 namespace moldau::schema::protobuf {
 

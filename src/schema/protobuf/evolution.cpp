@@ -36,9 +36,10 @@ class Evolution {
     explicit Evolution(Comparison& comparison) : comparison_(comparison) {}
 
     bool compare_files(const pb::FileDescriptor& reader, const pb::FileDescriptor& writer) {
-        const bool verdict = reader.package() == writer.package() ||
-                             comparison_.reject({}, "the package is '{}' in {} and '{}' in {}; keep the package",
-                                                writer.package(), comparison_.writer(), reader.package(), comparison_.reader());
+        const bool verdict =
+            reader.package() == writer.package() ||
+            comparison_.reject({}, "the package is '{}' in {} and '{}' in {}; keep the package", writer.package(),
+                               comparison_.writer(), reader.package(), comparison_.reader());
         return compare_declared(reader, messages_of(writer)) && verdict;
     }
 
@@ -85,7 +86,8 @@ class Evolution {
         if (const pb::OneofDescriptor* oneof = written.real_containing_oneof()) {
             const pb::OneofDescriptor* namesake = reader.FindOneofByName(oneof->name());
             if (namesake != nullptr && (read == nullptr || read->containing_oneof() != namesake))
-                return comparison_.reject(path, "the oneof '{}' of {} lacks it; {}", oneof->name(), comparison_.reader(),
+                return comparison_.reject(path, "the oneof '{}' of {} lacks it; {}", oneof->name(),
+                                          comparison_.reader(),
                                           comparison_.remedy("keep it there", "add it outside of the oneof"));
         }
         if (read != nullptr) return compare_fields(*read, written, path);
@@ -101,7 +103,8 @@ class Evolution {
             return comparison_.reject(path, "number {} is {} in {} and {} in {}; keep the type, or use a new number",
                                       read.number(), type_label(written), comparison_.writer(), type_label(read),
                                       comparison_.reader());
-        if (read.message_type() != nullptr) return compare_messages(*read.message_type(), *written.message_type(), path);
+        if (read.message_type() != nullptr)
+            return compare_messages(*read.message_type(), *written.message_type(), path);
         // Repeated numbers may be packed. Confluent's registry lets a field without a label become repeated.
         const bool is_harmless = read.is_repeated() && !written.has_presence();
         if (read.is_repeated() == written.is_repeated() || read.cpp_type() == Field::CPPTYPE_STRING || is_harmless)
@@ -118,10 +121,12 @@ class Evolution {
             if (written == nullptr) continue;
             if (first == nullptr) {
                 first = written;
-            } else if (written->containing_oneof() == nullptr || written->containing_oneof() != first->containing_oneof()) {
+            } else if (written->containing_oneof() == nullptr ||
+                       written->containing_oneof() != first->containing_oneof()) {
                 return comparison_.reject(
-                    path.field(field->name()), "{} can set it together with '{}', but {} has both in the oneof '{}'; {}",
-                    comparison_.writer(), first->name(), comparison_.reader(), oneof.name(),
+                    path.field(field->name()),
+                    "{} can set it together with '{}', but {} has both in the oneof '{}'; {}", comparison_.writer(),
+                    first->name(), comparison_.reader(), oneof.name(),
                     comparison_.remedy("move at most one existing field into a new oneof", "keep the oneof"));
             }
         }

@@ -10,7 +10,8 @@ class BuildErrors final : public pb::DescriptorPool::ErrorCollector {
     void AddError(const std::string& file, const std::string& element, const pb::Message*, ErrorLocation location,
                   const std::string& message) override {
         if (location == OPTION_NAME && message.contains("\" unknown")) return;
-        if (text.empty()) text = element == file ? fmt::format("{:.500}", message) : fmt::format("{}: {:.500}", element, message);
+        if (text.empty())
+            text = element == file ? fmt::format("{:.500}", message) : fmt::format("{}: {:.500}", element, message);
     }
 
     std::string text;  ///< the first, besides unknown options

@@ -72,14 +72,17 @@ std::vector<std::string> OptionPrinter::assignments(const pb::Message& options) 
     std::unique_ptr<pb::Message> dynamic;
     if (const pb::Descriptor* type = pool_.FindMessageTypeByName(options.GetDescriptor()->full_name())) {
         dynamic.reset(factory_.GetPrototype(type)->New());
-        pb::io::CodedInputStream input(reinterpret_cast<const std::uint8_t*>(bytes.data()), static_cast<int>(bytes.size()));
+        pb::io::CodedInputStream input(reinterpret_cast<const std::uint8_t*>(bytes.data()),
+                                       static_cast<int>(bytes.size()));
         input.SetExtensionRegistry(&pool_, &factory_);
         if (!dynamic->ParsePartialFromCodedStream(&input)) dynamic.reset();
     }
     const pb::Message& known = dynamic ? *dynamic : options;
     std::vector<const Field*> fields;
     known.GetReflection()->ListFields(known, &fields);
-    std::ranges::sort(fields, {}, [](const Field* field) { return std::pair(field->name() == "uninterpreted_option", field->number()); });
+    std::ranges::sort(fields, {}, [](const Field* field) {
+        return std::pair(field->name() == "uninterpreted_option", field->number());
+    });
     std::vector<std::string> assignments;
     for (const Field* field : fields) {
         if (!field->is_repeated()) assignments.push_back(assignment(known, *field, -1));

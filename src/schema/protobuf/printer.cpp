@@ -128,7 +128,8 @@ class Printer {
     std::string name_in(std::string_view scope, const Type& type) const {
         const std::string_view full_name = type.full_name();
         const bool is_local = type.file()->package() == file_.package();
-        for (std::size_t start = is_local ? full_name.rfind('.') + 1 : 0;; start = full_name.rfind('.', start - 2) + 1) {
+        for (std::size_t start = is_local ? full_name.rfind('.') + 1 : 0;;
+             start = full_name.rfind('.', start - 2) + 1) {
             if (resolves_to(full_name.substr(start), scope, full_name)) return std::string(full_name.substr(start));
             if (start == 0) return fmt::format(".{}", full_name);
         }
@@ -198,7 +199,8 @@ class Printer {
 
     void print_nested(Nested& nested, std::size_t implicit_count) {
         for (; !nested.waiting.empty() && nested.waiting.front().first <= implicit_count; nested.waiting.pop_front())
-            print_message("message " + std::string(nested.waiting.front().second->name()), *nested.waiting.front().second);
+            print_message("message " + std::string(nested.waiting.front().second->name()),
+                          *nested.waiting.front().second);
     }
 
     /// Prints the messages that must precede the field.
@@ -292,10 +294,10 @@ class Printer {
         open(fmt::format("service {}", service.name()));
         print_options(service.options());
         for (const auto* method : items_of(service, &pb::ServiceDescriptor::method, service.method_count())) {
-            const std::string head =
-                fmt::format("rpc {} ({}{}) returns ({}{})", method->name(), method->client_streaming() ? "stream " : "",
-                            name_in(service.full_name(), *method->input_type()), method->server_streaming() ? "stream " : "",
-                            name_in(service.full_name(), *method->output_type()));
+            const std::string head = fmt::format(
+                "rpc {} ({}{}) returns ({}{})", method->name(), method->client_streaming() ? "stream " : "",
+                name_in(service.full_name(), *method->input_type()), method->server_streaming() ? "stream " : "",
+                name_in(service.full_name(), *method->output_type()));
             if (options_.assignments(method->options()).empty()) {
                 line(head + ";");
                 continue;

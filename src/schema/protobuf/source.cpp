@@ -55,7 +55,8 @@ Brackets count_brackets(pb::io::Tokenizer& tokenizer) {
 }
 
 std::unexpected<Error> too_deep() {
-    return fail(Errc::invalid, fmt::format("the schema is nested deeper than the limit of {} levels", max_protobuf_depth));
+    return fail(Errc::invalid,
+                fmt::format("the schema is nested deeper than the limit of {} levels", max_protobuf_depth));
 }
 
 std::unexpected<Error> editions_are_unsupported() {
@@ -134,7 +135,9 @@ void Weight::add_part(const pb::Message& part, std::size_t name_bytes, std::size
     longest_name_ = std::max({longest_name_, name_bytes, text_size(part, "type_name"), text_size(part, "extendee")});
     depth_ = std::max(depth_, depth);
     // libprotobuf compares each range with all other ranges and fields.
-    const auto add_ranges = [this](std::size_t ranges, std::size_t others) { range_checks_ += ranges * (ranges + others); };
+    const auto add_ranges = [this](std::size_t ranges, std::size_t others) {
+        range_checks_ += ranges * (ranges + others);
+    };
     if (const auto* message = dynamic_cast<const pb::DescriptorProto*>(&part)) {
         ++messages_;
         widest_message_ = std::max<std::size_t>(widest_message_, message->field_size());

@@ -206,7 +206,8 @@ class Encoder {
             const JsonNode& child = value.children[i];
             if (type.kind == Kind::map) write_sized(child.key);
             if (!findings_.step(child.key.size() / 64)) return false;
-            if (!write(*type.element, child, type.kind == Kind::map ? path.field(child.key) : path.item(i))) return false;
+            if (!write(*type.element, child, type.kind == Kind::map ? path.field(child.key) : path.item(i)))
+                return false;
         }
         append_zigzag(out_, 0);
         return true;

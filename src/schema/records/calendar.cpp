@@ -8,7 +8,8 @@ namespace {
 /// Divides with a remainder that is never negative.
 std::pair<std::int64_t, std::int64_t> floor_divide(std::int64_t number, std::int64_t divisor) {
     const std::int64_t remainder = number % divisor;
-    return remainder < 0 ? std::pair(number / divisor - 1, remainder + divisor) : std::pair(number / divisor, remainder);
+    return remainder < 0 ? std::pair(number / divisor - 1, remainder + divisor)
+                         : std::pair(number / divisor, remainder);
 }
 
 /// Reads the parts of a time from left to right. After a mistake it returns zeros.

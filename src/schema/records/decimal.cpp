@@ -28,7 +28,8 @@ std::optional<Decimal> Decimal::parse(std::string_view text) {
     if (is_negative) text.remove_prefix(1);
     std::int64_t scale = 0;
     if (const std::size_t e = text.find_first_of("eE"); e != std::string_view::npos) {
-        const auto exponent = parse_number<std::int32_t>(text.substr(e + (text.substr(e + 1).starts_with('+') ? 2 : 1)));
+        const auto exponent =
+            parse_number<std::int32_t>(text.substr(e + (text.substr(e + 1).starts_with('+') ? 2 : 1)));
         if (!exponent) return std::nullopt;
         scale -= *exponent;
         text = text.substr(0, e);
@@ -62,7 +63,8 @@ std::optional<Decimal> Decimal::from_bytes(ByteView unscaled, std::int64_t scale
 }
 
 std::optional<Decimal> Decimal::with_scale(int new_scale) const {
-    if (new_scale >= scale) return checked_decimal(is_negative, digits + std::string(new_scale - scale, '0'), new_scale);
+    if (new_scale >= scale)
+        return checked_decimal(is_negative, digits + std::string(new_scale - scale, '0'), new_scale);
     const std::size_t size = digits.size() - std::min<std::size_t>(digits.size(), scale - new_scale);
     if (digits.find_first_not_of('0', size) != std::string::npos) return std::nullopt;
     return checked_decimal(is_negative, digits.substr(0, size), new_scale);

@@ -88,7 +88,8 @@ Result<const pb::Descriptor*> take_message(const pb::FileDescriptor& file, ByteV
         const std::int64_t index = length == 0 ? 0 : take_zigzag(path).value_or(-1);
         if (length < 0 || index < 0 || index >= (level == 0 ? file.message_type_count() : message->nested_type_count()))
             return fail(Errc::invalid, "the prefix names a message that the schema does not have");
-        message = level == 0 ? file.message_type(static_cast<int>(index)) : message->nested_type(static_cast<int>(index));
+        message =
+            level == 0 ? file.message_type(static_cast<int>(index)) : message->nested_type(static_cast<int>(index));
     }
     return message;
 }
@@ -144,7 +145,8 @@ class Decoder {
 
         out_.begin_object();
         std::vector<const Field*> chosen(message.real_oneof_decl_count());
-        for (std::size_t i = 0; i < chosen.size(); ++i) chosen[i] = last_of(*message.oneof_decl(static_cast<int>(i)), content);
+        for (std::size_t i = 0; i < chosen.size(); ++i)
+            chosen[i] = last_of(*message.oneof_decl(static_cast<int>(i)), content);
         for (int i = 0; i < message.field_count(); ++i) {
             const Field& field = *message.field(i);
             const pb::OneofDescriptor* oneof = field.real_containing_oneof();
@@ -187,7 +189,8 @@ class Decoder {
     /// Returns false, and writes nothing, if the value is out of range.
     bool write_as_text(Special special, const Content& content) {
         if (special == Special::decimal) {
-            const auto number = Decimal::from_bytes(content.last(1).bytes, static_cast<std::int32_t>(content.last(3).bits));
+            const auto number =
+                Decimal::from_bytes(content.last(1).bytes, static_cast<std::int32_t>(content.last(3).bits));
             if (number) out_.json(number->text());
             return number.has_value();
         }
@@ -197,7 +200,8 @@ class Decoder {
         if (special == Special::timestamp) {
             text = time_text({seconds, nanos}, TimeForm::universal);
         } else if (std::abs(nanos) < nanos_per_second && (seconds == 0 || nanos == 0 || (seconds < 0) == (nanos < 0))) {
-            text = fmt::format("{}{}{}s", seconds == 0 && nanos < 0 ? "-" : "", seconds, fraction_text(std::abs(nanos)));
+            text =
+                fmt::format("{}{}{}s", seconds == 0 && nanos < 0 ? "-" : "", seconds, fraction_text(std::abs(nanos)));
         }
         if (text) out_.value(*text);
         return text.has_value();
@@ -245,8 +249,8 @@ class Decoder {
             Content content;
             if (!has_room() || !read_content(entry, {&each, 1}, path, content)) return false;
             const Occurrence key = content.last(1);
-            const std::string name =
-                key_field.type() == Field::TYPE_STRING ? std::string(text_of(key.bytes)) : integer_text(key_field, key.bits);
+            const std::string name = key_field.type() == Field::TYPE_STRING ? std::string(text_of(key.bytes))
+                                                                            : integer_text(key_field, key.bits);
             if (!is_utf8(name)) return findings_.reject(path, "a key is not UTF-8");
             out_.key(name);
             if (!write_field(*entry.field(1), content, path.field(name))) return false;

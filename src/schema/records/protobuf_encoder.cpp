@@ -115,7 +115,8 @@ class Encoder {
         ++depth_;
         const bool verdict = findings_.step(1 + message.field_count() / 8) && write_content(message, value, path, out);
         --depth_;
-        return verdict && (out.size() <= max_record_bytes || findings_.pass_limit("bytes in a record", max_record_bytes));
+        return verdict &&
+               (out.size() <= max_record_bytes || findings_.pass_limit("bytes in a record", max_record_bytes));
     }
 
     bool write_content(const pb::Descriptor& message, const JsonNode& value, const Path& path, std::string& out) {
@@ -134,8 +135,9 @@ class Encoder {
         const bool is_timestamp = special == Special::timestamp;
         const auto time = is_timestamp ? parse_time(value.text, TimeForm::universal) : parse_duration(value.text);
         if (!time)
-            return mismatch(fmt::format("a text such as \"{}\"", is_timestamp ? time_example(TimeForm::universal) : "1.5s"),
-                            value, path);
+            return mismatch(
+                fmt::format("a text such as \"{}\"", is_timestamp ? time_example(TimeForm::universal) : "1.5s"), value,
+                path);
         append_unless_zero(out, 1, time->seconds);
         append_unless_zero(out, 2, time->nanos);
         return true;
@@ -212,8 +214,10 @@ class Encoder {
         if (!value.is_object()) return mismatch("an object", value, path);
         const Field& key_field = *field.message_type()->field(0);
         for (const JsonNode& member : value.children) {
-            const bool is_boolean = key_field.type() == Field::TYPE_BOOL && (member.key == "true" || member.key == "false");
-            const JsonNode key{.kind = is_boolean ? JsonNode::Kind::boolean : JsonNode::Kind::string, .text = member.key};
+            const bool is_boolean =
+                key_field.type() == Field::TYPE_BOOL && (member.key == "true" || member.key == "false");
+            const JsonNode key{.kind = is_boolean ? JsonNode::Kind::boolean : JsonNode::Kind::string,
+                               .text = member.key};
             std::string entry;
             if (!write_one(key_field, key, path.field(member.key), entry) ||
                 !write_one(*field.message_type()->field(1), member, path.field(member.key), entry))
@@ -225,7 +229,8 @@ class Encoder {
 
     bool write_one(const Field& field, const JsonNode& value, const Path& path, std::string& out) {
         // Other libraries omit the same zeros, so equal keys have equal bytes and go to the same partition.
-        const bool omits_zero = !field.is_repeated() && !field.has_presence() && field.containing_type()->map_key() == nullptr;
+        const bool omits_zero =
+            !field.is_repeated() && !field.has_presence() && field.containing_type()->map_key() == nullptr;
         if (field.type() == Field::TYPE_GROUP) {
             append_tag(out, field.number(), WireType::group);
             if (!write_message(*field.message_type(), value, path, out)) return false;

@@ -46,7 +46,8 @@ Special special_form(const pb::Descriptor& message) {
     if (name == "Value" && has_fields(message, {Field::TYPE_ENUM, Field::TYPE_DOUBLE, Field::TYPE_STRING,
                                                 Field::TYPE_BOOL, Field::TYPE_MESSAGE, Field::TYPE_MESSAGE}))
         return Special::value;
-    return (name.ends_with("Value") || name == "Struct") && message.field_count() == 1 ? Special::wrapper : Special::none;
+    return (name.ends_with("Value") || name == "Struct") && message.field_count() == 1 ? Special::wrapper
+                                                                                       : Special::none;
 }
 
 }  // namespace moldau::schema::protobuf

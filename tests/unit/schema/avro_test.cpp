@@ -66,8 +66,9 @@ TEST(Avro, ResolutionNamesFieldAndRemedy) {
          {R"({"name":"a","type":["null","int"]})", R"({"name":"a","type":["int"]})", "allows null"},
          {R"({"name":"a","type":{"type":"enum","name":"E","symbols":["A","B"]}})",
           R"({"name":"a","type":["null",{"type":"enum","name":"E","symbols":["A"]}]})", "lacks the symbol B"}});
-    EXPECT_TRUE(has(problems(Format::avro, record_with(R"({"name":"a","type":"int"})"), record_with(""), Direction::forward),
-                    "the new schema lacks it, and it has no default in the old schema; keep it"));
+    EXPECT_TRUE(
+        has(problems(Format::avro, record_with(R"({"name":"a","type":"int"})"), record_with(""), Direction::forward),
+            "the new schema lacks it, and it has no default in the old schema; keep it"));
 }
 
 TEST(Avro, LongChainOfTypesEndsAtTheLimit) {
@@ -106,10 +107,10 @@ TEST(Avro, UnionNamesItsBranchOnlyIfAmbiguous) {
 }
 
 TEST(Avro, EncodingUsesDefaultsAndNamesTheField) {
-    const SchemaPtr schema = avro(record_with(
-        R"({"name":"count","type":"long"},{"name":"raw","type":"bytes","default":"\u00ff"},)"
-        R"({"name":"prices","default":null,"type":["null",{"type":"array","items":)"
-        R"({"type":"bytes","logicalType":"decimal","precision":30,"scale":2}}]})"));
+    const SchemaPtr schema =
+        avro(record_with(R"({"name":"count","type":"long"},{"name":"raw","type":"bytes","default":"\u00ff"},)"
+                         R"({"name":"prices","default":null,"type":["null",{"type":"array","items":)"
+                         R"({"type":"bytes","logicalType":"decimal","precision":30,"scale":2}}]})"));
     EXPECT_EQ(round_trip(*schema, R"({"count":9223372036854775807,"prices":[12345678901234567890.1,"-1e2"]})"),
               R"({"count":9223372036854775807,"raw":"/w==","prices":[12345678901234567890.10,-100.00]})");
     EXPECT_EQ(round_trip(*schema, "{}"), "field 'count': it is missing, and has no default");

@@ -26,9 +26,11 @@ TEST(JsonSchema, InvalidSchemaNamesTheKeyword) {
 }
 
 TEST(JsonSchema, ReferencesResolveByNameIdAndAnchor) {
-    const SchemaPtr common = parsed(
-        Format::json, R"({"$id":"https://shop.test/common.json","$defs":{"a/b":{"$anchor":"cents","type":"integer"}}})");
-    for (const std::string_view url : {"Common#/$defs/a~1b", "../common.json#cents", "https://shop.test/common.json#cents"}) {
+    const SchemaPtr common =
+        parsed(Format::json,
+               R"({"$id":"https://shop.test/common.json","$defs":{"a/b":{"$anchor":"cents","type":"integer"}}})");
+    for (const std::string_view url :
+         {"Common#/$defs/a~1b", "../common.json#cents", "https://shop.test/common.json#cents"}) {
         const std::string text = fmt::format(R"({{"$id":"https://shop.test/v1/order.json","$ref":"{}"}})", url);
         EXPECT_TRUE(has(round_trip(*parsed(Format::json, text, {{"Common", common}}), "1.5"), "expected integer"));
     }
@@ -47,8 +49,10 @@ TEST(JsonSchema, ReaderMustAcceptEveryDocument) {
           R"("patternProperties":{"^x":{"type":"number"}},"additionalProperties":false)"},
          {R"("type":"object","properties":{"next":{"$ref":"#"}})",
           R"("$ref":"#/$defs/n","$defs":{"n":{"properties":{"next":{"$ref":"#/$defs/n"}}}})"},
-         {R"("if":{"required":["a"]},"then":{"required":["b","c"]})", R"("if":{"required":["a"]},"then":{"required":["b"]})"},
-         {R"("type":"object")", R"("properties":{"a":{"type":"string"}})", "field 'a': only the new schema declares it"},
+         {R"("if":{"required":["a"]},"then":{"required":["b","c"]})",
+          R"("if":{"required":["a"]},"then":{"required":["b"]})"},
+         {R"("type":"object")", R"("properties":{"a":{"type":"string"}})",
+          "field 'a': only the new schema declares it"},
          {R"("properties":{"a":{}},"additionalProperties":false)", R"("additionalProperties":false)",
           "field 'a': the old schema allows it, and the new schema does not"},
          {R"("type":"object")", R"("required":["a"])", "field 'a': only the new schema requires it; make it optional"},
@@ -82,7 +86,8 @@ TEST(JsonSchema, EncodingValidatesAndNamesTheField) {
     const SchemaPtr schema = parsed(Format::json, R"({"required":["id"],"additionalProperties":false,"properties":{
         "id":{"type":"integer","minimum":1},"price":{"multipleOf":0.01},
         "tags":{"anyOf":[{"type":"null"},{"type":"array","uniqueItems":true,"items":{"pattern":"^[a-z]+$"}}]}}})");
-    EXPECT_EQ(round_trip(*schema, R"({ "id": 1, "price": 19.99, "tags": ["a"] })"), R"({"id":1,"price":19.99,"tags":["a"]})");
+    EXPECT_EQ(round_trip(*schema, R"({ "id": 1, "price": 19.99, "tags": ["a"] })"),
+              R"({"id":1,"price":19.99,"tags":["a"]})");
     EXPECT_EQ(round_trip(*schema, "{}"), "field 'id': it is missing, and required");
     EXPECT_EQ(round_trip(*schema, R"({"id":0})"), "field 'id': 0 violates minimum 1");
     EXPECT_EQ(round_trip(*schema, R"({"id":1,"x":1})"), "field 'x': the schema does not allow it");
@@ -93,7 +98,8 @@ TEST(JsonSchema, EncodingValidatesAndNamesTheField) {
 
 TEST(JsonSchema, DecodingKeepsTextsAndRejectsOtherData) {
     const SchemaPtr schema = parsed(Format::json, "{}");
-    EXPECT_EQ(decoded(*schema, "{\n \"a b\": \"\\\\\" , \"c\": [1.10, \"\\\" \"]}"), R"({"a b":"\\","c":[1.10,"\" "]})");
+    EXPECT_EQ(decoded(*schema, "{\n \"a b\": \"\\\\\" , \"c\": [1.10, \"\\\" \"]}"),
+              R"({"a b":"\\","c":[1.10,"\" "]})");
     EXPECT_TRUE(has(decoded(*schema, "{} x"), "this is not JSON"));
     EXPECT_TRUE(has(decoded(*schema, ""), "this is not JSON"));
 }

@@ -88,19 +88,25 @@ TEST(Protobuf, ImportNeedsAReferenceUnlessBuiltIn) {
     const std::string text = proto3_file(R"(import "a/money.proto"; message A { m.Money price = 1; })");
     EXPECT_TRUE(has(error_of(parse(Format::protobuf, text)), "the import \"a/money.proto\" is unknown"));
     const auto with_cents = [&](std::string_view type) {
-        return proto(text, {{"a/money.proto", proto(proto3_file(fmt::format("package m; message Money {{ {} cents = 1; }}", type)))}});
+        return proto(text, {{"a/money.proto",
+                             proto(proto3_file(fmt::format("package m; message Money {{ {} cents = 1; }}", type)))}});
     };
     EXPECT_EQ(round_trip(*with_cents("int32"), R"({"price":{"cents":5}})"), R"({"price":{"cents":5}})");
     EXPECT_TRUE(has(can_read(*with_cents("string"), *with_cents("int32")).at(0), "field 'A.price.cents'"));
 
     const std::pair<std::string_view, std::vector<std::string_view>> folders[] = {
-        {"google/protobuf", {"any", "api", "descriptor", "duration", "empty", "field_mask", "source_context", "struct", "timestamp", "type", "wrappers"}},
-        {"google/type", {"calendar_period", "color", "date", "datetime", "dayofweek", "decimal", "expr", "fraction", "interval", "latlng",
-          "localized_text", "money", "month", "phone_number", "postal_address", "quaternion", "timeofday"}},
+        {"google/protobuf",
+         {"any", "api", "descriptor", "duration", "empty", "field_mask", "source_context", "struct", "timestamp",
+          "type", "wrappers"}},
+        {"google/type",
+         {"calendar_period", "color", "date", "datetime", "dayofweek", "decimal", "expr", "fraction", "interval",
+          "latlng", "localized_text", "money", "month", "phone_number", "postal_address", "quaternion", "timeofday"}},
         {"confluent", {"meta", "type/decimal", "type/variant", "types/decimal"}}};
     for (const auto& [folder, names] : folders)
         for (const std::string_view name : names)
-            EXPECT_EQ(error_of(parse(Format::protobuf, proto3_file(fmt::format("import \"{}/{}.proto\";", folder, name)))), "no error");
+            EXPECT_EQ(
+                error_of(parse(Format::protobuf, proto3_file(fmt::format("import \"{}/{}.proto\";", folder, name)))),
+                "no error");
 }
 
 TEST(Protobuf, InvalidAndExcessiveSchemasAreRejected) {
@@ -121,26 +127,28 @@ TEST(Protobuf, InvalidAndExcessiveSchemasAreRejected) {
 }
 
 TEST(Protobuf, EvolutionNamesFieldAndRemedy) {
-    expect_verdicts(Format::protobuf,
-                    [](std::string_view body) { return proto3_file(fmt::format("enum E {{ Z = 0; }} message A {{ {} }}", body)); },
-                    {{"int32 a = 1;", "E renamed = 1; string b = 2;"},
-                     {"string a = 1; A b = 2;", "repeated bytes a = 1; repeated A b = 2;"},
-                     {"int32 a = 1;", "repeated int32 a = 1;"},
-                     {"int32 a = 1;", "oneof o { int32 a = 1; int32 b = 2; }"},
-                     {"oneof o { int32 a = 1; int32 b = 2; }", "int32 a = 1; int32 b = 2;"},
-                     {"map<string, int32> a = 1;", "map<string, int64> b = 1;"},
-                     {"int32 a = 1;", "sint32 a = 1;",
-                      "field 'A.a': number 1 is int32 in the old schema and sint32 in the new schema; keep the type"},
-                     {"repeated int32 a = 1;", "int32 a = 1;", "repeated only in the old schema"},
-                     {"map<string, int32> a = 1;", "map<string, string> a = 1;", "field 'A.a.value'"},
-                     {"message B {}", "", "lacks the message A.B"},
-                     {"message B {} A a = 1;", "message B {} B a = 1;", "is A in the old schema and A.B in the new"},
-                     {"int32 a = 1; int32 b = 2;", "oneof o { int32 a = 1; int32 b = 2; }", "has both in the oneof 'o'"},
-                     {"oneof o { int32 a = 1; int32 b = 2; }", "oneof o { int32 a = 1; }", "field 'A.b': the oneof 'o'"}});
-    expect_verdicts(Format::protobuf, [](std::string_view text) { return std::string(text); },
-                    {{"message A {}", "message A { required int32 a = 1; }", "required only in the new schema"},
-                     {"message A { required int32 a = 1; }", "message A {}", "it is required, and the new schema lacks"},
-                     {"package a; message A {}", "package b; message A {}", "keep the package"}});
+    expect_verdicts(
+        Format::protobuf,
+        [](std::string_view body) { return proto3_file(fmt::format("enum E {{ Z = 0; }} message A {{ {} }}", body)); },
+        {{"int32 a = 1;", "E renamed = 1; string b = 2;"},
+         {"string a = 1; A b = 2;", "repeated bytes a = 1; repeated A b = 2;"},
+         {"int32 a = 1;", "repeated int32 a = 1;"},
+         {"int32 a = 1;", "oneof o { int32 a = 1; int32 b = 2; }"},
+         {"oneof o { int32 a = 1; int32 b = 2; }", "int32 a = 1; int32 b = 2;"},
+         {"map<string, int32> a = 1;", "map<string, int64> b = 1;"},
+         {"int32 a = 1;", "sint32 a = 1;",
+          "field 'A.a': number 1 is int32 in the old schema and sint32 in the new schema; keep the type"},
+         {"repeated int32 a = 1;", "int32 a = 1;", "repeated only in the old schema"},
+         {"map<string, int32> a = 1;", "map<string, string> a = 1;", "field 'A.a.value'"},
+         {"message B {}", "", "lacks the message A.B"},
+         {"message B {} A a = 1;", "message B {} B a = 1;", "is A in the old schema and A.B in the new"},
+         {"int32 a = 1; int32 b = 2;", "oneof o { int32 a = 1; int32 b = 2; }", "has both in the oneof 'o'"},
+         {"oneof o { int32 a = 1; int32 b = 2; }", "oneof o { int32 a = 1; }", "field 'A.b': the oneof 'o'"}});
+    expect_verdicts(
+        Format::protobuf, [](std::string_view text) { return std::string(text); },
+        {{"message A {}", "message A { required int32 a = 1; }", "required only in the new schema"},
+         {"message A { required int32 a = 1; }", "message A {}", "it is required, and the new schema lacks"},
+         {"package a; message A {}", "package b; message A {}", "keep the package"}});
 }
 
 TEST(Protobuf, RecordsRoundTrip) {
@@ -153,12 +161,14 @@ TEST(Protobuf, RecordsRoundTrip) {
             google.protobuf.Timestamp at = 5; google.protobuf.Duration wait = 6; google.protobuf.Struct extra = 7;
             google.protobuf.StringValue note = 8; confluent.type.Decimal price = 9;
             oneof o { bytes raw = 10; int32 n = 11; } })"));
-    const std::string json = R"({"big_id":"18446744073709551615","list":[-1,2],"flags":{"true":"Y"},"ratio":0.1,)"
-                             R"("at":"2026-01-31T10:20:30.500Z","wait":"-0.250s","extra":{"a":[null,1,"x",{"b":true}]},)"
-                             R"("note":"","price":-12.50,"raw":"/w=="})";
+    const std::string json =
+        R"({"big_id":"18446744073709551615","list":[-1,2],"flags":{"true":"Y"},"ratio":0.1,)"
+        R"("at":"2026-01-31T10:20:30.500Z","wait":"-0.250s","extra":{"a":[null,1,"x",{"b":true}]},)"
+        R"("note":"","price":-12.50,"raw":"/w=="})";
     EXPECT_EQ(round_trip(*schema, json), json);
     EXPECT_EQ(round_trip(*schema, R"({"bigId":3,"ratio":null})"), R"({"big_id":"3","list":[],"flags":{}})");
-    EXPECT_EQ(round_trip(*schema, R"({"list":[1,"x"]})"), R"(field 'list[1]': expected a value of type sint32, found "x")");
+    EXPECT_EQ(round_trip(*schema, R"({"list":[1,"x"]})"),
+              R"(field 'list[1]': expected a value of type sint32, found "x")");
     EXPECT_TRUE(has(round_trip(*schema, R"({"flags":{"true":"X"}})"), "field 'flags.true': expected one of Z, Y"));
     EXPECT_TRUE(has(round_trip(*schema, R"({"raw":"","n":1})"), "field 'n': it is in the oneof 'o' with 'raw'"));
     EXPECT_TRUE(has(round_trip(*schema, R"({"ratios":1})"), "did you mean 'ratio'?"));
@@ -172,7 +182,8 @@ TEST(Protobuf, DecodingMergesRepeatsAndShowsUnknownFields) {
     EXPECT_TRUE(has(decoded(*schema, "\0\0\7"s), "the data ends early"));
     EXPECT_TRUE(has(decoded(*schema, "\0\x0A\0"s), "field 'a': the data has another type"));
     EXPECT_TRUE(has(decoded(*schema, '\0' + repeated("\x3B", 100'000)), "the data ends early"));
-    EXPECT_TRUE(has(round_trip(*schema, repeated(R"({"next":)", 100) + "{}" + repeated("}", 100)), "limit of 100 levels"));
+    EXPECT_TRUE(
+        has(round_trip(*schema, repeated(R"({"next":)", 100) + "{}" + repeated("}", 100)), "limit of 100 levels"));
 }
 
 }  // namespace

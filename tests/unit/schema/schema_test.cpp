@@ -40,7 +40,8 @@ TEST(Schema, ByteOrderMarkIsIgnored) {
 
 TEST(Schema, FormatsDoNotMix) {
     const SchemaPtr avro = parsed(Format::avro, "\"int\"");
-    EXPECT_TRUE(has(can_read(*parsed(Format::json, "{}"), *avro).at(0), "the new schema is JSON and the old schema is AVRO"));
+    EXPECT_TRUE(
+        has(can_read(*parsed(Format::json, "{}"), *avro).at(0), "the new schema is JSON and the old schema is AVRO"));
     EXPECT_EQ(error_of(parse(Format::json, "{}", {{"a", avro}})), "the reference 'a' is AVRO, but must be JSON");
 }
 
