@@ -11,17 +11,17 @@ namespace moldau::schema {
 std::vector<const Reference*> all_references(const std::vector<Reference>& references);
 
 namespace avro {
-Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references);
+Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references, Origin origin);
 bool can_read(const Schema& reader, const Schema& writer, Comparison& comparison);
 }  // namespace avro
 
 namespace protobuf {
-Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references);
+Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references, Origin origin);
 bool can_read(const Schema& reader, const Schema& writer, Comparison& comparison);
 }  // namespace protobuf
 
 namespace json {
-Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references);
+Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references, Origin origin);
 bool can_read(const Schema& reader, const Schema& writer, Comparison& comparison);
 }  // namespace json
 

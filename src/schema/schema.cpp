@@ -70,13 +70,13 @@ std::vector<const Reference*> all_references(const std::vector<Reference>& refer
     return all;
 }
 
-Result<SchemaPtr> parse(Format format, std::string_view text, std::vector<Reference> references) {
+Result<SchemaPtr> parse(Format format, std::string_view text, std::vector<Reference> references, Origin origin) {
     MOLDAU_CHECK(check_size("the schema", text.size()));
     if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
     if (text.find_first_not_of(" \t\r\n") == std::string_view::npos) return fail(Errc::invalid, "the schema is empty");
     if (!is_utf8(text)) return fail(Errc::invalid, "the schema is not UTF-8; save it in that encoding");
     MOLDAU_CHECK(check_references(format, references));
-    MOLDAU_TRY(schema, entry_of(format).parse(text, std::move(references)));
+    MOLDAU_TRY(schema, entry_of(format).parse(text, std::move(references), origin));
     MOLDAU_CHECK(check_size("the schema's canonical text", schema->text().size()));
     return schema;
 }

@@ -31,9 +31,15 @@ struct Reference {
     SchemaPtr schema;
 };
 
+enum class Origin {
+    user,
+    registry,  ///< Avro's names are not validated, because older registries have stored invalid ones
+};
+
 /// Parses and validates `text`. Protobuf may also be a FileDescriptorProto in base64, and imports google/protobuf/*,
 /// google/type/* and confluent/* without a reference. Errc::invalid says what is wrong and where.
-Result<SchemaPtr> parse(Format format, std::string_view text, std::vector<Reference> references = {});
+Result<SchemaPtr> parse(Format format, std::string_view text, std::vector<Reference> references = {},
+                        Origin origin = Origin::user);
 
 /// How the messages of can_read() call the two schemas.
 enum class Direction {

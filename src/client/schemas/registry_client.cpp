@@ -189,7 +189,8 @@ Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema, Parse
                           fmt::format("the references form a cycle, or are more than {}", schema::max_references));
         references.push_back({name, entry->second});
     }
-    Result<schema::SchemaPtr> result = schema::parse(schema.format, schema.text, std::move(references));
+    Result<schema::SchemaPtr> result =
+        schema::parse(schema.format, schema.text, std::move(references), schema::Origin::registry);
     if (!result) return failed(ExitCode::usage, std::move(result).error().message);
     return std::move(*result);
 }

@@ -20,7 +20,7 @@ void Schemas::clear() {
 
 Outcome<schema::SchemaPtr> Schemas::parse(const Definition& definition, std::string_view context) {
     Walk walk;
-    return parse_within(definition, context, walk);
+    return parse_within(definition, context, schema::Origin::user, walk);
 }
 
 Outcome<schema::SchemaPtr> Schemas::parse(const StoredPtr& stored) {
@@ -37,13 +37,14 @@ Outcome<schema::SchemaPtr> Schemas::parse_within(const StoredPtr& stored, Walk& 
     if (walk.parsed.size() > schema::max_references + 1)
         return problem(Code::invalid_schema,
                        fmt::format("Invalid schema: it references more than {} schemas.", schema::max_references));
-    MOLDAU_TRY(parsed, parse_within(stored->definition, stored->context, walk));
+    MOLDAU_TRY(parsed, parse_within(stored->definition, stored->context, schema::Origin::registry, walk));
     if (cache_.size() >= max_cached_schemas || cached_text_bytes_ >= max_cached_text_bytes) clear();
     cached_text_bytes_ += stored->definition.text.size();
     return cache_[stored] = slot->second = std::move(parsed);
 }
 
-Outcome<schema::SchemaPtr> Schemas::parse_within(const Definition& definition, std::string_view context, Walk& walk) {
+Outcome<schema::SchemaPtr> Schemas::parse_within(const Definition& definition, std::string_view context,
+                                                 schema::Origin origin, Walk& walk) {
     const auto format = schema::parse_format(definition.type);
     if (!format)
         return problem(Code::invalid_schema,
@@ -59,7 +60,7 @@ Outcome<schema::SchemaPtr> Schemas::parse_within(const Definition& definition, s
         MOLDAU_TRY(referenced, parse_within(version->stored, walk));
         references.push_back({reference.name, std::move(referenced)});
     }
-    auto parsed = schema::parse(*format, definition.text, std::move(references));
+    auto parsed = schema::parse(*format, definition.text, std::move(references), origin);
     if (parsed) return std::move(*parsed);
     return problem(Code::invalid_schema,
                    fmt::format("Invalid {} schema. Error: {}", schema::format_name(*format), parsed.error().message));

@@ -43,7 +43,8 @@ class Schemas {
         std::map<StoredPtr, schema::SchemaPtr> parsed;  ///< null while its references are parsed
     };
 
-    Outcome<schema::SchemaPtr> parse_within(const Definition& definition, std::string_view context, Walk& walk);
+    Outcome<schema::SchemaPtr> parse_within(const Definition& definition, std::string_view context,
+                                            schema::Origin origin, Walk& walk);
     Outcome<schema::SchemaPtr> parse_within(const StoredPtr& stored, Walk& walk);
 
     const Store& store_;

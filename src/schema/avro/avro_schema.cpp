@@ -12,11 +12,11 @@ class AvroSchema final : public Schema {
 
     static const Types& types_of(const Schema& schema) { return static_cast<const AvroSchema&>(schema).types_; }
 
-    Result<> load() {
+    Result<> load(Origin origin) {
         std::vector<const Types*> referenced;
         for (const Reference* reference : all_references(references()))
             referenced.push_back(&types_of(*reference->schema));
-        MOLDAU_CHECK(parse_types(document_, referenced, types_));
+        MOLDAU_CHECK(parse_types(document_, referenced, origin, types_));
         set_text(canonical_text(types_, Order::as_written));
         return {};
     }
@@ -37,10 +37,10 @@ class AvroSchema final : public Schema {
 
 }  // namespace
 
-Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references) {
+Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references, Origin origin) {
     MOLDAU_TRY(document, parse_json_tree(text, Comments::allowed));
     auto schema = std::make_shared<AvroSchema>(std::move(document), std::move(references));
-    MOLDAU_CHECK(schema->load());
+    MOLDAU_CHECK(schema->load(origin));
     return schema;
 }
 

@@ -69,7 +69,7 @@ void read_logical_type(Type& type) {
 
 class Parser {
  public:
-    Parser(const std::vector<const Types*>& referenced, Types& types) : types_(types) {
+    Parser(const std::vector<const Types*>& referenced, Origin origin, Types& types) : origin_(origin), types_(types) {
         for (const Types* each : referenced) referenced_.insert(each->names.begin(), each->names.end());
     }
 
@@ -128,7 +128,7 @@ class Parser {
     }
 
     bool check_name(std::string_view name, const Path& path) {
-        return is_valid_name(name) ||
+        return is_valid_name(name) || (origin_ == Origin::registry && !name.empty()) ||
                findings_.reject(path, "'{}' is no valid name; use letters, digits and _, and no digit first", name);
     }
 
@@ -226,6 +226,7 @@ class Parser {
         return true;
     }
 
+    Origin origin_;
     Types& types_;
     Names referenced_;
     Findings findings_;
@@ -233,8 +234,9 @@ class Parser {
 
 }  // namespace
 
-Result<> parse_types(const JsonNode& document, const std::vector<const Types*>& referenced, Types& types) {
-    return Parser(referenced, types).run(document);
+Result<> parse_types(const JsonNode& document, const std::vector<const Types*>& referenced, Origin origin,
+                     Types& types) {
+    return Parser(referenced, origin, types).run(document);
 }
 
 }  // namespace moldau::schema::avro

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <moldau/schema/schema.h>
+
 #include "json_tree.h"
 #include "records/calendar.h"
 
@@ -91,7 +93,8 @@ struct Types {
 };
 
 /// Fills `types`. `document` and `referenced` must outlive them.
-Result<> parse_types(const JsonNode& document, const std::vector<const Types*>& referenced, Types& types);
+Result<> parse_types(const JsonNode& document, const std::vector<const Types*>& referenced, Origin origin,
+                     Types& types);
 
 /// Returns the schema with its attributes in the order of Avro's Java library. `order` applies to other attributes.
 std::string canonical_text(const Types& types, Order order);

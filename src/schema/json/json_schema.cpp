@@ -50,7 +50,7 @@ class JsonSchema final : public Schema {
 
 }  // namespace
 
-Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references) {
+Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references, Origin /*origin*/) {
     MOLDAU_TRY(document, parse_json_tree(text));
     auto schema = std::make_shared<JsonSchema>(std::move(document), std::move(references));
     MOLDAU_CHECK(schema->load());

@@ -53,7 +53,7 @@ Result<LinkedFile> link_source(std::string_view text, const Imports& imports) {
 
 }  // namespace
 
-Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references) {
+Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references, Origin /*origin*/) {
     const pb::LogSilencer silencer;  // libprotobuf writes warnings to standard error
     Imports imports;
     for (const Reference* reference : all_references(references))

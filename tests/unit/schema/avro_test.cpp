@@ -45,6 +45,13 @@ TEST(Avro, InvalidSchemaNamesTheMistake) {
     for (const auto& [text, mistake] : cases) EXPECT_TRUE(has(error_of(parse(Format::avro, text)), mistake));
 }
 
+TEST(Avro, StoredSchemaWithInvalidNameIsReadableAndCanEvolve) {
+    const SchemaPtr stored =
+        parse(Format::avro, record_with(R"({"name":"a-b","type":"int"})"), {}, Origin::registry).value();
+    EXPECT_EQ(decoded(*stored, "\2"), R"({"a-b":1})");
+    EXPECT_TRUE(can_read(*avro(record_with(R"({"name":"a_b","aliases":["a-b"],"type":"int"})")), *stored).empty());
+}
+
 TEST(Avro, ReferencedTypeStaysAName) {
     const SchemaPtr money = avro(R"({"type":"record","name":"m.Money","fields":[{"name":"cents","type":"long"}]})");
     const std::string text = record_with(R"({"name":"price","type":"m.Money"})");
