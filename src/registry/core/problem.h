@@ -31,7 +31,6 @@ enum class Code {
     invalid_mode = 42204,
     not_permitted = 42205,
     still_referenced = 42206,
-    id_mismatch = 42207,
     invalid_subject = 42208,
     too_large = 42209,
     invalid_rule_set = 42210,

@@ -32,12 +32,6 @@ Record highest_id_record(const Store& store, std::string_view subject) {
             Json().begin_object().field("id", store.highest_id(context)).end_object().take()};
 }
 
-/// A subject's config and mode end with its last live version.
-void add_setting_tombstones(const Store& store, const std::string& subject, std::vector<Record>& records) {
-    for (const KeyType type : {KeyType::config, KeyType::mode})
-        if (store.settings(type).contains(subject)) store.add_tombstones({type, subject}, records);
-}
-
 }  // namespace
 
 Outcome<std::int32_t> parse_version(std::string_view text) {
@@ -107,8 +101,6 @@ Outcome<Change> delete_version(const Store& store, const VersionKey& key, bool i
     Version deleted = *found.version;
     deleted.is_deleted = true;
     change.records.push_back(record_of(found.key, deleted));
-    if (list_versions(store, key.subject, false).size() == 1)
-        add_setting_tombstones(store, key.subject, change.records);
     return change;
 }
 
@@ -135,13 +127,14 @@ Outcome<Change> delete_subject(const Store& store, const std::string& subject, b
         change.records.push_back(highest_id_record(store, subject));
         for (const Found& found : all)
             store.add_tombstones({KeyType::schema, subject, found.key.version}, change.records);
+        for (const KeyType type : {KeyType::config, KeyType::mode})
+            if (store.settings(type).contains(subject)) store.add_tombstones({type, subject}, change.records);
         return change;
     }
     // It covers deleted versions too, because compaction removes the earlier record of this key.
     Json value;
     value.begin_object().field("subject", subject).field("version", all.back().key.version).end_object();
     change.records.push_back({Key{KeyType::delete_subject, subject}.text(), value.take()});
-    add_setting_tombstones(store, subject, change.records);
     return change;
 }
 

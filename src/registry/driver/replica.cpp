@@ -55,10 +55,8 @@ Task<void> Replica::follow(runtime::Gate::Hold /*hold*/) {
         } else {
             co_await runtime::sleep_until(shard_, shard_.now() + retry_pause);
         }
-        if (!is_stopping_ && wanted_round_ <= round && (read || has_warned_))
-            co_await round_wanted_.wait(shard_.now() + poll_interval);
-        // A caller that still waits needs the next round too.
-        if (!read && round_completed_.has_waiters()) wanted_round_ = round + 2;
+        const bool is_urgent = read ? wanted_round_ > round : !has_warned_ || round_completed_.has_waiters();
+        if (!is_urgent && !is_stopping_) co_await round_wanted_.wait(shard_.now() + poll_interval);
     }
 }
 

@@ -64,19 +64,21 @@ Task<Outcome<Change>> Api::decide(const service::Principal& principal, http::Req
     Outcome<> current = co_await replica_.catch_up();
     if (!replica_.is_loaded()) co_return std::unexpected(std::move(current).error());
     Outcome<Change> change = co_await run(principal, route, call);
+    std::uint64_t decided_at = replica_.revision();
     if (current && is_miss(change)) {
         // Clients retry 500, but take 404 as final.
-        const std::uint64_t revision = replica_.revision();
         current = co_await replica_.catch_up_with_proof();
-        if (current && replica_.revision() != revision) change = co_await run(principal, route, call);
+        if (current && replica_.revision() != decided_at) {
+            change = co_await run(principal, route, call);
+            decided_at = replica_.revision();
+        }
     }
     if (!change && change.error().code == Code::denied && route.need != Need::login) co_return change;
 
     const bool is_hit = change && change->records.empty() && route.freshness != Freshness::leader;
     if (is_hit || (current && (!change || change->records.empty()))) co_return change;
     if (!route.is_change()) co_return std::unexpected(std::move(current).error());
-    const std::uint64_t revision = replica_.revision();
-    co_return co_await replica_.write([&] { return replica_.revision() == revision ? change : route.handler(call); });
+    co_return co_await replica_.write([&] { return replica_.revision() == decided_at ? change : route.handler(call); });
 }
 
 Task<Outcome<Change>> Api::run(const service::Principal& principal, const Route& route, Call& call) {
