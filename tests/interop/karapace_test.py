@@ -3,6 +3,7 @@
 
 import json
 import unittest
+from urllib.parse import quote
 
 import interop
 
@@ -26,8 +27,11 @@ SCHEMAS = (
 
 def content_of(registry):
     """Returns all live versions, and the subjects that are only soft-deleted too."""
-    fields = ("subject", "version", "id")
-    versions = sorted(tuple(each[name] for name in fields) for each in registry.get("/schemas"))
+    versions = {
+        (subject, version): registry.get(f"/subjects/{quote(subject)}/versions/{version}")["id"]
+        for subject in registry.get("/subjects")
+        for version in registry.get(f"/subjects/{quote(subject)}/versions")
+    }
     return versions, sorted(registry.get("/subjects?deleted=true")), registry.get("/config/item")
 
 

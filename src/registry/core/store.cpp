@@ -34,7 +34,8 @@ bool Store::replay(const Record& record) {
         else
             spellings_.erase({std::move(own), record.key});
     }
-    if (!record.value) return apply(*key, std::nullopt);
+    // Karapace deletes by an empty value.
+    if (!record.value || record.value->empty()) return apply(*key, std::nullopt);
     auto value = parse_json(*record.value);
     if (!value || !value->is_object()) return key->type == KeyType::noop;
     return apply(*key, std::move(value->get_object()));

@@ -19,9 +19,7 @@ Outcome<> check_unreferenced(const Store& store, const VersionKey& key, std::str
     for (const VersionKey& referrer : store.referrers(key))
         if (referrer.subject != leaving && !store.find(referrer)->is_deleted)
             return problem(Code::still_referenced,
-                           fmt::format("One or more references exist to the schema {{subject={},version={}}}. Its path "
-                                       "/referencedby lists them; delete them first.",
-                                       key.subject, key.version));
+                           fmt::format("One or more references exist to the schema {{magic=1,keytype=SCHEMA,subject={},version={}}}.", key.subject, key.version));
     return {};
 }
 

@@ -28,21 +28,33 @@ Outcome<const IdEntry*> entry_of_path(const Call& call) {
     return entry;
 }
 
-Change schema_response(const Call& call, const StoredPtr& stored) {
+/// Returns the versions of an id that the caller may see.
+std::vector<VersionKey> listed_users(const Call& call, const IdEntry& entry) {
+    const bool with_deleted = call.flag("deleted");
+    std::vector<VersionKey> users;
+    for (const VersionKey& user : entry.users)
+        if ((with_deleted || !call.store.find(user)->is_deleted) && call.may_read(user)) users.push_back(user);
+    return users;
+}
+
+Change subject_list(const Call& call, const IdEntry& entry) {
+    PagedList list(call);
+    std::string_view previous;
+    for (const VersionKey& user : listed_users(call, entry))
+        if (std::exchange(previous, user.subject) != user.subject)
+            if (Json* json = list.next()) json->value(user.subject);
+    return list.finish();
+}
+
+Change schema_response(const Call& call, const IdEntry& entry) {
+    const StoredPtr& stored = entry.stored;
     Json json;
     json.begin_object().field("guid", stored->guid());
     write_definition(json, stored->definition, call.text_of(stored));
+    // Karapace's REST proxy asks for it.
+    if (call.flag("includeSubjects")) json.key("subjects").json(subject_list(call, entry).response);
     if (call.flag("fetchMaxId")) json.field("maxId", call.store.highest_id(stored->context));
     return {json.end_object().take()};
-}
-
-Outcome<std::vector<VersionKey>> listed_users(const Call& call) {
-    MOLDAU_TRY(entry, entry_of_path(call));
-    const bool with_deleted = call.flag("deleted");
-    std::vector<VersionKey> users;
-    for (const VersionKey& user : entry->users)
-        if ((with_deleted || !call.store.find(user)->is_deleted) && call.may_read(user)) users.push_back(user);
-    return users;
 }
 
 }  // namespace
@@ -68,7 +80,7 @@ Outcome<Change> list_schemas(const Call& call) {
 
 Outcome<Change> get_by_id(const Call& call) {
     MOLDAU_TRY(entry, entry_of_path(call));
-    return schema_response(call, entry->stored);
+    return schema_response(call, *entry);
 }
 
 Outcome<Change> get_text_by_id(const Call& call) {
@@ -77,19 +89,14 @@ Outcome<Change> get_text_by_id(const Call& call) {
 }
 
 Outcome<Change> get_subjects_of_id(const Call& call) {
-    MOLDAU_TRY(users, listed_users(call));
-    PagedList list(call);
-    std::string_view previous;
-    for (const VersionKey& user : users)
-        if (std::exchange(previous, user.subject) != user.subject)
-            if (Json* json = list.next()) json->value(user.subject);
-    return list.finish();
+    MOLDAU_TRY(entry, entry_of_path(call));
+    return subject_list(call, *entry);
 }
 
 Outcome<Change> get_versions_of_id(const Call& call) {
-    MOLDAU_TRY(users, listed_users(call));
+    MOLDAU_TRY(entry, entry_of_path(call));
     PagedList list(call);
-    for (const VersionKey& user : users)
+    for (const VersionKey& user : listed_users(call, *entry))
         if (Json* json = list.next())
             json->begin_object().field("subject", user.subject).field("version", user.version).end_object();
     return list.finish();
@@ -99,7 +106,7 @@ Outcome<Change> get_by_guid(const Call& call) {
     const auto entries = call.store.find_guid(http::lower_case(call.request.parameter("guid")));
     if (entries.empty()) return no_such_schema();
     for (const IdEntry* entry : entries)
-        if (may_read_id(call, *entry)) return schema_response(call, entry->stored);
+        if (may_read_id(call, *entry)) return schema_response(call, *entry);
     return denied("Describe on the subjects of this schema");
 }
 

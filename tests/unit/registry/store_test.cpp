@@ -34,6 +34,11 @@ TEST(RegistryStore, BrokenRecordsAreSkippedButTheirIdsStayUsed) {
     EXPECT_EQ(store.highest_id(""), 12);
 }
 
+TEST(RegistryStore, EmptyValueDeletesLikeATombstone) {
+    const Record added = schema_record("s", 1, "\"int\"", R"("id":1)");
+    EXPECT_TRUE(replayed({added, {added.key, ""}}).subjects().empty());
+}
+
 TEST(RegistryStore, RewriteKeepsUnknownFieldsAndTheGuid) {
     const Store store = replayed({schema_record("s", 1, "\"int\"", R"("id":1,"guid":"given","ts":5,"tags":["a"])")});
     const auto change = delete_version(store, {"s", 1}, false);
