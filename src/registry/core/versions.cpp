@@ -18,8 +18,11 @@ namespace {
 Outcome<> check_unreferenced(const Store& store, const VersionKey& key, std::string_view leaving = {}) {
     for (const VersionKey& referrer : store.referrers(key))
         if (referrer.subject != leaving && !store.find(referrer)->is_deleted)
-            return problem(Code::still_referenced,
-                           fmt::format("One or more references exist to the schema {{magic=1,keytype=SCHEMA,subject={},version={}}}.", key.subject, key.version));
+            return problem(
+                Code::still_referenced,
+                fmt::format(
+                    "One or more references exist to the schema {{magic=1,keytype=SCHEMA,subject={},version={}}}.",
+                    key.subject, key.version));
     return {};
 }
 
