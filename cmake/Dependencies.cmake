@@ -48,6 +48,9 @@ else()
   target_link_libraries(moldau_protobuf INTERFACE ${PROTOBUF_LINK_LIBRARIES})
 endif()
 
+# Embedded in the program, for the charts of the console.
+find_file(CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js REQUIRED DOC "chart.min.js of Chart.js 3")
+
 find_package(GTest QUIET)
 pkg_check_modules(RDKAFKA QUIET IMPORTED_TARGET rdkafka)
 set(can_test OFF)

@@ -15,6 +15,6 @@ target_link_libraries(moldau_pch_asio PUBLIC moldau_options moldau_asio_options 
 target_precompile_headers(moldau_pch_asio PRIVATE <../src/pch/asio.h>)
 
 foreach(module IN ITEMS base schema protocol metrics runtime http storage raft config security tls metadata controller replication share coordinator
-        net service node monitor api posix client registry cli app)
+        net service node monitor api posix client registry console cli app)
   add_subdirectory(${module})
 endforeach()

@@ -188,7 +188,7 @@ runtime::Task<HttpVerdict> ApiServices::check_http(HttpCaller caller) {
     return check_http_caller(*shells_.front(), std::move(caller));
 }
 
-runtime::Task<std::expected<std::string, HttpVerdict>> ApiServices::identify_http(std::string listener,
+runtime::Task<std::expected<HttpIdentity, HttpVerdict>> ApiServices::identify_http(std::string listener,
                                                                                   HttpCaller caller) {
     return identify_http_caller(*shells_.front(), std::move(listener), std::move(caller));
 }

@@ -30,14 +30,15 @@ Task<std::optional<service::Principal>> NodeUsers::log_in(http::Caller caller) {
     const std::string key = security::hash(
         security::Digest::sha256, fmt::format("{}\n{}\n{}", host, caller.authorization, caller.subject.value_or("")));
     if (const auto known = logins_.find(key); known != logins_.end() && home_.now() < known->second.expires_at)
-        co_return service::Principal{known->second.principal, host};
-    const auto principal = co_await runtime::run_on(home_, first_, [&] {
+        co_return known->second.principal;
+    const auto identity = co_await runtime::run_on(home_, first_, [&] {
         return services_.identify_http(listener_, {caller.address, caller.subject, caller.authorization});
     });
-    if (!principal) co_return std::nullopt;
+    if (!identity) co_return std::nullopt;
     if (logins_.size() >= max_cached_logins) logins_.clear();
-    logins_[key] = {*principal, home_.now() + login_cache_time};
-    co_return service::Principal{*principal, host};
+    const service::Principal principal{identity->principal, host, identity->mechanism};
+    logins_[key] = {principal, home_.now() + login_cache_time};
+    co_return principal;
 }
 
 std::shared_ptr<net::Peer> NodeUsers::peer_of(service::Principal principal) const {

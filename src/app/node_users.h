@@ -22,7 +22,7 @@ class NodeUsers final : public service::Users {
 
  private:
     struct Login {
-        std::string principal;
+        service::Principal principal;
         runtime::TimePoint expires_at;
     };
 

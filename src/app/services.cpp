@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include <moldau/base/log.h>
+#include <moldau/console/console.h>
 #include <moldau/posix/shards.h>
 #include <moldau/registry/registry.h>
 #include <moldau/runtime/endpoint_text.h>
@@ -95,10 +96,12 @@ Task<Result<>> Services::start(const std::map<std::string, Endpoint>& bound) {
     const Result<> started =
         co_await start({"schema registry", registry_listener_key}, options_.registry, make_registry);
     if (!started) co_return started;
-    // CONSOLE: start({"console", console_listener_key}, options_.console, ...) with `registry`, which may be null, and
-    // options_.is_console_read_only.
+    const Make make_console = [&](const service::Host& host) {
+        return console::make_console(host, {.registry = registry, .is_read_only = options_.is_console_read_only});
+    };
+    const Result<> has_console = co_await start({"console", console_listener_key}, options_.console, make_console);
     is_started_ = true;
-    co_return started;
+    co_return has_console;
 }
 
 Task<Result<>> Services::start(const Kind& kind, const ServiceOptions& options, Make make) {

@@ -36,6 +36,7 @@ std::string url_base64(std::string_view text) {
 class OauthClient final : public ClientMechanism {
  public:
     OauthClient(TokenSource source, Host host) : source_(std::move(source)), host_(std::move(host)) {}
+    explicit OauthClient(std::string token) : given_token_(std::move(token)) {}
 
     std::string_view name() const override { return "OAUTHBEARER"; }
     std::unique_ptr<ClientExchange> begin(const std::string& /*host*/) override {
@@ -68,6 +69,7 @@ class OauthClient final : public ClientMechanism {
 
     /// Renews the token after three quarters of its life. It stays in use while the provider is down.
     Result<std::string> token() {
+        if (given_token_) return *given_token_;
         const std::int64_t now_ms = host_.wall_time().value();
         const Token known = token_.with([](const Token& token) { return token; });
         if (now_ms < known.renew_at_ms) return known.text;
@@ -101,8 +103,9 @@ class OauthClient final : public ClientMechanism {
         return fmt::format("{}.{}.", url_base64(R"({"alg":"none"})"), url_base64(claims.end_object().text()));
     }
 
-    const TokenSource source_;
-    const Host host_;
+    const TokenSource source_{};
+    const Host host_{};
+    const std::optional<std::string> given_token_{};
     runtime::Guarded<Token> token_;
 };
 
@@ -117,6 +120,10 @@ std::string bearer_message(std::string_view token, const std::map<std::string, s
 
 std::shared_ptr<ClientMechanism> oauth_client(TokenSource source, const Host& host) {
     return std::make_shared<OauthClient>(std::move(source), host);
+}
+
+std::shared_ptr<ClientMechanism> bearer_client(std::string token) {
+    return std::make_shared<OauthClient>(std::move(token));
 }
 
 }  // namespace moldau::security

@@ -12,6 +12,7 @@
 namespace moldau::api {
 
 struct HttpCaller;
+struct HttpIdentity;
 enum class HttpVerdict : std::uint8_t;
 struct RareNotices;
 struct Security;
@@ -31,7 +32,7 @@ class ApiServices {
     /// Decides whether a client of the HTTP listener may describe the cluster. On the first of the shards.
     runtime::Task<HttpVerdict> check_http(HttpCaller caller);
     /// Returns the principal of an HTTP client by the rules of a listener. On the first of the shards.
-    runtime::Task<std::expected<std::string, HttpVerdict>> identify_http(std::string listener, HttpCaller caller);
+    runtime::Task<std::expected<HttpIdentity, HttpVerdict>> identify_http(std::string listener, HttpCaller caller);
     /// Returns the authorizer of the first of the shards, for use on it.
     Authorizer& first_authorizer();
 

@@ -30,6 +30,11 @@ struct HttpCaller {
     std::string authorization;           ///< the header's value
 };
 
+struct HttpIdentity {
+    std::string principal;
+    std::string mechanism;  ///< that has accepted the credentials; empty without SASL
+};
+
 enum class HttpVerdict : std::uint8_t { allowed, unknown_caller, denied };
 
 }  // namespace moldau::api

@@ -21,6 +21,7 @@ struct ListedGroup {
     std::string type;
     std::string state;
     std::string protocol_type;
+    NodeId coordinator = no_node;
 };
 
 /// Who commits: a member in a generation, or somebody who is none.

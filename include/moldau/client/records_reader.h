@@ -27,6 +27,12 @@ Offset end_of_batches(ByteView records, Offset from);
 
 class RecordsReader {
  public:
+    /// The default is far above the batches that brokers accept.
+    static constexpr std::size_t default_max_batch_bytes = std::size_t{1} << 30;
+
+    /// `max_batch_bytes`: of one batch after decompression.
+    explicit RecordsReader(std::size_t max_batch_bytes = default_max_batch_bytes) : max_batch_bytes_(max_batch_bytes) {}
+
     /// Takes a record; false: no more are wanted.
     using OnRecord = std::function<bool(Offset offset, Timestamp timestamp, const protocol::RecordView& record)>;
 
@@ -37,6 +43,7 @@ class RecordsReader {
  private:
     Result<bool> read_batch(const protocol::BatchView& batch, Offset from, const OnRecord& on_record);
 
+    std::size_t max_batch_bytes_;
     protocol::Decompressor decompressor_;
 };
 

@@ -33,5 +33,7 @@ struct TokenSource {
 };
 
 std::shared_ptr<ClientMechanism> oauth_client(TokenSource source, const Host& host);
+/// Logs in with a token that the user has obtained.
+std::shared_ptr<ClientMechanism> bearer_client(std::string token);
 
 }  // namespace moldau::security

@@ -12,7 +12,8 @@ namespace moldau::service {
 
 struct Principal {
     std::string name = "User:ANONYMOUS";
-    std::string host{};  ///< the address of the HTTP client, for ACLs that name hosts
+    std::string host{};       ///< the address of the HTTP client, for ACLs that name hosts
+    std::string mechanism{};  ///< of SASL, which has accepted the credentials
 };
 
 enum class Operation : std::uint8_t { describe, write, remove, alter_configs };

@@ -31,14 +31,16 @@ Result<Identity> check_bearer(security::ServerMechanism& server, std::string_vie
     return std::unexpected(check->evaluate("\x01").error());
 }
 
+/// Sets `mechanism` to the last one that was tried.
 Result<Identity> check_authorization(const security::ListenerSecurity& listener, std::string_view header,
-                                     const security::ScramLookup& lookup) {
+                                     const security::ScramLookup& lookup, std::string& mechanism) {
     const std::string scheme = metadata::upper_case(std::string(header.substr(0, header.find(' '))));
     const std::string_view value = metadata::trimmed(header.substr(scheme.size()));
     const std::string pair = scheme == "BASIC" ? decode_base64(value).value_or("") : "";
     const std::size_t colon = pair.find(':');
     Result<Identity> identity = fail(Errc::invalid, "no mechanism of the listener takes its Authorization header");
     for (const auto& [name, server] : listener.mechanisms) {
+        mechanism = name;
         if (name == "OAUTHBEARER" && scheme == "BEARER") return check_bearer(*server, value);
         const auto scram = security::parse_scram_mechanism(name);
         if (colon == std::string::npos || (!scram && name != "PLAIN")) continue;
@@ -54,18 +56,20 @@ Result<Identity> check_authorization(const security::ListenerSecurity& listener,
 
 }  // namespace
 
-runtime::Task<std::expected<std::string, HttpVerdict>> identify_http_caller(Shell& shell, std::string listener,
-                                                                            HttpCaller caller) {
+runtime::Task<std::expected<HttpIdentity, HttpVerdict>> identify_http_caller(Shell& shell, std::string listener,
+                                                                             HttpCaller caller) {
     net::Peer peer;
     peer.listener = std::move(listener);
     peer.address = caller.address;
     if (!identify_peer(shell, peer, caller.subject)) co_return std::unexpected(HttpVerdict::denied);
+    std::string mechanism;
     if (peer.login) {
         // The listener opens before the node has read its users.
         if (caller.authorization.empty() || shell.node.view(shell.shard).image->metadata_version() == 0)
             co_return std::unexpected(HttpVerdict::unknown_caller);
         auto check = [&settings = *shell.security->settings.find(peer.listener), header = caller.authorization,
-                      lookup = scram_lookup(shell)] { return check_authorization(settings, header, lookup); };
+                      lookup = scram_lookup(shell),
+                      &mechanism] { return check_authorization(settings, header, lookup, mechanism); };
         const Result<Identity> identity =
             co_await runtime::run_on_worker(shell.security->workers, shell.shard, std::move(check));
         if (identity) peer.principal = identity->principal;
@@ -79,16 +83,16 @@ runtime::Task<std::expected<std::string, HttpVerdict>> identify_http_caller(Shel
             co_return std::unexpected(HttpVerdict::unknown_caller);
         }
     }
-    co_return peer.principal;
+    co_return HttpIdentity{peer.principal, std::move(mechanism)};
 }
 
 runtime::Task<HttpVerdict> check_http_caller(Shell& shell, HttpCaller caller) {
     net::Peer peer;
     peer.listener = shell.security->settings.http_listener;
     peer.address = caller.address;
-    const auto principal = co_await identify_http_caller(shell, peer.listener, std::move(caller));
-    if (!principal) co_return principal.error();
-    peer.principal = *principal;
+    const auto identity = co_await identify_http_caller(shell, peer.listener, std::move(caller));
+    if (!identity) co_return identity.error();
+    peer.principal = identity->principal;
     const bool is_allowed = shell.authorizer.allows(peer, Operation::describe, ResourceType::cluster, cluster_resource);
     co_return is_allowed ? HttpVerdict::allowed : HttpVerdict::denied;
 }

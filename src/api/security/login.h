@@ -23,8 +23,8 @@ void report_login(Shell& shell, const net::Peer& peer, std::string_view mechanis
                   const Error* failure);
 
 /// Implement the functions of ApiServices for HTTP.
-runtime::Task<std::expected<std::string, HttpVerdict>> identify_http_caller(Shell& shell, std::string listener,
-                                                                            HttpCaller caller);
+runtime::Task<std::expected<HttpIdentity, HttpVerdict>> identify_http_caller(Shell& shell, std::string listener,
+                                                                             HttpCaller caller);
 runtime::Task<HttpVerdict> check_http_caller(Shell& shell, HttpCaller caller);
 
 }  // namespace moldau::api

@@ -77,7 +77,7 @@ Task<Outcome<std::vector<ListedGroup>>> GroupClient::list_once(const protocol::L
             co_return std::unexpected(failure_of(answer->error_code, fmt::format("the groups of broker {}", node)));
         for (const auto& group : answer->groups)
             groups[group.group_id.str()] = {group.group_id.str(), group.group_type.str(), group.group_state.str(),
-                                            group.protocol_type.str()};
+                                            group.protocol_type.str(), node};
     }
     std::vector<ListedGroup> listed;
     for (auto& [id, group] : groups) listed.push_back(std::move(group));

@@ -13,9 +13,6 @@ using protocol::BatchView;
 
 namespace {
 
-/// What a compressed batch may become at most; brokers refuse larger ones long before.
-constexpr std::size_t max_batch_output_bytes = std::size_t{1} << 30;
-
 /// Which producers' transactional batches are of an aborted transaction, while a walk goes on.
 class AbortedProducers {
  public:
@@ -46,7 +43,7 @@ bool is_abort_marker(const BatchView& batch) {
 }  // namespace
 
 Offset end_of_batches(ByteView records, Offset from) {
-    protocol::StoredBatchIterator batches(records, max_batch_output_bytes);
+    protocol::StoredBatchIterator batches(records, RecordsReader::default_max_batch_bytes);
     BatchView batch;
     while (batches.next(batch)) from = std::max(from, batch.next_offset());
     return from;
@@ -59,7 +56,7 @@ Result<bool> RecordsReader::read_batch(const BatchView& batch, Offset from, cons
     if (!batch.crc_ok()) return damaged("its checksum is wrong");
     const auto codec = batch.codec();
     if (!codec) return damaged("there is no such codec");
-    const Result<ByteView> section = decompressor_.decompress(*codec, batch.records(), max_batch_output_bytes);
+    const Result<ByteView> section = decompressor_.decompress(*codec, batch.records(), max_batch_bytes_);
     if (!section) return damaged(section.error().message);
     protocol::RecordIterator records(*section, batch.count());
     protocol::RecordView record;
@@ -76,7 +73,7 @@ Result<bool> RecordsReader::read_batch(const BatchView& batch, Offset from, cons
 Result<> RecordsReader::read(ByteView records, Offset from, std::span<const AbortedTransaction> aborted,
                              const OnRecord& on_record) {
     AbortedProducers aborted_producers(aborted);
-    protocol::StoredBatchIterator batches(records, max_batch_output_bytes);
+    protocol::StoredBatchIterator batches(records, max_batch_bytes_);
     BatchView batch;
     while (batches.next(batch)) {
         const bool is_aborted = aborted_producers.holds(batch);

@@ -1,0 +1,20 @@
+#pragma once
+// The web console: embedded pages and a JSON API. It is a Kafka client that logs in with each user's credentials, so
+// the brokers enforce that user's ACLs and quotas. Owned by app; runs on its own shard.
+
+#include <memory>
+
+#include <moldau/registry/registry.h>
+#include <moldau/service/service.h>
+
+namespace moldau::console {
+
+struct Options {
+    registry::Registry* registry = nullptr;  ///< null: it is off on this node
+    bool is_read_only = false;
+};
+
+/// Requires: on `host.shard`.
+std::unique_ptr<service::Service> make_console(const service::Host& host, Options options);
+
+}  // namespace moldau::console

@@ -1,0 +1,115 @@
+// The nodes of the cluster, and its health.
+
+#include <moldau/client/admin/cluster_layout.h>
+#include <moldau/client/admin/survey.h>
+#include <moldau/runtime/endpoint_text.h>
+
+#include "api/log_figures.h"
+#include "api/routes.h"
+#include "responses.h"
+
+namespace moldau::console {
+namespace {
+
+constexpr std::size_t max_problem_partitions = 12;
+
+struct ReplicaCounts {
+    std::size_t replicas = 0;
+    std::size_t leaders = 0;
+};
+
+/// Writes the counts of the whole cluster, and returns those of each broker.
+std::map<NodeId, ReplicaCounts> write_partition_counts(Json& json, const cli::ClusterInfo& cluster) {
+    std::map<NodeId, ReplicaCounts> counts;
+    std::size_t topics = 0;
+    std::size_t partitions = 0;
+    std::size_t offline = 0;
+    std::size_t under_replicated = 0;
+    for (const auto& [name, topic] : cluster.topics) {
+        topics += is_internal(cluster, name) ? 0 : 1;
+        for (const auto& [index, partition] : topic.partitions) {
+            const cli::ReplicationState state = cli::replication_state(cluster, {}, {name, index}, partition);
+            ++partitions;
+            offline += state.is_unavailable ? 1 : 0;
+            under_replicated += state.is_under_replicated && !state.is_unavailable ? 1 : 0;
+            ++counts[partition.leader].leaders;
+            for (const NodeId replica : partition.replicas) ++counts[replica].replicas;
+        }
+    }
+    json.field("topics", topics).field("partitions", partitions);
+    json.field("offline", offline).field("under_replicated", under_replicated);
+    return counts;
+}
+
+void write_directories(Json& json, const protocol::DescribeLogDirsResponse& response) {
+    json.key("directories").begin_array();
+    for (const auto& directory : response.results) {
+        std::int64_t bytes = 0;
+        for (const auto& topic : directory.topics)
+            for (const auto& partition : topic.partitions) bytes += partition.partition_size;
+        json.begin_object()
+            .field("path", directory.log_dir.view())
+            .field("has_failed", directory.error_code != protocol::ErrorCode::none)
+            .field("is_cordoned", directory.is_cordoned)
+            .field("bytes", bytes)
+            .field("total_bytes", directory.total_bytes)
+            .field("free_bytes", directory.usable_bytes)
+            .end_object();
+    }
+    json.end_array();
+}
+
+}  // namespace
+
+Reply get_cluster(Call& call) {
+    cli::Session& session = call.session;
+    // Each denial is audited, so a page that has met one does not ask again.
+    bool may_describe = !call.input.flag("is_limited");
+    CLI_CO_TRY(brokers, co_await cli::fetch_brokers(session));
+    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    Json json;
+    json.begin_object().field("id", brokers.cluster_id);
+    auto counts = write_partition_counts(json, session.cluster());
+    if (may_describe) {
+        const cli::Outcome<cli::Quorum> quorum = co_await cli::fetch_quorum(session);
+        may_describe = quorum || quorum.error().code != cli::ExitCode::denied;
+        if (quorum) cli::write(json.key("quorum"), *quorum);
+        if (!quorum && may_describe) json.field("quorum_error", message_of(quorum.error()));
+    }
+    json.field("is_limited", !may_describe).key("brokers").begin_array();
+    for (const auto& [id, broker] : brokers.by_id) {
+        json.begin_object()
+            .field("id", id.value())
+            .field("address", runtime::to_text(broker.endpoint))
+            .field("rack", broker.rack)
+            .field("is_fenced", broker.is_fenced)
+            .field("replicas", counts[id].replicas)
+            .field("leaders", counts[id].leaders);
+        if (may_describe && !broker.is_fenced)
+            if (const auto directories = co_await cli::describe_log_directories(session, id, nullptr))
+                write_directories(json, directories->message);
+        json.end_object();
+    }
+    co_return json_response(json.end_array().end_object());
+}
+
+Reply get_health(Call& call) {
+    // A survey would report each denial as a problem of the cluster.
+    if (const auto quorum = co_await cli::fetch_quorum(call.session);
+        !quorum && quorum.error().code == cli::ExitCode::denied)
+        co_return std::unexpected(quorum.error());
+    CLI_CO_TRY(state, co_await cli::survey_cluster(call.session));
+    Json json;
+    json.begin_array();
+    for (const cli::Problem& problem : cli::find_problems(state)) {
+        json.begin_object().field("kind", problem.kind).field("message", problem.message);
+        json.field("remedy", problem.remedy).field("partition_count", problem.partitions.size());
+        write_nodes(json, "nodes", problem.nodes).key("partitions").begin_array();
+        for (std::size_t i = 0; i < std::min(problem.partitions.size(), max_problem_partitions); ++i)
+            write_partition(json.begin_object(), problem.partitions[i]).end_object();
+        json.end_array().end_object();
+    }
+    co_return json_response(json.end_array());
+}
+
+}  // namespace moldau::console

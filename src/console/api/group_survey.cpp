@@ -1,0 +1,145 @@
+#include "api/group_survey.h"
+
+#include <moldau/client/offsets.h>
+#include <moldau/protocol/messages/describe_share_group_offsets.h>
+#include <moldau/protocol/messages/offset_fetch.h>
+#include <moldau/protocol/messages/share_group_describe.h>
+
+#include "api/log_figures.h"
+
+namespace moldau::console {
+namespace {
+
+/// Limits the time for which a request occupies a coordinator, and the size of its response.
+constexpr std::size_t groups_per_request = 250;
+
+/// Groups of one type at one coordinator.
+struct GroupBatch {
+    NodeId coordinator;
+    std::string type;
+    std::vector<protocol::Text> ids{};
+};
+
+std::vector<GroupBatch> batches_of(const GroupSummaries& groups) {
+    std::map<std::pair<NodeId, std::string>, std::size_t> open;
+    std::vector<GroupBatch> batches;
+    for (const auto& [id, group] : groups) {
+        const auto [entry, is_new] = open.try_emplace({group.listed.coordinator, group.listed.type});
+        if (is_new || batches[entry->second].ids.size() == groups_per_request) {
+            entry->second = batches.size();
+            batches.push_back({group.listed.coordinator, group.listed.type});
+        }
+        batches[entry->second].ids.push_back(protocol::Text::borrow(id));
+    }
+    return batches;
+}
+
+class GroupSurvey {
+ public:
+    GroupSurvey(cli::Session& session, GroupSummaries& groups) : session_(session), groups_(groups) {}
+
+    runtime::Task<cli::Outcome<>> run() {
+        for (const GroupBatch& batch : batches_of(groups_)) {
+            CLI_CO_CHECK(co_await count_members(batch));
+            auto progress = batch.type == "share" ? add_share_lags(batch) : add_offsets(batch);
+            CLI_CO_CHECK(co_await std::move(progress));
+        }
+        cli::TopicPartitionSet partitions;
+        for (const Committed& each : committed_) partitions.insert(each.partition);
+        if (partitions.empty()) co_return cli::Outcome<>();
+        // Asking for the topics by name would be audited as a denial for each that the user may not see.
+        CLI_CO_CHECK(co_await session_.refresh(std::nullopt));
+        const cli::PartitionOffsets ends = co_await read_offsets(session_, std::move(partitions), cli::latest_offset);
+        for (const Committed& each : committed_)
+            if (const auto end = value_at(ends, each.partition)) add_lag(*each.lag, *end - each.offset);
+        co_return cli::Outcome<>();
+    }
+
+ private:
+    struct Committed {
+        cli::TopicPartition partition;
+        Offset offset;
+        std::optional<double>* lag;
+    };
+
+    static void add_lag(std::optional<double>& sum, std::int64_t lag) {
+        sum = sum.value_or(0) + static_cast<double>(std::max<std::int64_t>(lag, 0));
+    }
+
+    /// Returns null for an entry with an error.
+    template <class Entry>
+    GroupSummary* summary_of(const Entry& entry) {
+        const auto found = groups_.find(entry.group_id.str());
+        return found == groups_.end() || entry.error_code != protocol::ErrorCode::none ? nullptr : &found->second;
+    }
+
+    template <class Request>
+    runtime::Task<cli::Outcome<>> describe(Request request, NodeId coordinator) {
+        CLI_CO_TRY(answer, co_await session_.call(request, {.node = coordinator}));
+        for (const auto& entry : answer->groups)
+            if (GroupSummary* summary = summary_of(entry)) summary->members = entry.members.size();
+        co_return cli::Outcome<>();
+    }
+
+    runtime::Task<cli::Outcome<>> count_members(const GroupBatch& batch) {
+        using namespace protocol;
+        const NodeId node = batch.coordinator;
+        if (batch.type == "consumer") return describe(ConsumerGroupDescribeRequest{.group_ids = batch.ids}, node);
+        if (batch.type == "streams") return describe(StreamsGroupDescribeRequest{.group_ids = batch.ids}, node);
+        if (batch.type == "share") return describe(ShareGroupDescribeRequest{.group_ids = batch.ids}, node);
+        return describe(DescribeGroupsRequest{.groups = batch.ids}, node);
+    }
+
+    runtime::Task<cli::Outcome<>> add_offsets(const GroupBatch& batch) {
+        protocol::OffsetFetchRequest request;
+        for (const protocol::Text& id : batch.ids) request.groups.push_back({.group_id = id, .topics = std::nullopt});
+        const cli::CallOptions batched_with_names{.node = batch.coordinator, .max_version = 9, .min_version = 8};
+        CLI_CO_TRY(answer, co_await session_.call(request, batched_with_names));
+        for (const auto& entry : answer->groups) {
+            GroupSummary* summary = summary_of(entry);
+            if (summary == nullptr) continue;
+            for (const auto& topic : entry.topics) {
+                std::optional<double>& lag = summary->lags[topic.name.str()];
+                for (const auto& each : topic.partitions)
+                    if (each.committed_offset >= Offset(0))
+                        committed_.push_back(
+                            {{topic.name.str(), each.partition_index.value()}, each.committed_offset, &lag});
+            }
+        }
+        co_return cli::Outcome<>();
+    }
+
+    runtime::Task<cli::Outcome<>> add_share_lags(const GroupBatch& batch) {
+        protocol::DescribeShareGroupOffsetsRequest request;
+        for (const protocol::Text& id : batch.ids) request.groups.push_back({.group_id = id, .topics = std::nullopt});
+        CLI_CO_TRY(answer, co_await session_.call(request, {.node = batch.coordinator}));
+        for (const auto& entry : answer->groups) {
+            GroupSummary* summary = summary_of(entry);
+            if (summary == nullptr) continue;
+            for (const auto& topic : entry.topics) {
+                std::optional<double>& lag = summary->lags[topic.topic_name.str()];
+                for (const auto& each : topic.partitions)
+                    if (each.lag >= 0) add_lag(lag, each.lag);
+            }
+        }
+        co_return cli::Outcome<>();
+    }
+
+    cli::Session& session_;
+    GroupSummaries& groups_;
+    std::vector<Committed> committed_;
+};
+
+}  // namespace
+
+runtime::Task<cli::Outcome<GroupSummaries>> survey_groups(cli::Session& session) {
+    cli::GroupClient client(session, {});
+    CLI_CO_TRY(listed, co_await client.list({}, {}));
+    GroupSummaries groups;
+    for (const cli::ListedGroup& group : listed) groups[group.id].listed = group;
+    GroupSurvey survey(session, groups);
+    CLI_CO_CHECK(co_await survey.run());
+    co_return groups;
+}
+
+}  // namespace moldau::console

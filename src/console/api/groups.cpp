@@ -1,0 +1,183 @@
+// Lists, describes, resets and deletes groups of every kind.
+
+#include <moldau/client/admin/group_progress.h>
+#include <moldau/client/admin/log_offsets.h>
+
+#include "api/group_survey.h"
+#include "api/log_figures.h"
+#include "api/routes.h"
+#include "responses.h"
+
+namespace moldau::console {
+namespace {
+
+void write_texts(Json& json, std::string_view name, const std::vector<std::string>& texts) {
+    json.key(name).begin_array();
+    for (const std::string& text : texts) json.value(text);
+    json.end_array();
+}
+
+void write_member(Json& json, const cli::MemberInfo& member) {
+    json.begin_object().field("id", member.id).field("instance", member.instance_id);
+    json.field("client", member.client_id).field("host", member.host);
+    json.field("partition_count", member.partitions.size()).field("assignment", cli::to_text(member.partitions));
+    if (member.consumer && member.consumer->target != member.partitions)
+        json.field("target", cli::to_text(member.consumer->target));
+    if (member.streams) {
+        write_texts(json, "active_tasks", member.streams->active_tasks);
+        write_texts(json, "standby_tasks", member.streams->standby_tasks);
+    }
+    json.end_object();
+}
+
+cli::ResetTarget reset_target_of(Input& input) {
+    using Kind = cli::ResetTarget::Kind;
+    constexpr Kind kinds[] = {Kind::earliest, Kind::latest, Kind::offset, Kind::time, Kind::shift};
+    const Kind kind = kinds[input.choice("to", {"earliest", "latest", "offset", "time", "shift"})];
+    if (kind == Kind::earliest || kind == Kind::latest) return {kind};
+    return {kind, input.integer("value", kind == Kind::shift ? -Input::max_int64 : 0, Input::max_int64)};
+}
+
+/// Returns the partitions of `topic`, or else those of `offsets` that still exist.
+runtime::Task<cli::Outcome<cli::TopicPartitionSet>> find_reset_partitions(cli::Session& session,
+                                                                          std::optional<std::string> topic,
+                                                                          const cli::PartitionOffsets& offsets) {
+    if (topic) co_return co_await fetch_partitions(session, topic);
+    cli::TopicPartitionSet partitions;
+    for (const auto& [partition, offset] : offsets) partitions.insert(partition);
+    CLI_CO_CHECK(co_await cli::refresh_topics_of(session, partitions));
+    std::erase_if(partitions, [&session](const auto& partition) { return !cli::is_there(session, partition); });
+    co_return partitions;
+}
+
+cli::Outcome<http::Response> response_of(const cli::PartitionErrors& errors) {
+    const auto is_failed = [](const auto& each) { return each.second != protocol::ErrorCode::none; };
+    const auto first = std::ranges::find_if(errors, is_failed);
+    if (first == errors.end()) return done_response();
+    const std::string subject =
+        fmt::format("{} of {} partitions are unchanged, among them {}", std::ranges::count_if(errors, is_failed),
+                    errors.size(), to_text(first->first));
+    return std::unexpected(cli::failure_of(first->second, subject));
+}
+
+}  // namespace
+
+Reply get_groups(Call& call) {
+    CLI_CO_TRY(groups, co_await survey_groups(call.session));
+    Json json;
+    json.begin_array();
+    for (const auto& [id, group] : groups) {
+        json.begin_object().field("name", id).field("type", group.listed.type).field("state", group.listed.state);
+        json.field("protocol_type", group.listed.protocol_type).field("members", group.members);
+        json.key("topics").begin_array();
+        for (const auto& [topic, lag] : group.lags)
+            json.begin_object().field("name", topic).key("lag").json(lag ? fmt::to_string(*lag) : "null").end_object();
+        json.end_array().end_object();
+    }
+    co_return json_response(json.end_array());
+}
+
+Reply get_group(Call& call) {
+    const std::string name = call.input.text("name");
+    CLI_CO_CHECK(call.input.check());
+    cli::GroupClient groups(call.session, {});
+    CLI_CO_TRY(group, co_await groups.describe(name));
+    if (group.type == "streams") CLI_CO_CHECK(co_await cli::drop_absent_partitions(call.session, group));
+    CLI_CO_TRY(rows, co_await cli::fetch_lag_rows(call.session, groups, group));
+    Json json;
+    json.begin_object().field("name", group.id).field("type", group.type).field("state", group.state);
+    json.field("protocol_type", group.protocol_type).field("assignor", group.protocol).field("epoch", group.epoch);
+    json.field("coordinator", group.coordinator.value())
+        .field("time", call.session.shard().clock().wall_time().value());
+    json.key("members").begin_array();
+    for (const cli::MemberInfo& member : group.members) write_member(json, member);
+    json.end_array().key("partitions").begin_array();
+    // A partition of a share group has a row for each of its members.
+    for (auto row = rows.begin(); row != rows.end();) {
+        write_partition(json.begin_object(), row->partition).field("lag", row->lag());
+        json.field("committed", offset_text(row->committed)).field("end", offset_text(row->log_end));
+        json.key("clients").begin_array();
+        for (const auto first = row; row != rows.end() && row->partition == first->partition; ++row)
+            if (row->member != nullptr) json.value(row->member->client_id);
+        json.end_array().end_object();
+    }
+    co_return json_response(json.end_array().end_object());
+}
+
+Reply plan_group_reset(Call& call) {
+    const std::string name = call.input.text("name");
+    const std::optional<std::string> topic = call.input.optional_text("topic");
+    const std::vector<std::int32_t> indexes = call.input.indexes("partitions");
+    const cli::ResetTarget target = reset_target_of(call.input);
+    CLI_CO_CHECK(call.input.check());
+    cli::GroupClient groups(call.session, {});
+    CLI_CO_TRY(group, co_await groups.describe(name));
+    CLI_CO_TRY(offsets, co_await cli::fetch_group_offsets(groups, name, group.type == "share"));
+    CLI_CO_TRY(partitions, co_await find_reset_partitions(call.session, topic, offsets));
+    if (topic && !indexes.empty()) {
+        const std::size_t count = std::exchange(partitions, {}).size();
+        for (const std::int32_t index : indexes) {
+            if (!cli::is_there(call.session, {*topic, index})) co_return cli::no_such_partition(*topic, index, count);
+            partitions.insert({*topic, index});
+        }
+    }
+    const auto time =
+        target.kind == cli::ResetTarget::Kind::time ? std::optional(Timestamp(target.value)) : std::nullopt;
+    CLI_CO_TRY(inputs, co_await cli::fetch_reset_inputs(call.session, partitions, offsets, time, groups.outage()));
+    if (target.kind == cli::ResetTarget::Kind::shift)
+        std::erase_if(inputs, [](const cli::ResetInput& input) { return !input.committed; });
+    CLI_CO_TRY(steps, cli::plan_reset(target, inputs));
+    Json json;
+    json.begin_object().field("members", group.members.size()).key("steps").begin_array();
+    for (std::size_t i = 0; i < steps.size(); ++i) {
+        write_partition(json.begin_object(), steps[i].partition).field("committed", offset_text(steps[i].committed));
+        json.field("offset", offset_text(steps[i].offset)).field("lag", inputs[i].log_end - steps[i].offset);
+        json.field("notice", steps[i].notice).end_object();
+    }
+    co_return json_response(json.end_array().end_object());
+}
+
+/// Takes the steps of a plan, so that the result is the one that the user has seen.
+Reply reset_group(Call& call) {
+    const std::string name = call.input.text("name");
+    cli::PartitionOffsets offsets;
+    for (Input& step : call.input.objects("steps"))
+        offsets[{step.text("topic"), step.index("partition")}] = Offset(step.integer("offset", 0, Input::max_int64));
+    CLI_CO_CHECK(call.input.check());
+    cli::GroupClient groups(call.session, {});
+    CLI_CO_TRY(group, co_await groups.describe(name));
+    if (!group.members.empty())
+        co_return cli::failed(cli::ExitCode::failed, fmt::format("group '{}' has members; stop them first", name));
+    CLI_CO_TRY(errors, co_await cli::set_group_offsets(groups, name, group.type == "share", std::move(offsets)));
+    co_return response_of(errors);
+}
+
+Reply delete_group(Call& call) {
+    const std::string name = call.input.text("name");
+    CLI_CO_CHECK(call.input.check());
+    cli::GroupClient groups(call.session, {});
+    CLI_CO_CHECK(co_await groups.remove(name));
+    co_return done_response();
+}
+
+Reply delete_group_offsets(Call& call) {
+    const std::string name = call.input.text("name");
+    const std::string topic = call.input.text("topic");
+    CLI_CO_CHECK(call.input.check());
+    cli::GroupClient groups(call.session, {});
+    CLI_CO_TRY(group, co_await groups.describe(name));
+    const bool is_share_group = group.type == "share";
+    CLI_CO_TRY(offsets, co_await cli::fetch_group_offsets(groups, name, is_share_group));
+    cli::TopicPartitionSet partitions;
+    for (const auto& [partition, offset] : offsets)
+        if (partition.topic == topic) partitions.insert(partition);
+    if (partitions.empty())
+        co_return cli::failed(cli::ExitCode::not_found,
+                              fmt::format("group '{}' has no offsets of topic '{}'", name, topic));
+    auto deletion =
+        is_share_group ? groups.delete_share_offsets(name, partitions) : groups.delete_offsets(name, partitions);
+    CLI_CO_TRY(errors, co_await std::move(deletion));
+    co_return response_of(errors);
+}
+
+}  // namespace moldau::console

@@ -1,0 +1,38 @@
+#pragma once
+// Offsets and sizes for lists and charts. A page shows the rest if these are missing, so failures only leave gaps.
+// On the console's shard.
+
+#include <map>
+#include <optional>
+
+#include <moldau/client/session.h>
+#include <moldau/client/topic_partition.h>
+
+namespace moldau::console {
+
+/// Returns whether the cluster or its schema registry keeps the topic for itself. Requires: `cluster` has it.
+inline bool is_internal(const cli::ClusterInfo& cluster, const std::string& topic) {
+    return cluster.topics.at(topic).internal || topic == "_schemas";
+}
+
+/// Fetches the metadata of one topic, or of all. Returns the partitions.
+runtime::Task<cli::Outcome<cli::TopicPartitionSet>> fetch_partitions(cli::Session& session,
+                                                                     std::optional<std::string> topic);
+
+/// Leaves out the partitions that have no leader, or that the session does not know.
+runtime::Task<cli::PartitionOffsets> read_offsets(cli::Session& session, cli::TopicPartitionSet partitions,
+                                                  Timestamp time);
+
+using PartitionSizes = std::map<cli::TopicPartition, std::int64_t>;
+
+/// Returns the sizes at the leaders; `nullopt` if the user may not describe the cluster.
+runtime::Task<std::optional<PartitionSizes>> read_sizes(cli::Session& session,
+                                                        const cli::TopicPartitionSet& partitions);
+
+template <class Map>
+std::optional<typename Map::mapped_type> value_at(const Map& map, const typename Map::key_type& key) {
+    const auto found = map.find(key);
+    return found == map.end() ? std::nullopt : std::optional(found->second);
+}
+
+}  // namespace moldau::console

@@ -1,0 +1,129 @@
+// Writes one record: a new one, or the copy of another.
+
+#include <moldau/client/partitioner.h>
+#include <moldau/protocol/batch_builder.h>
+#include <moldau/protocol/messages/produce.h>
+
+#include "api/routes.h"
+#include "api/single_record.h"
+#include "records/fetch.h"
+#include "responses.h"
+
+namespace moldau::console {
+namespace {
+
+using OptionalBytes = std::optional<std::string>;
+
+struct NewRecord {
+    OptionalBytes key;
+    OptionalBytes value;
+    std::vector<std::pair<std::string, OptionalBytes>> headers;
+};
+
+struct Destination {
+    std::string topic;
+    std::optional<std::int32_t> partition;  ///< `nullopt`: by the key, as Java's producer chooses
+};
+
+Destination destination_of(Input input) {
+    return {input.text("topic"), input.optional_integer("partition", 0, Input::max_int32)};
+}
+
+std::optional<ByteView> view_of(const OptionalBytes& bytes) {
+    return bytes ? std::optional(bytes_of(*bytes)) : std::nullopt;
+}
+
+OptionalBytes copy_of(std::optional<ByteView> bytes) {
+    return bytes ? OptionalBytes(text_of(*bytes)) : std::nullopt;
+}
+
+/// Reads `{format, text, subject, message}`. Without a text, the result is null.
+runtime::Task<cli::Outcome<OptionalBytes>> encode_field(Call& call, Input field, std::string name) {
+    enum Format : std::uint8_t { as_text, as_hex, by_schema };
+    const auto format = static_cast<Format>(field.choice("format", {"text", "hex", "schema"}));
+    const OptionalBytes text = field.optional_text("text", std::string::npos);
+    const std::string subject = format == by_schema ? field.text("subject") : "";
+    const std::string message = field.optional_text("message").value_or("");
+    CLI_CO_CHECK(field.check());
+    if (!text || format == as_text) co_return text;
+    if (format == as_hex) {
+        if (OptionalBytes bytes = parse_hex(*text)) co_return bytes;
+        co_return cli::failed(cli::ExitCode::usage, fmt::format("the {} must be pairs of hex digits", name));
+    }
+    Schemas schemas(call.registry);
+    const auto latest = co_await schemas.load_latest(subject);
+    Result<std::string> encoded =
+        latest ? latest->schema->encode(latest->id, *text, message) : std::unexpected(latest.error());
+    if (!encoded) co_return cli::failed(cli::ExitCode::usage, fmt::format("the {}: {}", name, encoded.error().message));
+    co_return std::move(*encoded);
+}
+
+Bytes batch_of(const NewRecord& record, Timestamp now) {
+    std::vector<protocol::HeaderView> headers;
+    for (const auto& [name, value] : record.headers) headers.push_back({name, view_of(value)});
+    protocol::BatchBuilder builder({});
+    builder.append({now, view_of(record.key), view_of(record.value), headers});
+    return builder.finish();
+}
+
+/// Does not try again, because the user can see whether the record has arrived, and a second try may duplicate it.
+Reply send_record(cli::Session& session, Destination destination, const NewRecord& record) {
+    CLI_CO_TRY(indexes, co_await find_partitions(session, destination.topic, destination.partition));
+    cli::TopicPartition partition{destination.topic, indexes[session.shard().random().below(indexes.size())]};
+    if (record.key && !destination.partition)
+        partition.partition = cli::partition_of_key(bytes_of(*record.key), static_cast<std::int32_t>(indexes.size()));
+    const NodeId leader = session.leader_of(partition.topic, partition.partition);
+    if (leader == no_node) co_return cli::failed(cli::ExitCode::cannot_connect, to_text(partition) + " has no leader");
+
+    const Bytes batch = batch_of(record, session.shard().clock().wall_time());
+    protocol::ProduceRequest request;
+    request.acks = -1;
+    request.timeout_ms = 8000;
+    auto& topic = request.topic_data.emplace_back();
+    topic.name = partition.topic;
+    auto& data = topic.partition_data.emplace_back();
+    data.index = PartitionIndex(partition.partition);
+    data.records = protocol::Records::borrow(batch);
+    const cli::CallOptions with_names{.node = leader, .max_version = 12};
+    CLI_CO_TRY(answer, co_await session.call(request, with_names));
+    if (answer->responses.empty() || answer->responses.front().partition_responses.empty())
+        co_return cli::failed(cli::ExitCode::failed, "the broker's response names no partition");
+    const auto& result = answer->responses.front().partition_responses.front();
+    if (result.error_code != protocol::ErrorCode::none)
+        co_return std::unexpected(cli::failure_of(result.error_code, to_text(partition), result.error_message));
+    Json json;
+    write_partition(json.begin_object(), partition).field("offset", offset_text(result.base_offset));
+    co_return json_response(json.end_object());
+}
+
+}  // namespace
+
+Reply produce_record(Call& call) {
+    const Destination destination = destination_of(call.input);
+    NewRecord record;
+    for (Input& header : call.input.objects("headers"))
+        record.headers.emplace_back(header.text("name"), header.optional_text("value", std::string::npos));
+    CLI_CO_TRY(key, co_await encode_field(call, call.input.object("key"), "key"));
+    CLI_CO_TRY(value, co_await encode_field(call, call.input.object("value"), "value"));
+    record.key = std::move(key);
+    record.value = std::move(value);
+    co_return co_await send_record(call.session, destination, record);
+}
+
+/// Copies the bytes of key, value and headers. The copy has the present time.
+Reply copy_record(Call& call) {
+    const Destination destination = destination_of(call.input.object("to"));
+    Viewer viewer(undecoded(), call.registry);
+    NewRecord record;
+    const auto take = [&record](const ViewedRecord& found) {
+        record.key = copy_of(found.raw.key);
+        record.value = copy_of(found.raw.value);
+        protocol::HeaderIterator headers = found.raw.headers();
+        for (protocol::HeaderView header; headers.next(header);)
+            record.headers.emplace_back(header.key, copy_of(header.value));
+    };
+    CLI_CO_CHECK(co_await visit_record(call, viewer, take));
+    co_return co_await send_record(call.session, destination, record);
+}
+
+}  // namespace moldau::console

@@ -1,0 +1,26 @@
+#include "api/single_record.h"
+
+#include "records/fetch.h"
+
+namespace moldau::console {
+
+runtime::Task<cli::Outcome<>> visit_record(Call& call, Viewer& viewer, std::function<void(const ViewedRecord&)> visit) {
+    const FetchOrder order{{call.input.text("topic"), call.input.index("partition")},
+                           Offset(call.input.integer("offset", 0, Input::max_int64 - 1))};
+    CLI_CO_CHECK(call.input.check());
+    CLI_CO_CHECK(co_await find_partitions(call.session, order.partition.topic, order.partition.partition));
+    CLI_CO_TRY(fetched, co_await fetch_once(call.session, order));
+    bool is_found = false;
+    const auto take = [&](const ViewedRecord& record) {
+        visit(record);
+        is_found = true;
+        return false;
+    };
+    for (const cli::FetchedPartition& partition : fetched.partitions)
+        CLI_CO_CHECK(co_await viewer.read(partition, order.from + 1, take));
+    if (is_found) co_return cli::Outcome<>();
+    co_return cli::failed(cli::ExitCode::not_found,
+                          fmt::format("{} has no record at offset {}", to_text(order.partition), order.from));
+}
+
+}  // namespace moldau::console

@@ -1,0 +1,175 @@
+// Lists, describes, creates and deletes topics.
+
+#include <moldau/client/admin/delete_records.h>
+#include <moldau/client/admin/replication.h>
+#include <moldau/client/admin/topics.h>
+#include <moldau/client/offsets.h>
+#include <moldau/protocol/messages/create_topics.h>
+#include <moldau/protocol/messages/delete_topics.h>
+
+#include "api/log_figures.h"
+#include "api/routes.h"
+#include "responses.h"
+
+namespace moldau::console {
+namespace {
+
+constexpr std::int32_t topic_request_timeout_ms = 8000;
+
+struct LogFigures {
+    cli::PartitionOffsets starts;
+    cli::PartitionOffsets ends;
+    std::optional<PartitionSizes> sizes;
+
+    std::optional<std::int64_t> records_of(const cli::TopicPartition& partition) const {
+        const auto start = value_at(starts, partition);
+        const auto end = value_at(ends, partition);
+        return start && end ? std::optional(std::max<std::int64_t>(*end - *start, 0)) : std::nullopt;
+    }
+    std::optional<std::int64_t> bytes_of(const cli::TopicPartition& partition) const {
+        return sizes ? value_at(*sizes, partition) : std::nullopt;
+    }
+};
+
+runtime::Task<cli::Outcome<LogFigures>> read_logs(Call& call, std::optional<std::string> topic) {
+    const bool wants_bytes = call.input.flag("with_bytes");
+    CLI_CO_CHECK(call.input.check());
+    CLI_CO_TRY(partitions, co_await fetch_partitions(call.session, topic));
+    LogFigures logs;
+    logs.starts = co_await read_offsets(call.session, partitions, cli::earliest_offset);
+    if (!logs.starts.empty()) logs.ends = co_await read_offsets(call.session, partitions, cli::latest_offset);
+    if (wants_bytes) logs.sizes = co_await read_sizes(call.session, partitions);
+    co_return logs;
+}
+
+void add_to(std::optional<double>& sum, std::optional<std::int64_t> amount) {
+    if (amount) sum = sum.value_or(0) + static_cast<double>(*amount);
+}
+
+void write_topic_summary(Json& json, const cli::ClusterInfo& cluster, const std::string& name, const LogFigures& logs) {
+    const cli::TopicInfo& topic = cluster.topics.at(name);
+    std::size_t replicas = 0;
+    std::size_t offline = 0;
+    std::size_t under_replicated = 0;
+    std::optional<double> records;
+    std::optional<double> bytes;
+    for (const auto& [index, info] : topic.partitions) {
+        const cli::TopicPartition partition{name, index};
+        const cli::ReplicationState state = cli::replication_state(cluster, {}, partition, info);
+        replicas = replicas == 0 ? info.replicas.size() : std::min(replicas, info.replicas.size());
+        offline += state.is_unavailable ? 1 : 0;
+        under_replicated += state.is_under_replicated && !state.is_unavailable ? 1 : 0;
+        add_to(records, logs.records_of(partition));
+        add_to(bytes, logs.bytes_of(partition));
+    }
+    json.field("name", name)
+        .field("is_internal", is_internal(cluster, name))
+        .field("partition_count", topic.partitions.size());
+    json.field("replicas", replicas).field("offline", offline).field("under_replicated", under_replicated);
+    json.key("records").json(records ? fmt::to_string(*records) : "null");
+    json.key("bytes").json(bytes ? fmt::to_string(*bytes) : "null");
+}
+
+/// Returns the partitions of a topic whose loss does not break the cluster.
+runtime::Task<cli::Outcome<cli::TopicPartitionSet>> fetch_user_topic(Call& call, std::string name) {
+    CLI_CO_CHECK(call.input.check());
+    CLI_CO_TRY(partitions, co_await fetch_partitions(call.session, name));
+    if (is_internal(call.session.cluster(), name))
+        co_return cli::failed(cli::ExitCode::failed,
+                              fmt::format("topic '{}' is internal; only the command line deletes its records", name));
+    co_return partitions;
+}
+
+}  // namespace
+
+Reply get_topics(Call& call) {
+    CLI_CO_TRY(logs, co_await read_logs(call, std::nullopt));
+    Json json;
+    json.begin_object().field("has_bytes", logs.sizes.has_value()).key("topics").begin_array();
+    for (const auto& [name, topic] : call.session.cluster().topics) {
+        write_topic_summary(json.begin_object(), call.session.cluster(), name, logs);
+        json.end_object();
+    }
+    co_return json_response(json.end_array().end_object());
+}
+
+Reply get_topic(Call& call) {
+    const std::string name = call.input.text("name");
+    CLI_CO_TRY(logs, co_await read_logs(call, name));
+    const cli::ClusterInfo& cluster = call.session.cluster();
+    Json json;
+    write_topic_summary(json.begin_object(), cluster, name, logs);
+    json.field("id", cluster.topics.at(name).id.to_string()).field("has_bytes", logs.sizes.has_value());
+    json.key("partitions").begin_array();
+    for (const auto& [index, info] : cluster.topics.at(name).partitions) {
+        const cli::TopicPartition partition{name, index};
+        json.begin_object().field("partition", index).field("leader", info.leader.value());
+        write_nodes(write_nodes(json, "replicas", info.replicas), "in_sync", info.isr)
+            .field("state", cli::replication_state(cluster, {}, partition, info).name())
+            .field("start", offset_text(value_at(logs.starts, partition)))
+            .field("end", offset_text(value_at(logs.ends, partition)))
+            .field("records", logs.records_of(partition))
+            .field("bytes", logs.bytes_of(partition))
+            .end_object();
+    }
+    co_return json_response(json.end_array().end_object());
+}
+
+Reply create_topic(Call& call) {
+    const std::string name = call.input.text("name");
+    protocol::CreateTopicsRequest request;
+    request.timeout_ms = topic_request_timeout_ms;
+    auto& topic = request.topics.emplace_back();
+    topic.name = name;
+    topic.num_partitions =
+        static_cast<std::int32_t>(call.input.optional_integer("partitions", 1, Input::max_int32).value_or(-1));
+    topic.replication_factor =
+        static_cast<std::int16_t>(call.input.optional_integer("replicas", 1, 32767).value_or(-1));
+    for (Input& setting : call.input.objects("configs")) {
+        auto& config = topic.configs.emplace_back();
+        config.name = setting.text("key");
+        config.value = protocol::Text(setting.optional_text("value").value_or(""));
+    }
+    CLI_CO_CHECK(call.input.check());
+    CLI_CO_TRY(answer, co_await call.session.call(request));
+    for (const auto& result : answer->topics)
+        if (result.error_code != protocol::ErrorCode::none)
+            co_return std::unexpected(
+                cli::failure_of(result.error_code, fmt::format("topic '{}'", name), result.error_message));
+    co_await cli::wait_until_known(call.session, std::vector{name});
+    co_return done_response();
+}
+
+Reply grow_topic(Call& call) {
+    const std::string name = call.input.text("name");
+    const std::int32_t count = call.input.index("partitions");
+    CLI_CO_CHECK(call.input.check());
+    CLI_CO_CHECK(co_await cli::add_partitions(call.session, name, count, false));
+    co_return done_response();
+}
+
+Reply empty_topic(Call& call) {
+    CLI_CO_TRY(partitions, co_await fetch_user_topic(call, call.input.text("name")));
+    cli::Outage outage(call.session.shard());
+    CLI_CO_TRY(ends, co_await cli::list_offsets(call.session, partitions, cli::latest_offset, false, outage));
+    const auto failures = co_await cli::delete_records(call.session, std::move(ends), outage);
+    if (!failures.empty()) co_return std::unexpected(failures.begin()->second);
+    co_return done_response();
+}
+
+Reply delete_topic(Call& call) {
+    const std::string name = call.input.text("name");
+    CLI_CO_CHECK(co_await fetch_user_topic(call, name));
+    protocol::DeleteTopicsRequest request;
+    request.timeout_ms = topic_request_timeout_ms;
+    request.topics.emplace_back().name = protocol::Text(name);  // from version 6
+    request.topic_names.emplace_back(name);
+    CLI_CO_TRY(answer, co_await call.session.call(request));
+    for (const auto& result : answer->responses)
+        if (result.error_code != protocol::ErrorCode::none)
+            co_return std::unexpected(
+                cli::failure_of(result.error_code, fmt::format("topic '{}'", name), result.error_message));
+    co_return done_response();
+}
+
+}  // namespace moldau::console

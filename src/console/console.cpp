@@ -1,0 +1,135 @@
+#include <moldau/console/console.h>
+#include <moldau/http/server.h>
+#include <moldau/metrics/text_format.h>
+
+#include "api/routes.h"
+#include "assets.h"
+#include "logins.h"
+#include "responses.h"
+
+namespace moldau::console {
+namespace {
+
+using runtime::Task;
+
+constexpr std::size_t max_request_bytes = 4 << 20;
+
+http::ServerOptions server_options(const service::Host& host) {
+    return {.tls = host.tls,
+            .max_connections = host.max_connections,
+            .max_body_bytes = max_request_bytes,
+            .rejects_foreign_sites = true,
+            .headers = {{"Content-Security-Policy",
+                         "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; "
+                         "require-trusted-types-for 'script'"},
+                        {"X-Content-Type-Options", "nosniff"},
+                        {"Referrer-Policy", "same-origin"}},
+            .make_rejection = [](unsigned status, const std::string& text) { return error_response(status, text); }};
+}
+
+/// A page of another site cannot send JSON's content type without the server's consent.
+Input input_of(const http::Request& request) {
+    if (request.method != http::Method::post) return Input::of_query(request.query);
+    const bool is_json = request.header("content-type").value_or("").starts_with("application/json");
+    return is_json ? Input::of_json(request.body) : Input::of_mistake("the content type must be application/json");
+}
+
+class Console final : public service::Service {
+ public:
+    Console(const service::Host& host, Options options)
+        : host_(host),
+          options_(options),
+          logins_(host_),
+          feeds_{runtime::Gate(host.shard)},
+          server_(host.transport, host.shard, server_options(host)) {
+        using http::Method;
+        using Request = const http::Request&;
+        server_.serve(Method::get, "/api/session", [this](Request request) { return ready(session_of(request)); });
+        server_.serve(Method::post, "/api/login",
+                      [this](Request request) { return logins_.log_in(request, input_of(request)); });
+        server_.serve(Method::post, "/api/logout", [this](Request request) { return ready(logins_.log_out(request)); });
+        for (const Route& route : api_routes())
+            server_.serve(route.kind == Route::Kind::get ? Method::get : Method::post, route.path,
+                          [this, &route](Request request) { return serve(route, request); });
+        server_.serve_others([](Request request) { return ready(serve_asset(request)); });
+    }
+
+    Result<runtime::Endpoint> listen(const runtime::Endpoint& endpoint) override { return server_.listen(endpoint); }
+
+    Task<void> stop() override {
+        logins_.stop();
+        co_await server_.stop();
+        co_await feeds_.gate.close();
+    }
+
+    void write_metrics(std::string& out) const override {
+        const auto write = [&out](std::string_view name, metrics::Type type, std::uint64_t value, const char* help) {
+            metrics::write_header(out, name, type, help);
+            metrics::write_sample(out, name, "", value);
+        };
+        using enum metrics::Type;
+        write("moldau_console_logins", gauge, logins_.size(), "Users who are logged in at the console.");
+        write("moldau_console_requests_total", counter, requests_, "Requests to the console's API.");
+        write("moldau_console_readers", gauge, feeds_.count, "Searches and tails that are running.");
+        write("moldau_console_read_bytes_total", counter, feeds_.read_bytes,
+              "Bytes that searches and tails have read.");
+    }
+
+ private:
+    static Task<http::Response> ready(http::Response response) { co_return response; }
+
+    http::Response session_of(const http::Request& request) {
+        const std::shared_ptr<Login> login = logins_.find(request);
+        Json json;
+        json.begin_object()
+            .field("principal", login ? std::optional(login->principal) : std::nullopt)
+            .field("needs_login", logins_.are_required())
+            .field("accepts_passwords", logins_.accept_passwords())
+            .field("accepts_tokens", logins_.accept_tokens())
+            .field("is_read_only", options_.is_read_only)
+            .field("has_registry", options_.registry != nullptr);
+        return json_response(json.end_object());
+    }
+
+    Task<http::Response> serve(const Route& route, const http::Request& request) {
+        ++requests_;
+        const std::shared_ptr<Login> login = logins_.find(request);
+        if (!login) co_return error_response(401, "log in first");
+        if (route.kind == Route::Kind::change && options_.is_read_only)
+            co_return error_response(403, "this console is read-only, by moldau.console.read.only");
+        const Input input = input_of(request);
+        if (const cli::Outcome<> checked = input.check(); !checked) co_return error_response(checked.error());
+
+        // An idle session may have lost its connections. A read is repeated then, which would not be safe for a change.
+        Login::Lease lease = route.kind == Route::Kind::change ? login->new_session() : login->reuse_session();
+        const RegistryAccess registry{host_.shard, options_.registry, {login->principal, request.caller.address.host}};
+        while (true) {
+            Call call{input, *lease.session, login, registry, feeds_};
+            cli::Outcome<http::Response> response = co_await route.handler(call);
+            if (response) {
+                login->give_back(std::move(lease));
+                co_return std::move(*response);
+            }
+            const cli::Failure& failure = response.error();
+            if (login->is_ended()) co_return error_response(401, "the login has ended");
+            if (!lease.is_reused || !failure.retriable || failure.code != cli::ExitCode::failed)
+                co_return error_response(failure);
+            lease = login->new_session();
+        }
+    }
+
+    const service::Host host_;
+    const Options options_;
+    Logins logins_;
+    Feeds feeds_;
+    std::uint64_t requests_ = 0;
+    http::Server server_;
+};
+
+}  // namespace
+
+std::unique_ptr<service::Service> make_console(const service::Host& host, Options options) {
+    return std::make_unique<Console>(host, options);
+}
+
+}  // namespace moldau::console

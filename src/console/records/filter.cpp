@@ -1,0 +1,250 @@
+#include "records/filter.h"
+
+#include <algorithm>
+#include <array>
+#include <compare>
+#include <vector>
+
+#include <boost/json/monotonic_resource.hpp>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include <moldau/base/number.h>
+
+namespace moldau::console {
+namespace {
+
+namespace json = boost::json;
+
+Result<std::unique_ptr<RE2>> compile(std::string_view pattern, bool is_literal) {
+    RE2::Options options;
+    options.set_log_errors(false);
+    options.set_literal(is_literal);
+    options.set_case_sensitive(!is_literal);
+    options.set_never_capture(true);
+    options.set_max_mem(2 << 20);
+    auto expression = std::make_unique<RE2>(re2::StringPiece(pattern.data(), pattern.size()), options);
+    if (!expression->ok()) return fail(Errc::invalid, "the regular expression is wrong: " + expression->error());
+    return expression;
+}
+
+bool occurs(const RE2& expression, std::string_view text) {
+    return expression.Match(re2::StringPiece(text.data(), text.size()), 0, text.size(), RE2::UNANCHORED, nullptr, 0);
+}
+
+class PatternFilter final : public Filter {
+ public:
+    explicit PatternFilter(std::unique_ptr<RE2> expression) : expression_(std::move(expression)) {}
+
+    bool matches(const RecordText& record) const override {
+        if ((record.value && occurs(*expression_, *record.value)) || (record.key && occurs(*expression_, *record.key)))
+            return true;
+        protocol::HeaderIterator headers = record.headers;
+        for (protocol::HeaderView header; headers.next(header);)
+            if (occurs(*expression_, header.key) || (header.value && occurs(*expression_, text_of(*header.value))))
+                return true;
+        return false;
+    }
+
+ private:
+    std::unique_ptr<RE2> expression_;
+};
+
+/// On x86-64 and arm64 it holds every 64-bit integer exactly.
+using Number = long double;
+
+std::optional<Number> number_of(const json::value& value) {
+    if (value.is_int64()) return static_cast<Number>(value.get_int64());
+    if (value.is_uint64()) return static_cast<Number>(value.get_uint64());
+    return value.is_double() ? std::optional<Number>(value.get_double()) : std::nullopt;
+}
+
+/// Uses the parser of the records, so that both sides of a comparison are rounded alike.
+std::optional<Number> number_in(std::string_view text) {
+    if (text.empty() || (text.front() != '-' && (text.front() < '0' || text.front() > '9'))) return std::nullopt;
+    json::error_code error;
+    const json::value value = json::parse(text, error);
+    return error ? std::nullopt : number_of(value);
+}
+
+enum class Operator : std::uint8_t { unequal, at_most, at_least, equal, less, greater, like };
+/// In the order of Operator. Longer ones come first, because they begin like others.
+constexpr std::array<std::string_view, 7> operator_signs{"!=", "<=", ">=", "=", "<", ">", "~"};
+
+struct Condition {
+    enum class Part : std::uint8_t { key, value, header };
+    Part part = Part::value;
+    std::vector<std::string> path;  ///< names of members and indexes of elements; or the header's name
+    Operator sign = Operator::equal;
+    std::string text;
+    std::optional<Number> number;  ///< of a text without quotes
+    std::unique_ptr<RE2> expression;
+
+    bool accepts(std::partial_ordering order) const {
+        switch (sign) {
+            case Operator::unequal:
+                return order != 0;
+            case Operator::at_most:
+                return order <= 0;
+            case Operator::at_least:
+                return order >= 0;
+            case Operator::less:
+                return order < 0;
+            case Operator::greater:
+                return order > 0;
+            default:
+                return order == 0;
+        }
+    }
+
+    bool holds_for_text(std::string_view actual) const {
+        if (expression) return occurs(*expression, actual);
+        if (!number) return accepts(actual <=> std::string_view(text));
+        const std::optional<Number> other = number_in(actual);
+        return accepts(other ? *other <=> *number : std::partial_ordering::unordered);
+    }
+
+    bool holds_for_json(const json::value* actual) const {
+        for (const std::string& step : path) {
+            if (const json::array* array = actual->if_array()) {
+                actual = array->if_contains(parse_number<std::size_t>(step).value_or(array->size()));
+            } else {
+                actual = actual->is_object() ? actual->get_object().if_contains(step) : nullptr;
+            }
+            if (actual == nullptr) return false;
+        }
+        if (actual->is_string()) return holds_for_text(actual->get_string());
+        if (actual->is_number() && number && !expression) return accepts(*number_of(*actual) <=> *number);
+        return holds_for_text(json::serialize(*actual));
+    }
+
+    bool holds_for_headers(protocol::HeaderIterator headers) const {
+        for (protocol::HeaderView header; headers.next(header);)
+            if (header.key == path.front() && holds_for_text(header.value ? text_of(*header.value) : "null"))
+                return true;
+        return false;
+    }
+};
+
+class FieldFilter final : public Filter {
+ public:
+    explicit FieldFilter(std::vector<Condition> conditions) : conditions_(std::move(conditions)) {}
+
+    bool matches(const RecordText& record) const override {
+        std::array<unsigned char, 8192> buffer;
+        json::monotonic_resource memory(buffer.data(), buffer.size());
+        std::array<std::optional<json::value>, 2> documents;  // of key and value; parsed at their first use
+        return std::ranges::all_of(conditions_, [&](const Condition& condition) {
+            if (condition.part == Condition::Part::header) return condition.holds_for_headers(record.headers);
+            const auto text = (condition.part == Condition::Part::key ? record.key : record.value).value_or("null");
+            if (condition.path.empty()) return condition.holds_for_text(text);
+            std::optional<json::value>& document = documents[static_cast<std::size_t>(condition.part)];
+            json::error_code ignored;  // the result is null then, which has no fields
+            if (!document) document.emplace(json::parse(text, ignored, &memory, {.max_depth = 256}));
+            return condition.holds_for_json(&*document);
+        });
+    }
+
+ private:
+    std::vector<Condition> conditions_;
+};
+
+class ConditionParser {
+ public:
+    explicit ConditionParser(std::string_view text) : rest_(text) {}
+
+    Result<std::vector<Condition>> parse_all() {
+        std::vector<Condition> conditions;
+        do {
+            MOLDAU_TRY(condition, parse_one());
+            conditions.push_back(std::move(condition));
+        } while (take("and ") || take("AND "));
+        if (!rest_.empty()) return expected("'and' or the end; put a text with spaces in quotes");
+        return conditions;
+    }
+
+ private:
+    Result<Condition> parse_one() {
+        Condition condition;
+        if (take("header.")) {
+            condition.part = Condition::Part::header;
+            MOLDAU_TRY(name, word(" !<>=~", "a header's name"));
+            condition.path.push_back(std::move(name));
+        } else if (take("key")) {
+            condition.part = Condition::Part::key;
+        } else if (!take("value")) {
+            return expected("key, value or header.NAME, as in: value.total > 10");
+        }
+        while (condition.part != Condition::Part::header && (rest_.starts_with('.') || rest_.starts_with('['))) {
+            const bool has_bracket = rest_.front() == '[';
+            rest_.remove_prefix(1);
+            MOLDAU_TRY(step, word(" !<>=~.[]", "a field's name or an index"));
+            condition.path.push_back(std::move(step));
+            if (has_bracket && !take("]")) return expected("]");
+        }
+        const auto* sign = std::ranges::find_if(operator_signs, [this](std::string_view each) { return take(each); });
+        if (sign == operator_signs.end()) return expected("one of = != < <= > >= ~");
+        condition.sign = static_cast<Operator>(sign - operator_signs.begin());
+        if (condition.sign == Operator::equal) take("=");
+        skip_spaces();
+        const bool is_quoted = rest_.starts_with('"');
+        MOLDAU_TRY(text, word(" ", "a number or a text"));
+        condition.text = std::move(text);
+        if (!is_quoted) condition.number = number_in(condition.text);
+        if (condition.sign == Operator::like) {
+            MOLDAU_TRY(expression, compile(condition.text, false));
+            condition.expression = std::move(expression);
+        }
+        return condition;
+    }
+
+    /// Reads up to one of `ends`, or a text in quotes, in which \" is a quote.
+    Result<std::string> word(std::string_view ends, std::string_view description) {
+        std::string text;
+        if (!rest_.starts_with('"')) {
+            text = rest_.substr(0, rest_.find_first_of(ends));
+            if (text.empty()) return expected(description);
+            rest_.remove_prefix(text.size());
+            return text;
+        }
+        for (rest_.remove_prefix(1); !rest_.starts_with('"'); rest_.remove_prefix(1)) {
+            if (rest_.empty()) return expected("a closing quote");
+            if (rest_.starts_with("\\\"")) rest_.remove_prefix(1);
+            text += rest_.front();
+        }
+        rest_.remove_prefix(1);
+        return text;
+    }
+
+    void skip_spaces() { rest_.remove_prefix(std::min(rest_.find_first_not_of(' '), rest_.size())); }
+
+    bool take(std::string_view token) {
+        skip_spaces();
+        if (!rest_.starts_with(token)) return false;
+        rest_.remove_prefix(token.size());
+        return true;
+    }
+
+    std::unexpected<Error> expected(std::string_view description) const {
+        const std::string place = rest_.empty() ? "at its end" : fmt::format("at '{}'", rest_);
+        return fail(Errc::invalid, fmt::format("the filter is wrong {}: expected {}", place, description));
+    }
+
+    std::string_view rest_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Filter>> parse_filter(FilterKind kind, std::string_view text) {
+    if (text.empty()) return nullptr;
+    if (kind == FilterKind::fields) {
+        MOLDAU_TRY(conditions, ConditionParser(text).parse_all());
+        return std::make_unique<FieldFilter>(std::move(conditions));
+    }
+    MOLDAU_TRY(expression, compile(text, kind == FilterKind::text));
+    return std::make_unique<PatternFilter>(std::move(expression));
+}
+
+}  // namespace moldau::console

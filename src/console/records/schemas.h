@@ -1,0 +1,36 @@
+#pragma once
+// The schemas that one request has looked up in the registry, with its user's rights. On the console's shard.
+
+#include <map>
+#include <string>
+
+#include <moldau/schema/schema.h>
+
+#include "call.h"
+
+namespace moldau::console {
+
+class Schemas {
+ public:
+    explicit Schemas(RegistryAccess registry) : registry_(std::move(registry)) {}
+
+    /// Returns the schema or the reason why there is none; null if load() has to be called first.
+    const Result<schema::SchemaPtr>* find(const schema::SchemaId& id) const;
+    runtime::Task<void> load(schema::SchemaId id);
+
+    struct Registered {
+        std::int32_t id = 0;
+        schema::SchemaPtr schema;
+    };
+    runtime::Task<Result<Registered>> load_latest(std::string subject);
+
+ private:
+    /// Fetches and parses a schema and those that it references.
+    runtime::Task<Result<Registered>> fetch(std::string target, std::size_t depth);
+
+    RegistryAccess registry_;
+    std::map<schema::SchemaId, Result<schema::SchemaPtr>> by_id_;
+    std::map<std::string, schema::SchemaPtr> referenced_;  // by the path in the registry
+};
+
+}  // namespace moldau::console

@@ -1,0 +1,76 @@
+#include "responses.h"
+
+namespace moldau::console {
+namespace {
+
+bool is_cli_advice(std::string_view clause) {
+    return clause.starts_with("--") || clause.contains(" --") || clause.contains("'moldau ");
+}
+
+}  // namespace
+
+http::Response json_response(Json& json) {
+    return {.body = json.take(), .content_type = "application/json", .headers = {{"Cache-Control", "no-store"}}};
+}
+
+http::Response done_response() {
+    Json json;
+    return json_response(json.begin_object().end_object());
+}
+
+http::Response error_response(unsigned status, std::string_view message) {
+    Json json;
+    http::Response response = json_response(json.begin_object().field("message", message).end_object());
+    response.status = status;
+    return response;
+}
+
+http::Response error_response(const cli::Failure& failure) {
+    return error_response(status_of(failure), message_of(failure));
+}
+
+unsigned status_of(const cli::Failure& failure) {
+    switch (failure.code) {
+        case cli::ExitCode::usage:
+            return 400;
+        case cli::ExitCode::denied:
+            return 403;
+        case cli::ExitCode::not_found:
+            return 404;
+        case cli::ExitCode::exists:
+            return 409;
+        case cli::ExitCode::cannot_connect:
+            return 503;
+        case cli::ExitCode::timed_out:
+            return 504;
+        default:
+            return failure.retriable ? 503 : 422;
+    }
+}
+
+std::string message_of(const cli::Failure& failure) {
+    constexpr std::string_view separator = "; ";
+    std::string_view message = failure.message;
+    if (failure.code == cli::ExitCode::usage) return failure.message;
+    for (std::size_t at = message.rfind(separator); at != std::string_view::npos; at = message.rfind(separator)) {
+        if (!is_cli_advice(message.substr(at + separator.size()))) break;
+        message = message.substr(0, at);
+    }
+    return std::string(message);
+}
+
+std::optional<std::string> offset_text(std::optional<Offset> offset) {
+    return offset ? std::optional(std::to_string(offset->value())) : std::nullopt;
+}
+
+Json& write_partition(Json& json, const cli::TopicPartition& partition) {
+    return json.field("topic", partition.topic).field("partition", partition.partition);
+}
+
+Json& write_nodes(Json& json, std::string_view name, const std::vector<NodeId>& nodes) {
+    json.key(name).begin_array();
+    for (const NodeId node : nodes) json.value(node.value());
+    return json.end_array();
+}
+
+}  // namespace moldau::console

@@ -1,0 +1,145 @@
+// One group: its lag, members and settings.
+
+import { get, post } from '../lib/api.js';
+import { maxSeries, TimeChart } from '../lib/charts.js';
+import { confirmDialog, openDialog, toast } from '../lib/dialogs.js';
+import { h } from '../lib/dom.js';
+import { compact, count, none, sum } from '../lib/format.js';
+import { live } from '../lib/live.js';
+import { go } from '../lib/location.js';
+import { numberColumn, Table, textColumn } from '../lib/table.js';
+import { action, card, emptyState, field, link, page, select, stats, tabs } from '../lib/widgets.js';
+import { groupKind, groupState } from './groups.js';
+import { openReset } from './reset.js';
+import { settingsCard } from './settings.js';
+
+/** @import { Child } from '../lib/dom.js' */
+/** @import { View } from '../lib/location.js' */
+
+/** @param {Group} group */
+function topicsOf({ partitions }) {
+  return [...new Set(partitions.map(({ topic }) => topic))];
+}
+
+/** @param {GroupPartition[]} partitions */
+function lagOf(partitions) {
+  return sum(partitions.map(({ lag }) => lag && Math.max(lag, 0)));
+}
+
+/**
+ * @param {AbortSignal} signal
+ * @returns {(group: Group) => Child}
+ */
+function lagTab(signal) {
+  const chart = new TimeChart(signal, { title: 'Lag in records', format: compact, isWhole: true });
+  /** @type {Table<GroupPartition> | undefined} */
+  let table;
+  /** @type {HTMLElement | undefined} */
+  let tableCard;
+  return (group) => {
+    table ??= new Table({
+      empty: emptyState('topics', 'No offsets', 'The group has not committed any, and no member has partitions.'),
+      columns: [
+        textColumn('Topic', ({ topic }) => topic, ({ topic }) => link(['topics', topic])),
+        numberColumn('Partition', (row) => row.partition, String),
+        numberColumn(group.type === 'share' ? 'Start offset' : 'Committed offset', (row) => row.committed),
+        numberColumn('Next offset', (row) => row.end),
+        numberColumn('Lag', (row) => row.lag),
+        textColumn('Read by', (row) => row.clients.join(', ') || none),
+      ],
+    });
+    tableCard ??= card('Partitions', table.element);
+    table.show(group.partitions);
+    const topics = topicsOf(group);
+    const total = lagOf(group.partitions);
+    /** @type {[string, number | null][]} */
+    const series = topics.length > maxSeries
+      ? [['All topics', total]]
+      : topics.map((topic) => [topic, lagOf(group.partitions.filter((row) => row.topic === topic))]);
+    if (total === null) chart.clear('The lag is known once the group has committed an offset.');
+    else chart.add(group.time, new Map(series), total);
+    return [chart.element, tableCard];
+  };
+}
+
+/** @param {Member} member */
+function assignmentCell({ assignment, target, active_tasks: active, standby_tasks: standby }) {
+  /** @param {string} label @param {string | undefined} text */
+  const line = (label, text) => text && h('div', { class: 'muted small' }, `${label}: ${text}`);
+  return [h('div', { class: 'mono' }, assignment || none), line('Moving to', target), line('Tasks', active?.join(', ')), line('Standby', standby?.join(', '))];
+}
+
+/** @returns {(group: Group) => Child} */
+function memberTab() {
+  /** @type {Table<Member>} */
+  const table = new Table({
+    empty: emptyState('groups', 'No members', 'Nobody is reading with this group.'),
+    columns: [
+      textColumn('Client', (member) => member.client, (member) => [member.client, h('div', { class: 'muted mono' }, member.id)]),
+      textColumn('Instance', (member) => member.instance ?? none),
+      textColumn('Host', (member) => member.host.replace(/^\//, '')),
+      numberColumn('Partitions', (member) => member.partition_count),
+      { title: 'Assignment', cell: assignmentCell },
+    ],
+  });
+  const tableCard = card(null, table.element);
+  return (group) => {
+    table.show(group.members);
+    return tableCard;
+  };
+}
+
+/**
+ * @param {Group} group
+ * @param {() => unknown} onDone
+ */
+function forgetTopic(group, onDone) {
+  const topic = select('topic', topicsOf(group), '', { required: true });
+  openDialog({
+    title: `Delete offsets of ${group.name}?`,
+    body: [h('p', {}, 'The group forgets how far it has read the topic. No member may be reading it.'), field('Topic', topic)],
+    confirm: 'Delete the offsets',
+    isDestructive: true,
+    async submit() {
+      await post('group/forget', { name: group.name, topic: topic.value });
+      toast(`Deleted the offsets of ${topic.value}.`);
+      onDone();
+    },
+  });
+}
+
+/** @param {View} view */
+export function groupPage({ parts: [name = '', tab = ''], signal }) {
+  /** @type {Group} */
+  let group;
+  const remove = () => confirmDialog({
+    title: `Delete group ${name}?`,
+    text: 'Its offsets cannot be restored. The group must have no members.',
+    confirm: 'Delete the group',
+    async submit() {
+      await post('group/delete', { name });
+      toast(`Deleted group ${name}.`);
+      go(['groups']);
+    },
+  });
+  const actions = h('div', { class: 'row', hidden: true },
+    action('Delete offsets', () => forgetTopic(group, content.refresh), { style: 'danger' }),
+    action('Delete', remove, { symbol: 'trash', style: 'danger' }),
+    action('Reset offsets', () => openReset(name, topicsOf(group), content.refresh), { symbol: 'undo', style: 'primary' }));
+
+  const settings = tab === 'settings' && settingsCard(signal, 'group', name);
+  const showTab = settings ? () => settings : tab === 'members' ? memberTab() : lagTab(signal);
+  /** @param {Group} loaded */
+  const show = (loaded) => {
+    group = loaded;
+    actions.hidden = false;
+    return [
+      stats(['State', groupState(group)], ['Kind', groupKind(group)], ['Members', count(group.members.length)],
+        ['Lag', count(lagOf(group.partitions))], ['Assignor', group.assignor || none], ['Coordinator', `Broker ${group.coordinator}`]),
+      showTab(group),
+    ];
+  };
+  const content = live(signal, { load: () => get('group', { name }, signal), show, everyMs: 2000 });
+  return page({ title: name, parent: ['Groups', 'groups'], actions },
+    tabs(['groups', name], [['', 'Lag'], ['members', 'Members'], ['settings', 'Settings']], tab), content.element);
+}

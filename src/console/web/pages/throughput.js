@@ -1,0 +1,75 @@
+// The charts of throughput, for one topic or for all.
+
+import { denied, get, getWithSizes } from '../lib/api.js';
+import { TimeChart } from '../lib/charts.js';
+import { h } from '../lib/dom.js';
+import { byteRate, compact, sentence } from '../lib/format.js';
+import { repeat } from '../lib/live.js';
+import { parameter, setParameters } from '../lib/location.js';
+import { select } from '../lib/widgets.js';
+
+/** @type {Record<string, number>} */
+const spansMs = { hour: 3_600_000, day: 86_400_000, week: 604_800_000 };
+
+/**
+ * Returns the rates between two samples. A rate is null if the samples count different partitions, or data was deleted.
+ * @param {Totals} before
+ * @param {Totals} now
+ */
+function ratesBetween(before, now) {
+  const seconds = (now.time - before.time) / 1000;
+  const rate = (/** @type {number} */ growth, /** @type {boolean} */ isComparable) =>
+    (isComparable && growth >= 0 && seconds > 0 ? growth / seconds : null);
+  return {
+    records: rate(Number(BigInt.asIntN(64, BigInt(now.records) - BigInt(before.records))), now.partitions === before.partitions),
+    bytes: rate((now.bytes ?? NaN) - (before.bytes ?? NaN), now.sized_partitions === before.sized_partitions),
+  };
+}
+
+/**
+ * @param {AbortSignal} signal
+ * @param {string} [topic]
+ */
+export function throughputCharts(signal, topic) {
+  const span = select('span', [['', 'Live'], ['hour', 'Last hour'], ['day', 'Last day'], ['week', 'Last week']],
+    topic && parameter('span'), { 'aria-label': 'Time span' });
+  const records = new TimeChart(signal, { title: 'Records written', format: (y) => `${compact(y)}/s`, tools: topic && span, isWhole: true });
+  const volume = new TimeChart(signal, { title: 'Bytes written', format: byteRate, color: 1, isWhole: true });
+  volume.element.hidden = denied.cluster;
+
+  /** @type {Totals | null} */
+  let before = null;
+  repeat(signal, 2000, async () => {
+    try {
+      /** @type {Totals} */
+      const now = await getWithSizes('totals', { topic }, signal);
+      volume.element.hidden = denied.cluster;
+      if (before) {
+        const rates = ratesBetween(before, now);
+        if (!span.value) records.add(now.time, new Map([['Records', rates.records]]), rates.records);
+        volume.add(now.time, new Map([['Bytes', rates.bytes]]), rates.bytes);
+      }
+      before = now;
+    } catch (error) {
+      if (!before && !signal.aborted) for (const chart of [records, volume]) chart.clear(sentence(error));
+    }
+    return true;
+  });
+
+  const showSpan = async () => {
+    const chosen = span.value;
+    setParameters({ span: chosen });
+    records.clear(chosen ? 'Loading…' : 'Measuring…');
+    if (!chosen) return;
+    try {
+      /** @type {RateHistory} */
+      const { steps, step_ms: stepMs } = await get('history', { topic, span_ms: spansMs[chosen] }, signal);
+      if (span.value === chosen) records.replace('Records', steps.reverse().map((step) => ({ x: step.time, y: step.records * 1000 / stepMs })));
+    } catch (error) {
+      if (span.value === chosen && !signal.aborted) records.clear(sentence(error));
+    }
+  };
+  span.addEventListener('change', showSpan);
+  if (span.value) showSpan();
+  return h('div', { class: 'columns' }, records.element, volume.element);
+}

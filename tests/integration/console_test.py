@@ -1,0 +1,191 @@
+#!/usr/bin/env python3
+"""The web console's API on one secured broker. tests/interop/console_test.py drives its pages in a browser."""
+
+import contextlib
+import json
+import re
+import unittest
+import urllib.parse
+
+import integration
+
+# isort: split
+import console_api
+import moldau_broker
+import processes
+import secured
+
+SCHEMA = '{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}'
+
+
+class ConsoleTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        settings = {
+            "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256",
+            "sasl.mechanism.inter.broker.protocol": "PLAIN",
+            "listener.name.plaintext.plain.sasl.jaas.config": secured.plain_users(admin="secret"),
+            "authorizer.class.name": secured.AUTHORIZER,
+            "super.users": "User:admin;User:ANONYMOUS",
+            "transaction.state.log.num.partitions": 1,
+            "offsets.topic.num.partitions": 1,
+            "moldau.console.listener": console_api.ANY_PORT,
+            "moldau.registry.listener": console_api.ANY_PORT,
+        }
+        cls.broker = cls.enterClassContext(integration.secured_broker("SASL_PLAINTEXT", **settings))
+        cls.url = console_api.url_of(cls.broker.server)
+        cls.admin = cls.log_in("admin")
+        login = {"sasl.mechanism": "PLAIN", "sasl.username": "admin", "sasl.password": "secret"}
+        cls.config = secured.write_properties(
+            cls.broker.directory / "admin.properties", {"security.protocol": "SASL_PLAINTEXT", **login}
+        )
+
+    @classmethod
+    def tearDownClass(cls):
+        cls.admin.post("topic/create", name="last")
+        tail = cls.admin.lines("tail", topic="last")
+        next(tail)
+        cls.broker.stop()  # a running tail must not hold it up
+        tail.close()
+
+    @classmethod
+    def log_in(cls, user):
+        console = console_api.Console(cls.url)
+        console.post("login", user=user, password="secret")
+        return console
+
+    def cli(self, *arguments, stdin=None):
+        return moldau_broker.run(*arguments, "-b", self.broker.address, "--command-config", self.config, stdin=stdin)
+
+    @contextlib.contextmanager
+    def rejected(self, status, text=""):
+        with self.assertRaises(console_api.RejectedError) as caught:
+            yield
+        self.assertEqual(caught.exception.status, status, caught.exception)
+        self.assertIn(text, caught.exception.message)
+
+    def test_only_pages_need_no_login(self):
+        visitor = console_api.Console(self.url)
+        with visitor.send("/") as page:
+            self.assertIn(b"main.js", page.read())
+            self.assertIn("default-src 'self'; frame-ancestors 'none'", page.getheader("Content-Security-Policy"))
+        with self.rejected(401):
+            visitor.get("topics")
+        with self.rejected(401):
+            visitor.post("login", user="admin", password="wrong")
+        visitor.post("login", user="admin", password="secret")
+        self.assertNotIn("'admin' by SCRAM", self.broker.server.tail(1000))
+        cookie = visitor.cookie
+        self.assertIn("; HttpOnly; SameSite=Strict", cookie)
+        for headers, status in (({"Origin": "http://other.test"}, 403), ({"Content-Type": "text/plain"}, 400)):
+            with visitor.send("/api/topic/create", {"name": "foreign"}, headers) as response:
+                self.assertEqual(response.status, status)
+        visitor.post("logout")
+        visitor.cookie = cookie
+        with self.rejected(401):
+            visitor.get("topics")
+
+    def test_wrong_arguments_are_rejected(self):
+        routes = re.findall(r'\{(\w+), "/api/([\w/]+)"', (integration.ROOT / "src/console/api/routes.cpp").read_text())
+        self.admin.post("topic/create", name="edge")
+        names = (
+            "name",
+            "topic",
+            "partition",
+            "offset",
+            "key",
+            "value",
+            "path",
+            "subject",
+            "password",
+            "span_ms",
+            "cursor",
+        )
+        for kind, path in routes:
+            for wrong in ("", "-1", str(2**63 - 1), "\0", "x" * 40_000, [{}]):
+                arguments = {**dict.fromkeys(names, wrong), "topic": "edge" if wrong == "-1" else wrong}
+                query = urllib.parse.urlencode({name: str(value)[:500] for name, value in arguments.items()})
+                request = (f"/api/{path}?{query}",) if kind == "get" else (f"/api/{path}", arguments)
+                if kind != "change" or wrong not in ("-1", str(2**63 - 1), "\0"):  # these are names
+                    with self.admin.send(*request) as response:
+                        self.assertLess(response.status, 500, (path, wrong))
+
+    def test_brokers_enforce_the_rights_of_the_user(self):
+        for name in ("shared", "private"):
+            self.admin.post("topic/create", name=name)
+        self.admin.post("user/set", name="bob", password="secret", is_new=True)
+        read = {"resource": "Topic", "name": "shared", "principal": "User:bob", "host": "*", "operation": "Read"}
+        self.admin.post("acls/add", acls=[read])
+        bob = self.log_in("bob")
+        self.assertEqual([topic["name"] for topic in bob.get("topics")["topics"]], ["shared"])
+        with self.rejected(403, "TOPIC_AUTHORIZATION_FAILED"):
+            bob.search(topic="private")
+        with self.rejected(403):
+            bob.post("record/produce", topic="shared", value={"text": "x"})
+        with self.rejected(403):
+            bob.post("registry/change", path="/subjects/shared-value/versions", body='{"schema":"\\"int\\""}')
+
+        tail = bob.lines("tail", topic="shared")
+        next(line for line in tail if line["progress"]["is_live"])
+        self.admin.post("record/produce", topic="shared", value={"text": "new"})
+        self.assertEqual(next(line for line in tail if "record" in line)["record"]["value"]["text"], "new")
+        self.admin.post("acls/delete", acls=[read])
+        self.assertIn("TOPIC_AUTHORIZATION_FAILED", list(tail)[-1]["error"])
+
+        self.admin.post("user/delete", name="bob")
+        with self.rejected(401):
+            bob.post("registry/change", method="DELETE", path="/subjects/shared-value")
+        self.assertIsNone(bob.get("session")["principal"])
+
+    def test_pages_show_each_committed_record_once(self):
+        self.admin.post("topic/create", name="paged", partitions=3)
+        values = [f"value {number}" for number in range(200)]
+        lines = "".join(f"{number}:{value}\n" for number, value in enumerate(values))
+        self.cli(
+            "produce", "paged", "-k", ":", "-z", "zstd", "--transactional", "--transaction-records", "40", stdin=lines
+        )
+
+        def texts(**query):
+            return sorted(record["value"]["text"] for record in self.admin.search(topic="paged", limit=70, **query))
+
+        processes.wait_until(lambda: len(texts()) == len(values), "the last commit")
+        for order in ("newest", "oldest"):
+            self.assertEqual(texts(order=order), sorted(values))
+        self.assertEqual(texts(filter=r"e 19\d$", filter_kind="regex"), values[190:])
+        with self.rejected(400, "expected key, value"):
+            texts(filter="total > 1", filter_kind="fields")
+
+    def test_records_are_encoded_and_decoded_exactly(self):
+        self.admin.post("topic/create", name="typed")
+        body = json.dumps({"schema": SCHEMA})
+        self.admin.post("registry/change", path="/subjects/typed-value/versions", body=body)
+        order = '{"id":9223372036854775807}'
+        key = "00 00 00 00 01 00 00 02"  # an integer that begins like the prefix of schema 1
+        value = {"format": "schema", "subject": "typed-value", "text": order}
+        self.admin.post("record/produce", topic="typed", key={"format": "hex", "text": key}, value=value)
+        (record,) = self.admin.search(topic="typed", filter="value.id > 9223372036854775806", filter_kind="fields")
+        self.assertEqual((record["key"]["text"], record["value"]["text"]), (key, order))
+
+    def test_reset_applies_its_preview(self):
+        self.admin.post("topic/create", name="lagging")
+        self.cli("produce", "lagging", stdin="a\nb\nc\n")
+        self.cli("group", "reset-offsets", "a/../<b>", "--topic", "lagging", "--to-latest", "--execute")
+        plan = self.admin.post("group/plan", name="a/../<b>", to="shift", value=-2)
+        self.admin.post("group/reset", name="a/../<b>", steps=plan["steps"])
+        (group,) = self.admin.get("groups")
+        self.assertEqual((group["name"], group["topics"]), ("a/../<b>", [{"name": "lagging", "lag": 2}]))
+        self.assertEqual(self.admin.get("health"), [])
+
+    def test_read_only_console_without_logins_changes_nothing(self):
+        settings = {"moldau.console.listener": console_api.ANY_PORT, "moldau.console.read.only": "true"}
+        with integration.broker(**settings) as broker:
+            console = console_api.Console(console_api.url_of(broker.server))
+            self.assertEqual(console.get("session")["principal"], "User:ANONYMOUS")
+            with self.rejected(403, "read-only"):
+                console.post("topic/create", name="orders")
+            self.assertEqual(console.get("topics")["topics"], [])
+            broker.stop()
+
+
+if __name__ == "__main__":
+    unittest.main()
