@@ -99,8 +99,10 @@ class TreeBuilder {
 std::string place_of(std::string_view text, std::size_t offset) {
     const std::string_view before = text.substr(0, offset);
     const std::size_t column = before.size() - (before.rfind('\n') + 1) + 1;
-    if (!text.contains('\n')) return fmt::format("column {}", column);
-    return fmt::format("line {}, column {}", std::ranges::count(before, '\n') + 1, column);
+    const std::string line = text.contains('\n') ? fmt::format("line {}, ", std::ranges::count(before, '\n') + 1) : "";
+    const std::string_view rest = text.substr(before.size(), 12);
+    const std::string found(rest.begin(), std::ranges::find_if(rest, [](char c) { return c < ' ' || c > '~'; }));
+    return fmt::format("{}column {}{}", line, column, found.empty() ? "" : fmt::format(", before '{}'", found));
 }
 
 Result<> run_parser(std::string_view text, Comments comments, JsonNode* root) {

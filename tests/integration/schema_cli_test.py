@@ -33,14 +33,26 @@ class SchemaCommands(unittest.TestCase):
         return cli(self.broker, "produce", "t", "--registry", self.address, *flags, stdin=lines)
 
     def consume(self, *flags, registry=None):
-        return cli(self.broker, "consume", "t", "--from-beginning", "-e", "--decode", "--registry", registry or self.address, *flags)
+        return cli(
+            self.broker,
+            "consume",
+            "t",
+            "--from-beginning",
+            "-e",
+            "--decode",
+            "--registry",
+            registry or self.address,
+            *flags,
+        )
 
     def test_subject_is_registered_checked_listed_and_deleted(self):
         subject, file = "a/b c", self.broker.directory / "r.json"
         file.write_bytes((avro_record("R", "a") + "\r\n").encode("utf-16"))
         self.assertIn("is compatible", self.schema("check", subject, str(file)))
         for _ in range(2):
-            self.assertEqual(self.schema("register", subject, str(file)), "The schema is version 1 of 'a/b c', with id 1.\n")
+            self.assertEqual(
+                self.schema("register", subject, str(file)), "The schema is version 1 of 'a/b c', with id 1.\n"
+            )
         self.schema("register", subject, "-", stdin=avro_record("R", "a", "b"))
         for command in ("check", "register"):
             self.assertRegex(self.schema(command, subject, "-", stdin=REQUIRED_FIELD, status=1), "field 'z'.*give it a")
@@ -51,9 +63,16 @@ class SchemaCommands(unittest.TestCase):
         self.assertEqual([each["version"] for each in json.loads(self.schema("list", subject, "-o", "json"))], [1, 2])
         self.assertEqual(self.schema("get", subject, "--version", "1"), avro_record("R", "a") + "\n")
         self.assertIn("Deleted version 2", self.schema("delete", subject, "--version", "latest"))
-        self.assertEqual(json.loads(self.schema("get", "--id", "2", "-o", "json"))["schema"], avro_record("R", "a", "b"))
+        self.assertEqual(
+            json.loads(self.schema("get", "--id", "2", "-o", "json"))["schema"], avro_record("R", "a", "b")
+        )
         self.schema("delete", subject, "--permanent")
-        for arguments in (("get", "--id", "1"), ("list", subject), ("delete", subject), ("register", "s", "missing.avsc")):
+        for arguments in (
+            ("get", "--id", "1"),
+            ("list", subject),
+            ("delete", subject),
+            ("register", "s", "missing.avsc"),
+        ):
             self.schema(*arguments, status=4)
 
     def test_lines_are_encoded_and_misfits_are_named(self):
@@ -66,7 +85,9 @@ class SchemaCommands(unittest.TestCase):
         flags = ("--key-schema", "--schema", "--message", "Order", "-k", r"\t", "--null", "NULL")
         produced = self.produce(lines, *flags)
         self.assertEqual(produced.returncode, 1)
-        self.assertRegex(produced.stderr, r"\A.*line 3 is not sent: field 'price.cents'.*\n.*line 4 is not sent: the key: .*\n\Z")
+        self.assertRegex(
+            produced.stderr, r"\A.*line 3 is not sent: field 'price.cents'.*\n.*line 4 is not sent: the key: .*\n\Z"
+        )
         self.assertEqual(self.consume("-f", r"%k=%v\n", "--null", "-").stdout, '"a"={"price":{"cents":5}}\n"c"=-\n')
         record = json.loads(self.consume("--json", "-n", "1").stdout)
         self.assertEqual((record["key"], record["value"], record["value_schema_id"]), ("a", {"price": {"cents": 5}}, 3))
@@ -74,7 +95,14 @@ class SchemaCommands(unittest.TestCase):
 
     def test_other_records_stay_raw_with_one_warning_for_each_cause(self):
         self.schema("register", "t-value", "-", stdin='"int"')
-        records = [b"text", b"\0\0\0\0\1\x02", b"\0\0\0\0\1\0\0\7", b"\0\0\0\0\1\0\0\x08", b"\0\0\0\0\x08x", b"\0\0\0\0\x09x"]
+        records = [
+            b"text",
+            b"\0\0\0\0\1\x02",
+            b"\0\0\0\0\1\0\0\7",
+            b"\0\0\0\0\1\0\0\x08",
+            b"\0\0\0\0\x08x",
+            b"\0\0\0\0\x09x",
+        ]
         kcat(self.broker, "-P", "-t", "t", stdin=b"\n".join(records))
         consumed = self.consume()
         self.assertEqual(consumed.stdout.encode().split(b"\n")[:-1], [b"text", b"1", *records[2:]])
@@ -92,15 +120,22 @@ class SchemaCommands(unittest.TestCase):
 class SecuredRegistry(unittest.TestCase):
     def test_command_config_gives_trust_and_login(self):
         (port,) = processes.free_ports(1)
-        cluster = self.enterContext(secured.InitCluster(1, {"moldau.shards": SHARDS, "moldau.registry.listener": f"127.0.0.1:{port}"}))
+        cluster = self.enterContext(
+            secured.InitCluster(1, {"moldau.shards": SHARDS, "moldau.registry.listener": f"127.0.0.1:{port}"})
+        )
         admin = (cluster.files / "admin.properties").read_text() + f"schema.registry.url=https://127.0.0.1:{port}\n"
 
         def moldau(settings, *arguments, stdin=None):
             (cluster.directory / "client.properties").write_text(settings)
-            return run(*arguments, "--command-config", str(cluster.directory / "client.properties"), stdin=stdin, check=False)
+            return run(
+                *arguments, "--command-config", str(cluster.directory / "client.properties"), stdin=stdin, check=False
+            )
 
         cluster.run("topic", "create", "t")
-        for arguments, stdin in ((("schema", "register", "t-value", "-"), '"int"'), (("produce", "t", "--schema"), "7")):
+        for arguments, stdin in (
+            (("schema", "register", "t-value", "-"), '"int"'),
+            (("produce", "t", "--schema"), "7"),
+        ):
             done = moldau(admin, *arguments, stdin=stdin)
             self.assertEqual(done.returncode, 0, done.stderr)
         consume = ("consume", "t", "--decode", "--from-beginning", "-e")

@@ -6,10 +6,22 @@ import json
 
 PRIMITIVES = ("null", "boolean", "int", "long", "float", "double", "bytes", "string")
 NAMED = ("record", "enum", "fixed")
-TIMES = {"int": ("date", "time-millis"),
-         "long": ("time-micros", "timestamp-millis", "timestamp-micros", "local-timestamp-millis", "local-timestamp-micros")}
-DEFAULTS = {"null": None, "boolean": True, "int": 1, "long": 2, "float": 1.5, "double": 2.5, "bytes": "\xff", "string": "a",
-            "array": [], "map": {}}
+TIMES = {
+    "int": ("date", "time-millis"),
+    "long": ("time-micros", "timestamp-millis", "timestamp-micros", "local-timestamp-millis", "local-timestamp-micros"),
+}
+DEFAULTS = {
+    "null": None,
+    "boolean": True,
+    "int": 1,
+    "long": 2,
+    "float": 1.5,
+    "double": 2.5,
+    "bytes": "\xff",
+    "string": "a",
+    "array": [],
+    "map": {},
+}
 
 
 @dataclasses.dataclass(eq=False)
@@ -81,8 +93,10 @@ class Generator:
             return Type(kind, children=[self.maybe_recursive(depth)])
         if kind == "union":
             nullable = self.random.random() < 0.6
-            branches = [self.maybe_recursive(depth, True) if nullable else self.type(depth + 1, True)
-                        for _ in range(self.random.randint(1, 3))] + [Type("null")] * nullable
+            branches = [
+                self.maybe_recursive(depth, True) if nullable else self.type(depth + 1, True)
+                for _ in range(self.random.randint(1, 3))
+            ] + [Type("null")] * nullable
             self.random.shuffle(branches)
             return Type(kind, children=list({branch.label: branch for branch in branches}.values()))
         return self.random.choice(self.complete) if kind == "again" and self.complete else self.primitive()
@@ -111,8 +125,13 @@ class Generator:
             if self.random.random() < 0.3:
                 result.attributes["default"] = result.attributes["symbols"][0]
         elif kind == "fixed":
-            result.attributes = self.random.choice(({"size": self.random.randint(0, 5)}, {"size": 9, **self.decimal(20)},
-                                                    {"size": 16, "logicalType": "uuid"}))
+            result.attributes = self.random.choice(
+                (
+                    {"size": self.random.randint(0, 5)},
+                    {"size": 9, **self.decimal(20)},
+                    {"size": 16, "logicalType": "uuid"},
+                )
+            )
         else:
             self.open_records.append(result)
             result.fields = [self.field(depth) for _ in range(self.random.randint(0, 4))]
@@ -128,7 +147,9 @@ class Generator:
         if target.kind in NAMED and choice < 0.25:
             if self.random.random() < 0.6:
                 target.attributes["aliases"] = [self.random.choice((target.label, target.name))]
-            target.name, target.space = self.random.choice(((self.name("T"), target.space), (target.name, target.space and "c")))
+            target.name, target.space = self.random.choice(
+                ((self.name("T"), target.space), (target.name, target.space and "c"))
+            )
         elif target.kind == "record":
             self.change_fields(target.fields)
         elif target.kind == "enum":

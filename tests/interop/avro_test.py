@@ -66,8 +66,10 @@ class Avro(unittest.TestCase):
     def test_random_pairs(self):
         generator = avro_schemas.Generator(random.Random(SEED))
         pairs = [generator.pair() for _ in range(PAIRS)]
-        requests = [{"format": "AVRO", "writer": generator.text(writer), "reader": generator.text(reader)}
-                    for writer, reader in pairs]
+        requests = [
+            {"format": "AVRO", "writer": generator.text(writer), "reader": generator.text(reader)}
+            for writer, reader in pairs
+        ]
         judge = apache_kafka.java_command("moldau.avro.Judge", classes=apache_kafka.class_path(AVRO, AVRO / "pom.xml"))
         probe = pathlib.Path(moldau_broker.binary()).parent / "tests" / "unit" / "schema" / "schema_probe"
         theirs = ask(judge, requests)
@@ -81,11 +83,23 @@ class Avro(unittest.TestCase):
             data = base64.b64decode(record).removeprefix(PREFIX)
             return base64.b64encode(bytes([2 * len(data)]) + data if writer.kind == "bytes" else data).decode()
 
-        ours = ask([probe], [{**request, "record": framed(writer, their["record"])}
-                             for (writer, _), request, their in zip(pairs, requests, theirs, strict=True)])
-        self.assertEqual([(our["error"], request) for our, request in zip(ours, requests, strict=True) if "error" in our][:3], [])
-        read_back = ask(judge, [{**request, "record": unframed(writer, our["encoded"])}
-                                for (writer, _), request, our in zip(pairs, requests, ours, strict=True)])
+        ours = ask(
+            [probe],
+            [
+                {**request, "record": framed(writer, their["record"])}
+                for (writer, _), request, their in zip(pairs, requests, theirs, strict=True)
+            ],
+        )
+        self.assertEqual(
+            [(our["error"], request) for our, request in zip(ours, requests, strict=True) if "error" in our][:3], []
+        )
+        read_back = ask(
+            judge,
+            [
+                {**request, "record": unframed(writer, our["encoded"])}
+                for (writer, _), request, our in zip(pairs, requests, ours, strict=True)
+            ],
+        )
 
         for (writer, _), request, our, their, back in zip(pairs, requests, ours, theirs, read_back, strict=True):
             self.assertEqual(not our["problems"], their["compatible"], (request, our["problems"]))

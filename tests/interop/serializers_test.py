@@ -15,8 +15,20 @@ from schema_registry import Registry
 SCHEMAS = apache_kafka.INTEROP / "schemas"
 LANGUAGES = ("python", "go", "js")
 ORDERS = [
-    {"id": 2**52, "note": 'Grüße "😀"\n', "state": "PAID", "lines": [{"item": "tea", "price": 0.1}], "stock": {"a": -1, "b": 7}},
-    {"id": -1, "note": None, "state": "OPEN", "lines": [{"item": "a", "price": 1e300}, {"item": "b", "price": -2.5}], "stock": {"": 1}},
+    {
+        "id": 2**52,
+        "note": 'Grüße "😀"\n',
+        "state": "PAID",
+        "lines": [{"item": "tea", "price": 0.1}],
+        "stock": {"a": -1, "b": 7},
+    },
+    {
+        "id": -1,
+        "note": None,
+        "state": "OPEN",
+        "lines": [{"item": "a", "price": 1e300}, {"item": "b", "price": -2.5}],
+        "stock": {"": 1},
+    },
 ]
 PROTOBUF_ORDERS = [
     {**ORDERS[0], "id": str(2**63 - 1), "created_at": "2026-01-31T10:20:30.500Z", "card": "/wA="},
@@ -46,13 +58,20 @@ class Serializers(interop.BrokerTest):
         super().setUpClass()
 
     def client(self, language, *arguments, stdin=()):
-        done = subprocess.run([*self.clients[language], *map(str, arguments)], input=lines_of(stdin), capture_output=True,
-                              encoding="utf-8", timeout=120)
+        done = subprocess.run(
+            [*self.clients[language], *map(str, arguments)],
+            input=lines_of(stdin),
+            capture_output=True,
+            encoding="utf-8",
+            timeout=120,
+        )
         self.assertEqual(done.returncode, 0, f"{language} {arguments}: {done.stderr[-3000:]}")
         return values_of(done.stdout)
 
     def moldau(self, *arguments, stdin=None):
-        done = moldau_broker.run(*arguments, "--bootstrap", self.broker.address, "--registry", self.registry.url, stdin=stdin)
+        done = moldau_broker.run(
+            *arguments, "--bootstrap", self.broker.address, "--registry", self.registry.url, stdin=stdin
+        )
         self.assertEqual(done.stderr, "")
         return done.stdout
 
@@ -62,7 +81,9 @@ class Serializers(interop.BrokerTest):
         arguments = (self.registry.url, kind, topic, schema)
         for language in LANGUAGES:
             records = self.client(language, "write", *arguments, stdin=values)
-            self.assertEqual([bool(record["header"]) for record in records], [False] * len(values) + [True] * len(values))
+            self.assertEqual(
+                [bool(record["header"]) for record in records], [False] * len(values) + [True] * len(values)
+            )
             self.client("python", "send", self.broker.address, topic, stdin=records)
         moldau_broker.run("schema", "register", f"{topic}-value", *source, "--registry", self.registry.url)
         self.assertEqual(self.registry.get(f"/subjects/{topic}-value/versions"), [1], "all spellings are one schema")
@@ -73,7 +94,9 @@ class Serializers(interop.BrokerTest):
         for language in LANGUAGES:
             with self.subTest(reader=language):
                 self.assertEqual(self.client(language, "read", *arguments, stdin=records), expected)
-        self.assertEqual(values_of(self.moldau("consume", topic, "--decode", "--from-beginning", "--exit-at-end")), expected)
+        self.assertEqual(
+            values_of(self.moldau("consume", topic, "--decode", "--from-beginning", "--exit-at-end")), expected
+        )
 
     def test_avro(self):
         self.exchange("avro", SCHEMAS / "order.avsc", [str(SCHEMAS / "order.avsc")], ORDERS)
@@ -83,7 +106,9 @@ class Serializers(interop.BrokerTest):
 
     def test_protobuf(self):
         descriptors = self.broker.directory / "order.descriptors"
-        subprocess.run(["protoc", "--include_imports", f"-o{descriptors}", "order.proto"], cwd=SCHEMAS, check=True, timeout=60)
+        subprocess.run(
+            ["protoc", "--include_imports", f"-o{descriptors}", "order.proto"], cwd=SCHEMAS, check=True, timeout=60
+        )
         source = [str(SCHEMAS / "order.proto"), "--reference", "parts/line.proto=parts/line.proto:1"]
         self.exchange("protobuf", descriptors, source, PROTOBUF_ORDERS, "--message", "Order")
 

@@ -56,6 +56,7 @@ Outcome<SchemaText> read_schema_file(Terminal& terminal, const SchemaFile& file)
         return wrong(fmt::format("a schema is a file of at most {} bytes", schema::max_schema_bytes));
     Result<std::string> text = utf8_of(*bytes);
     if (!text) return wrong(text.error().message);
+    if (text->empty()) return wrong("it is empty");
     if (!is_utf8(*text)) return wrong("it is not UTF-8; convert it, such as with iconv -f WINDOWS-1252 -t UTF-8");
     const std::optional<schema::Format> format = file.format ? file.format : guess_format(file.path, *text);
     if (!format)

@@ -68,16 +68,16 @@ bool is_multiple(const JsonNode& number, const JsonNode& divisor) {
 std::optional<bool> Pattern::matches(std::string_view subject, Findings& findings) const {
     constexpr std::int64_t max_memory_bytes = 256 << 10;
     constexpr std::size_t steps_to_compile = 4'000;  // with the above, this bounds the memory of one walk
-    bool is_first_use = false;
-    std::call_once(is_compiled_, [&] {
+    std::shared_ptr<const RE2> compiled = compiled_.load();
+    if (!findings.step((compiled ? 4 : steps_to_compile) + subject.size() / 16)) return std::nullopt;
+    if (!compiled) {
         RE2::Options options(RE2::Quiet);
         options.set_max_mem(max_memory_bytes);
-        compiled_ = std::make_shared<RE2>(re2::StringPiece(text_.data(), text_.size()), options);
-        is_first_use = true;
-    });
-    if (!findings.step((is_first_use ? steps_to_compile : 4) + subject.size() / 16) || !compiled_->ok())
-        return std::nullopt;
-    return RE2::PartialMatch(re2::StringPiece(subject.data(), subject.size()), *compiled_);
+        compiled = std::make_shared<RE2>(re2::StringPiece(text_.data(), text_.size()), options);
+        compiled_.store(compiled);
+    }
+    if (!compiled->ok()) return std::nullopt;
+    return RE2::PartialMatch(re2::StringPiece(subject.data(), subject.size()), *compiled);
 }
 
 bool Bound::admits(long double quantity, bool is_open) const {

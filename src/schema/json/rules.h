@@ -3,10 +3,10 @@
 // references. Pure.
 
 #include <array>
+#include <atomic>
 #include <deque>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 
@@ -47,8 +47,7 @@ class Pattern {
 
  private:
     std::string_view text_;
-    mutable std::once_flag is_compiled_;
-    mutable std::shared_ptr<const re2::RE2> compiled_;
+    mutable std::atomic<std::shared_ptr<const re2::RE2>> compiled_;
 };
 
 /// The quantities that can have a minimum and a maximum.

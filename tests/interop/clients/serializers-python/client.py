@@ -73,7 +73,10 @@ def print_record(data, headers):
 
 def records():
     for record in map(json.loads, sys.stdin):
-        yield base64.b64decode(record["value"]), [(HEADER, base64.b64decode(record["header"]))] if record["header"] else []
+        yield (
+            base64.b64decode(record["value"]),
+            [(HEADER, base64.b64decode(record["header"]))] if record["header"] else [],
+        )
 
 
 if __name__ == "__main__":
