@@ -60,7 +60,8 @@ runtime::Task<Result<Schemas::Registered>> Schemas::fetch(std::string target, st
     }
     const auto format = schema::parse_format(string_member(*body, "schemaType").value_or("AVRO"));
     if (!format) co_return fail(Errc::invalid, "the schema's type is not known");
-    auto parsed = schema::parse(*format, string_member(*body, "schema").value_or(""), std::move(references));
+    auto parsed = schema::parse(*format, string_member(*body, "schema").value_or(""), std::move(references),
+                                schema::Origin::registry);
     if (!parsed) co_return std::unexpected(std::move(parsed).error());
     co_return Registered{static_cast<std::int32_t>(integer_member(*body, "id").value_or(0)), std::move(*parsed)};
 }
