@@ -37,30 +37,42 @@ def schema_of(number):
 
 def broker_with_services(prefix=()):
     port, console_port = processes.free_ports(2)
-    listeners = {"moldau.registry.listener": f"127.0.0.1:{port}", "moldau.console.listener": f"127.0.0.1:{console_port}"}
+    listeners = {
+        "moldau.registry.listener": f"127.0.0.1:{port}",
+        "moldau.console.listener": f"127.0.0.1:{console_port}",
+    }
     return moldau_broker.MoldauBroker(overrides=listeners, prefix=prefix), Registry(port)
 
 
 def fill(broker, count):
     """Writes schemas straight into the topic, five versions to a subject."""
-    moldau_broker.run("topic", "create", "_schemas", "--config", "cleanup.policy=compact", "--bootstrap", broker.address)
+    moldau_broker.run(
+        "topic", "create", "_schemas", "--config", "cleanup.policy=compact", "--bootstrap", broker.address
+    )
     lines = []
     for index in range(count):
         name = {"subject": f"topic-{index // 5}-value", "version": index % 5 + 1}
         key = json.dumps({"keytype": "SCHEMA", **name, "magic": 1}, separators=(",", ":"))
-        lines.append(f"{key}\t{json.dumps({**name, 'id': index + 1, 'schema': schema_of(index + 1), 'deleted': False})}\n")
-    subprocess.run(["kcat", "-b", broker.address, "-P", "-t", "_schemas", "-K", "\t"], input="".join(lines), text=True, check=True)
+        value = json.dumps({**name, "id": index + 1, "schema": schema_of(index + 1), "deleted": False})
+        lines.append(f"{key}\t{value}\n")
+    subprocess.run(
+        ["kcat", "-b", broker.address, "-P", "-t", "_schemas", "-K", "\t"], input="".join(lines), text=True, check=True
+    )
 
 
 def measure_start():
-    for name, broker in (("without services", moldau_broker.MoldauBroker()), ("with services", broker_with_services()[0])):
+    for name, broker in (
+        ("without services", moldau_broker.MoldauBroker()),
+        ("with services", broker_with_services()[0]),
+    ):
         with broker:
             times = []
             for _ in range(4 * ROUNDS):
                 broker.stop()
                 times.append(float(re.search(r"([\d.]+) ms$", broker.start().start_line.strip())[1]))
             time.sleep(3)  # The registry polls in the meantime.
-            print(f"start {name}: {statistics.median(times):.1f} ms, idle {broker.server.resident_bytes() / 1e6:.1f} MB")
+            megabytes = broker.server.resident_bytes() / 1e6
+            print(f"start {name}: {statistics.median(times):.1f} ms, idle {megabytes:.1f} MB")
 
 
 def measure_load():
@@ -75,8 +87,8 @@ def measure_load():
             assert registry.schema(LOAD_SCHEMAS) == schema_of(LOAD_SCHEMAS)
             rounds.append((time.monotonic() - begin, broker.server.cpu_seconds(), broker.server.resident_bytes() / 1e6))
         seconds, cpu_seconds, megabytes = map(statistics.median, zip(*rounds, strict=True))
-        size = len(schema_of(LOAD_SCHEMAS))
-        print(f"load of {LOAD_SCHEMAS} schemas of {size} bytes: {seconds:.2f} s, {cpu_seconds:.2f} s of CPU, {megabytes:.0f} MB")
+        what = f"{LOAD_SCHEMAS} schemas of {len(schema_of(LOAD_SCHEMAS))} bytes"
+        print(f"load of {what}: {seconds:.2f} s, {cpu_seconds:.2f} s of CPU, {megabytes:.0f} MB")
 
 
 def look_up(registry, server, script):

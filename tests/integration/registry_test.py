@@ -43,7 +43,9 @@ class RegistryTest(Case):
         self.broker.stop()
 
     def metric(self, name):
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.metrics_port}/metrics", timeout=processes.DEADLINE_S) as page:
+        with urllib.request.urlopen(
+            f"http://127.0.0.1:{self.metrics_port}/metrics", timeout=processes.DEADLINE_S
+        ) as page:
             return int(re.search(rf"(?m)^moldau_registry_{name} (\d+)$", page.read().decode())[1])
 
     def create_schemas_topic(self, policy):
@@ -95,7 +97,9 @@ class RegistryTest(Case):
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as member:
             try:
                 self.assertIn(b'"id":1', member.stdout.readline())
-                self.assertIn("Another schema registry", self.rejection(self.registry.register, "t", avro_record("T")).message)
+                self.assertIn(
+                    "Another schema registry", self.rejection(self.registry.register, "t", avro_record("T")).message
+                )
                 self.assertEqual(self.registry.register("s", avro_record("R")), 1)
             finally:
                 member.terminate()
@@ -131,7 +135,10 @@ class ListenerTest(Case):
 
     def test_node_need_not_reach_its_advertised_address(self):
         port, closed_port = processes.free_ports(2)
-        settings = {"moldau.registry.listener": f"127.0.0.1:{port}", "advertised.listeners": f"PLAINTEXT://127.0.0.1:{closed_port}"}
+        settings = {
+            "moldau.registry.listener": f"127.0.0.1:{port}",
+            "advertised.listeners": f"PLAINTEXT://127.0.0.1:{closed_port}",
+        }
         with integration.broker(**settings):
             self.assertEqual(Registry(port).register("s", avro_record("R")), 1)
 
@@ -150,7 +157,9 @@ class ListenerTest(Case):
         for stranger in (Registry(port, tls=tls), Registry(port, tls=tls, login=("alice", "wrong"))):
             self.assertEqual(self.rejection(stranger.get, "/subjects").status, 401)
         secret = admin.register("secret-value", avro_record("Secret"))
-        self.assertIn("Write on the topic 'orders'", self.rejection(alice.register, "orders-value", avro_record("R")).message)
+        self.assertIn(
+            "Write on the topic 'orders'", self.rejection(alice.register, "orders-value", avro_record("R")).message
+        )
         cluster.run("acl", "grant", "alice", "--producer", "--topic", "orders")
         self.assertEqual(alice.schema(alice.register("orders-value", avro_record("R"))), avro_record("R"))
         self.assertEqual(alice.get("/subjects"), ["orders-value"])

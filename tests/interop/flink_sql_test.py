@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Flink SQL reads, aggregates and writes topics in the format avro-confluent, with Confluent's Java client of the registry."""
+"""Flink SQL reads, aggregates and writes topics in the format avro-confluent, with Confluent's Java client."""
 
 import json
 import struct
@@ -34,7 +34,9 @@ class FlinkSql(unittest.TestCase):
         if interop.target != "moldau":
             self.skipTest("Apache Kafka has no schema registry")
         self.registry = Registry(*processes.free_ports(1))
-        self.broker = self.enterContext(interop.new_broker(overrides={"moldau.registry.listener": self.registry.address}))
+        self.broker = self.enterContext(
+            interop.new_broker(overrides={"moldau.registry.listener": self.registry.address})
+        )
         moldau_broker.run("topic", "create", "orders", "totals", "--bootstrap", self.broker.address)
 
     def table(self, topic, columns):
@@ -47,7 +49,8 @@ class FlinkSql(unittest.TestCase):
             "format": "avro-confluent",
             "avro-confluent.url": self.registry.url,
         }
-        return f"CREATE TABLE {topic} ({columns}) WITH ({', '.join(f'{key!r} = {value!r}' for key, value in options.items())})"
+        listed = ", ".join(f"{key!r} = {value!r}" for key, value in options.items())
+        return f"CREATE TABLE {topic} ({columns}) WITH ({listed})"
 
     def test_query_sums_records_of_two_versions(self):
         old = self.registry.register("orders-value", order_schema())

@@ -61,7 +61,9 @@ class Karapace(unittest.TestCase):
             ours.register("new", avro_record("New"))
 
         server.stop()
-        self.assertEqual([ours.register(f"copy-{n}", schema, **fields) for n, (_, schema, fields) in enumerate(SCHEMAS)], ids)
+        self.assertEqual(
+            [ours.register(f"copy-{n}", schema, **fields) for n, (_, schema, fields) in enumerate(SCHEMAS)], ids
+        )
         self.assertEqual(ours.register("new", avro_record("New")), highest + 1)
         ours.call("DELETE", "/subjects/orders-value/versions/1")
         ours.call("DELETE", "/subjects/soft?permanent=true")

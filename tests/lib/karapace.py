@@ -22,7 +22,11 @@ def start(broker, prefix=()):
         "WAITING_TIME_BEFORE_ACTING_AS_MASTER_MS": 100,
     }
     environment = {**os.environ, **{f"KARAPACE_{key}": str(value) for key, value in settings.items()}}
-    server = processes.Server("karapace", [*prefix, PYTHON, "-m", "karapace"], broker.directory / "karapace.log", environment)
+    server = processes.Server(
+        "karapace", [*prefix, PYTHON, "-m", "karapace"], broker.directory / "karapace.log", environment
+    )
     server.wait_until_it_answers(registry.port)
-    processes.wait_until(lambda: registry.get("/master_available")["master_available"], "Karapace's election", server=server)
+    processes.wait_until(
+        lambda: registry.get("/master_available")["master_available"], "Karapace's election", server=server
+    )
     return server, registry

@@ -118,7 +118,7 @@ std::uint64_t word_hash(std::string_view text) {
     };
     for (const char c : text) {
         if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')) {
-            word = (word ^ static_cast<std::uint64_t>(c)) * 0x9e3779b97f4a7c15U;
+            word = (word ^ static_cast<unsigned char>(c)) * 0x9e3779b97f4a7c15U;
         } else {
             end_word();
         }

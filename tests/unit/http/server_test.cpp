@@ -64,16 +64,17 @@ class HttpServer : public testing::Test {
         co_return input;
     }
 
+    bool has_tail_ended = false;
+
  protected:
     posix::Shards shards_{{.count = 1}};
-    bool has_tail_ended_ = false;
 
  private:
     /// Sends one piece, and then nothing for ever.
     class Tail final : public BodyStream {
      public:
         explicit Tail(HttpServer& test) : test_(test) {}
-        ~Tail() override { test_.has_tail_ended_ = true; }
+        ~Tail() override { test_.has_tail_ended = true; }
         Task<bool> next(std::string& out) override {
             if (!std::exchange(has_begun_, true)) out = "first";
             co_return co_await runtime::sleep_until(test_.shards_[0], test_.shards_[0].now() + 1ms);
@@ -97,14 +98,13 @@ class HttpServer : public testing::Test {
         server_->serve(Method::put, "/echo/{name}", [](const Request& request) -> Task<Response> {
             co_return Response{.body = request.body, .headers = {{"Name", std::string(request.parameter("name"))}}};
         });
-        server_->serve(Method::get, "/tail", [this](const Request&) -> Task<Response> {
-            co_return Response{.stream = std::make_unique<Tail>(*this)};
-        });
+        server_->serve(Method::get, "/tail", [this](const Request&) { return tail(); });
         const auto local = server_->listen({"127.0.0.1", 0});
         EXPECT_TRUE(local);
         endpoint_ = *local;
         co_return true;
     }
+    Task<Response> tail() { co_return Response{.stream = std::make_unique<Tail>(*this)}; }
     static Task<Response> long_page() {
         co_return Response{.body = "begin ", .next_piece = [pieces = 0](std::string& out) mutable {
                                out += std::string(50'000, static_cast<char>('a' + pieces));
@@ -179,29 +179,33 @@ TEST_F(HttpServer, BodiesPastTheCommonLimitGet503) {
 
 TEST_F(HttpServer, WaitingClientIsAskedForItsBody) {
     start({.max_body_bytes = 5});
-    const auto talk = [this]() -> Task<std::string> {
-        const auto stream = co_await connect();
-        write(*stream,
-              "PUT /echo/a HTTP/1.1\r\nExpect: 100-continue\r\nConnection: close\r\nContent-Length: 2\r\n\r\n");
-        const std::string interim = co_await read_until(*stream, "\r\n\r\n");
-        write(*stream, "hi");
-        co_return interim + parts_of(co_await read_to_end(*stream)).second;
+    struct Body {
+        static Task<std::string> run(HttpServer& test) {
+            const auto stream = co_await test.connect();
+            write(*stream,
+                  "PUT /echo/a HTTP/1.1\r\nExpect: 100-continue\r\nConnection: close\r\nContent-Length: 2\r\n\r\n");
+            const std::string interim = co_await read_until(*stream, "\r\n\r\n");
+            write(*stream, "hi");
+            co_return interim + parts_of(co_await test.read_to_end(*stream)).second;
+        }
     };
-    EXPECT_EQ(posix::run_to_end(shards_[0], talk()), "HTTP/1.1 100 Continue\r\n\r\nhi");
+    EXPECT_EQ(posix::run_to_end(shards_[0], Body::run(*this)), "HTTP/1.1 100 Continue\r\n\r\nhi");
 }
 
 TEST_F(HttpServer, SilentStreamEndsWhenItsClientLeaves) {
     start();
-    const auto talk = [this]() -> Task<std::string> {
-        const auto stream = co_await connect();
-        write(*stream, "GET /tail HTTP/1.1\r\n\r\n");
-        const std::string begin = co_await read_until(*stream, "first\r\n");
-        EXPECT_FALSE(has_tail_ended_);
-        stream->close();
-        while (!has_tail_ended_) co_await runtime::sleep_until(shards_[0], shards_[0].now() + 1ms);
-        co_return parts_of(begin).second;
+    struct Body {
+        static Task<std::string> run(HttpServer& test, runtime::Shard& shard) {
+            const auto stream = co_await test.connect();
+            write(*stream, "GET /tail HTTP/1.1\r\n\r\n");
+            const std::string begin = co_await read_until(*stream, "first\r\n");
+            EXPECT_FALSE(test.has_tail_ended);
+            stream->close();
+            while (!test.has_tail_ended) co_await runtime::sleep_until(shard, shard.now() + 1ms);
+            co_return parts_of(begin).second;
+        }
     };
-    EXPECT_EQ(posix::run_to_end(shards_[0], talk()), "5\r\nfirst\r\n");
+    EXPECT_EQ(posix::run_to_end(shards_[0], Body::run(*this, shards_[0])), "5\r\nfirst\r\n");
 }
 
 TEST_F(HttpServer, AConnectionServesSeveralRequests) {

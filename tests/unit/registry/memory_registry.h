@@ -116,14 +116,15 @@ struct Reply {
     std::int64_t error() const { return number("error_code"); }
 };
 
+inline runtime::Task<void> await_and_set(runtime::Task<void> task, bool& is_done) {
+    co_await std::move(task);
+    is_done = true;
+}
+
 /// Runs the shard until `task` has ended.
 inline void run_to_end(runtime::ManualShard& shard, runtime::Task<void> task) {
     bool is_done = false;
-    const auto wrapped = [&]() -> runtime::Task<void> {
-        co_await std::move(task);
-        is_done = true;
-    };
-    runtime::spawn(shard, wrapped());
+    runtime::spawn(shard, await_and_set(std::move(task), is_done));
     while (!is_done) shard.advance(std::chrono::milliseconds(5));
 }
 
@@ -141,10 +142,12 @@ struct MemoryRegistry {
         http::Response response = co_await api.serve(principal, std::move(request));
         co_return Reply{response.status, std::move(response.body)};
     }
+    static runtime::Task<void> store_reply(runtime::Task<Reply> task, Reply& reply) {
+        reply = co_await std::move(task);
+    }
     Reply call(http::Method method, const std::string& target, const std::string& body = {}) {
         Reply reply;
-        const auto task = [&]() -> runtime::Task<void> { reply = co_await send(method, target, body); };
-        run_to_end(shard, task());
+        run_to_end(shard, store_reply(send(method, target, body), reply));
         return reply;
     }
 
