@@ -125,6 +125,7 @@ inline runtime::Task<void> await_and_set(runtime::Task<void> task, bool& is_done
 inline void run_to_end(runtime::ManualShard& shard, runtime::Task<void> task) {
     bool is_done = false;
     runtime::spawn(shard, await_and_set(std::move(task), is_done));
+    // NOLINTNEXTLINE(bugprone-infinite-loop): the task sets it
     while (!is_done) shard.advance(std::chrono::milliseconds(5));
 }
 
