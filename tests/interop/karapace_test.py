@@ -21,7 +21,8 @@ SCHEMAS = (
     ("größe", json.dumps({"type": "fixed", "name": "Size", "namespace": "shop", "size": 4}, indent=2), {}),
     ("item", ITEM, {"schemaType": "PROTOBUF"}),
     ("order", ORDER, {"schemaType": "PROTOBUF", "references": USES_ITEM}),
-    ("json", '{"type": "object", "properties": {"b": {"type": "string"}, "a": {}}}', {"schemaType": "JSON"}),
+    # Karapace sorts the keys, and without `normalize` their order matters.
+    ("json", '{"properties": {"a": {}, "b": {"type": "string"}}, "type": "object"}', {"schemaType": "JSON"}),
 )
 
 
