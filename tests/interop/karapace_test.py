@@ -36,6 +36,15 @@ def content_of(registry):
     return versions, sorted(registry.get("/subjects?deleted=true")), registry.get("/config/item")
 
 
+def takes_writes(registry):
+    try:
+        return registry.call("PUT", "/config", {"compatibility": "BACKWARD"})
+    except Rejected as rejected:
+        if "Another schema registry" not in rejected.message:
+            raise
+        return False
+
+
 @unittest.skipUnless(karapace.PYTHON, karapace.MISSING)
 class Karapace(unittest.TestCase):
     def start_karapace(self, broker):
@@ -62,6 +71,7 @@ class Karapace(unittest.TestCase):
             ours.register("new", avro_record("New"))
 
         server.stop()
+        processes.wait_until(lambda: takes_writes(ours), "the end of Karapace's group session")
         self.assertEqual(
             [ours.register(f"copy-{n}", schema, **fields) for n, (_, schema, fields) in enumerate(SCHEMAS)], ids
         )
