@@ -70,7 +70,10 @@ Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
         if (!directory.takes_replicas) continue;
         auto replicas = co_await runtime::run_blocking(
             world_.disk, shard_, [&] { return list_replicas(world_.disk, *directory.storage, image); });
-        if (!replicas) co_return std::unexpected(std::move(replicas).error());
+        if (!replicas) {
+            directory.storage->set_offline(replicas.error());
+            continue;
+        }
         for (StoredReplica& replica : *replicas) {
             if (replica.directory.name.kind == PartitionDirectoryKind::future) {
                 copies.emplace_back(i, std::move(replica));
