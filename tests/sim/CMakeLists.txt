@@ -17,14 +17,16 @@ gtest_discover_tests(sim_world_test DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT 120)
 add_library(moldau_sim_workload STATIC
   workload/admin.cpp workload/consumer.cpp workload/consumer_member.cpp workload/coordinator_client.cpp
   workload/group_model.cpp workload/member.cpp workload/model.cpp workload/mover.cpp workload/observer.cpp
-  workload/operator.cpp workload/ownership.cpp workload/payload.cpp workload/pressure.cpp workload/producer.cpp workload/rpc.cpp
+  workload/operator.cpp workload/ownership.cpp workload/payload.cpp workload/pressure.cpp workload/producer.cpp
+  workload/queue_admin.cpp workload/queue_member.cpp workload/queue_model.cpp workload/rpc.cpp
   workload/session.cpp workload/streams_dialect.cpp workload/transaction_model.cpp workload/transaction_reader.cpp
   workload/transactor.cpp workload/trimmer.cpp)
 target_link_libraries(moldau_sim_workload PUBLIC moldau_sim_world moldau::protocol)
 moldau_precompiled(moldau_sim_workload ASIO)
 
 add_executable(sim_workload_test
-  workload/group_model_test.cpp workload/model_test.cpp workload/ownership_test.cpp workload/transaction_model_test.cpp)
+  workload/group_model_test.cpp workload/model_test.cpp workload/ownership_test.cpp workload/queue_model_test.cpp
+  workload/transaction_model_test.cpp)
 target_link_libraries(sim_workload_test PRIVATE moldau_sim_workload GTest::gtest_main)
 moldau_precompiled(sim_workload_test ASIO)
 moldau_cold(sim_workload_test)
@@ -32,7 +34,7 @@ gtest_discover_tests(sim_workload_test DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT 1
 
 add_library(moldau_sim_scenarios STATIC
   cluster.cpp cluster_faults.cpp cluster_features.cpp deployment.cpp faults.cpp incidents.cpp metadata_history.cpp
-  single_broker.cpp stand_in/log.cpp stand_in/stand_in.cpp)
+  queue_setup.cpp single_broker.cpp stand_in/log.cpp stand_in/stand_in.cpp)
 target_link_libraries(moldau_sim_scenarios PUBLIC moldau_sim_workload moldau::metadata moldau::protocol_json moldau::storage)
 moldau_precompiled(moldau_sim_scenarios ASIO)
 
@@ -80,7 +82,7 @@ else()
   foreach(features IN ITEMS separate-controllers,dynamic-voters,internal-listener,stop lost-volume lost-volume,full-stop
           lost-volume,full-stop,dynamic-voters restored-volume,full-stop undeclared-copy deleted-quorum-state,kill
           exchanged-addresses distance metadata-backlog connection-limit session-limit fetch-sizes blocked-fetches
-          second-disk second-disk,failing-disk)
+          second-disk second-disk,failing-disk share-group)
     string(MAKE_C_IDENTIFIER "${features}" name)
     run_brokers(cluster_with_${name} --brokers 3 --seed 2 --without all --with ${features})
   endforeach()

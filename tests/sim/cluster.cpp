@@ -10,6 +10,7 @@
 #include "cluster_faults.h"
 #include "deployment.h"
 #include "incidents.h"
+#include "queue_setup.h"
 #include "scenario.h"
 #include "workload/clients.h"
 #include "world/sim_shard.h"
@@ -96,6 +97,7 @@ class ClusterRun {
         await_health();
         until("all replicas hold the same", [this] { return find_difference().empty(); });
         verify();
+        if (queue_) verify_queue();
         incidents_.await_quiet_metadata();
         incidents_.await_whole("at the end");
         return report();
@@ -201,7 +203,11 @@ class ClusterRun {
                                 .replication_factor = 3};
             created.push_back(*shares_);
         }
-        add_worker([&](const World& world) { return create_topics(workload_, world, created, done_); });
+        if (features_.has(Feature::share_group)) {
+            add_queue(created);
+        } else {
+            add_worker([&](const World& world) { return create_topics(workload_, world, created, done_); });
+        }
         std::uint32_t id = 1;
         for (std::uint64_t i = 0, count = random_.between(2, 5); i < count; ++i) {
             const ProducerPlan plan{.id = id++,
@@ -227,6 +233,40 @@ class ClusterRun {
         if (random_.coin()) draw_members(topics[random_.below(topics.size())]);
         if (transfers_) draw_transactors();
         if (shares_) draw_consumer_members();
+    }
+
+    /// `topics`: those of the other clients, which are created after the group's settings.
+    void add_queue(std::vector<TopicPlan> topics) {
+        SimRandom random = simulation_.split("share groups");
+        const TopicPlan jobs{.name = "jobs",
+                             .partitions = static_cast<std::int32_t>(random.between(1, 3)),
+                             .replication_factor = draw_replication()};
+        Queue& queue = queue_.emplace(draw_queue(random, deployment_, jobs, transfers_));
+        topics.insert(
+            topics.begin(),
+            {{.name = std::string(dead_letter_topic), .replication_factor = 3, .takes_dead_letters = true}, jobs});
+        add_worker([&](const World& world) { return prepare_queue(workload_, world, queue, topics, done_); });
+        for (std::int32_t i = 0; i < jobs.partitions && !queue.reads_committed; ++i) {
+            const ProducerPlan plan{.id = 60'000 + static_cast<std::uint32_t>(i),
+                                    .partitions = {{jobs.name, i}},
+                                    .batches = random.between(50, 200),
+                                    .largest_record_bytes = 300,
+                                    .longest_pause = seconds(1)};
+            add_worker([&](const World& world) { return produce(workload_, world, plan, done_); });
+        }
+        if (!queue.reads_committed && random.coin())
+            add_worker(
+                [&](const World& world) { return produce_unsafely(workload_, world, {jobs.name, 0}, 61'000, done_); });
+        if (random.chance(250))
+            add_worker([&](const World& world) { return reset_queue(workload_, world, queue, done_); });
+        for (auto id = static_cast<std::uint32_t>(random.between(2, 4)); id > 0; --id)
+            spawn_client([&](const World& world) { return be_queue_member(workload_, world, queue, id); });
+    }
+
+    void verify_queue() {
+        add_worker(
+            [&](const World& world) { return drain_queue(workload_, world, *queue_, committed_, complaint_, done_); });
+        until("the queue is empty", [this] { return done_ == expected_; });
     }
 
     void draw_transactors() {
@@ -399,6 +439,7 @@ class ClusterRun {
     TransactionModel::Reading committed_;
     std::optional<TopicPlan> shares_;  ///< the members of a consumer group share its partitions
     std::optional<MemberPlan> sharing_group_;
+    std::optional<Queue> queue_;
     std::vector<std::unique_ptr<SimNode>> clients_;
 };
 

@@ -47,6 +47,7 @@ constexpr FeatureRow feature_rows[] = {
     {Feature::blocked_fetches, "blocked-fetches", 150},
     {Feature::second_disk, "second-disk", 250},
     {Feature::failing_disk, "failing-disk", 500},
+    {Feature::share_group, "share-group", 400},
 };
 
 std::string_view feature_name(Feature feature) {

@@ -47,6 +47,7 @@ enum class Feature : std::uint8_t {
     blocked_fetches,
     second_disk,
     failing_disk,
+    share_group,
 };
 
 /// Turns features on or off, whatever the seed draws.

@@ -34,6 +34,8 @@ Task<> create(Session& session, TopicPlan plan) {
             config.name = "cleanup.policy";
             config.value = protocol::Text("compact");
         }
+        if (plan.takes_dead_letters)
+            topic.configs.push_back({"errors.deadletterqueue.group.enable", protocol::Text("true")});
         const auto answer = co_await session.ask(rpc, std::move(request));
         co_await session.pause(milliseconds(1), milliseconds(50));
         if (!answer || answer->message.topics.size() != 1) continue;

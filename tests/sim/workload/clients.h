@@ -11,6 +11,7 @@ struct TopicPlan {
     std::int16_t replication_factor = 1;
     std::optional<std::uint64_t> retention_bytes = std::nullopt;  ///< of a partition; what is older may go
     bool compacted = false;
+    bool takes_dead_letters = false;
 };
 
 struct ProducerPlan {
