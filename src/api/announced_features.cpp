@@ -10,7 +10,7 @@ constexpr std::int16_t first_version_with_zero_minimum = 4;
 }  // namespace
 
 void add_features(const node::View& view, std::int16_t version, protocol::ApiVersionsResponse& response) {
-    for (const metadata::SupportedFeature& feature : metadata::registered_features(*view.image)) {
+    for (const metadata::SupportedFeature& feature : metadata::registered_features()) {
         if (feature.min_version == 0 && version < first_version_with_zero_minimum) continue;
         auto& told = response.supported_features.emplace_back();
         told.name = protocol::Text(feature.name);

@@ -63,9 +63,9 @@ ApiError check_update(const metadata::Image& image, const protocol::UpdateFeatur
     if (level == current) return {};
     if (level < 0) return refuse(name, level, "A feature version cannot be less than 0.");
     if (auto error = check_direction(update, current); error.is_error()) return error;
-    if (level > std::max(current, known->works_up_to)) {
+    if (level > std::max(current, known->max_version)) {
         return refuse(name, level,
-                      fmt::format("Only levels {} to {} work on this node.", known->min_version, known->works_up_to));
+                      fmt::format("Only levels {} to {} work on this node.", known->min_version, known->max_version));
     }
     if (name == metadata::elr_version_feature && level > 0 &&
         level_after(image, request, metadata::metadata_version_feature) < metadata::metadata_version_with_elr) {

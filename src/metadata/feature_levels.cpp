@@ -15,32 +15,34 @@ constexpr std::int16_t metadata_version_3_7_iv2 = 17;  // replicas are assigned 
 constexpr std::int16_t metadata_version_4_3_iv0 = 30;  // cordoned log directories
 
 constexpr std::array<FeatureRange, 7> known_features{{
-    {"group.version", 0, 1, 1},
-    {kraft_version_feature, 0, 1, 1},
-    {metadata_version_feature, min_metadata_version, latest_metadata_version, latest_metadata_version},
-    {"share.version", 0, 2, 2},
-    {"streams.version", 0, 1, 1},
-    {"transaction.version", 0, 2, 2},
-    {elr_version_feature, 0, 1, 1},
+    {"group.version", 0, 1},
+    {kraft_version_feature, 0, 1},
+    {metadata_version_feature, min_metadata_version, latest_metadata_version},
+    {"share.version", 0, 2},
+    {"streams.version", 0, 1},
+    {"transaction.version", 0, 2},
+    {elr_version_feature, 0, 1},
 }};
 
 /// From which metadata.version on Apache Kafka begins a cluster with a feature's level. Sorted by name, as Kafka writes
-/// them.
+/// them, and then by falling level.
 struct DefaultLevel {
     std::string_view feature;
     std::int16_t level;
     std::int16_t since_metadata_version;
 };
-constexpr std::array<DefaultLevel, 4> default_levels{{
+constexpr std::array<DefaultLevel, 6> default_levels{{
     {elr_version_feature, 1, 26},
     {"group.version", 1, 22},
+    {"share.version", 2, 31},
+    {"share.version", 1, 28},
     {"streams.version", 1, 29},
     {"transaction.version", 2, 24},
 }};
 
-std::int16_t kept_up_to(std::string_view feature) {
+std::int16_t max_level_of(std::string_view feature) {
     const FeatureRange* known = find_feature_range(feature);
-    return known == nullptr ? std::int16_t{0} : known->kept_up_to;
+    return known == nullptr ? std::int16_t{0} : known->max_version;
 }
 
 std::int16_t partition_version(std::int16_t metadata_version) {
@@ -73,40 +75,26 @@ const FeatureRange* find_feature_range(std::string_view name) {
 }
 
 std::int16_t initial_level(std::string_view feature, std::int16_t metadata_version) {
-    const FeatureRange* known = find_feature_range(feature);
-    MOLDAU_ASSERT(known != nullptr);
+    MOLDAU_ASSERT(find_feature_range(feature) != nullptr);
     const auto is_default = [&](const DefaultLevel& each) {
         return each.feature == feature && each.since_metadata_version <= metadata_version;
     };
     const auto* found = std::ranges::find_if(default_levels, is_default);
-    return found == default_levels.end() ? std::int16_t{0} : std::min(found->level, known->works_up_to);
+    return found == default_levels.end() ? std::int16_t{0} : found->level;
 }
 
-std::vector<SupportedFeature> registered_features(const Image& image) {
+std::vector<SupportedFeature> registered_features() {
     std::vector<SupportedFeature> result;
     result.reserve(known_features.size());
-    for (const FeatureRange& feature : known_features) {
-        const std::int16_t kept = std::min(image.feature_level(feature.name), feature.kept_up_to);
-        const std::int16_t most = std::max(feature.works_up_to, kept);
-        if (most > 0) result.push_back({std::string(feature.name), feature.min_version, most});
-    }
+    for (const FeatureRange& feature : known_features)
+        result.push_back({std::string(feature.name), feature.min_version, feature.max_version});
     return result;
-}
-
-std::vector<std::string> kept_features(const Image& image) {
-    std::vector<std::string> kept;
-    for (const FeatureRange& feature : known_features) {
-        const std::int16_t level = image.feature_level(feature.name);
-        if (level > feature.works_up_to && level <= feature.kept_up_to)
-            kept.push_back(fmt::format("{}={}", feature.name, level));
-    }
-    return kept;
 }
 
 std::string downgrade_command(const Image& image, std::string_view bootstrap_server) {
     std::string features;
     for (const auto& [name, level] : image.features) {
-        const std::int16_t most = kept_up_to(name);
+        const std::int16_t most = max_level_of(name);
         if (level > most) features += fmt::format(" --feature {}={}", name, most);
     }
     if (features.empty()) return {};
@@ -122,7 +110,7 @@ Result<> check_finalized_features(const Image& image, std::string_view bootstrap
                         fmt::format("The cluster has finalised the feature {} at level {}, and the lowest that works "
                                     "here is {}. Raise it with kafka-features under Apache Kafka first.",
                                     name, level, known->min_version));
-        const std::int16_t most = kept_up_to(name);
+        const std::int16_t most = max_level_of(name);
         if (level <= most) continue;
         beyond.push_back(fmt::format("{} at level {} (here {})", name, level,
                                      known == nullptr ? "it is not known" : fmt::format("at most {}", most)));
@@ -165,8 +153,7 @@ std::vector<VersionedRecord> bootstrap_records(std::int16_t metadata_version) {
     };
     add(metadata_version_feature, metadata_version);
     for (const DefaultLevel& each : default_levels)
-        if (const std::int16_t level = initial_level(each.feature, metadata_version); level > 0)
-            add(each.feature, level);
+        if (initial_level(each.feature, metadata_version) == each.level) add(each.feature, each.level);
     return records;
 }
 

@@ -20,7 +20,7 @@ START_TIMEOUT_S = 300
 
 # The feature levels that our own directories finalise; a directory that we are to open must not finalise more.
 FEATURES = {"metadata.version": 33, "kraft.version": 1, "transaction.version": 2, "group.version": 1,
-            "eligible.leader.replicas.version": 1, "share.version": 0, "streams.version": 1}
+            "eligible.leader.replicas.version": 1, "share.version": 2, "streams.version": 1}
 
 ACLS = "org.apache.kafka.tools.AclCommand"
 FEATURES_TOOL = "org.apache.kafka.tools.FeatureCommand"
@@ -227,10 +227,12 @@ class KafkaBroker:
         properties = self.write_properties(**more)
         if not (self.data / "meta.properties").exists():
             self.format(properties)
-        class_path()  # Says what is missing.
+        classes = class_path()  # Says what is missing.
+        if "metric.reporters" not in self._overrides:
+            classes = f"{jars()}/*"
         command = [*self._prefix, "java", f"-Xmx{self._heap}", *self._jvm_options(),
                    f"-Dlog4j2.configurationFile={INTEROP / 'log4j2.xml'}", "-Dmoldau.level=INFO",
-                   "-cp", f"{jars()}/*", "kafka.Kafka", str(properties)]
+                   "-cp", classes, "kafka.Kafka", str(properties)]
         self.server = processes.Server(f"Apache Kafka {VERSION}", command, self.log_path)
         self.server.wait_until_it_answers(self.port, START_TIMEOUT_S)
         return self

@@ -29,10 +29,7 @@ inline constexpr std::int16_t latest_metadata_version = 33;
 struct FeatureRange {
     std::string_view name;
     std::int16_t min_version;
-    std::int16_t works_up_to;  ///< the highest level that works here
-    /// Up to this level a start is possible: this build keeps the feature's records, even if it does not serve its
-    /// clients. More than this finalised is refused.
-    std::int16_t kept_up_to;
+    std::int16_t max_version;
 };
 
 /// In the order in which Kafka registers them.
@@ -40,18 +37,12 @@ std::span<const FeatureRange> supported_features();
 /// Null when unknown.
 const FeatureRange* find_feature_range(std::string_view name);
 
-/// Returns the level with which a cluster of this metadata.version begins: Apache Kafka's default, if it works here.
+/// Returns the level with which a cluster of this metadata.version begins: Apache Kafka's default.
 /// 0 for metadata.version and kraft.version.
 std::int16_t initial_level(std::string_view feature, std::int16_t metadata_version);
 
-/// Returns the levels that registrations and ApiVersions announce. A controller may finalise whatever all nodes
-/// announce, so these are the levels that work here. A controller also refuses a broker that does not announce all that
-/// is finalised. Therefore the level in `image` of a feature that is only kept is announced too, but none above it. As
-/// in Kafka, a feature without any level is left out.
-std::vector<SupportedFeature> registered_features(const Image& image = {});
-
-/// Returns the finalised features whose records are kept, but whose clients are not served, such as "share.version=2".
-std::vector<std::string> kept_features(const Image& image);
+/// Returns the levels that registrations and ApiVersions announce.
+std::vector<SupportedFeature> registered_features();
 
 enum class ClusterState : std::uint8_t {
     stopped,  ///< this node is the only one: Apache Kafka must run on its directory for a while

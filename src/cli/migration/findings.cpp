@@ -23,7 +23,7 @@ std::string some_of(const std::vector<std::string>& names) {
 void judge_features(const MigrationFacts& facts, MigrationFindings& findings) {
     for (const auto& [name, feature] : facts.features) {
         const metadata::FeatureRange* known = metadata::find_feature_range(name);
-        const std::int16_t most = known == nullptr ? std::int16_t{0} : known->kept_up_to;
+        const std::int16_t most = known == nullptr ? std::int16_t{0} : known->max_version;
         if (feature.finalized <= most) continue;
         findings.obstacles.push_back(
             name == metadata::metadata_version_feature

@@ -328,7 +328,7 @@ void Control::on_failure(const Error& error) {
 Task<void> Control::register_controller(ActiveController& active, runtime::Gate::Hold hold) {
     const Uuid incarnation = shard_.random().uuid();
     while (!closing_ && !failure_) {
-        const auto request = controller_registration(options_, incarnation, builder_.stable_image());
+        const auto request = controller_registration(options_, incarnation);
         const auto registered = co_await active.ask(shard_, request, registration_interval);
         if (registered) break;  // an old metadata.version refuses registrations, and needs none
         if (!closing_ && !failure_) co_await changed_.wait(runtime::after(shard_.now(), registration_interval));

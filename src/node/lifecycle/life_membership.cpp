@@ -81,11 +81,6 @@ Task<Result<>> Node::Life::join() {
     if (!image.acls.empty() && settings.broker_value("authorizer.class.name")->empty())
         log::warn("the cluster has {} ACLs, but authorizer.class.name is not set: everybody is allowed everything",
                   image.acls.size());
-    if (const auto kept = metadata::kept_features(*views_[shard_.index()].image); !kept.empty())
-        log::info(
-            "the cluster has finalised {}: the records of share groups are kept, but this node "
-            "does not serve such groups yet",
-            fmt::join(kept, " and "));
     co_return Result<>{};
 }
 
@@ -108,8 +103,7 @@ Task<Result<>> Node::Life::register_broker() {
     using Registration = BrokerLifecycle::Registration;
     for (bool is_first = true;; is_first = false) {
         if (auto going_on = check_going_on(); !going_on) co_return going_on;
-        protocol::BrokerRegistrationRequest request =
-            broker_registration(options_, incarnation_, cluster_id_, co_await control_.read_image());
+        protocol::BrokerRegistrationRequest request = broker_registration(options_, incarnation_, cluster_id_);
         request.previous_broker_epoch = clean_broker_epoch();
         for (const NodeDirectory& directory : directories_.open)
             if (directory.takes_replicas) request.log_dirs.push_back(directory.id());

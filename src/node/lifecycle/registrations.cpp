@@ -15,8 +15,8 @@ void add_listeners(const std::vector<metadata::Endpoint>& endpoints, auto& reque
     }
 }
 
-void add_features(const metadata::Image& image, auto& request) {
-    for (const metadata::SupportedFeature& supported : metadata::registered_features(image)) {
+void add_features(auto& request) {
+    for (const metadata::SupportedFeature& supported : metadata::registered_features()) {
         auto& feature = request.features.emplace_back();
         feature.name = protocol::Text(supported.name);
         feature.min_supported_version = supported.min_version;
@@ -26,18 +26,17 @@ void add_features(const metadata::Image& image, auto& request) {
 
 }  // namespace
 
-protocol::ControllerRegistrationRequest controller_registration(const NodeOptions& options, const Uuid& incarnation,
-                                                                const metadata::Image& image) {
+protocol::ControllerRegistrationRequest controller_registration(const NodeOptions& options, const Uuid& incarnation) {
     protocol::ControllerRegistrationRequest request;
     request.controller_id = options.id;
     request.incarnation_id = incarnation;
     add_listeners(options.controller_endpoints, request);
-    add_features(image, request);
+    add_features(request);
     return request;
 }
 
 protocol::BrokerRegistrationRequest broker_registration(const NodeOptions& options, const Uuid& incarnation,
-                                                        const std::string& cluster_id, const metadata::Image& image) {
+                                                        const std::string& cluster_id) {
     protocol::BrokerRegistrationRequest request;
     request.broker_id = options.id;
     request.cluster_id = protocol::Text(cluster_id);
@@ -45,7 +44,7 @@ protocol::BrokerRegistrationRequest broker_registration(const NodeOptions& optio
     request.rack.reset();
     if (options.rack) request.rack = protocol::Text(*options.rack);
     add_listeners(options.advertised, request);
-    add_features(image, request);
+    add_features(request);
     return request;
 }
 

@@ -12,12 +12,11 @@
 
 namespace moldau::node {
 
-/// `incarnation`: of this process run; each role has its own. `image`: its finalised features have to be announced.
-protocol::ControllerRegistrationRequest controller_registration(const NodeOptions& options, const Uuid& incarnation,
-                                                                const metadata::Image& image);
+/// `incarnation`: of this process run; each role has its own.
+protocol::ControllerRegistrationRequest controller_registration(const NodeOptions& options, const Uuid& incarnation);
 /// The caller adds the log directories and the previous epoch.
 protocol::BrokerRegistrationRequest broker_registration(const NodeOptions& options, const Uuid& incarnation,
-                                                        const std::string& cluster_id, const metadata::Image& image);
+                                                        const std::string& cluster_id);
 
 /// Returns the request by which a broker names the directory of replicas, or gives them up.
 protocol::AssignReplicasToDirsRequest assignment_of(std::span<const PartitionKey> replicas, const Uuid& directory,

@@ -319,12 +319,10 @@ TEST(FeatureLevels, LevelThatIsNotKnownIsRefusedByName) {
     EXPECT_NE(refused.error().message.find("share.version at level 3 (here at most 2)"), std::string::npos);
 }
 
-TEST(FeatureLevels, ShareGroupsWorkButAreOffInANewCluster) {
-    ImageBuilder builder = cluster();
-    replay_all(builder, {feature("share.version", 2), feature("streams.version", 1)});
-    EXPECT_TRUE(check_finalized_features(builder.image()).has_value());
-    EXPECT_TRUE(kept_features(builder.image()).empty());
-    EXPECT_EQ(initial_level("share.version", latest_metadata_version), 0);
+TEST(FeatureLevels, ShareGroupsBeginAtKafkasDefaultLevel) {
+    EXPECT_EQ(initial_level("share.version", 27), 0);
+    EXPECT_EQ(initial_level("share.version", 30), 1);
+    EXPECT_EQ(initial_level("share.version", 31), 2);
 }
 
 TEST(FeatureLevels, one_command_is_told_that_lowers_all_that_is_finalised_beyond_what_works) {
