@@ -121,6 +121,8 @@ moldau_module(cli
     posix_environment.cpp
     produce/lines.cpp
     produce/transactions.cpp
+    redrive/group_redrive.cpp
+    redrive/letters.cpp
     run.cpp
     security/acls.cpp
     security/check.cpp
@@ -144,5 +146,5 @@ moldau_module(cli
     transactions/transaction_client.cpp
   USES moldau::client moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
     moldau::tls CLI11::CLI11
-  COLD "^(arguments|cluster|commands|completion|container|groups|kafka_tools|migration|moves|security|storage|topics|transactions)/"
+  COLD "^(arguments|cluster|commands|completion|container|groups|kafka_tools|migration|moves|redrive|security|storage|topics|transactions)/"
   ASIO)

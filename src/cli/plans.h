@@ -89,7 +89,7 @@ struct TopicDelete {
 
 /// What a configuration belongs to.
 struct ConfigEntity {
-    enum class Kind : std::int8_t { topic = 2, broker = 4, logger = 8, group = 32 };
+    enum class Kind : std::int8_t { topic = 2, broker = 4, logger = 8, client_metrics = 16, group = 32 };
     Kind kind = Kind::topic;
     std::string name;  ///< of a topic or group, or a node's id; empty: the defaults of all brokers
 };
@@ -228,6 +228,12 @@ struct GroupDelete {
 struct GroupDeleteOffsets {
     std::string group;
     std::vector<TopicPartitions> topics;
+};
+
+struct GroupRedrive {
+    std::string group;
+    std::string from;  ///< empty: the group's dead-letter topic
+    bool execute = false;
 };
 
 struct TransactionList {
@@ -394,7 +400,8 @@ using Command =
     std::variant<TopicCreate, TopicList, TopicDescribe, TopicAlter, TopicDelete, TopicOffsets, TopicSizes, TopicTrim,
                  ConfigDescribe, ConfigAlter, ClusterId, ClusterDescribe, ClusterHealth, ClusterQuorum, AddController,
                  RemoveController, UnregisterBroker, ClusterFeatures, GroupList, GroupDescribe, GroupReset, GroupDelete,
-                 GroupDeleteOffsets, TransactionList, TransactionDescribe, TransactionProducers, TransactionFindHanging,
+                 GroupDeleteOffsets, GroupRedrive,
+                 TransactionList, TransactionDescribe, TransactionProducers, TransactionFindHanging,
                  TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck,
                  StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand,
                  SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck, MigrateStatus>;

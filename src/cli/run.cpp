@@ -48,6 +48,7 @@ CommandTask begin(const Context& context, const Command& command) {
                           [&](const GroupReset& asked) { return group_reset(context, asked); },
                           [&](const GroupDelete& asked) { return group_delete(context, asked); },
                           [&](const GroupDeleteOffsets& asked) { return group_delete_offsets(context, asked); },
+                          [&](const GroupRedrive& asked) { return group_redrive(context, asked); },
                           [&](const TransactionList& asked) { return txn_list(context, asked); },
                           [&](const TransactionDescribe& asked) { return txn_describe(context, asked); },
                           [&](const TransactionProducers& asked) { return txn_describe_producers(context, asked); },

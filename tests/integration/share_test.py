@@ -10,7 +10,7 @@ from integration import broker, cli, create_topic, told
 
 # isort: split
 import processes
-from moldau_broker import binary
+from moldau_broker import MoldauBroker, binary
 from processes import wait_until
 
 QUICK = {
@@ -26,7 +26,6 @@ QUICK = {
 class ShareTest(unittest.TestCase):
     def start(self, partitions=1, *settings, **overrides):
         self.broker = self.enterContext(broker(**QUICK, **overrides))
-        self.run_cli("cluster", "features", "upgrade", "share.version=2")
         create_topic(self.broker, "jobs", partitions)
         if settings:
             self.run_cli("config", "alter", "--group", "g", "--add", ",".join(settings))
@@ -59,12 +58,16 @@ class ShareTest(unittest.TestCase):
             finally:
                 process.kill()
 
-    def test_share_groups_are_off_by_default(self):
-        with broker() as off:
-            create_topic(off, "jobs")
-            refused = cli(off, "consume", "jobs", "--share-group", "g")
+    def test_older_cluster_names_the_upgrade_that_turns_share_groups_on(self):
+        with MoldauBroker(features={"share.version": 0}, overrides=QUICK) as self.broker:
+            create_topic(self.broker, "jobs")
+            refused = cli(self.broker, "consume", "jobs", "--share-group", "g")
             self.assertNotEqual(refused.returncode, 0)
             self.assertIn("moldau cluster features upgrade share.version=2", refused.stderr)
+            self.run_cli("cluster", "features", "upgrade", "share.version=2")
+            self.run_cli("config", "alter", "--group", "g", "--add", "share.auto.offset.reset=earliest")
+            self.produce([7])
+            self.assertEqual(self.take(1), [7])
 
     def test_accepted_records_do_not_return_after_a_kill(self):
         self.start(5, "share.auto.offset.reset=earliest")
@@ -164,6 +167,28 @@ class ShareTest(unittest.TestCase):
             'moldau_share_group_lag{group="g",topic="jobs",partition="0"} 0',
         ):
             self.assertIn(line, page)
+
+    def test_redrive_sends_each_letter_of_the_group_back_once(self):
+        self.start(1, "errors.deadletterqueue.topic.name=dlq.jobs")
+        create_topic(self.broker, "dlq.jobs")
+        self.produce(("k:deleted", "k:deleted too", "k:original"), "--key-separator", ":", "--header", "trace=1")
+        self.run_cli("topic", "trim", "jobs", "--before", "2", "--execute")
+
+        def add_letter(group, offset, value):
+            source = {"topic": "jobs", "partition": 0, "offset": offset, "group": group}
+            headers = [f"--header=__dlq.errors.{key}={text}" for key, text in source.items()]
+            self.run_cli("produce", "dlq.jobs", *headers, "--null", "null", stdin=f"{value}\n")
+
+        def redrive(*more):
+            return [(row["records"], row["gone"]) for row in told(self.broker, "group", "redrive", "g", *more)]
+
+        for letter in (("g", 0, "copy"), ("g", 1, "null"), ("g", 2, "null"), ("g", 2, "null"), ("other", 2, "null")):
+            add_letter(*letter)
+        self.assertEqual(redrive(), [(2, 1)])
+        self.assertEqual(redrive("--execute"), [(2, 1)])
+        self.assertEqual(redrive("--execute"), [])
+        sent = self.run_cli("consume", "jobs", "--offset", "3", "--exit-at-end", "--format", "%k,%v,%h\\n")
+        self.assertEqual(sent.splitlines(), [",copy,", "k,original,trace=1"])
 
     def test_state_log_is_pruned(self):
         self.start(

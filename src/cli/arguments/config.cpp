@@ -24,6 +24,9 @@ class EntityFlags {
         which->add_option_function<std::string>(
             "-g,--group", [this](const std::string& name) { entity_ = {Kind::group, name}; },
             "A group, also before it has members");
+        which->add_option_function<std::string>(
+            "--client-metrics", [this](const std::string& name) { entity_ = {Kind::client_metrics, name}; },
+            "A subscription to the metrics of clients");
         which
             ->add_option_function<std::int32_t>(
                 "--broker-logger", [this](std::int32_t id) { entity_ = {Kind::logger, std::to_string(id)}; },
@@ -33,7 +36,7 @@ class EntityFlags {
                     ->add_option_function<std::string>(
                         "--entity-type", [this](const std::string& type) { entity_.kind = kind_of(type); },
                         "One of these types, with the name in --entity-name")
-                    ->check(CLI::IsMember({"topics", "brokers", "broker-loggers", "groups"}));
+                    ->check(CLI::IsMember({"topics", "brokers", "broker-loggers", "groups", "client-metrics"}));
         which->require_option(1);
         auto* name =
             command.add_option("--entity-name", name_, "A topic, the id of a broker, or a group")->needs(type_);
@@ -58,6 +61,7 @@ class EntityFlags {
     static Kind kind_of(const std::string& type) {
         if (type == "brokers") return Kind::broker;
         if (type == "broker-loggers") return Kind::logger;
+        if (type == "client-metrics") return Kind::client_metrics;
         return type == "groups" ? Kind::group : Kind::topic;
     }
 

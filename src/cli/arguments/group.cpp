@@ -197,16 +197,31 @@ void define_group_delete_offsets(CLI::App& group, Plan& plan) {
     command.callback([asked, &plan] { plan.command = *asked; });
 }
 
+void define_group_redrive(CLI::App& group, Plan& plan) {
+    auto asked = std::make_shared<GroupRedrive>();
+    CLI::App& command = *group.add_subcommand("redrive", "Send the dead letters of a share group back to their topics");
+    add_group(command, asked->group, "Name of the share group")->required();
+    command.add_option("--from", asked->from, "The dead-letter topic; by default that of the group's settings")
+        ->type_name("TOPIC");
+    command.add_flag("--execute", asked->execute, "Send the records; without it they are only counted");
+    add_connect_options(command, plan);
+    command.footer(
+        "Each record is appended to its partition again, so all groups of the topic read it once more. The command\n"
+        "remembers how far it got in the offsets of the consumer group GROUP.redrive.");
+    command.callback([asked, &plan] { plan.command = *asked; });
+}
+
 }  // namespace
 
 void define_group(CLI::App& root, Plan& plan) {
-    CLI::App& group = *root.add_subcommand("group", "List, describe, reset and delete consumer groups");
+    CLI::App& group = *root.add_subcommand("group", "List, describe, reset and delete groups of every kind");
     group.require_subcommand(1);
     define_group_list(group, plan);
     define_group_describe(group, plan);
     define_group_reset(group, plan);
     define_group_delete(group, plan);
     define_group_delete_offsets(group, plan);
+    define_group_redrive(group, plan);
 }
 
 }  // namespace moldau::cli

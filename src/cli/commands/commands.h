@@ -69,6 +69,7 @@ CommandTask group_describe(const Context& context, const GroupDescribe& asked);
 CommandTask group_reset(const Context& context, const GroupReset& asked);
 CommandTask group_delete(const Context& context, const GroupDelete& asked);
 CommandTask group_delete_offsets(const Context& context, const GroupDeleteOffsets& asked);
+CommandTask group_redrive(const Context& context, const GroupRedrive& asked);
 CommandTask txn_list(const Context& context, const TransactionList& asked);
 CommandTask txn_describe(const Context& context, const TransactionDescribe& asked);
 CommandTask txn_describe_producers(const Context& context, const TransactionProducers& asked);

@@ -45,6 +45,8 @@ std::string source_name(std::int8_t source) {
             return "default";
         case Source::logger:
             return "logger";
+        case Source::client_metrics:
+            return "subscription";
         case Source::group:
             return "group";
         default:
@@ -100,6 +102,7 @@ Task<Outcome<>> find_broker(Session& session, const ConfigEntity& entity) {
 std::string name_of(const ConfigEntity& entity) {
     if (entity.kind == ConfigEntity::Kind::topic) return fmt::format("topic '{}'", entity.name);
     if (entity.kind == ConfigEntity::Kind::group) return fmt::format("group '{}'", entity.name);
+    if (entity.kind == ConfigEntity::Kind::client_metrics) return fmt::format("subscription '{}'", entity.name);
     if (entity.kind == ConfigEntity::Kind::logger) return "the log of node " + entity.name;
     return entity.name.empty() ? "the defaults of all brokers" : "broker " + entity.name;
 }
@@ -112,6 +115,7 @@ std::unexpected<Failure> no_such_key(const ConfigEntity& entity, const UnknownKe
     const std::string flags = entity.kind == ConfigEntity::Kind::topic    ? "--topic " + entity.name
                               : entity.kind == ConfigEntity::Kind::group  ? "--group " + entity.name
                               : entity.kind == ConfigEntity::Kind::logger ? "--broker-logger " + entity.name
+                              : entity.kind == ConfigEntity::Kind::client_metrics ? "--client-metrics " + entity.name
                               : entity.name.empty()                       ? "--brokers"
                                                                           : "--broker " + entity.name;
     const std::string suggestion = suggested(key);

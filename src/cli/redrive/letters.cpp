@@ -1,0 +1,117 @@
+#include "redrive/letters.h"
+
+#include <algorithm>
+
+#include <moldau/base/number.h>
+#include <moldau/client/records_reader.h>
+#include <moldau/protocol/messages/fetch.h>
+
+namespace moldau::cli {
+namespace {
+
+using protocol::ErrorCode;
+using runtime::Task;
+
+constexpr std::int32_t letters_bytes = 1 << 20;
+/// Small, because the originals may be far apart.
+constexpr std::int32_t originals_bytes = 64 << 10;
+
+/// Calls `on_record` for the records of one fetch. Returns the offset after them; `from` if the log has none there.
+Task<Outcome<Offset>> fetch_once(Session& session, const TopicPartition& partition, Offset from, std::int32_t max_bytes,
+                                 const RecordsReader::OnRecord& on_record) {
+    constexpr std::int16_t last_version_with_names = 12;
+    protocol::FetchRequest request;
+    request.max_bytes = max_bytes;
+    request.topics.emplace_back().topic = protocol::Text::borrow(partition.topic);
+    auto& wanted = request.topics.front().partitions.emplace_back();
+    wanted.partition = PartitionIndex(partition.partition);
+    wanted.fetch_offset = from;
+    wanted.partition_max_bytes = max_bytes;
+    const NodeId leader = session.leader_of(partition.topic, partition.partition);
+    if (leader == no_node) co_return std::unexpected(failure_of(ErrorCode::leader_not_available, to_text(partition)));
+    CLI_CO_TRY(answer, co_await session.call(request, {.node = leader, .max_version = last_version_with_names}));
+    if (answer->responses.empty() || answer->responses.front().partitions.empty())
+        co_return failed(ExitCode::failed, fmt::format("{}: the broker's response is empty", to_text(partition)));
+    const auto& result = answer->responses.front().partitions.front();
+    if (result.error_code == ErrorCode::offset_out_of_range) co_return from;
+    if (result.error_code != ErrorCode::none)
+        co_return std::unexpected(failure_of(result.error_code, to_text(partition)));
+    if (const Result<> read = RecordsReader().read(result.records.view(), from, {}, on_record); !read)
+        co_return std::unexpected(failure_of(read.error()));
+    co_return end_of_batches(result.records.view(), from);
+}
+
+/// As fetch_once(), but follows a change of leader.
+Task<Outcome<Offset>> fetch_records(Session& session, const TopicPartition& partition, Offset from,
+                                    std::int32_t max_bytes, const RecordsReader::OnRecord& on_record) {
+    for (const runtime::TimePoint deadline = session.deadline();;) {
+        Outcome<Offset> end = co_await fetch_once(session, partition, from, max_bytes, on_record);
+        if (end || !end.error().retriable || session.shard().now() >= deadline) co_return end;
+        co_await runtime::sleep_until(session.shard(), session.shard().now() + std::chrono::milliseconds(100));
+        std::vector<std::string> topics{partition.topic};
+        [[maybe_unused]] const Outcome<> refreshed = co_await session.refresh(std::move(topics));
+    }
+}
+
+std::optional<Bytes> owned(const std::optional<ByteView>& bytes) {
+    return bytes.transform([](ByteView view) { return Bytes(view.begin(), view.end()); });
+}
+
+std::string_view letter_header(const protocol::RecordView& letter, std::string_view key) {
+    protocol::HeaderIterator headers = letter.headers();
+    for (protocol::HeaderView header; headers.next(header);)
+        if (header.key == key && header.value) return text_of(*header.value);
+    return {};
+}
+
+}  // namespace
+
+Task<Outcome<Letters>> read_letters(Session& session, TopicPartition partition, Offset from, Offset end,
+                                    std::string group) {
+    Letters letters;
+    const RecordsReader::OnRecord add = [&](Offset at, Timestamp, const protocol::RecordView& letter) {
+        const std::string topic(letter_header(letter, "__dlq.errors.topic"));
+        const auto index = parse_number<std::int32_t>(letter_header(letter, "__dlq.errors.partition"));
+        const auto offset = parse_number<std::int64_t>(letter_header(letter, "__dlq.errors.offset"));
+        if (at < end && letter_header(letter, "__dlq.errors.group") == group && !topic.empty() && index && offset)
+            letters.by_source[{topic, *index}][Offset(*offset)] = {owned(letter.key), owned(letter.value)};
+        return true;
+    };
+    CLI_CO_TRY(next, co_await fetch_records(session, partition, from, letters_bytes, add));
+    if (next == from)
+        co_return failed(ExitCode::failed, fmt::format("{} has no record at offset {} any more; repeat the command",
+                                                       to_text(partition), from));
+    letters.next = std::min(next, end);
+    co_return letters;
+}
+
+Task<Outcome<std::vector<std::optional<RecordContent>>>> take_originals(Session& session, TopicPartition source,
+                                                                        PartitionLetters& letters) {
+    PartitionLetters originals;
+    const RecordsReader::OnRecord add = [&](Offset at, Timestamp, const protocol::RecordView& record) {
+        if (!letters.contains(at)) return true;
+        RecordContent& original = originals[at] = {owned(record.key), owned(record.value)};
+        protocol::HeaderIterator headers = record.headers();
+        for (protocol::HeaderView header; headers.next(header);)
+            original.headers.emplace_back(header.key, owned(header.value));
+        return true;
+    };
+    CLI_CO_TRY(end, co_await fetch_records(session, source, letters.begin()->first, originals_bytes, add));
+    std::vector<std::optional<RecordContent>> contents;
+    while (!letters.empty() && (contents.empty() || letters.begin()->first < end)) {
+        auto letter = letters.extract(letters.begin());
+        RecordContent& copy = letter.mapped();
+        const bool has_copy = copy.key || copy.value;
+        const auto original = originals.find(letter.key());
+        // A topic that was created again has other records at the same offsets.
+        if (original != originals.end() &&
+            (!has_copy || (original->second.key == copy.key && original->second.value == copy.value))) {
+            contents.emplace_back(std::move(original->second));
+        } else {
+            contents.push_back(has_copy ? std::optional(std::move(copy)) : std::nullopt);
+        }
+    }
+    co_return contents;
+}
+
+}  // namespace moldau::cli
