@@ -7,7 +7,6 @@ import unittest
 import interop
 from interop import apache_kafka, moldau_broker, tool
 
-LEVELS = apache_kafka.FEATURES | {"share.version": 2}
 ONE_NODE = {
     "offsets.topic.replication.factor": 1,
     "offsets.topic.num.partitions": 3,
@@ -57,7 +56,7 @@ def started(test, broker):
 
 class ShareGroups(unittest.TestCase):
     def test_console_consumer_resumes_after_a_kill_and_the_tool_resets_it(self):
-        broker = started(self, interop.new_broker(overrides=ONE_NODE, features=LEVELS))
+        broker = started(self, interop.new_broker(overrides=ONE_NODE))
         prepare(broker, "jobs", 100)
         self.assertEqual(work(broker, "jobs", 40), list(range(40)))
         broker.kill()
@@ -73,10 +72,15 @@ class ShareGroups(unittest.TestCase):
         self.assertRegex(tool(broker, "org.apache.kafka.tools.GroupsCommand", "--list").stdout, r"jobs +Share +share")
         self.assertIn("successful", groups("--delete", "--group", "jobs"))
         self.assertEqual(groups("--list").split(), [])
+
+        cli(broker, "config", "alter", "--group", "perf", "--add", "share.auto.offset.reset=earliest")
+        performance = "org.apache.kafka.tools.ShareConsumerPerformance"
+        measured = tool(broker, performance, "--topic", "jobs", "--group", "perf", "--num-records", 100).stdout
+        self.assertRegex(measured, r", 100, ")
         broker.stop()
 
     def test_both_brokers_continue_one_directory_and_write_the_same_dead_letters(self):
-        kafka = started(self, apache_kafka.KafkaBroker(overrides=ONE_NODE, features=LEVELS))
+        kafka = started(self, apache_kafka.KafkaBroker(overrides=ONE_NODE))
         cli(
             kafka,
             "topic",
