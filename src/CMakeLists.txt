@@ -14,7 +14,7 @@ add_library(moldau_pch_asio STATIC pch/asio.cpp)
 target_link_libraries(moldau_pch_asio PUBLIC moldau_options moldau_asio_options fmt::fmt)
 target_precompile_headers(moldau_pch_asio PRIVATE <../src/pch/asio.h>)
 
-foreach(module IN ITEMS base protocol metrics runtime http storage raft config security tls metadata controller replication share coordinator
+foreach(module IN ITEMS base protocol metrics runtime http storage raft config security tls metadata telemetry controller replication share coordinator
         net node monitor api posix client cli app)
   add_subdirectory(${module})
 endforeach()

@@ -63,6 +63,7 @@ moldau_module(api
     handlers/share_groups/share_group_heartbeat.cpp
     handlers/share_groups/share_state.cpp
     handlers/share_groups/share_work.cpp
+    handlers/telemetry/telemetry_apis.cpp
     handlers/transactions/add_offsets_to_txn.cpp
     handlers/transactions/add_partitions_to_txn.cpp
     handlers/transactions/describe_producers.cpp
@@ -82,6 +83,6 @@ moldau_module(api
     security/login.cpp
     security/quotas.cpp
     transactional_appends.cpp
-  USES moldau::node
-  COLD "^handlers/(admin|groups|security|share_groups|transactions)/|^security/(audit_log|http_login|login)"
+  USES moldau::node moldau::telemetry
+  COLD "^handlers/(admin|groups|security|share_groups|telemetry|transactions)/|^security/(audit_log|http_login|login)"
   ASIO)

@@ -12,6 +12,7 @@
 #include <moldau/protocol/messages/write_txn_markers.h>
 
 #include "call.h"
+#include "client_telemetry.h"
 #include "handlers.h"
 #include "registry.h"
 #include "security/acl_authorizer.h"
@@ -46,6 +47,7 @@ class ApiService final : public net::Service {
         if (request.peer->login && !passes_login(shell_, request))
             return serve_login(shell_, std::move(request), std::move(done));
         const ServedApi* api = find_served(request.api_key, controller);
+        if (shell_.telemetry == nullptr && is_telemetry_api(request.api_key)) api = nullptr;
         if (api != nullptr && api->min_version <= request.api_version && request.api_version <= api->max_version) {
             if (controller || image().client_quotas.empty())
                 return api->serve(shell_, std::move(request), std::move(done));
@@ -172,7 +174,12 @@ ApiServices::ApiServices(node::Node& node, std::span<runtime::Shard* const> shar
                                           {},
                                           {}}));
     }
+    if (!settings.broker_value("moldau.http.listener").value_or("").empty()) {
+        const std::int64_t max_bytes = metadata::parse_integer(settings.broker_value("telemetry.max.bytes").value());
+        telemetry_ = std::make_unique<ClientTelemetry>(*shards.front(), static_cast<std::int32_t>(max_bytes));
+    }
     for (const auto& shell : shells_) {
+        shell->telemetry = telemetry_.get();
         shell->all = shells_;
         shell->security = security;
         shell->transactional_appends = std::make_unique<TransactionalAppends>(
@@ -186,6 +193,10 @@ ApiServices::~ApiServices() = default;
 
 runtime::Task<HttpVerdict> ApiServices::check_http(HttpCaller caller) {
     return check_http_caller(*shells_.front(), std::move(caller));
+}
+
+telemetry::SeriesTable* ApiServices::client_metrics() {
+    return telemetry_ ? &telemetry_->series : nullptr;
 }
 
 net::Service& ApiServices::on_shard(unsigned index) {

@@ -28,6 +28,7 @@ struct ApiLimits {
 /// partitions takes a fifth of it.
 inline constexpr std::size_t max_request_array_bytes = 32 << 20;
 
+struct ClientTelemetry;
 struct Security;
 class TransactionalAppends;
 
@@ -43,6 +44,7 @@ struct Shell {
     std::span<const std::unique_ptr<Shell>> all;  ///< of every shard, by index
     std::unique_ptr<TransactionalAppends> transactional_appends;
     Security* security = nullptr;
+    ClientTelemetry* telemetry = nullptr;  ///< null without an HTTP listener
 
     Shell& on_shard(unsigned index) const { return *all[index]; }
     unsigned shard_count() const { return static_cast<unsigned>(all.size()); }

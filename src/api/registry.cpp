@@ -58,6 +58,7 @@
 #include <moldau/protocol/messages/write_txn_markers.h>
 
 #include "api_entry.h"
+#include "client_telemetry.h"
 #include "consumer_group_handlers.h"
 #include "handlers.h"
 #include "handlers/admin/controller_apis.h"
@@ -159,7 +160,7 @@ std::vector<ServedApi> all_apis() {
         api<protocol::StreamsGroupTopologyDescriptionUpdateRequest, streams_group_topology_description_update>(),
     };
     for (const auto& more :
-         {controller_apis(), acl_apis(), account_apis(), token_apis(), share_apis(), share_state_apis()})
+         {controller_apis(), acl_apis(), account_apis(), token_apis(), share_apis(), share_state_apis(), telemetry_apis()})
         std::ranges::copy(more, std::back_inserter(apis));
     std::ranges::sort(apis, {}, &ServedApi::key);
     return apis;

@@ -243,6 +243,7 @@ std::string Broker::bound_listeners() const {
 /// Before the node starts, which may take long: /readyz tells of it.
 Result<> Broker::start_monitor() {
     if (!options_.http.listener) return {};
+    monitor_.show_client_metrics(services_.client_metrics());
     auto bound = monitor_.listen(*options_.http.listener);
     if (bound) {
         const bool has_tls = security_->tls_of(security_->for_services().settings.http_listener) != nullptr;

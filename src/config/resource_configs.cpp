@@ -144,9 +144,9 @@ const std::array<ConfigDef, 27> group_config_table{{
 }};
 
 const std::array<ConfigDef, 3> client_metrics_config_table{{
-    {"interval.ms", integer, "300000", any, medium, cluster_wide, later, "How often clients push their metrics."},
-    {"match", list, "", elements(), medium, cluster_wide, later, "Which clients push, as key=pattern."},
-    {"metrics", list, "", elements(), medium, cluster_wide, later,
+    {"interval.ms", integer, "300000", any, medium, cluster_wide, works, "How often clients push their metrics."},
+    {"match", list, "", elements(), medium, cluster_wide, works, "Which clients push, as selector=pattern."},
+    {"metrics", list, "", elements(), medium, cluster_wide, works,
      "Prefixes of the metrics that are pushed; * for all."},
 }};
 

@@ -168,7 +168,7 @@ const std::array<ConfigDef, 87> server_config_table{{
      "Largest request that is accepted."},
     {"socket.send.buffer.bytes", integer, "102400", any, high, read_only, works,
      "Send buffer of clients' sockets; -1 for the system's own."},
-    {"telemetry.max.bytes", integer, "1048576", at_least(1), low, read_only, later, "Largest push of client metrics."},
+    {"telemetry.max.bytes", integer, "1048576", at_least(1), low, read_only, works, "Largest push of client metrics."},
     {"unstable.api.versions.enable", boolean, "false", any, high, read_only, ignored,
      "Whether unfinished versions of APIs are served.", internal},
     {"unstable.feature.versions.enable", boolean, "false", any, high, read_only, ignored,

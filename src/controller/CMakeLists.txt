@@ -23,3 +23,4 @@ moldau_module(controller
     token_control.cpp
     topic_control.cpp
   USES moldau::metadata moldau::security)
+target_link_libraries(moldau_controller PRIVATE moldau::telemetry)

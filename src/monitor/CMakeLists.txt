@@ -1,6 +1,6 @@
 moldau_module(monitor
-  SOURCES cluster_metrics.cpp group_metrics.cpp in_sync.cpp leader_offsets.cpp metrics_page.cpp monitor.cpp
+  SOURCES client_metrics.cpp cluster_metrics.cpp group_metrics.cpp in_sync.cpp leader_offsets.cpp metrics_page.cpp monitor.cpp
     page.cpp partition_metrics.cpp share_metrics.cpp
-  USES moldau::http moldau::metrics moldau::node moldau::posix
+  USES moldau::http moldau::metrics moldau::node moldau::posix moldau::telemetry
   COLD .
   ASIO)

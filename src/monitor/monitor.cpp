@@ -1,6 +1,7 @@
 #include <moldau/monitor/monitor.h>
 #include <moldau/node/brokers.h>
 
+#include "client_metrics.h"
 #include "in_sync.h"
 #include "metrics_page.h"
 
@@ -75,6 +76,7 @@ Task<Response> Monitor::sync_state() const {
 Task<Response> Monitor::metrics() const {
     const bool is_ready = unready_reason(node_, world_.shard(0), phase_).empty();
     Page page = co_await make_metrics_page(world_, control_, node_, is_ready, started_at_);
+    if (client_metrics_ != nullptr) add_client_metrics(page, *client_metrics_, world_.shard(0).now());
     if (security_.certificate_expiries) add_certificate_metrics(page, security_.certificate_expiries());
     co_return Response{
         .body = {},

@@ -17,7 +17,7 @@ class Page {
     /// Writes the sample with that index.
     using WriteSample = std::move_only_function<void(std::string& out, std::size_t index)>;
 
-    /// Adds a metric with `count` samples. Name and help must be literals.
+    /// Adds a metric with `count` samples. Name and help must live as long as `write`.
     void add(std::string_view name, metrics::Type type, std::string_view help, std::size_t count, WriteSample write);
 
     /// Adds a metric with one sample without labels.

@@ -11,7 +11,8 @@ import re
 # Keys whose values are ids of one run, and the name of their kind. 0 and the zero id mean 'none' and stay.
 IDS = {"topicId": "topic", "clusterId": "cluster", "replicaDirectoryId": "directory", "sessionId": "session",
        "producerId": "producer id", "previousProducerId": "producer id", "nextProducerId": "producer id", "port": "port",
-       "logDir": "log directory", "metadataHash": "hash of topics"}
+       "logDir": "log directory", "metadataHash": "hash of topics", "clientInstanceId": "instance",
+       "subscriptionId": "subscription"}
 # Keys of a moment or of the metadata log's length; whether they are set is compared.
 MOMENTS = {"finalizedFeaturesEpoch", "logAppendTimeMs", "lastFetchTimestamp", "lastCaughtUpTimestamp", "timestamp", "maxTimestamp",
            "commitTimestamp", "currentStateTimestamp", "expireTimestamp", "lastTimestamp", "transactionStartTimeMs",

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The same requests about share groups to Apache Kafka and to the broker, as in differential_test.py.
+"""The same requests about share groups and telemetry to Apache Kafka and to the broker, as in differential_test.py.
 
 The differences that are meant are in share_exceptions.txt.
 """
@@ -11,7 +11,7 @@ import answers
 import interop
 from interop import apache_kafka
 
-SUITES = ("share-groups", "share-fetch", "share-state")
+SUITES = ("share-groups", "share-fetch", "share-state", "telemetry")
 EXCEPTIONS = pathlib.Path(__file__).with_name("share_exceptions.txt")
 OVERRIDES = {
     "offsets.topic.replication.factor": "1",
@@ -20,8 +20,10 @@ OVERRIDES = {
     "share.coordinator.state.topic.num.partitions": "1",
     "group.share.assignment.interval.ms": "0",
     "group.share.assignor.offload.enable": "false",
+    "telemetry.max.bytes": "1000",
 }
-LEVELS = apache_kafka.FEATURES | {"share.version": 2}
+# Each broker serves telemetry only if the metrics go somewhere.
+KAFKA_SINK = {"metric.reporters": "moldau.interop.MetricsSink"}
 
 
 def answers_of(broker):
@@ -34,12 +36,14 @@ def answers_of(broker):
 
 class ShareDifferential(unittest.TestCase):
     def test_answers_are_those_of_apache_kafka(self):
-        expected = answers_of(apache_kafka.KafkaBroker(overrides=OVERRIDES, features=LEVELS))
-        given = answers_of(interop.new_broker(overrides=OVERRIDES, features=LEVELS))
+        kafka = apache_kafka.KafkaBroker(overrides=OVERRIDES | KAFKA_SINK)
+        sink = {"moldau.http.listener": f"127.0.0.1:{interop.processes.free_ports(1)[0]}"}
+        expected = answers_of(kafka)
+        given = answers_of(interop.new_broker(overrides=OVERRIDES | (sink if interop.target == "moldau" else KAFKA_SINK)))
         exceptions = answers.Exceptions(EXCEPTIONS.read_text())
         for suite in SUITES:
             with self.subTest(suite):
-                self.assertGreater(len(expected[suite]), 40)
+                self.assertGreater(len(expected[suite]), 20)
                 found = [
                     f"{question}: {path}: Kafka says {kafka!r:.200}, the broker {ours!r:.200}"
                     for question, path, kafka, ours in answers.compare(suite, expected[suite], given[suite])

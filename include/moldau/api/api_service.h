@@ -9,8 +9,13 @@
 #include <moldau/net/service.h>
 #include <moldau/node/node.h>
 
+namespace moldau::telemetry {
+class SeriesTable;
+}
+
 namespace moldau::api {
 
+struct ClientTelemetry;
 struct HttpCaller;
 enum class HttpVerdict : std::uint8_t;
 struct RareNotices;
@@ -30,11 +35,14 @@ class ApiServices {
 
     /// Decides whether a client of the HTTP listener may describe the cluster. On the first of the shards.
     runtime::Task<HttpVerdict> check_http(HttpCaller caller);
+    /// Returns the metrics that clients have pushed; null without an HTTP listener. For the first of the shards.
+    telemetry::SeriesTable* client_metrics();
 
  private:
     std::unique_ptr<Security> own_security_;
     std::vector<std::unique_ptr<Authorizer>> authorizers_;
     std::unique_ptr<RareNotices> notices_;
+    std::unique_ptr<ClientTelemetry> telemetry_;
     std::vector<std::unique_ptr<Shell>> shells_;
     std::vector<std::unique_ptr<net::Service>> services_;
 };

@@ -7,6 +7,10 @@
 #include <moldau/node/node.h>
 #include <moldau/runtime/world.h>
 
+namespace moldau::telemetry {
+class SeriesTable;
+}
+
 namespace moldau::monitor {
 
 enum class Phase { starting, serving, stopping };
@@ -30,6 +34,9 @@ class Monitor {
     /// May be called before the node starts.
     Result<runtime::Endpoint> listen(const runtime::Endpoint& endpoint) { return server_.listen(endpoint); }
 
+    /// Adds the metrics that clients have pushed to /metrics. `series` may be null, or must outlive stop().
+    void show_client_metrics(telemetry::SeriesTable* series) { client_metrics_ = series; }
+
     /// `serving` once the broker's listeners are open, `stopping` before they close.
     void set_phase(Phase phase) { phase_ = phase; }
 
@@ -45,6 +52,7 @@ class Monitor {
     node::Node& node_;
     const Timestamp started_at_;
     const MonitorSecurity security_;
+    telemetry::SeriesTable* client_metrics_ = nullptr;
     Phase phase_ = Phase::starting;
     http::Server server_;
 };

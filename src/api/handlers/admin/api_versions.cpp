@@ -6,6 +6,7 @@
 #include <moldau/protocol/messages/api_versions.h>
 
 #include "announced_features.h"
+#include "client_telemetry.h"
 #include "handlers.h"
 #include "registry.h"
 
@@ -56,7 +57,7 @@ Answer<protocol::ApiVersionsResponse> api_versions(Call& call, protocol::ApiVers
 
     protocol::ApiVersionsResponse response;
     for (const ServedApi& api : served_apis())
-        if (is_served_on(api, controller))
+        if (is_served_on(api, controller) && (call.shell.telemetry != nullptr || !is_telemetry_api(api.key)))
             response.api_keys.push_back({api.key, api.advertised_minimum, api.max_version});
     add_features(call.shell.node.view(call.shard()), call.version(), response);
     co_return response;

@@ -23,6 +23,7 @@ import moldau.interop.cases.ShareGroupCases;
 import moldau.interop.cases.ShareStateCases;
 import moldau.interop.cases.StaticMemberCases;
 import moldau.interop.cases.StreamsGroupCases;
+import moldau.interop.cases.TelemetryCases;
 import moldau.interop.cases.TransactionCases;
 
 /**
@@ -55,6 +56,7 @@ public final class Ask {
         SUITES.put("share-groups", ShareGroupCases::run);
         SUITES.put("share-fetch", ShareFetchCases::run);
         SUITES.put("share-state", ShareStateCases::run);
+        SUITES.put("telemetry", TelemetryCases::run);
         SUITES.put("transactions", TransactionCases::run);
         SUITES.put("consumers", ConsumerGroupCases::run);
         SUITES.put("streams", StreamsGroupCases::run);

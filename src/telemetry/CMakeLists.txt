@@ -1,0 +1,13 @@
+set(generated "${CMAKE_CURRENT_BINARY_DIR}/generated")
+file(MAKE_DIRECTORY "${generated}")
+add_custom_command(
+  OUTPUT "${generated}/pushed_metrics.pb.cc" "${generated}/pushed_metrics.pb.h"
+  COMMAND "${PROTOC}" "--cpp_out=${generated}" "-I${CMAKE_CURRENT_SOURCE_DIR}/otlp" pushed_metrics.proto
+  DEPENDS otlp/pushed_metrics.proto VERBATIM)
+
+moldau_module(telemetry
+  SOURCES core/instances.cpp core/series.cpp core/subscriptions.cpp otlp/points.cpp "${generated}/pushed_metrics.pb.cc"
+  USES moldau::metadata moldau::metrics
+  COLD .)
+target_include_directories(moldau_telemetry SYSTEM PRIVATE "${generated}")
+target_link_libraries(moldau_telemetry PRIVATE moldau_protobuf moldau_re2)
