@@ -241,7 +241,7 @@ class ClusterRun {
         const TopicPlan jobs{.name = "jobs",
                              .partitions = static_cast<std::int32_t>(random.between(1, 3)),
                              .replication_factor = draw_replication()};
-        Queue& queue = queue_.emplace(draw_queue(random, deployment_, jobs, transfers_));
+        Queue& queue = queue_.emplace(draw_queue(random, deployment_, features_, jobs, transfers_));
         topics.insert(
             topics.begin(),
             {{.name = std::string(dead_letter_topic), .replication_factor = 3, .takes_dead_letters = true}, jobs});

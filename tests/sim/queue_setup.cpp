@@ -17,7 +17,7 @@ std::optional<LeaderEpoch> find_leader_epoch(const Deployment& deployment, Model
 
 }  // namespace
 
-Queue draw_queue(SimRandom& random, Deployment& deployment, const TopicPlan& own,
+Queue draw_queue(SimRandom& random, Deployment& deployment, const Features& features, const TopicPlan& own,
                  const std::optional<TopicPlan>& transfers) {
     const bool reads_committed = transfers && random.coin();
     const bool has_dead_letters = random.chance(800);
@@ -37,7 +37,8 @@ Queue draw_queue(SimRandom& random, Deployment& deployment, const TopicPlan& own
     return {.topic = reads_committed ? *transfers : own,
             .rules = {.count_limit = static_cast<std::int16_t>(count_limit),
                       .has_dead_letters = has_dead_letters,
-                      .starts_at_latest = random.chance(300)},
+                      .starts_at_latest = random.chance(300),
+                      .has_moving_replicas = features.has(Feature::second_disk)},
             .reads_committed = reads_committed,
             .lock_duration = std::chrono::milliseconds(lock_ms),
             .leader_epoch_at = [&deployment](Model::Life life, const Model::Partition& partition) {

@@ -10,7 +10,7 @@ namespace moldau::sim {
 
 /// Changes the brokers' settings to small limits, locks and intervals. Requires: no broker has started.
 /// `transfers`: the topic of the run's transactions, which some groups read instead of `own`.
-Queue draw_queue(SimRandom& random, Deployment& deployment, const TopicPlan& own,
+Queue draw_queue(SimRandom& random, Deployment& deployment, const Features& features, const TopicPlan& own,
                  const std::optional<TopicPlan>& transfers);
 
 }  // namespace moldau::sim

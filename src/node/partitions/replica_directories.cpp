@@ -65,6 +65,7 @@ Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
                        "several directories in log.dirs need metadata.version 3.7-IV2 or later: raise it with 'moldau "
                        "cluster features upgrade' on a running node, or name one directory");
     std::vector<std::pair<std::size_t, StoredReplica>> copies;
+    std::multimap<PartitionKey, std::size_t> empty_elsewhere;
     for (std::size_t i = 0; i < members_.size(); ++i) {
         const NodeDirectory& directory = members_[i].directory;
         if (!directory.takes_replicas) continue;
@@ -82,8 +83,11 @@ Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
                 const Uuid recorded = metadata::directory_of(*partition, self_);
                 if (recorded == directory.id() || metadata::is_given_up(recorded) || metadata::is_unnamed(recorded) ||
                     co_await runtime::run_blocking(world_.disk, shard_,
-                                                   [&] { return has_records(world_.disk, replica.directory.path); }))
+                                                   [&] { return has_records(world_.disk, replica.directory.path); })) {
                     found_[replica.key].push_back(i);
+                } else {
+                    empty_elsewhere.emplace(replica.key, i);
+                }
             }
         }
     }
@@ -92,6 +96,12 @@ Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
         const metadata::Partition* partition = find_replica(image, copy.key);
         if (partition != nullptr && metadata::directory_of(*partition, self_) == directory.id()) {
             leftovers_.emplace(copy.key, Leftover{index, copy.directory.path});
+            // The replica has moved away unreported. If it had no records then, an empty one is complete.
+            const auto moved = empty_elsewhere.find(copy.key);
+            if (moved != empty_elsewhere.end() && !found_.contains(copy.key) &&
+                !co_await runtime::run_blocking(world_.disk, shard_,
+                                                [&] { return has_records(world_.disk, copy.directory.path); }))
+                found_[copy.key].push_back(moved->second);
             continue;
         }
         const std::string name = storage::partition_directory_name(

@@ -201,6 +201,8 @@ class Member {
             if (!is_ok(answer->groups.front().error_code)) co_return false;
             for (const auto& each : answer->groups.front().topics)
                 for (const auto& part : each.partitions) {
+                    // The coordinator of a cluster may not know the topic yet.
+                    if (part.error_code == ErrorCode::unknown_topic_id && session_.workload().is_cluster) co_return false;
                     if (part.error_code != ErrorCode::none)
                         session_.model().broken(fmt::format("group {}: the offset of partition {} is told with {}",
                                                             plan_.group, part.partition_index,

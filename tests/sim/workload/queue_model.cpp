@@ -29,9 +29,8 @@ QueueModel::Broken QueueModel::delivered(const Record& record, const Delivery& d
         (delivery.fetch.life == confirmation->life || delivery.fetch.lowest_epoch >= confirmation->highest_epoch))
         return fmt::format("{} is delivered by life {} after life {} has confirmed its end", describe_job(record),
                            delivery.fetch.life, confirmation->life);
-    // A leader learns of a reset late, so its counts may begin again within an epoch.
     for (const Delivery& earlier : history.deliveries) {
-        if (was_reset_ || !is_same_leader_epoch(earlier.fetch, delivery.fetch)) continue;
+        if (may_reload() || !is_same_leader_epoch(earlier.fetch, delivery.fetch)) continue;
         const bool is_later = delivery.fetch.sent_at >= earlier.fetch.received_at;
         if (delivery.count == earlier.count || (is_later && delivery.count < earlier.count))
             return fmt::format("{} is delivered with count {} after count {} in leader epoch {}", describe_job(record),
@@ -49,7 +48,7 @@ QueueModel::Broken QueueModel::was_held(const Record& record, const Delivery& de
         return other.count > delivery.count && other.fetch.received_at < until &&
                is_same_leader_epoch(other.fetch, delivery.fetch);
     };
-    if (was_reset_ || std::ranges::none_of(history_of(record).deliveries, is_second_holder)) return {};
+    if (may_reload() || std::ranges::none_of(history_of(record).deliveries, is_second_holder)) return {};
     return fmt::format("{} has two holders in leader epoch {}", describe_job(record), delivery.fetch.lowest_epoch);
 }
 

@@ -26,6 +26,7 @@ class QueueModel {
         std::int16_t count_limit = 5;
         bool has_dead_letters = false;
         bool starts_at_latest = false;
+        bool has_moving_replicas = false;  ///< a move between disks ends the locks, as a new leader epoch does
     };
     /// The offset alone is no name, because a record that was sent with acks=1 may lose it to another.
     struct Record {
@@ -78,6 +79,8 @@ class QueueModel {
         bool was_ever_rejected = false;  ///< also before a reset
     };
 
+    /// Whether locks and counts may begin again within a leader epoch. A leader learns of a reset late.
+    bool may_reload() const { return was_reset_ || rules_.has_moving_replicas; }
     const History& history_of(const Record& record) const;
     Broken check_letter(const Record& record, const Letter& letter) const;
 
