@@ -23,7 +23,7 @@ SETTINGS = {
     "group.share.min.heartbeat.interval.ms": "500",
 }
 # Beyond `count`, for the records that members get before the clock starts.
-SPARE_RECORDS = 20_000
+SPARE_RECORDS = 100_000
 group_numbers = itertools.count()
 
 
@@ -34,6 +34,7 @@ class Work:
     count: int
     limit: int = 0  # of records per fetch; 0 for the client's default
     joins_quickly: bool = True
+    duration: str = "5s"  # after which fewer records are enough
 
 
 def run(broker: Any, job: Work) -> dict[str, float]:
@@ -42,7 +43,7 @@ def run(broker: Any, job: Work) -> dict[str, float]:
     settings = "share.auto.offset.reset=earliest" + (",share.heartbeat.interval.ms=500" if job.joins_quickly else "")
     moldau_broker.run("config", "alter", "--group", group, "--add", settings, "-b", broker.address)
     flags = {"bootstrap": broker.address, "group": group, "topic": job.topic, "members": job.members}
-    flags |= {"limit": job.limit, "count": job.count}
+    flags |= {"limit": job.limit, "count": job.count, "duration": job.duration}
     command = [*client_packages.command("franz-go-share-load"), *(f"-{key}={value}" for key, value in flags.items())]
     before = broker.server.cpu_seconds()
     done = subprocess.run(command, stdout=subprocess.PIPE, check=True, timeout=work.LOAD_TIMEOUT_S)
@@ -79,10 +80,10 @@ def peak_resident(broker: Any, backlog: int) -> float:
     topic = f"backlog-{backlog}"
     fill(broker, topic, 1, backlog, 100)
     broker.stop()
-    broker.start()
+    broker.start(**SETTINGS)
     peak = 0
     with concurrent.futures.ThreadPoolExecutor(1) as threads:
-        working = threads.submit(run, broker, Work(topic, 4, backlog))
+        working = threads.submit(run, broker, Work(topic, 4, backlog, duration="1h"))
         while not working.done():
             peak = max(peak, broker.server.resident_bytes())
             time.sleep(0.02)
@@ -92,7 +93,7 @@ def peak_resident(broker: Any, backlog: int) -> float:
 
 def measure(table: Table, makers: dict[str, Callable[[], Any]], rounds: int, is_quick: bool) -> None:
     scale = 1000 if is_quick else 1
-    crowd, bulk = Work("crowd", 64, 200_000 // scale, limit=10), Work("bulk", 4, 1_000_000 // scale)
+    crowd, bulk = Work("crowd", 64, 500_000 // scale, limit=10), Work("bulk", 4, 1_000_000 // scale)
     with contextlib.ExitStack() as stack:
         brokers = {name: stack.enter_context(contextlib.closing(make())) for name, make in makers.items()}
         for broker in brokers.values():
