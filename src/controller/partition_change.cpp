@@ -98,12 +98,18 @@ bool is_candidate(const Partition& partition, NodeId node) {
 void note_crashed_replica(const metadata::Image& image, const Partition& before, const Partition& after,
                           std::size_t min_in_sync, BrokerChange change, protocol::PartitionChangeRecord& record) {
     const NodeId crashed = change.leaves;
+    const auto is_fallback = [&](NodeId node) {
+        const metadata::BrokerRegistration* broker = image.find_broker(node);
+        return !is_candidate(after, node) && broker != nullptr && contains(after.replicas, node) &&
+               is_online(*broker, directory_of(after, node));
+    };
     if (after.isr.size() >= min_in_sync) {
         const bool has_leader = before.leader != no_node && record.leader != no_node;
         if (has_leader && !before.last_known_elr.empty()) record.last_known_elr.emplace();
-    } else if (change.may_have_lost_data && is_candidate(before, crashed) && !is_candidate(after, crashed)) {
-        const metadata::BrokerRegistration* broker = image.find_broker(crashed);
-        if (broker != nullptr && is_online(*broker, directory_of(after, crashed))) record.last_known_elr = {crashed};
+    } else if (change.may_have_lost_data && is_candidate(before, crashed) && is_fallback(crashed)) {
+        record.last_known_elr = {crashed};
+    } else if (before.last_known_elr.size() == 1 && is_fallback(before.last_known_elr.front())) {
+        record.last_known_elr.reset();  // also if the remaining replica is elected again
     }
 }
 
