@@ -71,7 +71,15 @@ Task<Outcome<ShareOffsets>> GroupClient::share_offsets(std::string group) {
                 if (partition.error_code != ErrorCode::none) return partition.error_code;
         return response.groups.front().error_code;
     };
-    CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
+    // Apache Kafka passes on the errors of the leaders that it asks for the lag.
+    const auto error_for_retry = [&error_of](const protocol::DescribeShareGroupOffsetsResponse& response) {
+        const ErrorCode error = error_of(response);
+        const bool is_of_leader = error == ErrorCode::not_leader_or_follower ||
+                                  error == ErrorCode::leader_not_available ||
+                                  error == ErrorCode::offset_not_available || error == ErrorCode::network_exception;
+        return is_of_leader ? ErrorCode::coordinator_not_available : error;
+    };
+    CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_for_retry));
     if (const ErrorCode error = error_of(answer.message); error != ErrorCode::none)
         co_return std::unexpected(failure_of(error, share_group_name(group)));
     ShareOffsets offsets;
