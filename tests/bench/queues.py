@@ -83,7 +83,7 @@ def peak_resident(broker: Any, backlog: int) -> float:
     broker.start(**SETTINGS)
     peak = 0
     with concurrent.futures.ThreadPoolExecutor(1) as threads:
-        working = threads.submit(run, broker, Work(topic, 4, backlog, duration="1h"))
+        working = threads.submit(run, broker, Work(topic, 1, backlog, limit=2000, duration="1h"))
         while not working.done():
             peak = max(peak, broker.server.resident_bytes())
             time.sleep(0.02)

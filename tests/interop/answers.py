@@ -33,7 +33,7 @@ UNORDERED = {"DeleteTopics": ("responses",), "DescribeConfigs": ("configs",), "A
              "ConsumerGroupDescribe": ("groups", "members", "topicPartitions"),
              "ConsumerGroupHeartbeat": ("topicPartitions",),
              "ShareGroupDescribe": ("members", "partitions"), "ShareGroupHeartbeat": ("partitions",),
-             "DescribeShareGroupOffsets": ("partitions",),
+             "DescribeShareGroupOffsets": ("partitions",), "ListConfigResources": ("configResources",),
              "StreamsGroupDescribe": ("groups", "members"),
              "StreamsGroupHeartbeat": ("activeTasks", "standbyTasks", "activePartitions", "standbyPartitions"),
              "DescribeLogDirs": ("partitions",)}

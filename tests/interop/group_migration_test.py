@@ -55,7 +55,7 @@ class Counting:
             members = json.loads(described or "[]")[0]["members"] if "members" in described else []
             return len(members) == 2 and all(each["standby_tasks"] for each in members) and members
 
-        return {each["member_id"] for each in processes.wait_until(find, "two members", WAIT_S, poll_s=0.5)}
+        return {each["member"] for each in processes.wait_until(find, "two members", WAIT_S, poll_s=0.5)}
 
     def add_numbers(self):
         self.cli("produce", "numbers", stdin="".join(f"{number}\n" for number in range(NUMBERS_PER_ROUND)))

@@ -32,7 +32,8 @@ class ShareCluster(unittest.TestCase):
                     continue
                 node = chosen.choice(nodes.nodes)
                 node.kill()
-                for index in range(PARTITIONS):  # a new producer must not meet a change of leader with its first batches
+                # A new producer must not meet a change of leader with its first batches.
+                for index in range(PARTITIONS):
                     nodes.wait_for_leader(TOPIC, index)
                 queue.add_records()
                 node.start()

@@ -26,6 +26,11 @@ OVERRIDES = {
 KAFKA_SINK = {"metric.reporters": "moldau.interop.MetricsSink"}
 
 
+def is_by_chance(question, path):
+    """In Kafka, hashes decide which of two members gets which partition."""
+    return question.endswith(("second joins", "first shares", "together")) and path.endswith(".partitions[0]")
+
+
 def answers_of(broker):
     with broker:
         return {
@@ -39,7 +44,8 @@ class ShareDifferential(unittest.TestCase):
         kafka = apache_kafka.KafkaBroker(overrides=OVERRIDES | KAFKA_SINK)
         sink = {"moldau.http.listener": f"127.0.0.1:{interop.processes.free_ports(1)[0]}"}
         expected = answers_of(kafka)
-        given = answers_of(interop.new_broker(overrides=OVERRIDES | (sink if interop.target == "moldau" else KAFKA_SINK)))
+        own = sink if interop.target == "moldau" else KAFKA_SINK
+        given = answers_of(interop.new_broker(overrides=OVERRIDES | own))
         exceptions = answers.Exceptions(EXCEPTIONS.read_text())
         for suite in SUITES:
             with self.subTest(suite):
@@ -47,7 +53,7 @@ class ShareDifferential(unittest.TestCase):
                 found = [
                     f"{question}: {path}: Kafka says {kafka!r:.200}, the broker {ours!r:.200}"
                     for question, path, kafka, ours in answers.compare(suite, expected[suite], given[suite])
-                    if not exceptions.covers(question, path)
+                    if not exceptions.covers(question, path) and not is_by_chance(question, path)
                 ]
                 self.assertEqual(len(found), 0, "\n".join(found))
         if interop.target == "moldau":
