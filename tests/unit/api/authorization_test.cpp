@@ -76,6 +76,8 @@
 #include <moldau/protocol/messages/renew_delegation_token.h>
 #include <moldau/protocol/messages/sasl_authenticate.h>
 #include <moldau/protocol/messages/sasl_handshake.h>
+#include <moldau/protocol/messages/get_telemetry_subscriptions.h>
+#include <moldau/protocol/messages/push_telemetry.h>
 #include <moldau/protocol/messages/share_acknowledge.h>
 #include <moldau/protocol/messages/share_fetch.h>
 #include <moldau/protocol/messages/share_group_describe.h>
@@ -160,6 +162,7 @@ class Authorization : public testing::Test {
     void ask_about_transactions();
     void ask_about_the_cluster();
     void ask_for_what_is_off();
+    void ask_for_share_groups();
     void ask_as_another_node();
     TopicId id() { return serving_.find_topic("there")->id; }
 
@@ -360,11 +363,21 @@ void Authorization::ask_for_what_is_off() {
     expect_error(ErrorCode::delegation_token_request_not_allowed, protocol::RenewDelegationTokenRequest());
     expect_error(ErrorCode::delegation_token_request_not_allowed, protocol::ExpireDelegationTokenRequest());
     expect_error(ErrorCode::delegation_token_request_not_allowed, protocol::DescribeDelegationTokenRequest());
-    expect_error(ErrorCode::unsupported_version, protocol::ShareGroupHeartbeatRequest());
-    expect_error(ErrorCode::unsupported_version, protocol::ShareFetchRequest());
-    expect_error(ErrorCode::unsupported_version, protocol::ShareAcknowledgeRequest());
-    expect_error(ErrorCode::unsupported_version, protocol::AlterShareGroupOffsetsRequest());
-    expect_error(ErrorCode::unsupported_version, protocol::DeleteShareGroupOffsetsRequest());
+    expect_error(ErrorCode::unsupported_version, protocol::GetTelemetrySubscriptionsRequest());
+    expect_error(ErrorCode::unsupported_version, protocol::PushTelemetryRequest());
+}
+
+void Authorization::ask_for_share_groups() {
+    const auto expect_denial = [&](auto request, const std::string& right) {
+        request.group_id = protocol::Text("g");
+        EXPECT_EQ(ask(request).error_code, ErrorCode::group_authorization_failed) << request.message_name;
+        EXPECT_EQ(asked(), Asked{right + " group g"}) << request.message_name;
+    };
+    expect_denial(protocol::ShareGroupHeartbeatRequest(), "read");
+    expect_denial(protocol::ShareFetchRequest(), "read");
+    expect_denial(protocol::ShareAcknowledgeRequest(), "read");
+    expect_denial(protocol::AlterShareGroupOffsetsRequest(), "read");
+    expect_denial(protocol::DeleteShareGroupOffsetsRequest(), "delete");
     const auto expect_error_of_group = [&](auto request) {
         if constexpr (requires { request.group_ids; }) {
             request.group_ids = {"g"};
@@ -372,9 +385,9 @@ void Authorization::ask_for_what_is_off() {
             request.groups.emplace_back().group_id = "g";
         }
         const auto response = ask(request);
-        EXPECT_EQ(response.groups.at(0).error_code, ErrorCode::unsupported_version) << request.message_name;
+        EXPECT_EQ(response.groups.at(0).error_code, ErrorCode::group_authorization_failed) << request.message_name;
         EXPECT_EQ(response.groups.at(0).group_id, "g") << request.message_name;
-        EXPECT_EQ(asked(), Asked{}) << request.message_name;
+        EXPECT_EQ(asked(), Asked{"describe group g"}) << request.message_name;
     };
     expect_error_of_group(protocol::ShareGroupDescribeRequest());
     expect_error_of_group(protocol::DescribeShareGroupOffsetsRequest());
@@ -503,6 +516,7 @@ TEST_F(Authorization, EachApiAsksForWhatApacheKafkaAsksFor) {
     ask_about_transactions();
     ask_about_the_cluster();
     ask_for_what_is_off();
+    ask_for_share_groups();
     // These tell what every client needs to begin with.
     EXPECT_EQ(ask(protocol::DescribeClusterRequest()).error_code, ErrorCode::none);
     EXPECT_EQ(asked(), Asked{});

@@ -5,7 +5,6 @@
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/messages/find_coordinator.h>
 #include <moldau/protocol/messages/produce.h>
-#include <moldau/protocol/messages/update_features.h>
 
 #include "serving_node.h"
 #include "share_handlers.h"
@@ -35,9 +34,6 @@ class ShareApis : public testing::Test {
 
     void SetUp() override {
         serving_.start_with_topic("jobs");
-        protocol::UpdateFeaturesRequest upgrade;
-        upgrade.feature_updates.push_back({.feature = "share.version", .max_version_level = 1});
-        ASSERT_EQ(serving_.ask(upgrade, 2).error_code, ErrorCode::none);
         serving_.ask(protocol::FindCoordinatorRequest{.coordinator_keys = {"g"}}, 6);
         const auto reset = serving_.begin(reset_request(), 0);
         serving_.advance(100ms);

@@ -170,7 +170,7 @@ TEST(Arguments, ReadsTheFlagsOfKafkaConfigs) {
     EXPECT_EQ(entity_of("--broker-defaults"), std::pair(Kind::broker, std::string()));
     EXPECT_EQ(entity_of("--entity-type groups --entity-name g"), std::pair(Kind::group, std::string("g")));
     expect_refusal("config describe --entity-type users --entity-name u",
-                   "--entity-type: users not in {topics,brokers,broker-loggers,groups}");
+                   "--entity-type: users not in {topics,brokers,broker-loggers,groups,client-metrics}");
     expect_refusal("config describe --entity-type topics", "--entity-name is required");
     expect_refusal("config describe --entity-name t --topic t", "--entity-name requires --entity-type");
     expect_refusal("config describe --entity-type brokers --entity-name x",

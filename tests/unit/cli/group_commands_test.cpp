@@ -13,6 +13,7 @@
 #include <moldau/protocol/messages/offset_commit.h>
 #include <moldau/protocol/messages/offset_delete.h>
 #include <moldau/protocol/messages/offset_fetch.h>
+#include <moldau/protocol/messages/share_group_describe.h>
 #include <moldau/protocol/messages/streams_group_describe.h>
 #include <moldau/protocol/records/consumer_protocol_assignment.h>
 
@@ -33,6 +34,7 @@ struct GroupCommandsTest : CommandsTest {
         answer_groups();
         answer_new_groups();
         answer_streams_groups();
+        answer_share_groups();
     }
 
     void answer_coordinator() {
@@ -191,6 +193,15 @@ struct GroupCommandsTest : CommandsTest {
     }
 
     /// Streams group s, whose subtopology reads t and the narrower topic one.
+    void answer_share_groups() {
+        using protocol::ShareGroupDescribeRequest;
+        cluster.answer<ShareGroupDescribeRequest>([](const ShareGroupDescribeRequest&, const Asked&) {
+            protocol::ShareGroupDescribeResponse response;
+            response.groups.emplace_back().error_code = ErrorCode::group_id_not_found;
+            return response;
+        });
+    }
+
     void answer_streams_groups() {
         using protocol::StreamsGroupDescribeRequest;
         cluster.answer<StreamsGroupDescribeRequest>([](const StreamsGroupDescribeRequest& request, const Asked&) {

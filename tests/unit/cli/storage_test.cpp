@@ -82,7 +82,7 @@ TEST(FormatLevels, LeavesOutFeaturesThatAReleaseDidNotHave) {
     const auto latest = choose_levels("", {});
     for (const auto& [feature, level] : latest->features) {
         EXPECT_FALSE(choose_levels("3.9", {})->features.contains(feature)) << feature;
-        EXPECT_EQ(choose_levels("4.2", {})->features.at(feature), level) << feature;
+        EXPECT_EQ(choose_levels("4.2", {})->features.at(feature), feature == "share.version" ? 1 : level) << feature;
     }
 }
 

@@ -45,10 +45,10 @@ TEST_F(SettingWarningsTest, SettingsWithoutEffectAreReportedOnce) {
 }
 
 TEST(FileWarnings, InternalAndPerListenerSettingsWithoutEffectAreListed) {
-    const auto review = review_properties({{"group.share.initialize.retry.interval.ms", "30000"},
+    const auto review = review_properties({{"group.streams.num.warmup.replicas", "2"},
                                            {"listener.name.plaintext.connections.max.idle.ms", "5000"},
                                            {"log.initial.task.delay.ms", "1"}});
-    EXPECT_EQ(review.later, (std::vector<std::string>{"group.share.initialize.retry.interval.ms",
+    EXPECT_EQ(review.later, (std::vector<std::string>{"group.streams.num.warmup.replicas",
                                                       "listener.name.plaintext.connections.max.idle.ms"}));
 }
 
