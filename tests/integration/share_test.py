@@ -189,6 +189,25 @@ class ShareTest(unittest.TestCase):
         self.assertEqual(redrive("--execute"), [])
         sent = self.run_cli("consume", "jobs", "--offset", "3", "--exit-at-end", "--format", "%k,%v,%h\\n")
         self.assertEqual(sent.splitlines(), [",copy,", "k,original,trace=1"])
+        self.assertEqual(cli(self.broker, "group", "redrive", "typo", "--from", "dlq.jobs").returncode, 4)
+
+        add_letter("g", 2, "waits")
+        self.run_cli("topic", "delete", "jobs")
+        self.assertEqual(cli(self.broker, "group", "redrive", "g", "--execute").returncode, 4)
+        create_topic(self.broker, "jobs")
+        self.assertEqual(redrive("--execute"), [(1, 0)])
+
+    def test_dead_letter_topic_that_cannot_work_gets_a_warning(self):
+        self.start()
+
+        def warning(topic):
+            setting = f"errors.deadletterqueue.topic.name={topic}"
+            return cli(self.broker, "config", "alter", "--group", "g", "--add", setting).stderr
+
+        self.assertIn("exists with", warning("dlq.jobs"))
+        self.assertRegex(warning("jobs"), "(?s)group.enable=true.*name.prefix")
+        self.run_cli("topic", "create", "dlq.jobs", "--config", "errors.deadletterqueue.group.enable=true")
+        self.assertEqual(warning("dlq.jobs"), "")
 
     def test_state_log_is_pruned(self):
         self.start(

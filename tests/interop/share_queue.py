@@ -2,6 +2,7 @@
 
 import collections
 import json
+import re
 
 from interop import apache_kafka, moldau_broker, processes
 
@@ -119,11 +120,21 @@ class Queue:
     def wait_until_drained(self):
         processes.wait_until(self.is_drained, "lag 0", timeout_s=180, poll_s=0.5)
 
+    def read_letters(self):
+        """Returns their numbers. A letter of Apache Kafka has no value if the leader changes while it is written."""
+
+        def read(topic, line):
+            return self.cli("consume", topic, "--from-beginning", "--exit-at-end", "--format", line + "\\n")
+
+        numbers = dict(line.split() for line in read(TOPIC, "%p:%o %v").splitlines())
+        places = re.findall(r"errors.partition=(\d+).*errors.offset=(\d+)", read(LETTERS, "%h"))
+        return {int(numbers[":".join(place)]) for place in places}
+
     def check_outcome(self, test):
         """Ends the workers. Every record is accepted or has a dead letter, and none came after a confirmed accept."""
         self.wait_until_drained()
         self.close()
-        letters = {int(number) for number in self.cli("consume", LETTERS, "--from-beginning", "--exit-at-end").split()}
+        letters = self.read_letters()
         got, accepting, confirmed = self.events.values()
         numbers = set(range(self.count))
         test.assertEqual(numbers - set(accepting) - letters, set(), "neither accepted nor in the dead-letter topic")

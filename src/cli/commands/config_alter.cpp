@@ -17,6 +17,20 @@ runtime::Task<Outcome<std::vector<UnknownKey>>> find_doubtful_keys(Session& sess
     co_return co_await find_unknown_keys(session, asked.entity, std::move(keys));
 }
 
+/// Brokers accept any name for a group's dead-letter topic, and then finish records without letters.
+runtime::Task<void> check_dead_letter_topic(const Context& context, const std::string& name) {
+    const ConfigEntity topic{ConfigEntity::Kind::topic, name};
+    const std::vector<std::string> keys{"errors.deadletterqueue.group.enable"};
+    const auto settings = co_await fetch_configs(context.session, topic, keys);
+    const bool is_missing = !settings && settings.error().code == ExitCode::not_found;
+    if (is_missing || (settings && !settings->empty() && settings->front().value == "false"))
+        context.note("moldau: dead letters are lost until topic '{}' {} {}=true{}", name,
+                     is_missing ? "exists with" : "has", keys.front(), is_missing ? ", unless brokers create it" : "");
+    if (!name.starts_with("dlq."))
+        context.note("moldau: dead letters are lost unless '{}' begins with the brokers' {}, by default 'dlq.'", name,
+                     "errors.deadletterqueue.topic.name.prefix");
+}
+
 }  // namespace
 
 CommandTask config_alter(const Context& context, const ConfigAlter& asked) {
@@ -32,6 +46,8 @@ CommandTask config_alter(const Context& context, const ConfigAlter& asked) {
         if (metadata::has_no_dynamic_effect(static_cast<metadata::ResourceType>(asked.entity.kind), key) &&
             !metadata::is_read_at_start(key))  // Moldau rejects these
             context.note("moldau: '{}' is accepted, but has no effect on Moldau's brokers", key);
+    for (const auto& [key, value] : asked.add)
+        if (key == "errors.deadletterqueue.topic.name" && !value.empty()) co_await check_dead_letter_topic(context, value);
     if (context.json()) {
         Json json;
         json.begin_object().field("entity", name_of(asked.entity)).field("altered", !asked.dry_run).end_object();

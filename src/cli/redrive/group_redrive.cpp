@@ -33,6 +33,9 @@ class Redrive {
           progress_group_(asked.group + ".redrive") {}
 
     Task<Outcome<>> run() {
+        // A deleted group may have left letters, so only a missing group without any is an error.
+        const auto described = co_await groups_.describe_share_group(asked_.group);
+        const bool is_missing = described && !*described;
         CLI_CO_TRY(topic, co_await find_letter_topic());
         CLI_CO_TRY(count, co_await count_partitions(topic));
         TopicPartitionSet partitions;
@@ -49,10 +52,14 @@ class Redrive {
                     CLI_CO_CHECK(co_await send_back(source, of_source));
                 }
                 next = letters.next;
-                if (!asked_.execute) continue;
+                if (!asked_.execute || (is_missing && counts_.empty())) continue;
                 CLI_CO_CHECK(co_await commit(partition, next));
             }
         }
+        if (is_missing && counts_.empty() && done.empty())
+            co_return failed(ExitCode::not_found, fmt::format("there is no share group '{}', and topic '{}' has no "
+                                                              "letters of it",
+                                                              asked_.group, topic));
         co_return Outcome<>();
     }
 
@@ -87,11 +94,12 @@ class Redrive {
         const Outcome<std::int32_t> partitions = co_await count_partitions(source.topic);
         if (!partitions && partitions.error().code != ExitCode::not_found)
             co_return std::unexpected(partitions.error());
+        if (source.partition < 0 || source.partition >= partitions.value_or(0))
+            co_return failed(ExitCode::not_found,
+                             fmt::format("{} does not exist. Create it, or skip its letters with 'moldau group "
+                                         "reset-offsets {}'",
+                                         to_text(source), progress_group_));
         RedriveCount& count = counts_[source];
-        if (source.partition < 0 || source.partition >= partitions.value_or(0)) {
-            count.gone += std::ssize(letters);
-            co_return Outcome<>();
-        }
         Producer& producer = producer_of(source.topic);
         std::int64_t added = 0;
         while (!letters.empty() && !producer.stopped()) {
