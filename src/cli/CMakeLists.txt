@@ -105,6 +105,8 @@ moldau_module(cli
     posix_environment.cpp
     produce/lines.cpp
     produce/transactions.cpp
+    redrive/group_redrive.cpp
+    redrive/letters.cpp
     run.cpp
     schemas/commands.cpp
     schemas/connection.cpp
@@ -127,5 +129,5 @@ moldau_module(cli
     topics/topic_pattern.cpp
   USES moldau::client moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
     moldau::tls CLI11::CLI11
-  COLD "^(arguments|cluster|commands|completion|container|groups|kafka_tools|migration|moves|schemas|security|storage|topics)/"
+  COLD "^(arguments|cluster|commands|completion|container|groups|kafka_tools|migration|moves|redrive|schemas|security|storage|topics)/"
   ASIO)

@@ -90,7 +90,6 @@ struct TopicDelete {
     bool internal = false;
 };
 
-/// What a configuration belongs to.
 struct ConfigDescribe {
     ConfigEntity entity;
     bool all = false;               ///< defaults too
@@ -218,6 +217,12 @@ struct GroupDelete {
 struct GroupDeleteOffsets {
     std::string group;
     std::vector<TopicPartitions> topics;
+};
+
+struct GroupRedrive {
+    std::string group;
+    std::string from;  ///< empty: the group's dead-letter topic
+    bool execute = false;
 };
 
 struct TransactionDescribe {
@@ -380,7 +385,8 @@ using Command =
     std::variant<TopicCreate, TopicList, TopicDescribe, TopicAlter, TopicDelete, TopicOffsets, TopicSizes, TopicTrim,
                  ConfigDescribe, ConfigAlter, ClusterId, ClusterDescribe, ClusterHealth, ClusterQuorum, AddController,
                  RemoveController, UnregisterBroker, ClusterFeatures, GroupList, GroupDescribe, GroupReset, GroupDelete,
-                 GroupDeleteOffsets, TransactionList, TransactionDescribe, TransactionProducers, TransactionFindHanging,
+                 GroupDeleteOffsets, GroupRedrive,
+                 TransactionList, TransactionDescribe, TransactionProducers, TransactionFindHanging,
                  TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck,
                  StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand,
                  SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck,

@@ -9,8 +9,13 @@
 #include <moldau/net/service.h>
 #include <moldau/node/node.h>
 
+namespace moldau::telemetry {
+class SeriesTable;
+}
+
 namespace moldau::api {
 
+struct ClientTelemetry;
 struct HttpCaller;
 struct HttpIdentity;
 enum class HttpVerdict : std::uint8_t;
@@ -35,11 +40,14 @@ class ApiServices {
     runtime::Task<std::expected<HttpIdentity, HttpVerdict>> identify_http(std::string listener, HttpCaller caller);
     /// Returns the authorizer of the first of the shards, for use on it.
     Authorizer& first_authorizer();
+    /// Returns the metrics that clients have pushed; null without an HTTP listener. For the first of the shards.
+    telemetry::SeriesTable* client_metrics();
 
  private:
     std::unique_ptr<Security> own_security_;
     std::vector<std::unique_ptr<Authorizer>> authorizers_;
     std::unique_ptr<RareNotices> notices_;
+    std::unique_ptr<ClientTelemetry> telemetry_;
     std::vector<std::unique_ptr<Shell>> shells_;
     std::vector<std::unique_ptr<net::Service>> services_;
 };

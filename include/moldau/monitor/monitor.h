@@ -7,6 +7,10 @@
 #include <moldau/node/node.h>
 #include <moldau/runtime/world.h>
 
+namespace moldau::telemetry {
+class SeriesTable;
+}
+
 namespace moldau::monitor {
 
 enum class Phase { starting, serving, stopping };
@@ -31,6 +35,9 @@ class Monitor {
     /// May be called before the node starts.
     Result<runtime::Endpoint> listen(const runtime::Endpoint& endpoint) { return server_.listen(endpoint); }
 
+    /// Adds the metrics that clients have pushed to /metrics. `series` may be null, or must outlive stop().
+    void show_client_metrics(telemetry::SeriesTable* series) { client_metrics_ = series; }
+
     /// `serving` once the broker's listeners are open, `stopping` before they close.
     void set_phase(Phase phase) { phase_ = phase; }
 
@@ -50,6 +57,7 @@ class Monitor {
     const Timestamp started_at_;
     const MonitorSecurity security_;
     std::function<runtime::Task<std::string>()> collect_more_;
+    telemetry::SeriesTable* client_metrics_ = nullptr;
     Phase phase_ = Phase::starting;
     http::Server server_;
 };

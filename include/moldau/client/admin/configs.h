@@ -14,7 +14,7 @@ namespace moldau::cli {
 using KeyValues = std::vector<std::pair<std::string, std::string>>;
 
 struct ConfigEntity {
-    enum class Kind : std::int8_t { topic = 2, broker = 4, logger = 8, group = 32 };
+    enum class Kind : std::int8_t { topic = 2, broker = 4, logger = 8, client_metrics = 16, group = 32 };
     Kind kind = Kind::topic;
     std::string name;  ///< of a topic or group, or a node's id; empty: the defaults of all brokers
 };
