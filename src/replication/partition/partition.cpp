@@ -248,7 +248,8 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
     traffic_.received_bytes += batch.size_bytes();
     traffic_.received_records += static_cast<std::uint64_t>(batch.count());
     const Offset end = log_->log_end();
-    core_.on_append(first, end, request.acks_all);
+    // A leader that crashed stays eligible, so its disk must hold all that consumers of its successor have seen.
+    core_.on_append(first, end, request.acks_all || !followers_.is_alone());
     follower_waiters_.fire(tools_.shard);
     has_unawaited_tail_ = !core_.wants_flush();
     // As Kafka does: what is not flushed is in a segment or two, whose files stay open until then.

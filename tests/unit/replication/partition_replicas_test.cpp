@@ -85,6 +85,15 @@ TEST_F(PartitionReplicasTest, LeaderHoldsBackThrottledFollowersOutOfSync) {
     EXPECT_TRUE(fetch_as(moving, Offset(0)).records);
 }
 
+TEST_F(PartitionReplicasTest, RecordWithAcks1IsVisibleOnceItIsOnTheLeadersDisk) {
+    lead();
+    append();
+    EXPECT_EQ(fetch_as(in_sync, Offset(1)).error, ErrorCode::none);
+    EXPECT_EQ(partition->high_watermark(), Offset(0));
+    settle();
+    EXPECT_EQ(partition->high_watermark(), Offset(1));
+}
+
 TEST_F(PartitionReplicasTest, FollowerPausesWhileItLagsAndItsThrottleIsUsedUp) {
     partition->follow(leader_epoch);
     throttle(1000);
@@ -144,6 +153,7 @@ TEST_F(PartitionReplicasTest, NobodyWaitsForAFollowerThatWasAboutToJoinAndDied) 
     tools.brokers = std::make_shared<ActiveBrokers>(ActiveBrokers{{self, BrokerEpoch(1)}, {moving, BrokerEpoch(1)}});
     partition->lead({.leader_epoch = leader_epoch, .leader = self, .replicas = {self, moving}, .isr = {self}});
     append();
+    settle();
     static_cast<void>(fetch_as(moving, Offset(0)));
     append();
     settle();
