@@ -101,8 +101,9 @@ ApiError check_client_metrics(const std::string& name, const Settings& settings)
         if (const auto valid = metadata::check_value(*def, value); !valid) {
             return {ErrorCode::invalid_request, valid.error().message};
         }
-        if (const auto valid = telemetry::check_match(key == "match" ? value : ""); !valid)
-            return {ErrorCode::invalid_config, valid.error().message};
+        if (key == "match")
+            if (const auto valid = telemetry::check_match(value); !valid)
+                return {ErrorCode::invalid_config, valid.error().message};
         constexpr std::int64_t min_ms = 100;
         constexpr std::int64_t max_ms = 3'600'000;
         if (key != "interval.ms") continue;
