@@ -6,6 +6,7 @@ moldau_module(schema
     avro/resolution.cpp
     avro/types.cpp
     comparison.cpp
+    context.cpp
     findings.cpp
     json/compiler.cpp
     json/inclusion.cpp

@@ -166,6 +166,20 @@ class ConsoleTest(unittest.TestCase):
         (record,) = self.admin.search(topic="typed", filter="value.id > 9223372036854775806", filter_kind="fields")
         self.assertEqual((record["key"]["text"], record["value"]["text"]), (key, order))
 
+    def test_records_are_decoded_in_the_context_of_their_topic(self):
+        self.admin.post("topic/create", name="linked")
+        outer = {"type": "record", "name": "Outer", "fields": [{"name": "order", "type": "Order"}]}
+        uses_order = [{"name": "Order", "subject": "order", "version": 1}]
+        for subject, schema in (
+            ("order", {"schema": SCHEMA}),
+            ("linked-value", {"schema": json.dumps(outer), "references": uses_order}),
+        ):
+            self.admin.post("registry/change", path=f"/subjects/:.shop:{subject}/versions", body=json.dumps(schema))
+        value = {"format": "schema", "subject": ":.shop:linked-value", "text": '{"order":{"id":1}}'}
+        self.admin.post("record/produce", topic="linked", value=value)
+        (record,) = self.admin.search(topic="linked")
+        self.assertEqual(record["value"]["text"], value["text"])
+
     def test_reset_applies_its_preview(self):
         self.admin.post("topic/create", name="lagging")
         self.cli("produce", "lagging", stdin="a\nb\nc\n")

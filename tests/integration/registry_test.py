@@ -133,6 +133,11 @@ class ListenerTest(Case):
             with self.assertRaisesRegex(RuntimeError, "moldau.registry.listener: cannot listen"):
                 broker.start()
 
+    def test_topic_is_not_created_with_fewer_replicas_than_the_default(self):
+        registry = Registry(*processes.free_ports(1))
+        with integration.broker(**{"moldau.registry.listener": registry.address, "default.replication.factor": 3}):
+            self.assertIn("Start the others", self.rejection(registry.register, "s", avro_record("R")).message)
+
     def test_node_need_not_reach_its_advertised_address(self):
         port, closed_port = processes.free_ports(2)
         settings = {

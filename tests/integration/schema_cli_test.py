@@ -48,12 +48,14 @@ class SchemaCommands(unittest.TestCase):
     def test_subject_is_registered_checked_listed_and_deleted(self):
         subject, file = "a/b c", self.broker.directory / "r.json"
         file.write_bytes((avro_record("R", "a") + "\r\n").encode("utf-16"))
-        self.assertIn("is compatible", self.schema("check", subject, str(file)))
+        self.assertIn("has no versions", self.schema("check", subject, str(file), status=4))
+        self.assertIn("is compatible", self.schema("check", subject, str(file), "--allow-new"))
         for _ in range(2):
             self.assertEqual(
                 self.schema("register", subject, str(file)), "The schema is version 1 of 'a/b c', with id 1.\n"
             )
         self.schema("register", subject, "-", stdin=avro_record("R", "a", "b"))
+        self.assertIn("is compatible", self.schema("check", subject, str(file)))
         for command in ("check", "register"):
             self.assertRegex(self.schema(command, subject, "-", stdin=REQUIRED_FIELD, status=1), "field 'z'.*give it a")
         self.assertIn("line 2, column", self.schema("register", "s", "-", stdin='{"fields":\n[}', status=1))
@@ -92,6 +94,19 @@ class SchemaCommands(unittest.TestCase):
         record = json.loads(self.consume("--json", "-n", "1").stdout)
         self.assertEqual((record["key"], record["value"], record["value_schema_id"]), ("a", {"price": {"cents": 5}}, 3))
         self.assertTrue(cli(self.broker, "consume", "t", "--from-beginning", "-n", "1").stdout.startswith("\0\0\0\0\3"))
+
+    def test_each_misfit_is_named(self):
+        self.schema("register", "t-value", "-", stdin='"int"')
+        self.assertEqual(self.produce('"x"\n' * 8, "--schema").stderr.count("is not sent"), 8)
+
+    def test_ids_and_references_are_those_of_the_topics_context(self):
+        for number, text in enumerate(('"int"', '"long"')):
+            self.schema("register", f"other-{number}", "-", stdin=text)
+        self.schema("register", ":.shop:money", "-", stdin=MONEY)
+        self.schema("register", ":.shop:t-value", "-", "--reference", "m/money.proto=money:1", stdin=ORDER)
+        line = '{"price":{"cents":5}}\n'
+        self.assertEqual(self.produce(line, "--schema", ":.shop:t-value", "--message", "Order").stderr, "")
+        self.assertEqual(self.consume().stdout, line)
 
     def test_other_records_stay_raw_with_one_warning_for_each_cause(self):
         self.schema("register", "t-value", "-", stdin='"int"')

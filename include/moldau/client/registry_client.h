@@ -48,6 +48,8 @@ class RegistryClient {
 
     /// Sends a request that needs no rights.
     Outcome<> check_login();
+    /// Returns the prefix of the context that has the topic's subjects; "" for the default one.
+    Outcome<std::string> find_context(std::string_view topic);
     /// Returns the live versions of the subjects that begin with `prefix`, sorted.
     Outcome<std::vector<SchemaVersion>> list(std::string_view prefix, bool is_latest_only);
     Outcome<SchemaVersion> get(std::string_view subject, std::int32_t version);

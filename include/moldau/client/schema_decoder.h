@@ -24,7 +24,8 @@ class SchemaDecoder {
     using Warn = std::function<void(const std::string& message)>;
 
     /// `warn` is called once for each cause for which a record is not decoded.
-    SchemaDecoder(RegistryClient registry, Warn warn) : registry_(std::move(registry)), warn_(std::move(warn)) {}
+    SchemaDecoder(RegistryClient registry, std::string topic, Warn warn)
+        : registry_(std::move(registry)), topic_(std::move(topic)), warn_(std::move(warn)) {}
 
     /// Whether fetch() would have work.
     bool lacks(const std::set<schema::SchemaId>& ids) const;
@@ -38,6 +39,8 @@ class SchemaDecoder {
 
  private:
     RegistryClient registry_;
+    std::string topic_;
+    std::optional<std::string> context_;  ///< of the topic's ids, once it is known
     Warn warn_;
     std::map<schema::SchemaId, Outcome<schema::SchemaPtr>> schemas_;
     std::set<std::string> causes_;

@@ -109,8 +109,10 @@ void define_schema_check(CLI::App& group, Plan& plan) {
     auto asked = std::make_shared<SchemaCheck>();
     CLI::App& command = *group.add_subcommand("check", "Check whether a schema is compatible with a subject");
     add_schema_file(command, asked->subject, asked->file);
+    command.add_flag("--allow-new", asked->allows_new, "A subject without versions is no error");
     finish_schema_command(command, plan, asked,
-                          "It changes nothing. The exit code is 1 if the schema is not compatible.\n"
+                          "It changes nothing. The exit code is 1 if the schema is not compatible, and 4 if the\n"
+                          "subject has no versions.\n"
                           "\nExamples:\n  moldau schema check orders-value order.avsc");
 }
 

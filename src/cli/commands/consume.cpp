@@ -115,7 +115,7 @@ CommandTask consume(const Context& context, const Consume& asked) {
     if (asked.decode) {
         Outcome<RegistryClient> registry = connect_to_registry(*context.connect, context.security);
         if (!registry) co_return context.report(registry.error());
-        decoder.emplace(std::move(*registry), context.notices());
+        decoder.emplace(std::move(*registry), asked.topic, context.notices());
     }
     Terminal& terminal = context.world.terminal;
     Progress progress(context.world.shard, terminal, "Read",

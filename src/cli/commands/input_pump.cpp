@@ -107,8 +107,8 @@ void InputPump::refuse(const std::string& reason) {
         input_failure_ = fmt::format("line {} is no record: {}", lines_, reason);
         return;
     }
-    // The first few tell what is wrong with the rest.
-    if (++refused_ <= 5) context_.note("moldau: line {} is not sent: {}", lines_, reason);
+    // The first few tell what is wrong with the rest. With a schema, each line may have another mistake.
+    if (++refused_ <= 5 || encoder_.is_used()) context_.note("moldau: line {} is not sent: {}", lines_, reason);
 }
 
 void InputPump::take_last(std::string_view line) {

@@ -72,6 +72,7 @@ class SchemaCommands {
         MOLDAU_TRY(schema, read_schema_file(terminal_, asked.file));
         const auto reasons = registry_.check(asked.subject, schema, asked.file.normalize);
         if (!reasons) return about(asked.file, reasons.error());
+        if (reasons->empty() && !asked.allows_new) MOLDAU_CHECK(check_has_versions(asked.subject));
         std::string text = fmt::format("The schema is {}compatible with '{}'{}\n", reasons->empty() ? "" : "not ",
                                        asked.subject, reasons->empty() ? "." : ":");
         json_.begin_object().field("subject", asked.subject).field("compatible", reasons->empty());
@@ -98,6 +99,16 @@ class SchemaCommands {
     }
 
  private:
+    /// Registries call any schema compatible with a new subject, so a misspelt one would pass every check.
+    Outcome<> check_has_versions(const std::string& subject) {
+        const Outcome<SchemaVersion> latest = registry_.get(subject, latest_version);
+        if (latest) return {};
+        if (latest.error().code != ExitCode::not_found) return std::unexpected(latest.error());
+        return failed(ExitCode::not_found, fmt::format("subject '{}' has no versions to compare with; 'moldau schema "
+                                                       "list' shows all subjects, and --allow-new accepts a new one",
+                                                       subject));
+    }
+
     static std::unexpected<Failure> about(const SchemaFile& file, const Failure& failure) {
         if (failure.code != ExitCode::failed) return std::unexpected(failure);
         return failed(failure.code, fmt::format("{}: {}", file.name(), failure.message));

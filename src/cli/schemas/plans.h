@@ -45,6 +45,7 @@ struct SchemaRegister {
 struct SchemaCheck {
     std::string subject;
     SchemaFile file;
+    bool allows_new = false;
 };
 
 struct SchemaDelete {

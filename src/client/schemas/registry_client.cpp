@@ -3,6 +3,7 @@
 #include <moldau/base/json.h>
 #include <moldau/base/json_reader.h>
 #include <moldau/client/registry_client.h>
+#include <moldau/schema/context.h>
 
 namespace moldau::cli {
 namespace {
@@ -49,7 +50,17 @@ std::int32_t number_member(const boost::json::value& object, std::string_view na
     return static_cast<std::int32_t>(integer_member(object, name).value_or(0));
 }
 
-Outcome<SchemaVersion> read_version(const boost::json::value& json) {
+/// The registry's own messages are those of Confluent, because clients match them.
+std::string_view advice_for(std::int32_t error_code) {
+    constexpr std::int32_t subject_soft_deleted = 40404;
+    constexpr std::int32_t version_soft_deleted = 40406;
+    constexpr std::int32_t still_referenced = 42206;
+    if (error_code == subject_soft_deleted || error_code == version_soft_deleted) return " (--permanent)";
+    return error_code == still_referenced ? " 'moldau schema list' shows the references of each subject." : "";
+}
+
+/// `context`: a subject in the context of the schema.
+Outcome<SchemaVersion> read_version(const boost::json::value& json, std::string_view context = {}) {
     const auto text = string_member(json, "schema");
     const auto format = schema::parse_format(string_member(json, "schemaType").value_or("AVRO"));
     if (!text || !format) return foreign_response();
@@ -59,9 +70,10 @@ Outcome<SchemaVersion> read_version(const boost::json::value& json) {
                         {*format, std::string(*text)}};
     if (const boost::json::array* references = array_member(json, "references"))
         for (const boost::json::value& each : *references)
-            found.schema.references.push_back({std::string(string_member(each, "name").value_or("")),
-                                               std::string(string_member(each, "subject").value_or("")),
-                                               number_member(each, "version")});
+            found.schema.references.push_back(
+                {std::string(string_member(each, "name").value_or("")),
+                 schema::referenced_subject(string_member(each, "subject").value_or(""), context),
+                 number_member(each, "version")});
     return found;
 }
 
@@ -79,13 +91,22 @@ Outcome<std::string> RegistryClient::call(std::string_view method, const std::st
         return failed(code,
                       "the schema registry needs a valid login; set basic.auth.user.info=USER:PASSWORD in the file "
                       "of --command-config");
-    if (message) return failed(code, std::string(*message));
+    if (message) return failed(code, fmt::format("{}{}", *message, advice_for(number_member(error, "error_code"))));
     return failed(code, fmt::format("the schema registry responds with status {}; check --registry", response.status));
 }
 
 Outcome<> RegistryClient::check_login() {
     MOLDAU_CHECK(call("GET", "/schemas/types"));
     return {};
+}
+
+Outcome<std::string> RegistryClient::find_context(std::string_view topic) {
+    const Outcome<std::string> body =
+        call("GET", "/subjects?subjectPrefix=" + url_escaped(fmt::format(":*:{}-", topic)));
+    // Other registries may let a user read ids, but not list subjects.
+    if (!body && body.error().code == ExitCode::denied) return "";
+    if (!body) return std::unexpected(body.error());
+    return schema::context_of_topic(topic, *body);
 }
 
 Outcome<std::vector<SchemaVersion>> RegistryClient::list(std::string_view prefix, bool is_latest_only) {
@@ -109,7 +130,7 @@ Outcome<std::vector<SchemaVersion>> RegistryClient::list(std::string_view prefix
 
 Outcome<SchemaVersion> RegistryClient::get(std::string_view subject, std::int32_t version) {
     MOLDAU_TRY(body, call("GET", version_path(subject, version)));
-    return read_version(json_of(body));
+    return read_version(json_of(body), subject);
 }
 
 Outcome<SchemaVersion> RegistryClient::get(const schema::SchemaId& id, std::string_view subject) {
@@ -117,7 +138,7 @@ Outcome<SchemaVersion> RegistryClient::get(const schema::SchemaId& id, std::stri
     std::string target = fmt::format("/schemas/{}/{}", number != nullptr ? "ids" : "guids", schema::id_text(id));
     if (number != nullptr && !subject.empty()) target += "?subject=" + url_escaped(subject);
     MOLDAU_TRY(body, call("GET", target));
-    MOLDAU_TRY(found, read_version(json_of(body)));
+    MOLDAU_TRY(found, read_version(json_of(body), subject));
     return SchemaVersion{.id = number != nullptr ? *number : found.id, .schema = std::move(found.schema)};
 }
 
@@ -180,7 +201,7 @@ Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema, Parse
         const auto [entry, is_new] = parsed.try_emplace({subject, version});
         if (is_new && parsed.size() <= schema::max_references) {
             MOLDAU_TRY(body, call("GET", version_path(subject, version) + "?deleted=true"));
-            MOLDAU_TRY(found, read_version(json_of(body)));
+            MOLDAU_TRY(found, read_version(json_of(body), subject));
             MOLDAU_TRY(referenced, parse(found.schema, parsed));
             entry->second = std::move(referenced);
         }

@@ -25,9 +25,13 @@ bool SchemaDecoder::lacks(const std::set<schema::SchemaId>& ids) const {
 
 Outcome<> SchemaDecoder::fetch(const std::set<schema::SchemaId>& ids) {
     if (schemas_.size() > max_cached_schemas) schemas_.clear();
+    if (!context_) {
+        MOLDAU_TRY(context, registry_.find_context(topic_));
+        context_ = std::move(context);
+    }
     for (const schema::SchemaId& id : ids) {
         if (schemas_.contains(id)) continue;
-        const Outcome<SchemaVersion> found = registry_.get(id, "");
+        const Outcome<SchemaVersion> found = registry_.get(id, *context_);
         Outcome<schema::SchemaPtr> parsed = found ? registry_.parse(found->schema) : std::unexpected(found.error());
         const ExitCode code = parsed ? ExitCode::ok : parsed.error().code;
         // A key can look like an id by chance, so a denial is fatal only if it is for all ids.

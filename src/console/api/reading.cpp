@@ -16,7 +16,8 @@ ViewOptions view_options_of(Input& input) {
     const auto decoder = [&input](std::string_view name) {
         return static_cast<Decoder>(input.choice(name, {"auto", "text", "hex", "integer", "real", "schema"}));
     };
-    return {.key_decoder = decoder("key_decoder"), .value_decoder = decoder("value_decoder")};
+    return {
+        .topic = input.text("topic"), .key_decoder = decoder("key_decoder"), .value_decoder = decoder("value_decoder")};
 }
 
 cli::Outcome<FeedOptions> feed_options_of(Input& input) {

@@ -1,6 +1,7 @@
 #include "records/schemas.h"
 
 #include <moldau/base/json_reader.h>
+#include <moldau/schema/context.h>
 
 namespace moldau::console {
 namespace {
@@ -22,9 +23,16 @@ const Result<schema::SchemaPtr>* Schemas::find(const schema::SchemaId& id) const
     return by_id_.size() < max_schema_ids ? nullptr : &too_many;
 }
 
-runtime::Task<void> Schemas::load(schema::SchemaId id) {
+runtime::Task<void> Schemas::load(schema::SchemaId id, std::string topic) {
+    if (!context_) {
+        const http::Response subjects = co_await registry_.call(
+            http::Method::get, "/subjects?subjectPrefix=" + http::percent_encoded(fmt::format(":*:{}-", topic)));
+        context_ = schema::context_of_topic(topic, subjects.body);
+    }
     const char* kind = std::holds_alternative<schema::Guid>(id) ? "guids" : "ids";
-    const auto found = co_await fetch(fmt::format("/schemas/{}/{}", kind, schema::id_text(id)), 0);
+    const auto found = co_await fetch(
+        fmt::format("/schemas/{}/{}?subject={}", kind, schema::id_text(id), http::percent_encoded(*context_)),
+        *context_, 0);
     if (found) {
         by_id_.emplace(id, found->schema);
     } else {
@@ -33,10 +41,10 @@ runtime::Task<void> Schemas::load(schema::SchemaId id) {
 }
 
 runtime::Task<Result<Schemas::Registered>> Schemas::load_latest(std::string subject) {
-    return fetch(version_path(subject, "latest"), 0);
+    return fetch(version_path(subject, "latest"), subject, 0);
 }
 
-runtime::Task<Result<Schemas::Registered>> Schemas::fetch(std::string target, std::size_t depth) {
+runtime::Task<Result<Schemas::Registered>> Schemas::fetch(std::string target, std::string context, std::size_t depth) {
     if (depth > max_reference_depth)
         co_return fail(Errc::invalid, fmt::format("references are nested deeper than {}", max_reference_depth));
     const http::Response response = co_await registry_.call(http::Method::get, std::move(target));
@@ -48,10 +56,12 @@ runtime::Task<Result<Schemas::Registered>> Schemas::fetch(std::string target, st
     std::vector<schema::Reference> references;
     if (const auto* listed = body->get_object().if_contains("references"); listed != nullptr && listed->is_array()) {
         for (const boost::json::value& reference : listed->get_array()) {
-            const std::string path = version_path(string_member(reference, "subject").value_or(""),
-                                                  std::to_string(integer_member(reference, "version").value_or(-1)));
+            const std::string subject =
+                schema::referenced_subject(string_member(reference, "subject").value_or(""), context);
+            const std::string path =
+                version_path(subject, std::to_string(integer_member(reference, "version").value_or(-1)));
             if (!referenced_.contains(path)) {
-                auto fetched = co_await fetch(path + "?deleted=true", depth + 1);
+                auto fetched = co_await fetch(path + "?deleted=true", subject, depth + 1);
                 if (!fetched) co_return fetched;
                 referenced_[path] = fetched->schema;
             }

@@ -16,7 +16,8 @@ class Schemas {
 
     /// Returns the schema or the reason why there is none; null if load() has to be called first.
     const Result<schema::SchemaPtr>* find(const schema::SchemaId& id) const;
-    runtime::Task<void> load(schema::SchemaId id);
+    /// `topic` selects the context.
+    runtime::Task<void> load(schema::SchemaId id, std::string topic);
 
     struct Registered {
         std::int32_t id = 0;
@@ -25,10 +26,11 @@ class Schemas {
     runtime::Task<Result<Registered>> load_latest(std::string subject);
 
  private:
-    /// Fetches and parses a schema and those that it references.
-    runtime::Task<Result<Registered>> fetch(std::string target, std::size_t depth);
+    /// Fetches and parses a schema and those that it references. `context`: a subject in the schema's context.
+    runtime::Task<Result<Registered>> fetch(std::string target, std::string context, std::size_t depth);
 
     RegistryAccess registry_;
+    std::optional<std::string> context_;  // of the topic's ids, once it is known
     std::map<schema::SchemaId, Result<schema::SchemaPtr>> by_id_;
     std::map<std::string, schema::SchemaPtr> referenced_;  // by the path in the registry
 };

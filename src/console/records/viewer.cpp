@@ -62,7 +62,7 @@ runtime::Task<cli::Outcome<>> Viewer::read(const cli::FetchedPartition& fetched,
             co_return cli::failed(cli::ExitCode::failed,
                                   fmt::format("partition {}: {}", fetched.index, read.error().message));
         if (!missing) co_return cli::Outcome<>();
-        co_await schemas_.load(*missing);
+        co_await schemas_.load(*missing, options_.topic);
     }
 }
 

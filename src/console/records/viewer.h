@@ -12,6 +12,7 @@
 namespace moldau::console {
 
 struct ViewOptions {
+    std::string topic{};
     Decoder key_decoder = Decoder::automatic;
     Decoder value_decoder = Decoder::automatic;
     std::unique_ptr<Filter> filter{};      ///< null: all records match

@@ -65,6 +65,8 @@ Outcome<Definition> read_definition(const boost::json::object& object) {
     const auto text = string_of(object, "schema");
     if (!text && member_of(object, "schema") != nullptr)
         return problem(Code::invalid_schema, "Invalid schema: 'schema' must be a string that contains the schema.");
+    if (!text && member_of(object, "type") != nullptr)
+        return problem(Code::invalid_schema, R"(Empty schema. Send the schema as a string: {"schema": "…"}.)");
     if (!text || text->empty()) return problem(Code::invalid_schema, "Empty schema");
     const auto type = string_of(object, "schemaType");
     if (!type && member_of(object, "schemaType") != nullptr)

@@ -18,9 +18,10 @@ void Schemas::clear() {
     removals_ = store_.removals();
 }
 
-Outcome<schema::SchemaPtr> Schemas::parse(const Definition& definition, std::string_view context) {
+Outcome<schema::SchemaPtr> Schemas::parse(const Definition& definition, std::string_view context,
+                                          schema::Origin origin) {
     Walk walk;
-    return parse_within(definition, context, schema::Origin::user, walk);
+    return parse_within(definition, context, origin, walk);
 }
 
 Outcome<schema::SchemaPtr> Schemas::parse(const StoredPtr& stored) {

@@ -15,7 +15,7 @@ class Schemas {
     explicit Schemas(const Store& store) : store_(store) {}
 
     /// References may name soft-deleted versions.
-    Outcome<schema::SchemaPtr> parse(const Definition& definition, std::string_view context);
+    Outcome<schema::SchemaPtr> parse(const Definition& definition, std::string_view context, schema::Origin origin);
     Outcome<schema::SchemaPtr> parse(const StoredPtr& stored);
 
     /// Returns whether `stored` is the schema `parsed` with these references. With `normalize` the order of parts that

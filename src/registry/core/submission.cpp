@@ -70,7 +70,7 @@ Outcome<Submission> Submission::read(const Store& store, Schemas& schemas, std::
     self.sent_words_ = word_hash(definition.text);
     self.definition_ = std::move(definition);
     MOLDAU_CHECK(self.resolve_references());
-    MOLDAU_TRY(parsed, schemas.parse(self.definition_, self.context_));
+    MOLDAU_TRY(parsed, self.parse(member_of(body, "schemaType") != nullptr));
     self.definition_.type = schema::format_name(parsed->format());
     self.definition_.text = self.normalize_ ? parsed->normalized_text() : parsed->text();
     // A stored schema past the limit could not be parsed again.
@@ -80,6 +80,19 @@ Outcome<Submission> Submission::read(const Store& store, Schemas& schemas, std::
                                    self.definition_.text.size(), schema::max_schema_bytes));
     self.parsed_ = std::move(parsed);
     return self;
+}
+
+Outcome<schema::SchemaPtr> Submission::parse(bool has_type) const {
+    Outcome<schema::SchemaPtr> parsed = schemas_.parse(definition_, context_, schema::Origin::user);
+    if (parsed) return parsed;
+    // Other registries accept invalid names. Such a subject has to stay usable, and to be importable.
+    const auto latest = find_version(store_, {subject_, latest_version}, false);
+    if (mode_in_force(store_, subject_) == "IMPORT" ||
+        (latest && !schemas_.parse(latest->version->stored->definition, context_, schema::Origin::user)))
+        return schemas_.parse(definition_, context_, schema::Origin::registry);
+    if (!has_type && (definition_.text.contains("message ") || definition_.text.contains(R"("properties")")))
+        parsed.error().message += ". Protobuf and JSON Schema need 'schemaType'.";
+    return parsed;
 }
 
 Outcome<> Submission::resolve_references() {
@@ -188,7 +201,7 @@ Outcome<std::pair<std::int32_t, Version>> Submission::next_version() const {
         return problem(Code::incompatible,
                        fmt::format("Schema being registered is incompatible with an earlier schema for subject \"{}\", "
                                    "details: [{}]",
-                                   subject_, fmt::join(reasons, " ")));
+                                   subject_, fmt::join(reasons, ". ")));
     Definition definition = completed();
     if (const auto id = find_equal_id(definition))
         return std::pair(number, Version{*id, store_.find_id(context_, *id)->stored});

@@ -26,6 +26,8 @@ class Submission {
     Submission(const Store& store, Schemas& schemas, std::string subject);
 
     Outcome<> resolve_references();
+    /// `has_type`: the request names its format.
+    Outcome<schema::SchemaPtr> parse(bool has_type) const;
     /// Returns the definition with the metadata and rules that it inherits from the latest version and the config.
     Definition completed() const;
     std::optional<SchemaId> find_equal_id(const Definition& definition) const;

@@ -24,6 +24,7 @@ namespace {
 constexpr const char* election_group = "schema-registry";
 constexpr const char* offsets_topic = "__consumer_offsets";
 constexpr std::int8_t topic_resource = 2;
+constexpr std::int16_t default_replicas = -1;
 constexpr std::int32_t request_timeout_ms = 2000;
 constexpr runtime::Duration writer_timeout = std::chrono::seconds(4);
 constexpr std::int16_t api_versions_with_features = 3;
@@ -87,7 +88,13 @@ Task<Outcome<ErrorCode>> KafkaTopic::request_topic(std::int16_t replicas, bool i
 }
 
 Task<Outcome<>> KafkaTopic::create() {
-    // The controller also counts the brokers that are down.
+    // The controller also counts the brokers that are down, but not those of a new cluster that have never started.
+    const Outcome<ErrorCode> by_default = co_await request_topic(default_replicas, true);
+    if (!by_default) co_return std::unexpected(by_default.error());
+    if (*by_default == ErrorCode::invalid_replication_factor)
+        co_return problem(Code::store_failed,
+                          "The topic _schemas cannot be created, because the cluster has fewer brokers than "
+                          "default.replication.factor. Start the others.");
     for (std::int16_t replicas = 3;; --replicas) {
         const Outcome<ErrorCode> error = co_await request_topic(replicas, false);
         if (!error) co_return std::unexpected(error.error());

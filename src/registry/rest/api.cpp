@@ -84,6 +84,9 @@ Task<Outcome<Change>> Api::decide(const service::Principal& principal, http::Req
 Task<Outcome<Change>> Api::run(const service::Principal& principal, const Route& route, Call& call) {
     call.subject = qualified_subject(call.request.parameter("subject"), call.context);
     if (route.follows_alias()) call.subject = resolve_alias(call.store, std::move(call.subject));
+    // Protobuf's serializers look up or register each import, which has a subject of its own.
+    if (route.finds_by_schema() && !call.may_read(call.subject) && handlers::sends_readable_version(call))
+        if (Outcome<Change> known = route.handler(call); known && known->records.empty()) co_return known;
     if (Outcome<> allowed = co_await authorize(principal, route.need, call); !allowed)
         co_return std::unexpected(std::move(allowed).error());
     co_return route.handler(call);

@@ -29,6 +29,7 @@ struct Route {
     Freshness freshness = Freshness::current;
 
     bool is_change() const { return need >= Need::write; }
+    bool finds_by_schema() const { return handler == handlers::look_up || handler == handlers::register_version; }
     /// Config and mode belong to an alias itself.
     bool follows_alias() const { return !pattern.starts_with("/config") && !pattern.starts_with("/mode"); }
 };

@@ -137,6 +137,12 @@ Outcome<Change> look_up(const Call& call) {
     return version_response(call, *found);
 }
 
+bool sends_readable_version(const Call& call) {
+    const Outcome<Submission> submission = submission_of(call);
+    const auto found = submission ? submission->look_up(false) : std::nullopt;
+    return found && call.may_read(found->key);
+}
+
 Outcome<Change> check_version(const Call& call) {
     MOLDAU_TRY(key, call.version_key());
     const auto found = find_version(call.store, key, false);

@@ -106,8 +106,13 @@ class Parser {
                     result = found->second;
                     return true;
                 }
-        return findings_.reject(
-            path, "the type '{}' is not defined; define it before its first use, or add a reference", name);
+        if (kind_named(name, Kind::null, Kind::map))
+            return findings_.reject(path, R"(the type '{0}' needs an object of its own: "type": {{"type": "{0}", …}})",
+                                    name);
+        return findings_.reject(path,
+                                "the type '{}' is not defined; use null, boolean, int, long, float, double, bytes or "
+                                "string, define it before its first use, or add a reference",
+                                name);
     }
 
     bool read_details(Type& type, std::string_view space, const Path& path) {

@@ -37,7 +37,9 @@ class ProtobufSchema final : public Schema {
 
     Result<std::string> encode(std::int32_t id, std::string_view json, std::string_view message) const override {
         const pb::Descriptor* type = find_message(*linked_.file, message.empty() ? name() : message);
-        if (type == nullptr) return fail(Errc::not_found, fmt::format("the schema has no message '{}'", message));
+        if (type == nullptr)
+            return fail(Errc::not_found,
+                        fmt::format("the schema has no message '{}'; a nested one is written Outer.Inner", message));
         MOLDAU_TRY(value, parse_json_tree(json));
         return encode_record(*type, value, id_prefix(id));
     }

@@ -63,6 +63,15 @@ std::unexpected<Error> editions_are_unsupported() {
     return fail(Errc::invalid, "Protobuf editions are not supported; use syntax = \"proto3\" or \"proto2\"");
 }
 
+/// The tokenizer ends a comment only at a line feed, so it would skip the rest of a file that has carriage returns
+/// alone.
+std::string with_line_feeds(std::string_view text) {
+    std::string lines(text);
+    for (std::size_t i = 0; i < lines.size(); ++i)
+        if (lines[i] == '\r' && !text.substr(i + 1).starts_with('\n')) lines[i] = '\n';
+    return lines;
+}
+
 Result<pb::FileDescriptorProto> read_text(std::string_view text) {
     Tokens scan(text);
     if (scan.tokenizer.Next() && scan.tokenizer.current().text == "edition") return editions_are_unsupported();
@@ -111,7 +120,7 @@ bool is_base64_form(std::string_view text) {
 }
 
 Result<pb::FileDescriptorProto> read_source(std::string_view text) {
-    if (!is_base64_form(text)) return read_text(text);
+    if (!is_base64_form(text)) return read_text(with_line_feeds(text));
     const std::optional<std::string> bytes = decode_base64(text.substr(0, text.find_last_not_of("\r\n") + 1));
     pb::FileDescriptorProto file;
     if (!bytes || !file.ParseFromString(*bytes) || file.GetReflection()->GetUnknownFields(file).field_count() > 1 ||

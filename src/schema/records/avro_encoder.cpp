@@ -48,9 +48,16 @@ std::optional<std::int64_t> ticks_of(const TimeType& time, std::string_view text
     return time.form == TimeForm::date ? instant->seconds / seconds_per_day : instant->ticks(time.ticks_per_second);
 }
 
+std::string time_expectation(const TimeType& time) {
+    std::string text = fmt::format("a number or a text such as \"{}\"", time_example(time.form));
+    if (time.form == TimeForm::date) return text;
+    return fmt::format("{}, with {} time zone and at most {} digits after the point", text,
+                       time.form == TimeForm::universal ? "a" : "no", fmt::to_string(time.ticks_per_second).size() - 1);
+}
+
 /// Says which JSON the type takes.
 std::string expectation(const Type& type) {
-    if (type.time) return fmt::format("a number or a text such as \"{}\"", time_example(type.time->form));
+    if (type.time) return time_expectation(*type.time);
     if (type.decimal)
         return fmt::format("a decimal with at most {} digits before the point and {} after it",
                            type.decimal->precision - type.decimal->scale, type.decimal->scale);

@@ -47,9 +47,11 @@ class TimeReader {
 
     std::int64_t offset_seconds() {
         if (skip("Zz")) return 0;
-        if (skip("-")) return -hours_and_minutes();
-        expect("+");
-        return hours_and_minutes();
+        const bool is_west = skip("-");
+        if (!is_west) expect("+");
+        std::int64_t minutes = std::int64_t{60} * number(2, 23);
+        if (skip(":") || !rest_.empty()) minutes += number(2, 59);
+        return (is_west ? -60 : 60) * minutes;
     }
 
  private:

@@ -30,7 +30,7 @@ inline constexpr std::int64_t nanos_per_second = 1'000'000'000;
 
 /// Returns `nullopt` outside of the range of the form.
 std::optional<std::string> time_text(Instant instant, TimeForm form);
-/// Also accepts a space for the T. A universal time needs Z or an offset such as +01:00.
+/// Also accepts a space for the T. A universal time needs Z or an offset such as +01:00, +0100 or +01.
 std::optional<Instant> parse_time(std::string_view text, TimeForm form);
 /// Returns a sample for messages.
 std::string_view time_example(TimeForm form);

@@ -210,6 +210,32 @@ TEST_F(RegistryApi, RightsOnTopicsGovernSubjects) {
     EXPECT_EQ(remove("/subjects/mine").status, 200U);
 }
 
+TEST_F(RegistryApi, ReferencedVersionIsFoundByItsSchemaWithoutRightsOnItsSubject) {
+    add("inner", empty_record);
+    add("orders-value", outer_record, reference_to_inner);
+    add("inner", with_optional);
+    node_->users.rights = {{"orders", Operation::write}};
+    EXPECT_EQ(post("/subjects/inner", body_with(empty_record)).number("version"), 1);
+    EXPECT_EQ(add("inner", empty_record).id(), 1);
+    EXPECT_EQ(add("inner", empty_record, R"("version":3)").error(), 40301);
+    for (const std::string& schema : {with_optional, with_required}) {
+        EXPECT_EQ(post("/subjects/inner", body_with(schema)).error(), 40301);
+        EXPECT_EQ(add("inner", schema).error(), 40301);
+    }
+    EXPECT_EQ(log_.end, 3);
+}
+
+TEST_F(RegistryApi, InvalidNamesAreImportedAndTheirSubjectStaysUsable) {
+    const std::string dashed = avro_record("R", R"({"name":"a-b","type":"int"})");
+    EXPECT_EQ(add("s", dashed).error(), 42201);
+    put("/mode/s", R"({"mode":"IMPORT"})");
+    EXPECT_EQ(add("s", dashed, R"("id":7)").id(), 7);
+    remove("/mode/s");
+    EXPECT_EQ(add("s", dashed).id(), 7);
+    EXPECT_EQ(add("s", avro_record("R", R"({"name":"a-b","type":"long"})")).id(), 8);
+    EXPECT_EQ(add("other", dashed).error(), 42201);
+}
+
 TEST_F(RegistryApi, BadRequestsAreRejectedWithoutAWrite) {
     EXPECT_EQ(post("/subjects/s/versions", "{").error(), 400);
     EXPECT_EQ(post("/subjects/s/versions", std::string(100'000, '[')).error(), 400);

@@ -103,8 +103,21 @@ TEST(Avro, LogicalTypesAreReadable) {
         EXPECT_EQ(decoded(*schema, data), json);
         EXPECT_EQ(schema->encode(1, json, "").value_or(""), id_prefix(1) + data) << json;
     }
-    EXPECT_EQ(round_trip(*avro(R"({"type":"long","logicalType":"timestamp-millis"})"), R"("2026-01-31 10:20+01:00")"),
-              R"("2026-01-31T09:20:00Z")");
+}
+
+TEST(Avro, TimestampsAreReadInCommonSpellings) {
+    const SchemaPtr schema = avro(R"({"type":"long","logicalType":"timestamp-millis"})");
+    for (const char* json :
+         {R"("2026-01-31 10:20+01:00")", R"("2026-01-31T10:50:00+0130")", R"("2026-01-31 07:20:00-02")"})
+        EXPECT_EQ(round_trip(*schema, json), R"("2026-01-31T09:20:00Z")");
+    for (const char* json : {R"("2026-01-31T10:20:30")", R"("2026-01-31T10:20:30.123456Z")", R"("2026-01-31T10:20+1")"})
+        EXPECT_TRUE(has(round_trip(*schema, json), "with a time zone and at most 3 digits"));
+}
+
+TEST(Avro, CommonMistakesInTypesGetTheirRemedy) {
+    const auto error = [](std::string_view field) { return error_of(parse(Format::avro, record_with(field))); };
+    EXPECT_TRUE(has(error(R"({"name":"a","type":"integer"})"), "use null, boolean, int"));
+    EXPECT_TRUE(has(error(R"({"name":"a","type":"array","items":"int"})"), R"("type": {"type": "array")"));
 }
 
 TEST(Avro, UnionNamesItsBranchOnlyIfAmbiguous) {

@@ -1,3 +1,5 @@
+#include <moldau/schema/context.h>
+
 #include "schemas.h"
 
 namespace moldau::schema {
@@ -49,6 +51,19 @@ TEST(Schema, ChainOfReferencesIsLimited) {
     Result<SchemaPtr> schema = parse(Format::json, "{}");
     for (std::size_t i = 0; i <= max_references; ++i) schema = parse(Format::json, "{}", {{"a", schema.value()}});
     EXPECT_TRUE(has(error_of(schema), "the references are 501 schemas"));
+}
+
+TEST(Schema, CarriageReturnEndsAProtobufComment) {
+    EXPECT_EQ(parsed(Format::protobuf, "syntax = \"proto3\";\r// note\rmessage M {}\r")->name(), "M");
+}
+
+TEST(Schema, ContextOfATopicIsTheOnlyOneWithItsSubjects) {
+    EXPECT_EQ(context_of_topic("t", R"([":.a:t-value", ":.a:t-key", ":.b:t-2-value", "u-value", 1])"), ":.a:");
+    for (const char* listing : {R"([":.a:t-value", "t-value"])", R"([":.a:t-key", ":.b:t-value"])", "[]", "{}", ""})
+        EXPECT_EQ(context_of_topic("t", listing), "") << listing;
+    EXPECT_EQ(referenced_subject("money", ":.a:t-value"), ":.a:money");
+    EXPECT_EQ(referenced_subject(":.:money", ":.a:t-value"), ":.:money");
+    EXPECT_EQ(referenced_subject("money", "t-value"), "money");
 }
 
 }  // namespace
