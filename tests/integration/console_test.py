@@ -180,6 +180,27 @@ class ConsoleTest(unittest.TestCase):
         (record,) = self.admin.search(topic="linked")
         self.assertEqual(record["value"]["text"], value["text"])
 
+    def test_edited_record_keeps_its_schema_and_message(self):
+        self.admin.post("topic/create", name="events")
+        proto = 'syntax = "proto3"; message Created { int64 id = 1; } message Cancelled { int32 id = 1; }'
+        body = json.dumps({"schema": proto, "schemaType": "PROTOBUF"})
+        schema_id = self.admin.post("registry/change", path="/subjects/shared/versions", body=body)["id"]
+        value = {"format": "schema", "id": str(schema_id), "message": "Cancelled", "text": '{"id":5}'}
+        self.admin.post("record/produce", topic="events", value=value)
+        (record,) = self.admin.search(topic="events")
+        self.assertEqual((record["value"]["schema"], record["value"]["message"]), (value["id"], "Cancelled"))
+
+    def test_acl_that_cannot_match_is_rejected(self):
+        acl = {"resource": "Topic", "name": "t", "principal": "User:bob", "host": "*", "operation": "Read"}
+        for mistake in ({"host": "app.example"}, {"name": "a,b"}):
+            with self.rejected(400, *mistake.values()):
+                self.admin.post("acls/add", acls=[{**acl, **mistake}])
+
+    def test_compacted_topic_is_not_emptied(self):
+        self.admin.post("topic/create", name="table", configs=[{"key": "cleanup.policy", "value": "compact"}])
+        with self.assertRaisesRegex(console_api.RejectedError, "cleanup.policy"):
+            self.admin.post("topic/empty", name="table")
+
     def test_reset_applies_its_preview(self):
         self.admin.post("topic/create", name="lagging")
         self.cli("produce", "lagging", stdin="a\nb\nc\n")

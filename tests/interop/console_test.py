@@ -114,10 +114,23 @@ class ConsoleTest(unittest.TestCase):
             page.wait(lambda: len(page.charts().get("Records", [])) > 14, "half a minute of throughput")
             self.assertTrue(all(max(filter(None, values)) > 50 for values in page.charts().values()))
             page.inspect("cluster")
+        self.shop.run("topic", "create", "lone", "--replica-assignment", "1,3")
+        self.addCleanup(self.shop.run, "topic", "delete", "lone")
+        self.shop.run("group", "reset-offsets", "lone", "--topic", "lone", "--to-earliest", "--execute")
+        self.addCleanup(self.shop.run, "group", "delete", "lone")
+        self.shop.produce("lone", map(order_line, range(7)), "-p", "0")
         cluster.servers[3].stop()
         try:
             page.see("2 of 3", "Fenced: broker 3", "not in sync")
             page.inspect("cluster-degraded")
+            page.click("Groups")
+            page.see_row("lone", "Incomplete 7")
+            page.open("groups/lone")
+            page.see("it leaves out 1 offline partition")
+            page.inspect("group-degraded")
+            with self.assertRaisesRegex(console_api.RejectedError, "nothing was deleted"):
+                self.shop.api.post("topic/empty", name="lone")
+            page.click("Cluster")
         finally:
             cluster.start(3)
             cluster.wait_until_healthy()
@@ -232,7 +245,7 @@ class ConsoleTest(unittest.TestCase):
         page.see_row("2", "Healthy")
         page.inspect("topic-partitions")
         page.open("topics/payments?span=hour")
-        page.wait(lambda: round(sum(page.charts().get("Records", [])) * 75) == 700, "the records of the last hour")
+        page.wait(lambda: round(sum(page.charts().get("Records", [])) * 75 / 60) == 700, "the records of the last hour")
         page.see_row("billing", "400")
         page.wait(lambda: "Bytes" in page.charts(), "the live chart")
         page.inspect("topic")
@@ -252,6 +265,10 @@ class ConsoleTest(unittest.TestCase):
             page.fill({"Kind of filter": kind, "Filter": text})
             page.click("Search")
             self.records(count)
+        page.driver.back()
+        self.records(10)
+        page.driver.forward()
+        self.records(3)
         page.driver.refresh()
         self.records(3)
         page.click("Download these records")
@@ -268,7 +285,7 @@ class ConsoleTest(unittest.TestCase):
         page.see("expected key, value or header.NAME")
 
         page.open("topics/orders/records")
-        page.fill({"Order": "Oldest first", "Start": "From an offset", "Offset": 7, "Partition": 2})
+        page.fill({"Start": "From an offset", "Offset": 7, "Partition": 2})
         page.click("Search")
         page.wait(lambda: [row[1:3] for row in page.rows(".record")[:2]] == [["2", "7"], ["2", "8"]], "offset 7")
         page.open("topics/orders/records?time=1000")
@@ -314,10 +331,15 @@ class ConsoleTest(unittest.TestCase):
         payment = '{"order":"o-1","amount":{"cents":"250"}}'
         page.submit("Produce", {"Subject, in its latest version": "payments-value", "Value": payment})
         self.assertEqual(self.records(3)[0][4], payment)
+        self.open_first_record()
+        page.see("Schema 4 · Payment")
+        page.click("Edit and send")
+        page.submit("Produce")
+        self.assertEqual(self.records(4)[0][4], payment)
 
         shop.produce("invoices", [f"{MARKUP}|{MARKUP}{'x ' * 20_000}the end\n"])
         page.open("topics/invoices/records")
-        self.assertEqual(self.records(4)[0][3], MARKUP)
+        self.assertEqual(self.records(5)[0][3], MARKUP)
         self.open_first_record()
         page.click("Show the whole record")
         page.see("the end")
@@ -335,6 +357,8 @@ class ConsoleTest(unittest.TestCase):
             aborting.stdin.write("aborted|x\n")
             aborting.stdin.flush()
             processes.wait_until(lambda: shop.api.search(topic="stock", uncommitted=True), "the open transaction")
+            self.page.open("topics/stock/records")
+            self.page.see("an open transaction hides")
         lines = [f"{number if number % 40 == 0 else 'hot'}|{number}\n" for number in range(5000)]
         shop.produce("stock", lines, "--transactional", "--transaction-records", 500)
 
@@ -504,7 +528,7 @@ class ConsoleTest(unittest.TestCase):
         page.click("ACLs")
         for values in (
             {"Resource": "Cluster", "Describe": True},
-            {"Resource": "Group", "Match": "Begins with", "Name": MARKUP, "Read": True, "Delete": True},
+            {"Resource": "Group", "Name": f"{MARKUP}* ", "Principal": "user:carol ", "Read": True, "Delete": True},
             {"Resource": "TransactionalId", "Permission": "Deny", "Name": "*", "All": True, "From host": "192.0.2.7"},
             {"Resource": "DelegationToken", "Name": "token", "Describe": True},
             {"Resource": "User", "Name": "User:alice", "CreateTokens": True},

@@ -74,6 +74,8 @@ class Schema {
     /// Returns the record as JSON on one line. Errc::invalid names the field; bytes after the record's end are an
     /// error.
     virtual Result<std::string> decode(const Framed& record) const = 0;
+    /// Returns the full name of the record's Protobuf message, as encode() takes it; else "".
+    virtual std::string message_of(const Framed& /*record*/) const { return {}; }
     /// Returns the record for `json`, with the prefix for `id`. It accepts the output of decode(). `message` is the
     /// name of a Protobuf message; empty: the first. Errc::not_found if it is unknown; Errc::invalid names the field.
     virtual Result<std::string> encode(std::int32_t id, std::string_view json, std::string_view message) const = 0;

@@ -39,6 +39,8 @@ Task<void> ask(Session& session, NodeId leader, PartitionOffsets& wanted, Failur
                 wanted.erase(partition);
             else
                 failures[partition] = failure_of(result.error_code, to_text(partition));
+            if (result.error_code == ErrorCode::policy_violation)
+                failures[partition].message += "; the topic's cleanup.policy must include delete";
         }
     }
 }

@@ -7,7 +7,8 @@ namespace moldau::cli {
 using protocol::ErrorCode;
 using runtime::Task;
 
-Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient& groups, const GroupInfo& group) {
+Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient& groups, const GroupInfo& group,
+                                                  IfOffline if_offline) {
     ShareOffsets of_shares;
     if (group.type == "share") {
         CLI_CO_TRY(found, co_await groups.share_offsets(group.id));
@@ -22,7 +23,11 @@ Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient&
     PartitionOffsets ends;
     if (!partitions.empty()) {
         CLI_CO_CHECK(co_await refresh_topics_of(session, partitions));
-        std::erase_if(partitions, [&](const TopicPartition& partition) { return !is_there(session, partition); });
+        std::erase_if(partitions, [&](const TopicPartition& partition) {
+            return !is_there(session, partition) ||
+                   (if_offline == IfOffline::skip &&
+                    session.leader_of(partition.topic, partition.partition) == no_node);
+        });
         CLI_CO_TRY(found, co_await log_offsets(session, partitions, latest_offset, groups.outage()));
         ends = std::move(found);
     }

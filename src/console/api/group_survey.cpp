@@ -1,5 +1,6 @@
 #include "api/group_survey.h"
 
+#include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
 #include <moldau/protocol/messages/describe_share_group_offsets.h>
 #include <moldau/protocol/messages/offset_fetch.h>
@@ -50,8 +51,11 @@ class GroupSurvey {
         // Asking for the topics by name would be audited as a denial for each that the user may not see.
         CLI_CO_CHECK(co_await session_.refresh(std::nullopt));
         const cli::PartitionOffsets ends = co_await read_offsets(session_, std::move(partitions), cli::latest_offset);
-        for (const Committed& each : committed_)
-            if (const auto end = value_at(ends, each.partition)) add_lag(*each.lag, *end - each.offset);
+        for (const Committed& each : committed_) {
+            const auto end = value_at(ends, each.partition);
+            if (end) add_lag(each.group->lags[each.partition.topic], *end - each.offset);
+            each.group->is_lag_partial |= !end && cli::is_there(session_, each.partition);
+        }
         co_return cli::Outcome<>();
     }
 
@@ -59,7 +63,7 @@ class GroupSurvey {
     struct Committed {
         cli::TopicPartition partition;
         Offset offset;
-        std::optional<double>* lag;
+        GroupSummary* group;
     };
 
     static void add_lag(std::optional<double>& sum, std::int64_t lag) {
@@ -99,11 +103,11 @@ class GroupSurvey {
             GroupSummary* summary = summary_of(entry);
             if (summary == nullptr) continue;
             for (const auto& topic : entry.topics) {
-                std::optional<double>& lag = summary->lags[topic.name.str()];
+                summary->lags.try_emplace(topic.name.str());
                 for (const auto& each : topic.partitions)
                     if (each.committed_offset >= Offset(0))
                         committed_.push_back(
-                            {{topic.name.str(), each.partition_index.value()}, each.committed_offset, &lag});
+                            {{topic.name.str(), each.partition_index.value()}, each.committed_offset, summary});
             }
         }
         co_return cli::Outcome<>();

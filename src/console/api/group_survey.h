@@ -14,6 +14,7 @@ struct GroupSummary {
     std::optional<std::size_t> members{};  ///< `nullopt` if the user may not describe the group
     /// By topic. `nullopt` if no partition of the topic has both an offset and an end.
     std::map<std::string, std::optional<double>> lags{};
+    bool is_lag_partial = false;  ///< the end of a partition is not known
 };
 
 /// By id.

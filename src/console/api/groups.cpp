@@ -69,6 +69,7 @@ Reply get_groups(Call& call) {
     for (const auto& [id, group] : groups) {
         json.begin_object().field("name", id).field("type", group.listed.type).field("state", group.listed.state);
         json.field("protocol_type", group.listed.protocol_type).field("members", group.members);
+        json.field("is_lag_partial", group.is_lag_partial);
         json.key("topics").begin_array();
         for (const auto& [topic, lag] : group.lags)
             json.begin_object().field("name", topic).key("lag").json(lag ? fmt::to_string(*lag) : "null").end_object();
@@ -83,7 +84,7 @@ Reply get_group(Call& call) {
     cli::GroupClient groups(call.session, {});
     CLI_CO_TRY(group, co_await groups.describe(name));
     if (group.type == "streams") CLI_CO_CHECK(co_await cli::drop_absent_partitions(call.session, group));
-    CLI_CO_TRY(rows, co_await cli::fetch_lag_rows(call.session, groups, group));
+    CLI_CO_TRY(rows, co_await cli::fetch_lag_rows(call.session, groups, group, cli::IfOffline::skip));
     Json json;
     json.begin_object().field("name", group.id).field("type", group.type).field("state", group.state);
     json.field("protocol_type", group.protocol_type).field("assignor", group.protocol).field("epoch", group.epoch);
@@ -96,6 +97,7 @@ Reply get_group(Call& call) {
     for (auto row = rows.begin(); row != rows.end();) {
         write_partition(json.begin_object(), row->partition).field("lag", row->lag());
         json.field("committed", offset_text(row->committed)).field("end", offset_text(row->log_end));
+        json.field("is_offline", !row->log_end && cli::is_there(call.session, row->partition));
         json.key("clients").begin_array();
         for (const auto first = row; row != rows.end() && row->partition == first->partition; ++row)
             if (row->member != nullptr) json.value(row->member->client_id);

@@ -37,12 +37,21 @@ OptionalBytes copy_of(std::optional<ByteView> bytes) {
     return bytes ? OptionalBytes(text_of(*bytes)) : std::nullopt;
 }
 
-/// Reads `{format, text, subject, message}`. Without a text, the result is null.
+runtime::Task<Result<Schemas::Registered>> load_by_id(Schemas& schemas, std::int32_t id, std::string topic) {
+    co_await schemas.load(id, std::move(topic));
+    const Result<schema::SchemaPtr>& found = *schemas.find(id);
+    if (!found) co_return std::unexpected(found.error());
+    co_return Schemas::Registered{id, *found};
+}
+
+/// Reads `{format, text, subject, id, message}`. A subject takes precedence over an id. Without a text, the result is
+/// null.
 runtime::Task<cli::Outcome<OptionalBytes>> encode_field(Call& call, Input field, std::string name) {
     enum Format : std::uint8_t { as_text, as_hex, by_schema };
     const auto format = static_cast<Format>(field.choice("format", {"text", "hex", "schema"}));
     const OptionalBytes text = field.optional_text("text", std::string::npos);
-    const std::string subject = format == by_schema ? field.text("subject") : "";
+    const auto id = field.optional_text("subject") ? std::nullopt : field.optional_integer("id", 0, Input::max_int32);
+    const std::string subject = format == by_schema && !id ? field.text("subject") : "";
     const std::string message = field.optional_text("message").value_or("");
     CLI_CO_CHECK(field.check());
     if (!text || format == as_text) co_return text;
@@ -51,9 +60,11 @@ runtime::Task<cli::Outcome<OptionalBytes>> encode_field(Call& call, Input field,
         co_return cli::failed(cli::ExitCode::usage, fmt::format("the {} must be pairs of hex digits", name));
     }
     Schemas schemas(call.registry);
-    const auto latest = co_await schemas.load_latest(subject);
+    auto loading = id ? load_by_id(schemas, static_cast<std::int32_t>(*id), call.input.text("topic"))
+                      : schemas.load_latest(subject);
+    const auto found = co_await std::move(loading);
     Result<std::string> encoded =
-        latest ? latest->schema->encode(latest->id, *text, message) : std::unexpected(latest.error());
+        found ? found->schema->encode(found->id, *text, message) : std::unexpected(found.error());
     if (!encoded) co_return cli::failed(cli::ExitCode::usage, fmt::format("the {}: {}", name, encoded.error().message));
     co_return std::move(*encoded);
 }

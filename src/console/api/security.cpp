@@ -1,5 +1,6 @@
 // Users of SCRAM, and ACLs.
 
+#include <moldau/base/ip_address.h>
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/users.h>
 
@@ -36,6 +37,18 @@ cli::Outcome<std::vector<Acl>> acls_of(Input& input) {
     if (const cli::Outcome<> checked = input.check(); !checked) return std::unexpected(checked.error());
     if (acls.empty()) return cli::failed(cli::ExitCode::usage, "'acls' must list at least one ACL");
     return acls;
+}
+
+/// Brokers store such ACLs too, and a denial would then look as if it applied.
+cli::Outcome<> check_can_match(const Acl& acl) {
+    if (acl.host != "*" && !IpRange::parse(acl.host))
+        return cli::failed(cli::ExitCode::usage,
+                           fmt::format("the host '{}' is no address or range; names do not match", acl.host));
+    if (acl.resource == metadata::AclResource::topic && acl.name != "*" &&
+        acl.name.find_first_of("*,[ ") != std::string::npos)
+        return cli::failed(cli::ExitCode::usage,
+                           fmt::format("no topic is called '{}'; name one topic, and use * only at the end", acl.name));
+    return {};
 }
 
 cli::Outcome<http::Response> response_of(const cli::AclChanges& changes) {
@@ -106,6 +119,7 @@ Reply get_acls(Call& call) {
 
 Reply add_acls(Call& call) {
     CLI_CO_TRY(acls, acls_of(call.input));
+    for (const Acl& acl : acls) CLI_CO_CHECK(check_can_match(acl));
     co_return response_of(co_await cli::add_acls(call.session, acls));
 }
 

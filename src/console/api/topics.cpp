@@ -150,6 +150,9 @@ Reply grow_topic(Call& call) {
 
 Reply empty_topic(Call& call) {
     CLI_CO_TRY(partitions, co_await fetch_user_topic(call, call.input.text("name")));
+    for (const cli::TopicPartition& each : partitions)
+        if (call.session.leader_of(each.topic, each.partition) == no_node)
+            co_return cli::failed(cli::ExitCode::failed, to_text(each) + " is offline, so nothing was deleted");
     cli::Outage outage(call.session.shard());
     CLI_CO_TRY(ends, co_await cli::list_offsets(call.session, partitions, cli::latest_offset, false, outage));
     const auto failures = co_await cli::delete_records(call.session, std::move(ends), outage);

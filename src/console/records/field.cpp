@@ -63,6 +63,7 @@ void Field::decode(const schema::Framed& framed, const Result<schema::SchemaPtr>
     format_ = schema::format_name((*schema)->format());
     decoded_ = std::move(*decoded);
     schema_id_ = framed.id;
+    message_ = (*schema)->message_of(framed);
 }
 
 std::optional<std::string_view> Field::text() const {
@@ -87,6 +88,7 @@ void Field::write(Json& json, std::size_t max_bytes) const {
         if (decoder_ == Decoder::text) json.field("error", "it is not UTF-8");
     }
     if (schema_id_) json.field("schema", schema::id_text(*schema_id_));
+    if (!message_.empty()) json.field("message", message_);
     if (!error_.empty()) json.field("error", error_);
     if (error_.empty() && decoder_ == Decoder::schema && !schema_id_) json.field("error", "it names no schema");
     json.end_object();

@@ -38,6 +38,7 @@ class Field {
     std::string_view format_;  // of decoded_; empty: the bytes are not decoded
     std::string decoded_;
     std::optional<schema::SchemaId> schema_id_;
+    std::string message_;  // of Protobuf
     std::string error_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <compare>
 #include <vector>
 
@@ -12,17 +13,40 @@
 #include <re2/re2.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/utf8.h>
 
 namespace moldau::console {
 namespace {
 
 namespace json = boost::json;
 
-Result<std::unique_ptr<RE2>> compile(std::string_view pattern, bool is_literal) {
+/// Returns the text as Python's json.dumps and others write it, with \u escapes for all but ASCII.
+std::string with_json_escapes(std::string_view text) {
+    if (!is_utf8(text)) return std::string(text);
+    std::string escaped;
+    while (!text.empty()) {
+        const auto first = static_cast<unsigned char>(text.front());
+        const int length = std::max(std::countl_one(first), 1);
+        std::uint32_t code = first & (0x7FU >> (length == 1 ? 0 : length));
+        for (const char next : text.substr(1, length - 1))
+            code = (code << 6) | (static_cast<unsigned char>(next) & 0x3FU);
+        text.remove_prefix(length);
+        if (code >= 0x10000) escaped += fmt::format("\\u{:04x}", 0xD800 + ((code - 0x10000) >> 10));
+        if (code >= 0x10000) code = 0xDC00 + (code & 0x3FF);
+        escaped += length == 1 ? std::string(1, static_cast<char>(code)) : fmt::format("\\u{:04x}", code);
+    }
+    return escaped;
+}
+
+/// Returns a regular expression that finds the text in any case, also in escaped JSON.
+std::string pattern_of_text(const std::string& text) {
+    const std::string escaped = with_json_escapes(text);
+    return "(?i)" + RE2::QuoteMeta(text) + (escaped == text ? "" : "|" + RE2::QuoteMeta(escaped));
+}
+
+Result<std::unique_ptr<RE2>> compile(std::string_view pattern) {
     RE2::Options options;
     options.set_log_errors(false);
-    options.set_literal(is_literal);
-    options.set_case_sensitive(!is_literal);
     options.set_never_capture(true);
     options.set_max_mem(2 << 20);
     auto expression = std::make_unique<RE2>(re2::StringPiece(pattern.data(), pattern.size()), options);
@@ -189,29 +213,32 @@ class ConditionParser {
         condition.sign = static_cast<Operator>(sign - operator_signs.begin());
         if (condition.sign == Operator::equal) take("=");
         skip_spaces();
-        const bool is_quoted = rest_.starts_with('"');
+        const bool is_quoted = starts_with_quote();
         MOLDAU_TRY(text, word(" ", "a number or a text"));
         condition.text = std::move(text);
         if (!is_quoted) condition.number = number_in(condition.text);
         if (condition.sign == Operator::like) {
-            MOLDAU_TRY(expression, compile(condition.text, false));
+            MOLDAU_TRY(expression, compile(condition.text));
             condition.expression = std::move(expression);
         }
         return condition;
     }
 
-    /// Reads up to one of `ends`, or a text in quotes, in which \" is a quote.
+    bool starts_with_quote() const { return rest_.starts_with('"') || rest_.starts_with('\''); }
+
+    /// Reads up to one of `ends`, or a text in single or double quotes, in which a backslash escapes the quote.
     Result<std::string> word(std::string_view ends, std::string_view description) {
         std::string text;
-        if (!rest_.starts_with('"')) {
+        if (!starts_with_quote()) {
             text = rest_.substr(0, rest_.find_first_of(ends));
             if (text.empty()) return expected(description);
             rest_.remove_prefix(text.size());
             return text;
         }
-        for (rest_.remove_prefix(1); !rest_.starts_with('"'); rest_.remove_prefix(1)) {
+        const char quote = rest_.front();
+        for (rest_.remove_prefix(1); !rest_.starts_with(quote); rest_.remove_prefix(1)) {
             if (rest_.empty()) return expected("a closing quote");
-            if (rest_.starts_with("\\\"")) rest_.remove_prefix(1);
+            if (rest_.starts_with('\\') && rest_.substr(1).starts_with(quote)) rest_.remove_prefix(1);
             text += rest_.front();
         }
         rest_.remove_prefix(1);
@@ -243,7 +270,7 @@ Result<std::unique_ptr<Filter>> parse_filter(FilterKind kind, std::string_view t
         MOLDAU_TRY(conditions, ConditionParser(text).parse_all());
         return std::make_unique<FieldFilter>(std::move(conditions));
     }
-    MOLDAU_TRY(expression, compile(text, kind == FilterKind::text));
+    MOLDAU_TRY(expression, compile(kind == FilterKind::text ? pattern_of_text(std::string(text)) : text));
     return std::make_unique<PatternFilter>(std::move(expression));
 }
 

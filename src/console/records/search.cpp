@@ -70,12 +70,22 @@ class Search final : public Feed {
         return cli::list_offsets(session(), topic_, indexes, time, read_committed_, outage_);
     }
 
+    Task<Outcome<std::map<std::int32_t, Offset>>> find_ends(const std::vector<std::int32_t>& indexes) {
+        // In this order, only an open transaction can make the second end the lower one.
+        CLI_CO_TRY(watermarks,
+                   co_await cli::list_offsets(session(), topic_, indexes, cli::latest_offset, false, outage_));
+        if (!read_committed_) co_return watermarks;
+        CLI_CO_TRY(ends, co_await offsets_at(indexes, cli::latest_offset));
+        for (const auto& [index, end] : ends) has_open_transaction_ |= end < watermarks[index];
+        co_return ends;
+    }
+
     Task<Outcome<OffsetRanges>> find_ranges() {
         CLI_CO_TRY(indexes, co_await find_partitions(session(), topic_, partition_));
         if (options_.cursor) std::erase_if(indexes, [this](auto index) { return !options_.cursor->contains(index); });
         offline_ = std::erase_if(indexes, [this](auto index) { return session().leader_of(topic_, index) == no_node; });
         CLI_CO_TRY(starts, co_await offsets_at(indexes, cli::earliest_offset));
-        CLI_CO_TRY(ends, co_await offsets_at(indexes, cli::latest_offset));
+        CLI_CO_TRY(ends, co_await find_ends(indexes));
         const bool is_forward = options_.order == Order::oldest_first;
         std::map<std::int32_t, Offset> at_time;
         if (options_.time && !options_.cursor) {
@@ -128,6 +138,7 @@ class Search final : public Feed {
 
     void write_progress(Json& json) const override {
         json.field("matches", scan_ ? scan_->matches() : 0).field("offline_partitions", offline_);
+        json.field("has_open_transaction", has_open_transaction_);
         double left = 0;
         if (scan_)
             for (const auto& [index, range] : scan_->rest()) left += static_cast<double>(range.size());
@@ -140,6 +151,7 @@ class Search final : public Feed {
     std::optional<Scan> scan_;
     double offsets_ = 0;  // of all ranges at the start; the sum may exceed 64 bits
     std::size_t offline_ = 0;
+    bool has_open_transaction_ = false;
     std::string cursor_;
 };
 

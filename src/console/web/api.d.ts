@@ -67,7 +67,7 @@ interface Partition {
 }
 interface Topic extends TopicSummary { id: string; has_bytes: boolean; partitions: Partition[] }
 
-interface RecordField { bytes: number; format: string; text: string; is_cut?: boolean; schema?: string; error?: string }
+interface RecordField { bytes: number; format: string; text: string; is_cut?: boolean; schema?: string; message?: string; error?: string }
 interface KafkaRecord {
   partition: number;
   offset: string;
@@ -81,6 +81,7 @@ interface Progress {
   bytes: number;
   records: number;
   matches: number;
+  has_open_transaction?: boolean;
   offsets?: number;
   offsets_left?: number;
   offline_partitions?: number;
@@ -97,6 +98,7 @@ interface GroupSummary {
   protocol_type: string;
   members: number | null;
   topics: { name: string; lag: number | null }[];
+  is_lag_partial: boolean;
 }
 interface Member {
   id: string;
@@ -109,7 +111,7 @@ interface Member {
   active_tasks?: string[];
   standby_tasks?: string[];
 }
-interface GroupPartition extends PartitionName { lag: number | null; committed: string | null; end: string | null; clients: string[] }
+interface GroupPartition extends PartitionName { lag: number | null; committed: string | null; end: string | null; is_offline: boolean; clients: string[] }
 interface Group {
   name: string;
   type: string;

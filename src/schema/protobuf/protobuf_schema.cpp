@@ -35,6 +35,8 @@ class ProtobufSchema final : public Schema {
 
     Result<std::string> decode(const Framed& record) const override { return decode_record(*linked_.file, record); }
 
+    std::string message_of(const Framed& record) const override { return message_name(*linked_.file, record); }
+
     Result<std::string> encode(std::int32_t id, std::string_view json, std::string_view message) const override {
         const pb::Descriptor* type = find_message(*linked_.file, message.empty() ? name() : message);
         if (type == nullptr)

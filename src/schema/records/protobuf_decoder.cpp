@@ -307,6 +307,12 @@ class Decoder {
 
 }  // namespace
 
+std::string message_name(const pb::FileDescriptor& file, const Framed& record) {
+    ByteView path = record.header_rest.value_or(record.data);
+    const auto message = take_message(file, path);
+    return message ? std::string((*message)->full_name()) : "";
+}
+
 Result<std::string> decode_record(const pb::FileDescriptor& file, const Framed& record) {
     ByteView data = record.data;
     ByteView header = record.header_rest.value_or(ByteView());

@@ -10,6 +10,9 @@
 
 namespace moldau::schema::protobuf {
 
+/// Returns the full name of the message that the record's path names; "" if the path is invalid.
+std::string message_name(const pb::FileDescriptor& file, const Framed& record);
+
 Result<std::string> decode_record(const pb::FileDescriptor& file, const Framed& record);
 
 /// Returns `prefix`, the path of the message, and the record.

@@ -22,16 +22,22 @@ TEST(Filter, TextIsLiteralAndIgnoresCase) {
     EXPECT_TRUE(selects(FilterKind::text, "needle", std::string_view("\xff\0\xfeNeedle", 9)));
 }
 
+TEST(Filter, TextIsFoundInEscapedJson) {
+    const std::string_view escaped = R"({"n":"M\u00fcller \u20AC \ud83d\ude00"})";
+    EXPECT_TRUE(selects(FilterKind::text, "müller € 😀", escaped));
+    EXPECT_FALSE(selects(FilterKind::text, "möller", escaped));
+}
+
 TEST(Filter, RegexMatchesEachPartAlone) {
     EXPECT_TRUE(selects(FilterKind::regex, R"(^order-\d+$)"));
     EXPECT_FALSE(selects(FilterKind::regex, "^Order"));
 }
 
 TEST(Filter, FieldsCompareNumbersAndTexts) {
-    for (const char* text :
-         {"value.id = 9223372036854775807", "value.id>9223372036854775806", "value.total == 10.1", "value.price > 9",
-          "value.city = Köln", "value.city ~ ^K", "value.tags[0] != b", R"(value.tags[1]["b c"] = true)",
-          "value.note = null", R"(value.price < "9")", "key = order-17 and header.source = web and value.total <= 11"})
+    for (const char* text : {"value.id = 9223372036854775807", "value.id>9223372036854775806", "value.total == 10.1",
+                             "value.price > 9", "value.city = Köln", "value.city = 'Köln'", "value.city ~ ^K",
+                             "value.tags[0] != b", R"(value.tags[1]["b c"] = true)", "value.note = null",
+                             R"(value.price < "9")", "key = order-17 and header.source = web and value.total <= 11"})
         EXPECT_TRUE(selects(FilterKind::fields, text)) << text;
     for (const char* text :
          {"value.id = 9223372036854775806", "value.absent != 1", "value.city > 1", "value.tags[2] = a", "key.id = 1",

@@ -9,9 +9,13 @@
 
 namespace moldau::cli {
 
+/// For a partition without a leader: wait for one, or leave the end out.
+enum class IfOffline : std::uint8_t { wait, skip };
+
 /// Returns lag_rows() with the group's offsets and the ends of its partitions.
 runtime::Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient& groups,
-                                                           const GroupInfo& group);
+                                                           const GroupInfo& group,
+                                                           IfOffline if_offline = IfOffline::wait);
 
 /// Removes the partitions that do not exist from the members. A task of a streams group has no partition in an input
 /// that is narrower than its subtopology.

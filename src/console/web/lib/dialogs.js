@@ -38,6 +38,7 @@ export function openDialog({ title, body, confirm, submit, buttons, isDestructiv
   const attempt = async (work) => {
     if (main.ariaBusy) return;
     main.ariaBusy = 'true';
+    if (isDestructive) fill(cancel, 'Close');
     fill(failure);
     try {
       if (await work() !== false) dialog.close();
@@ -46,6 +47,7 @@ export function openDialog({ title, body, confirm, submit, buttons, isDestructiv
       else toast(sentence(error), 'bad');
     }
     main.ariaBusy = null;
+    fill(cancel, 'Cancel');
   };
   const form = h('form', {}, h('h2', {}, title), h('div', { class: 'body stack' }, body), failure, h('footer', {}, cancel, buttons, main));
   form.addEventListener('submit', (event) => {
@@ -53,7 +55,10 @@ export function openDialog({ title, body, confirm, submit, buttons, isDestructiv
     attempt(submit);
   });
   const dialog = h('dialog', { class: isWide && 'wide', 'aria-label': title }, form);
-  dialog.addEventListener('close', () => dialog.remove());
+  dialog.addEventListener('close', () => {
+    dialog.remove();
+    if (isDestructive && main.ariaBusy) toast('The request was already sent, and goes on.', 'bad');
+  });
   document.body.append(dialog);
   dialog.showModal();
   /** @type {HTMLElement} */ (form.querySelector(':is(input, select, textarea):enabled') ?? cancel).focus();

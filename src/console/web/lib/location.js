@@ -43,12 +43,13 @@ export function parameter(name) {
 /**
  * Changes the URL without building the view again. An empty value removes its parameter.
  * @param {Record<string, string>} changes
+ * @param {boolean} isNewEntry the browser's Back then returns to the present view
  */
-export function setParameters(changes) {
+export function setParameters(changes, isNewEntry = false) {
   const { query } = split();
   for (const [name, value] of Object.entries(changes)) {
     if (value) query.set(name, value);
     else query.delete(name);
   }
-  history.replaceState(null, '', href(currentParts(), Object.fromEntries(query)));
+  history[isNewEntry ? 'pushState' : 'replaceState'](null, '', href(currentParts(), Object.fromEntries(query)));
 }

@@ -20,6 +20,24 @@ const operationsByResource = {
   User: ['CreateTokens', 'DescribeTokens'],
 };
 
+/** @param {string} name */
+function fullPrincipal(name) {
+  return `User:${name.trim().replace(/^user:\s*/i, '')}`;
+}
+
+/**
+ * Reads a name as the command line does: a star at the end makes it a prefix.
+ * @param {string} resource
+ * @param {string} name
+ * @param {string} pattern
+ */
+function resourcePattern(resource, name, pattern) {
+  if (resource === 'Cluster') return { name: 'kafka-cluster', pattern: 'literal' };
+  if (name === '*') return { name, pattern: 'literal' };
+  const full = resource === 'User' ? fullPrincipal(name) : name;
+  return full.endsWith('*') ? { name: full.slice(0, -1), pattern: 'prefixed' } : { name: full, pattern };
+}
+
 /**
  * @param {string | undefined} topic
  * @param {() => unknown} onDone
@@ -45,16 +63,16 @@ function addAcls(topic, onDone) {
       h('div', { class: 'fields' }, field('Principal', principal), field('Permission', permission)),
       h('div', { class: 'fields' }, field('Resource', resource), nameFields),
       h('fieldset', {}, h('legend', {}, 'Operations'), operations),
-      field('From host', host, 'An IP address, or * for all.'),
+      field('From host', host, 'An IP address, a range such as 10.0.0.0/8, or * for all.'),
     ],
     confirm: 'Add',
     async submit() {
       const common = {
-        principal: principal.value.includes(':') ? principal.value : `User:${principal.value}`,
+        principal: fullPrincipal(principal.value),
         permission: permission.value,
         resource: resource.value,
-        host: host.value,
-        ...resource.value === 'Cluster' ? { name: 'kafka-cluster', pattern: 'literal' } : { name: name.value, pattern: pattern.value },
+        host: host.value.trim(),
+        ...resourcePattern(resource.value, name.value.trim(), pattern.value),
       };
       const acls = [...operations.querySelectorAll('input')].filter((box) => box.checked).map((box) => ({ ...common, operation: box.value }));
       if (acls.length === 0) throw new Error('choose at least one operation');

@@ -4,11 +4,11 @@ import { get, post } from '../lib/api.js';
 import { maxSeries, TimeChart } from '../lib/charts.js';
 import { confirmDialog, openDialog, toast } from '../lib/dialogs.js';
 import { h } from '../lib/dom.js';
-import { compact, count, none, sum } from '../lib/format.js';
+import { compact, count, none, plural, sum } from '../lib/format.js';
 import { live } from '../lib/live.js';
 import { go } from '../lib/location.js';
 import { numberColumn, Table, textColumn } from '../lib/table.js';
-import { action, card, emptyState, field, link, page, select, stats, tabs } from '../lib/widgets.js';
+import { action, card, emptyState, field, link, notice, page, select, stats, tabs } from '../lib/widgets.js';
 import { groupKind, groupState } from './groups.js';
 import { openReset } from './reset.js';
 import { settingsCard } from './settings.js';
@@ -56,7 +56,8 @@ function lagTab(signal) {
     const series = topics.length > maxSeries
       ? [['All topics', total]]
       : topics.map((topic) => [topic, lagOf(group.partitions.filter((row) => row.topic === topic))]);
-    if (total === null) chart.clear('The lag is known once the group has committed an offset.');
+    if (group.partitions.some((row) => row.is_offline)) chart.add(group.time, new Map(series.map(([name]) => [name, null])), null);
+    else if (total === null) chart.clear('The lag is known once the group has committed an offset.');
     else chart.add(group.time, new Map(series), total);
     return [chart.element, tableCard];
   };
@@ -133,7 +134,9 @@ export function groupPage({ parts: [name = '', tab = ''], signal }) {
   const show = (loaded) => {
     group = loaded;
     actions.hidden = false;
+    const offline = group.partitions.filter((row) => row.is_offline).length;
     return [
+      h('div', { hidden: offline === 0 }, notice('warn', `The lag is incomplete: it leaves out ${plural(offline, 'offline partition')}.`)),
       stats(['State', groupState(group)], ['Kind', groupKind(group)], ['Members', count(group.members.length)],
         ['Lag', count(lagOf(group.partitions))], ['Assignor', group.assignor || none], ['Coordinator', `Broker ${group.coordinator}`]),
       showTab(group),

@@ -23,6 +23,11 @@ export function groupState({ state }) {
 }
 
 /** @param {GroupSummary} group */
+function totalLag({ topics }) {
+  return sum(topics.map(({ lag }) => lag));
+}
+
+/** @param {GroupSummary} group */
 function topicsCell({ topics }) {
   if (topics.length === 0) return none;
   return [
@@ -44,7 +49,7 @@ export function groupTable(options) {
       textColumn('State', ({ state }) => state, groupState),
       ...options.filter ? [{ title: 'Topics', cell: topicsCell }] : [],
       numberColumn('Members', (group) => group.members),
-      numberColumn('Lag', (group) => sum(group.topics.map(({ lag }) => lag))),
+      { ...numberColumn('Lag', totalLag), cell: (group) => [group.is_lag_partial && [badge('Incomplete', 'warn'), ' '], count(totalLag(group))] },
     ],
   });
 }

@@ -27,8 +27,10 @@ function fieldEditor(title, topic, original) {
   const initial = original === null ? 'null' : original?.schema ? 'schema' : original?.format;
   const format = select(`${name}-format`, /** @type {[string, string][]} */ (formats), initial);
   const text = h('textarea', { name, rows: title === 'Key' ? 1 : 6, spellcheck: 'false' }, original?.text);
-  const subject = input(`${name}-subject`, { required: true, value: `${topic}-${name}` });
-  const message = input(`${name}-message`, { placeholder: 'The first one' });
+  // A GUID cannot be kept, because the new record names its schema by an id.
+  const id = /^\d+$/.test(original?.schema ?? '') ? original?.schema : undefined;
+  const subject = input(`${name}-subject`, id ? { placeholder: `Keep schema ${id}` } : { required: true, value: `${topic}-${name}` });
+  const message = input(`${name}-message`, { placeholder: 'The first one', value: original?.message });
   const textField = field(title, text);
   const schemaFields = [field('Subject, in its latest version', subject), field('Message, for Protobuf', message)];
   const adjust = () => {
@@ -41,7 +43,7 @@ function fieldEditor(title, topic, original) {
   const isNull = () => format.value === 'null' || (title === 'Key' && !original && text.value === '');
   return {
     elements: [h('div', { class: 'fields thirds' }, field(`${title} format`, format), schemaFields), textField],
-    read: () => (isNull() ? null : { format: format.value, text: text.value, subject: subject.value, message: message.value }),
+    read: () => (isNull() ? null : { format: format.value, text: text.value, subject: subject.value || null, id, message: message.value }),
   };
 }
 
@@ -52,7 +54,7 @@ function fieldEditor(title, topic, original) {
 export function openProducer(topic, original) {
   const key = fieldEditor('Key', topic, original?.key);
   const value = fieldEditor('Value', topic, original?.value);
-  const editable = original?.headers.filter((header) => header.value?.format === 'text' && /^[^=\r\n]+$/.test(header.name.text) && !/[\r\n]/.test(header.value.text)) ?? [];
+  const editable = original?.headers.filter((header) => header.value?.format === 'text' && /^[^=\r\n]+$/.test(header.name.text) && !/[\r\n]|^\s|\s$/.test(header.value.text)) ?? [];
   const headers = h('textarea', { name: 'headers', rows: 2, spellcheck: 'false' }, editable.map((header) => `${header.name.text}=${header.value?.text}`).join('\n'));
   const partition = partitionInput();
   const hasNumber = [original?.key, original?.value].some((each) => each?.format === 'number');
@@ -60,7 +62,8 @@ export function openProducer(topic, original) {
     title: `Produce a record to ${topic}`,
     isWide: true,
     body: [
-      original && original.header_count > editable.length && notice('warn', 'Headers that are no single line of text are left out. Resend keeps them.'),
+      original && original.header_count > editable.length && notice('warn', 'Headers that are binary, or have line breaks or outer spaces, are left out. Resend keeps them.'),
+      [original?.key, original?.value].some((each) => each?.text.includes('\r')) && notice('warn', 'Carriage returns become line feeds. Resend keeps them.'),
       hasNumber && notice('warn', 'Numbers are sent as text. To edit their bytes, show the record as hex.'),
       key.elements,
       value.elements,

@@ -46,6 +46,7 @@ export function recordForm(tailButton, onChange) {
   adjust();
   element.addEventListener('change', ({ target }) => {
     adjust();
+    if (target === start && start.value) order.value = 'oldest';
     if ([order, start, key, value, uncommitted].some((each) => each === target) && element.checkValidity()) onChange(false);
   });
   element.addEventListener('submit', (event) => {
@@ -72,7 +73,8 @@ export function recordForm(tailButton, onChange) {
         uncommitted: uncommitted.checked ? 'true' : '',
         order: order.value,
       };
-      setParameters({ filter: filter.value, kind: kind.value, ...place, key: key.value, value: value.value, tail: isTail ? 'true' : '' });
+      const view = { filter: filter.value, kind: kind.value, ...place, key: key.value, value: value.value, tail: isTail ? 'true' : '' };
+      setParameters(view, filter.value !== parameter('filter'));
       const given = Object.entries({ ...place, filter: filter.value, filter_kind: kind.value }).filter(([, each]) => each);
       return { ...Object.fromEntries(given), ...chosenDecoders() };
     },

@@ -30,7 +30,8 @@ function part(title, field, url) {
   return h('div', { class: 'part' },
     h('div', { class: 'row' }, h('h3', {}, title), field ? [
       badge(formatNames[field.format] ?? field.format, field.schema ? 'info' : ''),
-      h('span', { class: 'muted small' }, field.schema && `Schema ${field.schema} · `, bytes(field.bytes), field.is_cut && ' · only the beginning is shown'),
+      h('span', { class: 'muted small' }, field.schema && `Schema ${field.schema} · `, field.message && `${field.message} · `,
+        bytes(field.bytes), field.is_cut && ' · only the beginning is shown'),
       field.error && h('span', { class: 'muted small' }, `· Not decoded: ${field.error}`),
       h('a', { class: 'button quiet', href: url, download: true, title: label, 'aria-label': label }, icon('download')),
     ] : preview(field)),

@@ -117,11 +117,12 @@ class RecordBrowser {
   }
 
   /** @param {Progress} end */
-  #finish({ cursor, bytes: read, records, offline_partitions: offline }) {
+  #finish({ cursor, bytes: read, records, offline_partitions: offline, has_open_transaction: isHeldBack }) {
     const isFiltered = this.#form.hasFilter();
     fill(this.#status, plural(this.#shown.length, 'record'),
       isFiltered && ` · searched ${plural(records, 'record')} (${bytes(read)})`,
-      offline ? h('strong', {}, ` · left out ${plural(offline, 'offline partition')}`) : null);
+      offline ? h('strong', {}, ` · left out ${plural(offline, 'offline partition')}`) : null,
+      isHeldBack && h('strong', {}, ' · an open transaction hides the newest records; “Include uncommitted” shows them'));
     if (cursor) fill(this.#foot, h('div', { class: 'more' }, button(isFiltered ? 'Search further' : 'Load more', () => this.#follow(false, cursor))));
     else if (this.#shown.length) fill(this.#foot);
     else fill(this.#foot, emptyState(isFiltered ? 'search' : 'topics', isFiltered ? 'No record matches' : 'No records', 'Live tail shows records as they arrive.'));

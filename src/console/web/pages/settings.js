@@ -2,7 +2,7 @@
 
 import { get, post } from '../lib/api.js';
 import { confirmDialog, openDialog, toast } from '../lib/dialogs.js';
-import { h } from '../lib/dom.js';
+import { fill, h } from '../lib/dom.js';
 import { bytes, duration } from '../lib/format.js';
 import { live } from '../lib/live.js';
 import { parameter, setParameters } from '../lib/location.js';
@@ -16,10 +16,11 @@ const sourceNames = { default: 'Default', startup: 'File', brokers: 'Cluster', b
  * Returns a size or duration in a larger unit.
  * @param {string} name
  * @param {string} value
+ * @param {number} lowest smaller numbers give no text
  */
-function readable(name, value) {
+function readable(name, value, lowest = 1000) {
   const number = Number(value);
-  if (!(number >= 1000 && number < 2 ** 53)) return '';
+  if (!(number >= lowest && number < 2 ** 53)) return '';
   return name.endsWith('.ms') ? duration(number) : name.endsWith('.bytes') ? bytes(number) : '';
 }
 
@@ -48,7 +49,11 @@ export function settingsCard(signal, kind, name) {
   /** @param {Setting} setting */
   const edit = (setting) => {
     const value = input('value', { value: setting.value ?? '', type: setting.is_sensitive ? 'password' : 'text', class: 'mono' });
-    openDialog({ title: setting.name, body: field('Value', value, setting.help), confirm: 'Save', submit: () => change(setting.name, value.value) });
+    const inUnits = h('output');
+    const showUnits = () => fill(inUnits, readable(setting.name, value.value, 1).replace(/^./, '= $&'));
+    value.addEventListener('input', showUnits);
+    showUnits();
+    openDialog({ title: setting.name, body: [field('Value', value, setting.help), inUnits], confirm: 'Save', submit: () => change(setting.name, value.value) });
   };
   /** @param {Setting} setting */
   const remove = (setting) => confirmDialog({

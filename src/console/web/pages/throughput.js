@@ -8,8 +8,15 @@ import { repeat } from '../lib/live.js';
 import { parameter, setParameters } from '../lib/location.js';
 import { select } from '../lib/widgets.js';
 
-/** @type {Record<string, number>} */
-const spansMs = { hour: 3_600_000, day: 86_400_000, week: 604_800_000 };
+/**
+ * Longer spans count in longer units of time. Otherwise a quiet topic would look idle.
+ * @type {Record<string, { ms: number, unit: string, unitMs: number }>}
+ */
+const spans = {
+  hour: { ms: 3_600_000, unit: 'min', unitMs: 60_000 },
+  day: { ms: 86_400_000, unit: 'h', unitMs: 3_600_000 },
+  week: { ms: 604_800_000, unit: 'd', unitMs: 86_400_000 },
+};
 
 /**
  * Returns the rates between two samples. A rate is null if the samples count different partitions, or data was deleted.
@@ -33,7 +40,8 @@ function ratesBetween(before, now) {
 export function throughputCharts(signal, topic) {
   const span = select('span', [['', 'Live'], ['hour', 'Last hour'], ['day', 'Last day'], ['week', 'Last week']],
     topic && parameter('span'), { 'aria-label': 'Time span' });
-  const records = new TimeChart(signal, { title: 'Records written', format: (y) => `${compact(y)}/s`, tools: topic && span, isWhole: true });
+  const recordRate = (/** @type {number} */ y) => `${compact(y)}/${spans[span.value]?.unit ?? 's'}`;
+  const records = new TimeChart(signal, { title: 'Records written', format: recordRate, tools: topic && span, isWhole: true });
   const volume = new TimeChart(signal, { title: 'Bytes written', format: byteRate, color: 1, isWhole: true });
   volume.element.hidden = denied.cluster;
 
@@ -60,11 +68,12 @@ export function throughputCharts(signal, topic) {
     const chosen = span.value;
     setParameters({ span: chosen });
     records.clear(chosen ? 'Loading…' : 'Measuring…');
-    if (!chosen) return;
+    const period = spans[chosen];
+    if (!period) return;
     try {
       /** @type {RateHistory} */
-      const { steps, step_ms: stepMs } = await get('history', { topic, span_ms: spansMs[chosen] }, signal);
-      if (span.value === chosen) records.replace('Records', steps.reverse().map((step) => ({ x: step.time, y: step.records * 1000 / stepMs })));
+      const { steps, step_ms: stepMs } = await get('history', { topic, span_ms: period.ms }, signal);
+      if (span.value === chosen) records.replace('Records', steps.reverse().map((step) => ({ x: step.time, y: step.records * period.unitMs / stepMs })));
     } catch (error) {
       if (span.value === chosen && !signal.aborted) records.clear(sentence(error));
     }
