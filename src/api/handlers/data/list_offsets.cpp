@@ -2,8 +2,10 @@
 
 #include <map>
 #include <utility>
+#include <vector>
 
 #include <moldau/protocol/messages/list_offsets.h>
+#include <moldau/runtime/by_shard.h>
 
 #include "handlers.h"
 #include "partition_reads.h"
@@ -33,6 +35,17 @@ bool is_known(Timestamp timestamp, std::int16_t version) {
     return special != special_since.end() && version >= special->second;
 }
 
+/// Other timestamps read the log. They get a turn each, so that they do not hold up a shard.
+bool is_log_bound(Timestamp timestamp) {
+    return timestamp.value() == -1 || timestamp.value() == -2;
+}
+
+struct OffsetLookup {
+    std::shared_ptr<replication::Partition> partition;
+    const protocol::ListOffsetsRequest::ListOffsetsPartition* wanted;
+    protocol::ListOffsetsResponse::ListOffsetsPartitionResponse* result;
+};
+
 }  // namespace
 
 Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOffsetsRequest& request) {
@@ -41,43 +54,54 @@ Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOff
     for (const auto& topic : request.topics)
         for (const auto& partition : topic.partitions) ++named[{topic.name.view(), partition.partition_index}];
 
+    const auto look_up = [isolation = isolation_of(request.isolation_level),
+                          for_follower = request.replica_id >= NodeId(0),
+                          version = call.version()](const std::vector<OffsetLookup>& lookups) {
+        for (const auto& [partition, wanted, result] : lookups) {
+            const OffsetOutcome outcome =
+                partition->find_offset(wanted->timestamp, wanted->current_leader_epoch, isolation, for_follower);
+            result->error_code = outcome.error;
+            if (outcome.error == ErrorCode::offset_not_available && version < first_version_with_not_available)
+                result->error_code = ErrorCode::leader_not_available;
+            result->timestamp = outcome.timestamp;
+            result->offset = outcome.offset;
+            result->leader_epoch = outcome.leader_epoch;
+        }
+    };
+    const auto shard_of = [](const OffsetLookup& lookup) -> runtime::Shard& { return lookup.partition->shard(); };
+
+    // The lookups point into the response, so it must not grow beyond its reservations.
     protocol::ListOffsetsResponse response;
+    response.topics.reserve(request.topics.size());
+    std::vector<OffsetLookup> bounds;
     for (const auto& topic : request.topics) {
-        auto& told_topic = response.topics.emplace_back();
-        told_topic.name = topic.name;
+        auto& response_topic = response.topics.emplace_back();
+        response_topic.name = topic.name;
+        response_topic.partitions.reserve(topic.partitions.size());
         for (const auto& wanted : topic.partitions) {
             int& times = named[{topic.name.view(), wanted.partition_index}];
             if (times == 0) continue;
             const bool twice = std::exchange(times, 0) > 1;
-            OffsetOutcome outcome;
+            auto& result = response_topic.partitions.emplace_back();
+            result.partition_index = wanted.partition_index;
             auto [partition, error] = find_partition(call, topic.name, wanted.partition_index, Operation::describe);
             if (error == ErrorCode::topic_authorization_failed) {
-                outcome.error = error;
+                result.error_code = error;
             } else if (twice) {
-                outcome.error = ErrorCode::invalid_request;
+                result.error_code = ErrorCode::invalid_request;
             } else if (!is_known(wanted.timestamp, call.version())) {
-                outcome.error = ErrorCode::unsupported_version;
+                result.error_code = ErrorCode::unsupported_version;
             } else if (error != ErrorCode::none) {
-                outcome.error = error;
+                result.error_code = error;
+            } else if (is_log_bound(wanted.timestamp)) {
+                bounds.push_back({std::move(partition), &wanted, &result});
             } else {
-                outcome = co_await on_partition(
-                    call, std::move(partition),
-                    [timestamp = wanted.timestamp, epoch = wanted.current_leader_epoch,
-                     isolation = isolation_of(request.isolation_level),
-                     for_follower = request.replica_id >= NodeId(0)](replication::Partition& there) {
-                        return there.find_offset(timestamp, epoch, isolation, for_follower);
-                    });
+                std::vector<OffsetLookup> alone{{std::move(partition), &wanted, &result}};
+                co_await runtime::by_shard(call.shard(), std::move(alone), shard_of, look_up);
             }
-            auto& told = told_topic.partitions.emplace_back();
-            told.partition_index = wanted.partition_index;
-            told.error_code = outcome.error;
-            if (outcome.error == ErrorCode::offset_not_available && call.version() < first_version_with_not_available)
-                told.error_code = ErrorCode::leader_not_available;
-            told.timestamp = outcome.timestamp;
-            told.offset = outcome.offset;
-            told.leader_epoch = outcome.leader_epoch;
         }
     }
+    co_await runtime::by_shard(call.shard(), std::move(bounds), shard_of, look_up);
     co_return response;
 }
 
