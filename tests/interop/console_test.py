@@ -494,7 +494,7 @@ class ConsoleTest(unittest.TestCase):
         page.click("Register a schema")
         page.fill({"Subject": "a/b", "Schema": order_schema()})
         page.click("Check")
-        page.wait(lambda: page.run("return document.querySelector('dialog .notice:not(.bad)')"), "the verdict")
+        page.see("The subject is new")
         page.submit("Register")
         page.click("New version")
         page.fill({"Schema": order_schema({"name": "tax", "type": "int"})})

@@ -63,12 +63,13 @@ export function openRegistration(base) {
 
   const check = async () => {
     verdict.hidden = true;
-    /** @type {{ is_compatible: boolean, messages?: string[] } | null} */
-    const result = await post('registry/check', { subject: subject.value, body: JSON.stringify(definition()) }).catch((error) => {
+    /** @type {{ is_compatible: boolean, messages?: string[] }} */
+    const result = await post('registry/check', { subject: subject.value, body: JSON.stringify(definition()) });
+    const versions = await get('registry', { path: `${pathOf('subjects', subject.value)}/versions` }).catch((error) => {
       if (error instanceof ApiError && error.status === 404) return null;
       throw error;
     });
-    if (!result) fill(verdict, notice('info', 'The subject is new, so there is nothing to compare with.'));
+    if (!versions) fill(verdict, notice('info', 'The subject is new, so there is nothing to compare with.'));
     else if (result.is_compatible) fill(verdict, notice('good', 'The schema is compatible.'));
     else fill(verdict, notice('bad', ['The schema is not compatible.', h('ul', {}, result.messages?.map((message) => h('li', {}, message)))]));
     verdict.hidden = false;
