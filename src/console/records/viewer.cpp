@@ -1,17 +1,11 @@
 #include "records/viewer.h"
 
+#include <moldau/client/schema_decoder.h>
+
 namespace moldau::console {
 namespace {
 
 constexpr std::size_t max_decompressed_batch_bytes = 64 << 20;
-
-std::optional<ByteView> last_header(const protocol::RecordView& record, std::string_view name) {
-    std::optional<ByteView> value;
-    protocol::HeaderIterator headers = record.headers();
-    for (protocol::HeaderView header; headers.next(header);)
-        if (header.key == name) value = header.value;
-    return value;
-}
 
 void write_headers(Json& json, const protocol::RecordView& record, std::size_t max_bytes) {
     const std::size_t end = json.text().size() + max_bytes;
@@ -34,10 +28,8 @@ Viewer::Viewer(ViewOptions options, RegistryAccess registry)
 
 std::optional<schema::SchemaId> Viewer::decode(Field& field, Decoder decoder, const protocol::RecordView& record,
                                                bool is_key) const {
-    const std::optional<ByteView>& bytes = is_key ? record.key : record.value;
-    if (!bytes || (decoder != Decoder::automatic && decoder != Decoder::schema)) return std::nullopt;
-    const auto header = last_header(record, is_key ? schema::key_schema_header : schema::value_schema_header);
-    const std::optional<schema::Framed> framed = schema::read_prefix(*bytes, header);
+    if (decoder != Decoder::automatic && decoder != Decoder::schema) return std::nullopt;
+    const auto framed = cli::framed_part(record, is_key ? cli::RecordPart::key : cli::RecordPart::value);
     if (!framed) return std::nullopt;
     const Result<schema::SchemaPtr>* schema = schemas_.find(framed->id);
     if (schema == nullptr) return framed->id;
