@@ -43,6 +43,9 @@ struct Peer {
     Framing framing = Framing::requests;
     runtime::TimePoint paused_until = runtime::TimePoint::min();  ///< no request begins before
 
+    /// When the last Fetch was answered. A follower has built its next one later.
+    runtime::TimePoint fetch_answered_at = runtime::TimePoint::min();
+
     std::unique_ptr<PeerState> login;
     std::unique_ptr<PeerState> quotas;
 

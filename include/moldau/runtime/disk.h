@@ -76,6 +76,8 @@ class DirectoryLock {
     virtual ~DirectoryLock() = default;
 };
 
+class DiskActivity;
+
 /// A file system. Paths are absolute or relative to where the process started. Creating, renaming and removing are
 /// durable only after sync_directory of the directory that holds the name.
 class Disk {
@@ -98,6 +100,9 @@ class Disk {
     virtual Result<DiskSpace> space(const std::string& directory) = 0;  ///< of the file system that holds it
     /// Takes the lock file `.lock` in `directory`; Errc::exists when another process holds it.
     virtual Result<std::unique_ptr<DirectoryLock>> lock(const std::string& directory) = 0;
+
+    /// Reports the calls on `directory` and the files below it to `activity`. Requires: no other thread uses the disk.
+    virtual void watch(const std::string& /*directory*/, const std::shared_ptr<DiskActivity>& /*activity*/) {}
 
     /// Queues work that may wait for the device; it runs on the I/O pool, beside the shards.
     virtual void post_blocking(Work& work) = 0;

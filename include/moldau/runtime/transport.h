@@ -45,6 +45,10 @@ class Stream {
     /// Gives an accepted stream the buffer sizes that are configured for clients. Until then the system sizes them.
     virtual void use_client_buffers() {}
 
+    /// Chooses whether close(), or the end of the process, resets the connection and discards the bytes that have not
+    /// reached the peer. By default the system goes on sending them, for minutes if the link is cut.
+    virtual void set_reset_on_close(bool /*reset*/) {}
+
     virtual void close() = 0;
     virtual const Endpoint& peer() const = 0;
     virtual const Endpoint& local() const = 0;
