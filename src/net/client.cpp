@@ -64,8 +64,12 @@ struct Client::State : std::enable_shared_from_this<Client::State> {
         bool is_login = false;
     };
 
-    State(Shard& on_shard, std::unique_ptr<runtime::Stream> connected, ClientOptions with)
-        : shard(on_shard), stream(std::move(connected)), options(std::move(with)), writer_wake(on_shard) {}
+    State(Shard& on_shard, std::unique_ptr<runtime::Stream> connected, runtime::Stream& plain, ClientOptions with)
+        : shard(on_shard),
+          stream(std::move(connected)),
+          socket(plain),
+          options(std::move(with)),
+          writer_wake(on_shard) {}
     ~State() { close("the client is gone"); }
 
     static Task<void> read_loop(std::shared_ptr<State> self);
@@ -93,6 +97,7 @@ struct Client::State : std::enable_shared_from_this<Client::State> {
 
     Shard& shard;
     std::unique_ptr<runtime::Stream> stream;
+    runtime::Stream& socket;  // `stream`, or the one below its TLS
     const ClientOptions options;
     bool closed = false;
     std::string why_closed;
@@ -127,6 +132,7 @@ void Client::State::close(std::string_view reason) {
     if (closed) return;
     closed = true;
     why_closed = fmt::format("connection to {}: {}", to_text(stream->peer()), reason);
+    if (calls.empty()) socket.set_reset_on_close(false);
     stream->close();
     writer_wake.notify_all();
     for (auto& [id, call] : std::exchange(calls, {})) complete(call, fail(Errc::closed, why_closed));
@@ -289,6 +295,9 @@ Task<Result<std::unique_ptr<Client>>> Client::connect(runtime::Transport& transp
                                                       ClientOptions options, TimePoint deadline) {
     auto stream = co_await transport.connect(shard, endpoint, deadline, options.first_address);
     if (!stream) co_return std::unexpected(std::move(stream).error());
+    // Otherwise the system delivers a request after its sender has given up or died, as soon as a cut link returns.
+    runtime::Stream& socket = **stream;
+    socket.set_reset_on_close(true);
     std::optional<std::string> subject;
     if (options.credentials.tls) {
         auto secured = co_await secure(*options.credentials.tls, shard, std::move(*stream), endpoint.host, deadline);
@@ -296,7 +305,7 @@ Task<Result<std::unique_ptr<Client>>> Client::connect(runtime::Transport& transp
         subject = (*secured)->peer_subject();
         *stream = std::move(*secured);
     }
-    const auto state = std::make_shared<State>(shard, std::move(*stream), std::move(options));
+    const auto state = std::make_shared<State>(shard, std::move(*stream), socket, std::move(options));
     state->host = endpoint.host;
     state->peer_subject = std::move(subject);
     runtime::spawn(shard, State::read_loop(state));

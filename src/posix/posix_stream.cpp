@@ -117,6 +117,11 @@ void PosixStream::use_client_buffers() {
         socket_.set_option(Socket::receive_buffer_size(options_.receive_buffer_bytes), ignored);
 }
 
+void PosixStream::set_reset_on_close(bool reset) {
+    const linger option{.l_onoff = reset ? 1 : 0, .l_linger = 0};
+    ::setsockopt(socket_.native_handle(), SOL_SOCKET, SO_LINGER, &option, sizeof option);
+}
+
 void PosixStream::close() {
     error_code ignored;
     socket_.close(ignored);

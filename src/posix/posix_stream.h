@@ -26,6 +26,7 @@ class PosixStream final : public runtime::Stream {
     void async_wait_writable(runtime::Handler<Result<>> handler) override;
     Result<std::size_t> try_send_file(const runtime::File& file, std::uint64_t position, std::size_t size) override;
     void use_client_buffers() override;
+    void set_reset_on_close(bool reset) override;
     void close() override;
     const runtime::Endpoint& peer() const override { return peer_; }
     const runtime::Endpoint& local() const override { return local_; }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
+#include <string>
 
 #include <moldau/protocol/messages/delete_topics.h>
 
@@ -54,6 +56,39 @@ std::int64_t deleted_partitions(const metadata::Image& before, const DeleteTopic
     return partitions;
 }
 
+/// Replaces the names of known topics by their ids, so that a request that arrives late or twice does not delete a newer
+/// topic of the same name. Returns the replaced names. Topics that are named twice stay, for the controller to reject.
+std::map<TopicId, std::string> replace_names(const metadata::Image& image, DeleteTopicsRequest& request) {
+    const auto id_of = [&image](const DeleteTopicsRequest::DeleteTopicState& topic) {
+        const metadata::TopicPtr known = topic.name ? image.find_topic(topic.name->view()) : nullptr;
+        return known && topic.topic_id.is_zero() ? known->id : topic.topic_id;
+    };
+    std::map<TopicId, int> mentions;
+    for (const auto& topic : request.topics) ++mentions[id_of(topic)];
+    std::map<TopicId, std::string> names;
+    for (auto& topic : request.topics) {
+        const TopicId id = id_of(topic);
+        if (id == topic.topic_id || mentions[id] > 1) continue;
+        names.emplace(id, topic.name->str());
+        topic.name.reset();
+        topic.topic_id = id;
+    }
+    return names;
+}
+
+/// Gives the results the form that they have for a request by name.
+void restore_names(const std::map<TopicId, std::string>& names, DeleteTopicsResponse& response) {
+    for (auto& result : response.responses) {
+        const auto name = names.find(result.topic_id);
+        if (name == names.end() || result.error_code == ErrorCode::none) continue;
+        result.name = protocol::Text(name->second);
+        result.topic_id = {};
+        if (result.error_code != ErrorCode::unknown_topic_id) continue;
+        result.error_code = ErrorCode::unknown_topic_or_partition;
+        result.error_message = "This server does not host this topic-partition.";
+    }
+}
+
 }  // namespace
 
 Answer<DeleteTopicsResponse> delete_topics(Call& call, DeleteTopicsRequest& request) {
@@ -71,7 +106,12 @@ Answer<DeleteTopicsResponse> delete_topics(Call& call, DeleteTopicsRequest& requ
         return true;
     });
     constexpr std::int16_t first_strict_version = 5;
-    auto answer = co_await decide_mutation(call, request, first_strict_version, &deleted_partitions);
+    DeleteTopicsRequest by_id = request;
+    std::map<TopicId, std::string> names;
+    // The view of a controller may be older than that of the broker that has forwarded the request.
+    if (!call.shell.node.is_controller_listener(call.peer().listener)) names = replace_names(*image, by_id);
+    auto answer = co_await decide_mutation(call, by_id, first_strict_version, &deleted_partitions);
+    if (answer) restore_names(names, *answer);
     log_deletion(call, request, answer);
     DeleteTopicsResponse response;
     if (answer) {
