@@ -20,6 +20,7 @@
 #include <moldau/replication/fetch_waiter.h>
 #include <moldau/replication/followers.h>
 #include <moldau/replication/partition_core.h>
+#include <moldau/replication/sequence_gaps.h>
 #include <moldau/replication/throttle.h>
 #include <moldau/replication/transaction_guards.h>
 #include <moldau/runtime/async.h>
@@ -244,6 +245,8 @@ class Partition {
 
     /// Checks and appends the one batch in `records`, which is changed in place.
     AppendOutcome append(MutableBytes records, const AppendRequest& request);
+    /// Reports that the batch in `records` got `error` before it came to append().
+    void on_refusal(ByteView records, protocol::ErrorCode error);
 
     /// Appends the marker that ends a transaction; wait for its end as for acks=all. A repeated marker is appended
     /// again. Errors beside those of append(): invalid_producer_epoch; transaction_coordinator_fenced.
@@ -340,6 +343,10 @@ class Partition {
     Result<> read_records(const storage::ReadRequest& wanted, ReadOutcome& outcome);
     /// The log's rules for producers, and those for the first batch of a transaction.
     storage::ProducerCheck check_producer(const protocol::BatchView& batch, const AppendRequest& request) const;
+    /// Whether `batch` is ahead of one that its producer is about to send again.
+    bool comes_early(const protocol::BatchView& batch) const;
+    /// Returns `outcome` after on_refusal().
+    AppendOutcome refuse_for_now(ByteView records, AppendOutcome outcome);
     AppendOutcome refuse_producer(storage::ProducerVerdict verdict, const protocol::BatchView& batch,
                                   Offset log_start) const;
     void refuse_all(protocol::ErrorCode reason);
@@ -357,6 +364,7 @@ class Partition {
     PartitionCore core_;
     Followers followers_;
     TransactionGuards guards_;
+    SequenceGaps gaps_;
     bool is_internal_;  ///< a topic of the broker's own: the last of the disk is for it
     bool leading_ = false;
     LeaderEpoch followed_epoch_ = no_leader_epoch;  ///< none while it leads

@@ -110,6 +110,7 @@ void Partition::lead(const Assignment& assignment) {
     log_->assign_epoch(stamped_epoch_, log_->log_end());
     followers_.lead(assignment, log_->log_end(), tools_.shard.now());
     core_.become_leader(epoch, log_->log_end(), log_->durable_end(), replicated_end());
+    if (!followers_.is_alone() || tools_.brokers->size() > 1) gaps_.on_election(tools_.shard.now());
     leading_ = true;
     followed_epoch_ = no_leader_epoch;
     lags_ = false;
@@ -181,14 +182,16 @@ bool Partition::is_throttled(const ReplicaFetch& fetch) const {
 }
 
 AppendOutcome Partition::append(MutableBytes records, const AppendRequest& request) {
-    if (const ErrorCode error = check_leading(no_leader_epoch); error != ErrorCode::none) return {.error = error};
+    if (const ErrorCode error = check_leading(no_leader_epoch); error != ErrorCode::none)
+        return refuse_for_now(records, {.error = error});
     // It was elected right after a truncation. Clients retry.
-    if (log_->has_unsynced_truncation()) return {.error = ErrorCode::not_leader_or_follower};
+    if (log_->has_unsynced_truncation()) return refuse_for_now(records, {.error = ErrorCode::not_leader_or_follower});
     const Offset log_start = log_->log_start();
     const bool may_use_reserve = is_internal_ || request.origin != protocol::AppendOrigin::client;
     if (!tools_.directory->has_room(may_use_reserve, records.size()))
-        return refuse(ErrorCode::kafka_storage_error, "the disk is full; free space, and appends go on by themselves",
-                      log_start);
+        return refuse_for_now(records,
+                              refuse(ErrorCode::kafka_storage_error,
+                                     "the disk is full; free space, and appends go on by themselves", log_start));
     const Timestamp now = tools_.shard.clock().wall_time();
     const Offset first = log_->log_end();
     auto validated = tools_.validator.validate(records, config_.validator,
@@ -221,14 +224,18 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
     }
     // Not for what is here already: producers would take it as not stored, and may send it again as new records.
     if (request.acks_all && !followers_.has_enough(config_.min_insync_replicas))
-        return refuse(
-            ErrorCode::not_enough_replicas,
-            fmt::format("fewer replicas are in sync than min.insync.replicas={}", config_.min_insync_replicas),
-            log_start);
+        return refuse_for_now(records, refuse(ErrorCode::not_enough_replicas,
+                                              fmt::format("fewer replicas are in sync than min.insync.replicas={}",
+                                                          config_.min_insync_replicas),
+                                              log_start));
     // Producers take this for the loss of records, and end. They may have sent those to the next leader.
     if (check.verdict == storage::ProducerVerdict::out_of_order_sequence && !followers_.is_alone() &&
         tools_.may_be_replaced())
         return {.error = ErrorCode::not_leader_or_follower};
+    // All clients retry this code, and do not ask for metadata before.
+    if (request.origin == protocol::AppendOrigin::client && comes_early(batch))
+        return refuse(ErrorCode::not_enough_replicas, "an earlier batch of this producer must be sent again first",
+                      log_start);
     if (check.verdict != storage::ProducerVerdict::ok) return refuse_producer(check.verdict, batch, log_start);
 
     followers_.on_append(first);
@@ -241,7 +248,7 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
         } else if (log_->needs_flush()) {
             tools_.flusher.flush_later(*log_);
         }
-        return refuse(error_of(appended.error()), appended.error().message, log_start);
+        return refuse_for_now(records, refuse(error_of(appended.error()), appended.error().message, log_start));
     }
     if (batch.is_transactional()) guards_.on_append(batch);
     tools_.directory->note_appended(batch.size_bytes());
@@ -418,6 +425,7 @@ Result<std::optional<storage::Expiry>> Partition::find_expired() {
     const Timestamp now = tools_.shard.clock().wall_time();
     log_->remove_expired_producers(now);
     guards_.remove_expired(now, log_->config().producer_id_expiration_ms);
+    gaps_.remove_expired(tools_.shard.now());
     auto due = log_->find_expired(now, core_.high_watermark());
     if (due || is_shortage(due.error())) return due;
     log::error("retention of {}-{}: {}", log_->name().topic, log_->name().partition, due.error().message);

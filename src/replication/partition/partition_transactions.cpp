@@ -50,6 +50,30 @@ storage::ProducerCheck Partition::check_producer(const BatchView& batch, const A
     return begins == ProducerVerdict::ok ? check : storage::ProducerCheck{begins};
 }
 
+void Partition::on_refusal(ByteView records, ErrorCode error) {
+    if (!protocol::is_retriable(error)) return;
+    const protocol::ParsedBatch parsed = protocol::parse_batch(records);
+    if (parsed.status == protocol::BatchStatus::whole && parsed.batch.has_producer_id())
+        gaps_.on_refusal(parsed.batch.producer_id(), tools_.shard.now());
+}
+
+AppendOutcome Partition::refuse_for_now(ByteView records, AppendOutcome outcome) {
+    on_refusal(records, outcome.error);
+    return outcome;
+}
+
+bool Partition::comes_early(const BatchView& batch) const {
+    if (!batch.has_producer_id() || batch.base_sequence() <= 0) return false;
+    const ProducerEntry* known = log_->producers().find(batch.producer_id());
+    if (known != nullptr && known->epoch > batch.producer_epoch()) return false;
+    const bool continues = known != nullptr && known->epoch == batch.producer_epoch() && known->count > 0;
+    const std::int32_t expected = continues ? protocol::sequence_after(known->last_sequence(), 1) : 0;
+    // Sequences wrap around at 2^31. The nearer half counts as ahead.
+    constexpr std::int64_t sequences = std::int64_t{1} << 31;
+    const std::int64_t distance = (std::int64_t{batch.base_sequence()} - expected + sequences) % sequences;
+    return distance > 0 && distance < sequences / 2 && gaps_.is_expected(batch.producer_id(), tools_.shard.now());
+}
+
 AppendOutcome Partition::append_marker(const TransactionEnd& end) {
     Bytes marker = protocol::end_transaction_batch(
         {.producer_id = end.producer_id, .producer_epoch = end.producer_epoch},

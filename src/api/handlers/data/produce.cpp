@@ -285,6 +285,7 @@ void ProduceOperation::append_confirmed(const Order& order, const TransactionalA
     if (decision.error == ErrorCode::none) {
         append_here({order}, decision.guard);
     } else {
+        order.where->on_refusal(parts_[order.part].records, decision.error);
         parts_[order.part].outcome = {.error = decision.error, .message = decision.message};
     }
     tell_appended(order.where->shard(), {order});

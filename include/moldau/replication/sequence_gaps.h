@@ -1,0 +1,36 @@
+#pragma once
+// Knows when a gap in a producer's sequence is expected: an earlier batch was refused, and the producer will send it
+// again. Such a gap gets a retriable error. OUT_OF_ORDER_SEQUENCE_NUMBER would make librdkafka take a new epoch and send
+// stored records again, and accepting the batch of an unknown producer would lose the refused one.
+// Pure; owned by the partition, on its shard.
+
+#include <chrono>
+#include <cstddef>
+#include <map>
+
+#include <moldau/base/ids.h>
+#include <moldau/runtime/time.h>
+
+namespace moldau::replication {
+
+class SequenceGaps {
+ public:
+    /// A gap that outlasts these times is real.
+    static constexpr runtime::Duration after_election = std::chrono::seconds(10);
+    static constexpr runtime::Duration after_refusal = std::chrono::seconds(30);
+    static constexpr std::size_t max_producers = 10'000;
+
+    /// This replica begins to lead. The last leader, or this broker a moment ago, may have refused any batch.
+    void on_election(runtime::TimePoint now) { all_until_ = runtime::after(now, after_election); }
+    /// A batch of `producer` got a retriable error.
+    void on_refusal(ProducerId producer, runtime::TimePoint now);
+
+    bool is_expected(ProducerId producer, runtime::TimePoint now) const;
+    void remove_expired(runtime::TimePoint now);
+
+ private:
+    runtime::TimePoint all_until_ = runtime::TimePoint::min();
+    std::map<ProducerId, runtime::TimePoint> until_;
+};
+
+}  // namespace moldau::replication
