@@ -55,7 +55,9 @@ class BrokerSessions {
     }
 
     /// Whether it was heard of within half of its session's time. Others may be gone, and not fenced yet.
-    bool is_fresh(NodeId broker, std::int64_t now_ms) const { return is_valid(broker, now_ms + timeout_ms_ / 2); }
+    bool is_fresh(NodeId broker, std::int64_t now_ms) const {
+        return was_heard(broker) && is_valid(broker, now_ms + timeout_ms_ / 2);
+    }
 
     /// Returns the unfenced broker whose session ends first, and when it has ended.
     std::optional<std::pair<NodeId, std::int64_t>> next_to_end(const metadata::Image& image) const {

@@ -26,6 +26,9 @@ constexpr int refusals_of_unknown_port = 10;
 constexpr int needless_knocks = 3;
 /// For brokers to turn to a new controller.
 constexpr runtime::Duration time_to_turn = 50ms;
+/// The same where nothing is known of their ports, as after a crash of all nodes. Apache Kafka's brokers send a
+/// heartbeat at this interval, and the refusals take another second.
+constexpr runtime::Duration time_to_report = 2s;
 /// If two brokers are refused within that time, the fault may be on this side.
 constexpr runtime::Duration doubtful_time = 1s;
 
@@ -44,6 +47,7 @@ void BrokerWatch::on_heartbeat(NodeId broker, BrokerEpoch epoch, net::Peer& peer
     Watched& watched = watched_[broker];
     if (watched.epoch != epoch) watched = {.epoch = epoch};
     watched.heard_at = shard_.now();
+    watched.is_awaited = false;
     watched.examine_at = runtime::never;
     if (std::exchange(watched.connection, peer.id) == peer.id && peer.on_lost) return;
     peer.on_lost = [this, broker, connection = peer.id] {
@@ -71,7 +75,12 @@ void BrokerWatch::on_successor(NodeId broker) {
 
 void BrokerWatch::on_activation() {
     activated_at_ = shard_.now();
-    for (auto& [id, watched] : watched_) watched.examine_at = runtime::after(shard_.now(), time_to_turn);
+    update();
+    for (auto& [id, watched] : watched_) {
+        watched.is_awaited = false;
+        watched.examine_at = runtime::after(shard_.now(), needed_refusals(watched) > 0 ? time_to_turn : time_to_report);
+        watched.is_awaited = true;
+    }
     changed_.notify_all();
 }
 
@@ -165,7 +174,7 @@ int BrokerWatch::needed_refusals(const Watched& watched) {
     if (watched.endpoint.host.empty()) return 0;
     if (watched.has_accepted || watched.has_successor) return refusals_of_known_port;
     const bool has_lost_connection = watched.heard_at != runtime::TimePoint{} && watched.connection == 0;
-    return has_lost_connection ? refusals_of_unknown_port : 0;
+    return has_lost_connection || watched.is_awaited ? refusals_of_unknown_port : 0;
 }
 
 // A process that is killed closes its port only a moment after its connections.

@@ -55,6 +55,7 @@ class BrokerWatch {
         runtime::Endpoint endpoint = {};  ///< set once the broker was unfenced
         bool has_accepted = false;
         bool has_successor = false;
+        bool is_awaited = false;  ///< it has sent no heartbeat since this controller became active
         State state = State::watched;
         std::uint64_t connection = 0;  ///< of the last heartbeat; 0: it was lost, or none came
         runtime::TimePoint heard_at{};
