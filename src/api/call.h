@@ -54,6 +54,7 @@ struct Shell {
 struct Call {
     Shell& shell;
     net::Request request;
+    runtime::TimePoint began_at = shell.shard.now();
 
     std::int16_t version() const { return request.api_version; }
     const net::Peer& peer() const { return *request.peer; }

@@ -93,12 +93,14 @@ class Driver : public std::enable_shared_from_this<Driver<Machine>> {
     }
 
     /// Asks the machine. Returns INVALID_TXN_STATE instead if the transaction of `guard` has ended.
+    /// `asked_at`: when the client's request arrived, by default now. Calls of one request then share a confirmation.
     /// Requires: on `home`; request, caller and guard outlive the call; the guard is this driver's.
     template <class Response, class Request>
     runtime::Task<Answered<Response>> call(runtime::Shard& home, const Request& request, Caller caller,
-                                           const TransactionGuard* guard = nullptr) {
-        return runtime::run_on(home, shard(), [self = this->shared_from_this(), &request, caller, guard] {
-            return decide<Response>(self, request, caller, guard);
+                                           const TransactionGuard* guard = nullptr,
+                                           runtime::TimePoint asked_at = runtime::never) {
+        return runtime::run_on(home, shard(), [self = this->shared_from_this(), &request, caller, guard, asked_at] {
+            return decide<Response>(self, request, caller, guard, asked_at);
         });
     }
 
@@ -202,22 +204,30 @@ class Driver : public std::enable_shared_from_this<Driver<Machine>> {
     /// none if it is active.
     protocol::ErrorCode check_active() const {
         using protocol::ErrorCode;
+        if (log_.is_cut_off()) return ErrorCode::not_coordinator;
         if (state_ == State::active) return ErrorCode::none;
         return state_ == State::loading ? ErrorCode::coordinator_load_in_progress : ErrorCode::not_coordinator;
     }
 
     template <class Response, class Request>
     static runtime::Task<Answered<Response>> decide(std::shared_ptr<Driver> self, const Request& request, Caller caller,
-                                                    const TransactionGuard* guard) {
+                                                    const TransactionGuard* guard, runtime::TimePoint asked_at) {
         if (const auto error = self->check_active(); error != protocol::ErrorCode::none)
             co_return std::unexpected(error);
         if (guard != nullptr && guard->has_ended) co_return std::unexpected(protocol::ErrorCode::invalid_txn_state);
         Waiting waiting(*self);
         Output<Answer> out;
         self->machine_->handle(waiting.ticket, request, caller, self->context(), out);
+        const bool needs_confirmation = out.must_be_current && out.records.empty();
+        const runtime::TimePoint now = self->shard().now();
         self->carry_out(std::move(out));
         auto answer = co_await waiting.answer();
         if (!answer) co_return std::unexpected(answer.error());
+        if (needs_confirmation) {
+            const protocol::ErrorCode error = co_await self->log_.confirm_leadership(
+                std::min(asked_at, now), runtime::after(now, self->commit_timeout_));
+            if (error != protocol::ErrorCode::none) co_return std::unexpected(error);
+        }
         co_return std::get<Response>(std::move(*answer));
     }
 

@@ -94,6 +94,8 @@ struct Output {
     std::vector<Answer> answers;
     std::vector<Event> events;
     bool waits = true;  ///< not where nothing is written, and no harm is done by answers that a crash makes untrue
+    /// An outdated answer does harm. Unless records are written, the followers must confirm this coordinator first.
+    bool must_be_current = false;
     /// The next coordinator would write these records again, so they need no sync and the answers do not wait for them.
     bool is_repeatable = false;
 

@@ -54,6 +54,12 @@ class PartitionLog {
         partition_->when_acknowledged(end, std::move(done));
     }
 
+    /// Partition::confirm_leadership().
+    runtime::Task<protocol::ErrorCode> confirm_leadership(runtime::TimePoint since, runtime::TimePoint deadline) {
+        return partition_->confirm_leadership({.since = since, .deadline = deadline});
+    }
+    bool is_cut_off() const { return partition_->is_cut_off(); }
+
  private:
     std::shared_ptr<replication::Partition> partition_;
     runtime::Disk& disk_;

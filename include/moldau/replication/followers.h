@@ -44,6 +44,8 @@ struct ReplicaFetch {
     BrokerEpoch broker_epoch = no_broker_epoch;
     std::shared_ptr<FetchPulse> pulse = nullptr;
     Offset log_start = no_offset;  ///< of its log
+    /// The follower has built the request after this time, by the leader's clock.
+    runtime::TimePoint built_after = runtime::TimePoint::min();
 };
 
 /// Asks the controller for other in-sync replicas.
@@ -89,6 +91,13 @@ class Followers {
     /// No replica that is alive has records before it. The largest offset if there is no other one.
     Offset lowest_log_start(const ActiveBrokers& brokers) const;
 
+    /// Whether each replica that may lead next still followed at `since`. Then none of them had begun to lead.
+    bool have_confirmed(runtime::TimePoint since) const;
+    /// Whether have_confirmed() lacks a fetch of that replica.
+    bool awaits_confirmation(NodeId id, runtime::TimePoint since) const;
+    /// Whether the last fetch of each in-sync follower, or else the election, came after `since`.
+    bool have_fetched(runtime::TimePoint since) const;
+
     bool is_in_sync(NodeId id) const;
     /// Returns whether the in-sync replicas may differ from those that the metadata has at `partition_epoch` or later.
     bool is_ahead_of(std::int32_t partition_epoch) const { return asked_ || partition_epoch_ > partition_epoch; }
@@ -111,6 +120,7 @@ class Followers {
         Offset end_at_fetch = no_offset;  ///< of the log, when it fetched last
         std::shared_ptr<FetchPulse> pulse = nullptr;
         Offset log_start = no_offset;
+        runtime::TimePoint confirmed_at = runtime::TimePoint::min();  ///< it still followed in this epoch then
     };
 
     void set_replicas(const Assignment& assignment);
@@ -125,6 +135,7 @@ class Followers {
     LeaderEpoch leader_epoch_ = no_leader_epoch;
     std::int32_t partition_epoch_ = -1;
     Offset epoch_start_{0};
+    runtime::TimePoint elected_at_{};
     std::vector<NodeId> isr_;
     std::vector<Follower> others_;
     std::optional<IsrChange> asked_;  ///< not answered yet, or perhaps in force

@@ -61,6 +61,9 @@ class PartitionTools {
     runtime::Duration max_replica_lag = std::chrono::seconds(30);  ///< replica.lag.time.max.ms
     /// The controllers were not heard of for so long that another broker may lead, with records that are not here.
     std::function<bool()> may_be_replaced = [] { return false; };
+    bool confirms_leaders = true;  ///< moldau.leader.confirmation.enable
+    /// Completes with true once the controller has answered a heartbeat, sent after `since`, without a fencing.
+    std::function<runtime::Task<bool>(runtime::TimePoint since, runtime::TimePoint deadline)> confirm_session;
     std::shared_ptr<Throttles> throttles = std::make_shared<Throttles>();  ///< the node's, once it has set them
     /// Asks the controller for other in-sync replicas. The answer goes to Partition::on_isr_answer().
     std::function<void(Partition& partition, IsrChange change)> ask_for_isr = [](Partition&, const IsrChange&) {};
@@ -143,6 +146,7 @@ struct ReadOutcome {
     std::uint64_t readable_bytes = 0;
     bool later_segment_follows = false;  ///< committed records follow in a later segment
     NodeId preferred_replica = no_node;  ///< the consumer should ask it; there are no records then
+    bool wants_next_fetch = false;       ///< of this follower, to confirm the leader: answer it at once
     /// To be left out of the records; null unless they were read as committed.
     std::optional<std::vector<storage::AbortedTransaction>> aborted{};
 
@@ -241,6 +245,24 @@ class Partition {
     void on_isr_answer(const IsrAnswer& answer);
     /// Looks for followers that lag. To be called every half of replica.lag.time.max.ms.
     void check_followers();
+
+    /// Wakes the followers, so that their next fetches confirm that this replica still led at `since`.
+    void request_confirmation(runtime::TimePoint since);
+    struct Confirmation {
+        runtime::TimePoint since;
+        runtime::TimePoint deadline;
+        /// From then on the controller's word replaces that of a silent follower. It does not rule out a planned change
+        /// of the leader that this node's metadata lacks.
+        runtime::TimePoint followers_deadline = runtime::never;
+    };
+    /// Completes with no error once it is certain that no other replica had begun to lead at `since`. Otherwise with
+    /// request_timed_out, or the reason why this one does not serve.
+    runtime::Task<protocol::ErrorCode> confirm_leadership(Confirmation wanted);
+    /// Stops serving clients if neither the controller nor the followers vouch for this leader, and resumes if they do.
+    void check_contact();
+    /// Returns the outcome of the last check_contact(). Thread-safe.
+    bool is_cut_off() const { return is_cut_off_.load(std::memory_order_relaxed); }
+
     void set_config(const PartitionConfig& config, const storage::LogConfig& log_config);
 
     /// Checks and appends the one batch in `records`, which is changed in place.
@@ -333,6 +355,10 @@ class Partition {
     /// As a follower: how far is committed, and where the log starts.
     void take_over(const LeaderState& leader);
     protocol::ErrorCode check_leading(LeaderEpoch current_leader_epoch) const;
+    /// As check_leading(), and not_leader_or_follower while this leader is cut off.
+    protocol::ErrorCode check_serving(LeaderEpoch current_leader_epoch) const;
+    /// Completes with true once the followers have confirmed, with false at `deadline` or the end of the leadership.
+    runtime::Task<bool> wait_for_followers(runtime::TimePoint since, runtime::TimePoint deadline);
     /// As check_leading(), but a replica that follows may answer if the request allows it.
     protocol::ErrorCode check_reading(const ReadRequest& request) const;
     /// No record from there on is shown.
@@ -376,6 +402,9 @@ class Partition {
     Offset told_committed_{0};  ///< those who wait were told of it
     bool is_telling_ = false;
     std::atomic<bool> has_unsaved_tail_ = false;
+    std::atomic<bool> is_cut_off_ = false;
+    runtime::TimePoint confirmation_since_ = runtime::TimePoint::min();  ///< the latest that was requested
+    runtime::Signal followers_changed_{tools_.shard};
     PartitionTraffic traffic_;
     FetchWaiters fetch_waiters_;     ///< for committed records
     FetchWaiters follower_waiters_;  ///< for records

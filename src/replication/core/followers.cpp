@@ -13,6 +13,7 @@ void Followers::lead(const Assignment& assignment, Offset epoch_start, TimePoint
     self_ = assignment.leader;
     leader_epoch_ = assignment.leader_epoch;
     epoch_start_ = epoch_start;
+    elected_at_ = now;
     others_.clear();
     set_replicas(assignment);
     for (Follower& follower : others_)
@@ -71,6 +72,7 @@ void Followers::on_fetch(const ReplicaFetch& fetch, Offset position, Offset log_
     follower.log_start = fetch.log_start;
     follower.broker_epoch = fetch.broker_epoch;
     follower.fetched_at = now;
+    follower.confirmed_at = std::max(follower.confirmed_at, fetch.built_after);
     follower.end_at_fetch = log_end;
     if (follower.pulse && follower.pulse != fetch.pulse) follower.pulse->is_overtaken = true;
     follower.pulse = fetch.pulse;
@@ -99,6 +101,22 @@ Offset Followers::lowest_log_start(const ActiveBrokers& brokers) const {
     for (const Follower& follower : others_)
         if (brokers.contains(follower.id)) lowest = std::min(lowest, follower.log_start);
     return lowest;
+}
+
+bool Followers::have_confirmed(TimePoint since) const {
+    return std::ranges::none_of(others_, [&](const Follower& each) { return awaits_confirmation(each.id, since); });
+}
+
+bool Followers::awaits_confirmation(NodeId id, TimePoint since) const {
+    const auto found = std::ranges::find(others_, id, &Follower::id);
+    return found != others_.end() && found->confirmed_at < since && may_be_in_sync(id);
+}
+
+bool Followers::have_fetched(TimePoint since) const {
+    return elected_at_ > since || std::ranges::all_of(others_, [&](const Follower& each) {
+               return !is_in_sync(each.id) || each.fetched_at > since ||
+                      (each.pulse && each.pulse->last.load(std::memory_order_relaxed) > since);
+           });
 }
 
 bool Followers::is_in_sync(NodeId id) const {

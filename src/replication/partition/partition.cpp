@@ -112,6 +112,7 @@ void Partition::lead(const Assignment& assignment) {
     core_.become_leader(epoch, log_->log_end(), log_->durable_end(), replicated_end());
     if (!followers_.is_alone() || tools_.brokers->size() > 1) gaps_.on_election(tools_.shard.now());
     leading_ = true;
+    is_cut_off_ = false;
     followed_epoch_ = no_leader_epoch;
     lags_ = false;
     has_unsaved_tail_ = false;
@@ -136,6 +137,7 @@ void Partition::check_followers() {
     auto change = followers_.take_change(*tools_.brokers, core_.high_watermark(), log_->log_end(), tools_.shard.now(),
                                          tools_.max_replica_lag);
     if (change) tools_.ask_for_isr(*this, std::move(*change));
+    followers_changed_.notify_all();
     on_progress();
 }
 
@@ -159,10 +161,19 @@ ErrorCode Partition::check_leading(LeaderEpoch current_leader_epoch) const {
     return compare_epochs(current_leader_epoch, core_.leader_epoch());
 }
 
+ErrorCode Partition::check_serving(LeaderEpoch current_leader_epoch) const {
+    const ErrorCode error = check_leading(current_leader_epoch);
+    return error == ErrorCode::none && is_cut_off() ? ErrorCode::not_leader_or_follower : error;
+}
+
 ErrorCode Partition::check_reading(const ReadRequest& request) const {
-    const ErrorCode error = check_leading(request.current_leader_epoch);
+    const bool is_client = !request.follower && request.isolation != Isolation::log_end;
+    const ErrorCode error =
+        is_client ? check_serving(request.current_leader_epoch) : check_leading(request.current_leader_epoch);
     const bool follows = closed_ == ErrorCode::none && followed_epoch_ != no_leader_epoch;
     if (error != ErrorCode::not_leader_or_follower || !follows || !request.may_follow) return error;
+    // This follower may be cut off from its leader.
+    if (tools_.confirms_leaders && tools_.may_be_replaced()) return error;
     return compare_epochs(request.current_leader_epoch, followed_epoch_);
 }
 
@@ -182,7 +193,7 @@ bool Partition::is_throttled(const ReplicaFetch& fetch) const {
 }
 
 AppendOutcome Partition::append(MutableBytes records, const AppendRequest& request) {
-    if (const ErrorCode error = check_leading(no_leader_epoch); error != ErrorCode::none)
+    if (const ErrorCode error = check_serving(no_leader_epoch); error != ErrorCode::none)
         return refuse_for_now(records, {.error = error});
     // It was elected right after a truncation. Clients retry.
     if (log_->has_unsynced_truncation()) return refuse_for_now(records, {.error = ErrorCode::not_leader_or_follower});
@@ -276,6 +287,7 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
 void Partition::when_acknowledged(Offset end, std::move_only_function<void(ErrorCode)> done) {
     if (core_.acknowledged_end() >= end) return done(ErrorCode::none);
     if (const ErrorCode error = check_leading(no_leader_epoch); error != ErrorCode::none) return done(error);
+    if (is_cut_off() && !is_internal_) return done(ErrorCode::not_leader_or_follower);
     ack_waiters_.emplace(end, std::move(done));
 }
 
@@ -290,7 +302,7 @@ runtime::Task<ErrorCode> Partition::acknowledged(Offset end) {
 }
 
 DeletionOutcome Partition::delete_records(Offset before) {
-    if (const ErrorCode error = check_leading(no_leader_epoch); error != ErrorCode::none) return {.error = error};
+    if (const ErrorCode error = check_serving(no_leader_epoch); error != ErrorCode::none) return {.error = error};
     if (log_->config().cleanup_compact && !log_->config().cleanup_delete) return {.error = ErrorCode::policy_violation};
     // The high watermark may still be below the one that clients have seen: they try again in a moment.
     if (core_.is_catching_up()) return {.error = ErrorCode::not_leader_or_follower};
@@ -338,8 +350,10 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
         followers_.on_fetch(*request.follower, request.offset, log_->log_end(), tools_.shard.now());
         on_followers();
         outcome.high_watermark = core_.high_watermark();
+        outcome.wants_next_fetch = followers_.awaits_confirmation(request.follower->replica, confirmation_since_);
     }
-    if (leading_ && !request.nearby.empty()) {
+    // Without a controller the followers would send the consumer back.
+    if (leading_ && !request.nearby.empty() && !tools_.may_be_replaced()) {
         outcome.preferred_replica = followers_.most_advanced(request.nearby, request.offset);
         if (outcome.preferred_replica != no_node) return outcome;
     }
@@ -384,7 +398,8 @@ Result<> Partition::read_records(const storage::ReadRequest& wanted, ReadOutcome
 
 OffsetOutcome Partition::find_offset(Timestamp timestamp, LeaderEpoch current_leader_epoch, Isolation isolation,
                                      bool for_follower) {
-    if (const ErrorCode error = check_leading(current_leader_epoch); error != ErrorCode::none) return {.error = error};
+    const ErrorCode error = for_follower ? check_leading(current_leader_epoch) : check_serving(current_leader_epoch);
+    if (error != ErrorCode::none) return {.error = error};
     const Offset end = for_follower ? log_->log_end() : readable_end(isolation);
     switch (timestamp.value()) {
         case latest_timestamp:
@@ -491,12 +506,14 @@ bool Partition::stop_for_reopening(std::int32_t partition_epoch) {
 void Partition::refuse_all(ErrorCode reason) {
     closed_ = reason;
     leading_ = false;
+    is_cut_off_ = false;
     answer_waiters(reason);
 }
 
 void Partition::answer_waiters(ErrorCode reason) {
     auto waiters = std::exchange(ack_waiters_, {});
     for (auto& [end, done] : waiters) done(reason);
+    followers_changed_.notify_all();
     fetch_waiters_.fire(tools_.shard);
     follower_waiters_.fire(tools_.shard);
 }

@@ -27,6 +27,7 @@ std::optional<storage::StoredBatch> take_stored_batch(ByteView& records) {
 void Partition::follow(LeaderEpoch epoch) {
     if (leading_) core_.follow(core_.high_watermark());
     leading_ = false;
+    is_cut_off_ = false;
     lags_ = true;  // until the leader tells
     followed_epoch_ = epoch;
     has_unsaved_tail_ = false;

@@ -335,14 +335,15 @@ void FetchOperation::take(FetchEntry& entry, ReadOutcome outcome) {
     if (was_not_asked(outcome)) {
         ++not_asked_;
     } else if (outcome.error != ErrorCode::none || outcome.diverging || outcome.later_segment_follows ||
-               outcome.preferred_replica != no_node) {
+               outcome.preferred_replica != no_node || outcome.wants_next_fetch) {
         // A slice ends with its segment: waiting would not make it longer.
         must_answer_ = true;
     }
     // Told again at each answer: errors. Read again at the next request: what was answered with data, or has some that
     // found no room in this answer.
     const bool read_again = outcome.error != ErrorCode::none || outcome.records || outcome.diverging ||
-                            outcome.preferred_replica != no_node || readable_end(outcome) > entry.fetch_offset;
+                            outcome.preferred_replica != no_node || outcome.wants_next_fetch ||
+                            readable_end(outcome) > entry.fetch_offset;
     result->second = std::move(outcome);
     // It may have changed while others were checked.
     if (!read_again && !entry.unread) session_->partitions.mark_clean(entry);
@@ -403,7 +404,8 @@ ReadRequest FetchOperation::read_request(const FetchEntry& entry) const {
         wanted.follower = {.replica = replica(),
                            .broker_epoch = request_.replica_state.replica_epoch,
                            .pulse = session_->pulse,
-                           .log_start = entry.log_start_offset};
+                           .log_start = entry.log_start_offset,
+                           .built_after = call_.peer().fetch_answered_at};
     } else {
         wanted.isolation = isolation_of(request_.isolation_level);
         wanted.may_follow = version_ >= first_version_with_racks;
@@ -530,6 +532,7 @@ Answer<net::Response> fetch(Call& call, FetchRequest& request) {
         return run_fetch(*where, call, request, *patience);
     });
     peer.on_input_end = {};
+    peer.fetch_answered_at = call.shard().now();
     quotas.charge(answer);
     co_return encode_response(call.request, answer.message, std::move(answer.slices));
 }

@@ -1,10 +1,12 @@
 // ListOffsets: the offset of a time, or one of the special ones.
 
+#include <chrono>
 #include <map>
 #include <utility>
 #include <vector>
 
 #include <moldau/protocol/messages/list_offsets.h>
+#include <moldau/runtime/all.h>
 #include <moldau/runtime/by_shard.h>
 
 #include "handlers.h"
@@ -46,6 +48,34 @@ struct OffsetLookup {
     protocol::ListOffsetsResponse::ListOffsetsPartitionResponse* result;
 };
 
+/// A dead follower must not hide the offsets for as long as it counts as in sync.
+constexpr runtime::Duration time_for_followers = std::chrono::milliseconds(500);
+constexpr runtime::Duration confirmation_timeout = std::chrono::seconds(3);
+
+/// Gives an error to the lookups of partitions whose leadership is not confirmed. On the shard of them all.
+runtime::Task<bool> confirm_here(const std::vector<OffsetLookup>& lookups, runtime::TimePoint since) {
+    for (const OffsetLookup& lookup : lookups) lookup.partition->request_confirmation(since);
+    for (const OffsetLookup& lookup : lookups) {
+        const ErrorCode error = co_await lookup.partition->confirm_leadership(
+            {.since = since, .deadline = since + confirmation_timeout, .followers_deadline = since + time_for_followers});
+        lookup.result->error_code = error == ErrorCode::request_timed_out ? ErrorCode::offset_not_available : error;
+    }
+    co_return true;
+}
+
+/// A former leader would report an end that lacks acknowledged records, and readers would take themselves for caught
+/// up. An old log start does no harm.
+runtime::Task<void> confirm_leaders(Call& call, const std::vector<OffsetLookup>& lookups) {
+    std::map<unsigned, std::vector<OffsetLookup>> by_shard;
+    for (const OffsetLookup& lookup : lookups)
+        if (lookup.wanted->timestamp.value() != -2) by_shard[lookup.partition->shard().index()].push_back(lookup);
+    std::vector<runtime::Task<bool>> confirmations;
+    for (const auto& [index, of_shard] : by_shard)
+        confirmations.push_back(runtime::run_on(call.shard(), of_shard.front().partition->shard(),
+                                                [&of_shard, &call] { return confirm_here(of_shard, call.began_at); }));
+    co_await runtime::all(call.shard(), std::move(confirmations));
+}
+
 }  // namespace
 
 Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOffsetsRequest& request) {
@@ -58,8 +88,10 @@ Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOff
                           for_follower = request.replica_id >= NodeId(0),
                           version = call.version()](const std::vector<OffsetLookup>& lookups) {
         for (const auto& [partition, wanted, result] : lookups) {
-            const OffsetOutcome outcome =
+            OffsetOutcome outcome =
                 partition->find_offset(wanted->timestamp, wanted->current_leader_epoch, isolation, for_follower);
+            if (outcome.error == ErrorCode::none && result->error_code != ErrorCode::none)
+                outcome = {.error = result->error_code};  // of the confirmation
             result->error_code = outcome.error;
             if (outcome.error == ErrorCode::offset_not_available && version < first_version_with_not_available)
                 result->error_code = ErrorCode::leader_not_available;
@@ -73,7 +105,7 @@ Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOff
     // The lookups point into the response, so it must not grow beyond its reservations.
     protocol::ListOffsetsResponse response;
     response.topics.reserve(request.topics.size());
-    std::vector<OffsetLookup> bounds;
+    std::vector<OffsetLookup> lookups;
     for (const auto& topic : request.topics) {
         auto& response_topic = response.topics.emplace_back();
         response_topic.name = topic.name;
@@ -93,12 +125,19 @@ Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOff
                 result.error_code = ErrorCode::unsupported_version;
             } else if (error != ErrorCode::none) {
                 result.error_code = error;
-            } else if (is_log_bound(wanted.timestamp)) {
-                bounds.push_back({std::move(partition), &wanted, &result});
             } else {
-                std::vector<OffsetLookup> alone{{std::move(partition), &wanted, &result}};
-                co_await runtime::by_shard(call.shard(), std::move(alone), shard_of, look_up);
+                lookups.push_back({std::move(partition), &wanted, &result});
             }
+        }
+    }
+    if (request.replica_id < NodeId(0) && call.image().brokers.size() > 1) co_await confirm_leaders(call, lookups);
+    std::vector<OffsetLookup> bounds;
+    for (OffsetLookup& lookup : lookups) {
+        if (is_log_bound(lookup.wanted->timestamp)) {
+            bounds.push_back(std::move(lookup));
+        } else {
+            std::vector<OffsetLookup> alone{std::move(lookup)};
+            co_await runtime::by_shard(call.shard(), std::move(alone), shard_of, look_up);
         }
     }
     co_await runtime::by_shard(call.shard(), std::move(bounds), shard_of, look_up);

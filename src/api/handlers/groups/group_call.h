@@ -55,7 +55,7 @@ runtime::Task<coordinator::Answered<Response>> ask_group(Call& call, std::string
                                      .host = call.peer().address.host,
                                      .api_version = call.version(),
                                      .may_describe = may_describe ? &may_describe : nullptr};
-    auto answered = co_await driver->template call<Response>(call.shard(), request, caller);
+    auto answered = co_await driver->template call<Response>(call.shard(), request, caller, nullptr, call.began_at);
     if (!answered) co_return std::unexpected(coordinator_error(answered.error()));
     co_return answered;
 }

@@ -46,6 +46,7 @@ void GroupMachine::handle(Ticket ticket, const protocol::TxnOffsetCommitRequest&
 
 void GroupMachine::handle(Ticket ticket, const FetchOffsets& request, const Caller& /*caller*/,
                           const Context& /*context*/, GroupOutput& out) {
+    out.must_be_current = true;
     const Group* group = state_->find(request.group.group_id);
     const ErrorCode error = group == nullptr
                                 ? ErrorCode::none

@@ -79,6 +79,7 @@ void ShareStateMachine::handle(Ticket ticket, const StateRequest& request, const
                                const Context& context, ShareStateOutput& out) {
     const auto found = states_.find(request.key);
     const Stored* stored = found == states_.end() ? nullptr : &found->second;
+    out.must_be_current = request.kind != StateRequest::Kind::summarize;
     StateResult result = check(request, stored, context);
     if (result.error == ErrorCode::none) result = decide(request, stored, context.wall_time, out.records);
     out.answer(ticket, std::move(result));

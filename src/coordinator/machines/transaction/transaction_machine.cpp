@@ -116,6 +116,7 @@ void TransactionMachine::handle(Ticket ticket, const AddPartitions& request, con
 
 void TransactionMachine::handle(Ticket ticket, const EndTransaction& request, const Caller&, const Context& context,
                                 TransactionOutput& out) {
+    out.must_be_current = true;  // a former coordinator would take it for a repetition, or fence the producer
     const Transaction* current = state_->find(request.transactional_id);
     if (current == nullptr) return out.answer(ticket, ProducerAnswer{.error = ErrorCode::invalid_producer_id_mapping});
     state_->give(ticket, request.transactional_id, end(*current, request, context.wall_time), context, out);
