@@ -17,7 +17,7 @@ class BrokerSessions {
     struct Session {
         std::int64_t last_valid_ms = -1;         ///< the session ends after this time; -1: there is none
         Offset metadata_offset = no_offset;      ///< up to which the broker has applied the log
-        Offset registration_offset = no_offset;  ///< of its newest registration
+        Offset registration_offset = no_offset;  ///< of its newest registration or fencing
         Offset hand_over_offset = no_offset;     ///< of the records that gave its leaderships to others
         bool was_heard = false;                  ///< since this controller is active
     };

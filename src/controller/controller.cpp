@@ -97,6 +97,9 @@ Result<> Controller::replay(const protocol::MetadataRecord& record, Offset offse
         if (similar->second.empty()) similar_names_.erase(similar);
     } else if (const auto* registered = std::get_if<protocol::RegisterBrokerRecord>(&record)) {
         sessions_->of(registered->broker_id).registration_offset = offset;
+    } else if (const auto* change = std::get_if<protocol::BrokerRegistrationChangeRecord>(&record)) {
+        // Its lease begins again only once it knows which partitions it has lost.
+        if (change->fenced > 0) sessions_->of(change->broker_id).registration_offset = offset;
     } else if (const auto* unregistered = std::get_if<protocol::UnregisterBrokerRecord>(&record)) {
         sessions_->forget(unregistered->broker_id);
     } else if (std::holds_alternative<protocol::AbortTransactionRecord>(record)) {

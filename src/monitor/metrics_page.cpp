@@ -85,6 +85,11 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
     page.add("moldau_ready", Type::gauge, "1 if /readyz answers that the broker is ready.", is_ready ? 1 : 0);
     page.add("moldau_quorum_recovering", Type::gauge, "1 while this node recovers a lost or restored metadata log.",
              node.is_recovering() ? 1 : 0);
+    page.add("moldau_stalled", Type::gauge, "1 while a disk or a thread of this broker hangs.",
+             node.stall().empty() ? 0 : 1);
+    page.add("moldau_cut_off_partitions", Type::gauge,
+             "Partitions that this broker does not serve, because nobody confirms that it still leads them.",
+             node.count_cut_off());
 
     const std::vector<node::DirectoryReport> directories = co_await node.describe_directories(home);
     const SystemNumbers system = co_await runtime::run_blocking(world.disk, home, [&disk = world.disk, &directories] {

@@ -33,6 +33,8 @@ std::string unready_reason(const node::Node& node, const runtime::Shard& shard, 
         const std::string obstacle = node.obstacle();
         return "the broker is starting: " + (obstacle.empty() ? "its listeners are not open yet" : obstacle);
     }
+    if (const std::string stall = node.stall(); !stall.empty()) return "the broker is stalled: " + stall;
+    if (node.count_cut_off() > 0) return "the broker is cut off: it reaches neither the controller nor its followers";
     const metadata::Image& image = *node.view(shard).image;
     if (node.options().is_broker && !node::is_alive(image, node.options().id))
         return "the broker is fenced: the controller does not hear from it";

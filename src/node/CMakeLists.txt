@@ -26,11 +26,14 @@ moldau_module(node
     lifecycle/life_directories.cpp
     lifecycle/life_membership.cpp
     lifecycle/life_settings.cpp
+    lifecycle/life_standing.cpp
     lifecycle/life_volume.cpp
     lifecycle/metadata_publisher.cpp
     lifecycle/node.cpp
     lifecycle/producer_id_allocator.cpp
     lifecycle/registrations.cpp
+    lifecycle/stall_reporter.cpp
+    lifecycle/stall_watch.cpp
     partitions/log_cleaner.cpp
     partitions/partition_manager.cpp
     partitions/partition_opening.cpp

@@ -48,4 +48,9 @@ NodeId told_controller(const metadata::Image& image) {
     return no_node;
 }
 
+bool has_other_active_broker(const metadata::Image& image, NodeId self) {
+    return std::ranges::any_of(image.brokers,
+                               [self](const auto& broker) { return broker.first != self && broker.second.active(); });
+}
+
 }  // namespace moldau::node

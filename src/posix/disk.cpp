@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <dirent.h>
@@ -17,6 +18,7 @@ namespace moldau::posix {
 
 using runtime::DirectoryEntry;
 using runtime::OpenMode;
+using DiskCall = runtime::DiskActivity::Call;
 
 namespace {
 
@@ -78,12 +80,15 @@ PosixDisk::PosixDisk(DiskOptions options)
 PosixDisk::~PosixDisk() = default;
 
 Result<std::unique_ptr<runtime::File>> PosixDisk::open(const std::string& path, OpenMode mode) {
+    auto activity = activity_of(path);
+    const DiskCall call(activity.get());
     const int descriptor = open_file(path, flags_of(mode));
     if (descriptor < 0) return system_failure(errno, "open", path);
-    return std::make_unique<PosixFile>(descriptor, path, *syncs_);
+    return std::make_unique<PosixFile>(descriptor, path, *syncs_, activity);
 }
 
 Result<std::vector<DirectoryEntry>> PosixDisk::list(const std::string& directory) {
+    const DiskCall call(activity_of(directory).get());
     const std::unique_ptr<DIR, int (*)(DIR*)> handle(::opendir(directory.c_str()),
                                                      [](DIR* dir) { return ::closedir(dir); });
     if (handle == nullptr) return system_failure(errno, "list", directory);
@@ -115,6 +120,7 @@ Result<std::vector<DirectoryEntry>> PosixDisk::list(const std::string& directory
 }
 
 Result<bool> PosixDisk::exists(const std::string& path) {
+    const DiskCall call(activity_of(path).get());
     struct stat status{};
     if (::stat(path.c_str(), &status) == 0) return true;
     if (errno == ENOENT || errno == ENOTDIR) return false;
@@ -128,6 +134,7 @@ Result<bool> PosixDisk::is_link(const std::string& path) {
 }
 
 Result<> PosixDisk::create_directories(const std::string& path) {
+    const DiskCall call(activity_of(path).get());
     std::error_code error;
     std::filesystem::create_directories(path, error);
     if (error) return system_failure(error.value(), "create directory", path);
@@ -135,17 +142,20 @@ Result<> PosixDisk::create_directories(const std::string& path) {
 }
 
 Result<> PosixDisk::rename(const std::string& from, const std::string& to) {
+    const DiskCall call(activity_of(to).get());
     if (uninterrupted([&] { return ::rename(from.c_str(), to.c_str()); }) != 0)
         return system_failure(errno, "rename", fmt::format("{} to {}", from, to));
     return {};
 }
 
 Result<> PosixDisk::remove(const std::string& path) {
+    const DiskCall call(activity_of(path).get());
     if (uninterrupted([&] { return ::remove(path.c_str()); }) != 0) return system_failure(errno, "remove", path);
     return {};
 }
 
 Result<> PosixDisk::sync_directory(const std::string& directory) {
+    const DiskCall call(activity_of(directory).get());
     const Descriptor descriptor(open_file(directory, O_RDONLY | O_DIRECTORY));
     if (descriptor.get() < 0) return system_failure(errno, "open", directory);
     if (uninterrupted([&] { return ::fsync(descriptor.get()); }) != 0) return sync_failure(errno, "fsync", directory);
@@ -155,6 +165,7 @@ Result<> PosixDisk::sync_directory(const std::string& directory) {
 Result<> PosixDisk::sync_together(const std::string& root, std::span<const std::string> files,
                                   std::span<const std::string> directories) {
     if (files.size() + directories.size() < min_paths_for_syncfs) return Disk::sync_together(root, files, directories);
+    const DiskCall call(activity_of(root).get());
     const Descriptor descriptor(open_file(root, O_RDONLY | O_DIRECTORY));
     if (descriptor.get() < 0) return system_failure(errno, "open", root);
     // The failure may be that of another program's file. Our own files tell.
@@ -164,6 +175,7 @@ Result<> PosixDisk::sync_together(const std::string& root, std::span<const std::
 }
 
 Result<runtime::DiskSpace> PosixDisk::space(const std::string& directory) {
+    const DiskCall call(activity_of(directory).get());
     struct statvfs status{};
     if (::statvfs(directory.c_str(), &status) != 0) return system_failure(errno, "statvfs", directory);
     const std::uint64_t unit_bytes = status.f_frsize;
@@ -183,6 +195,19 @@ Result<std::unique_ptr<runtime::DirectoryLock>> PosixDisk::lock(const std::strin
         return fail(Errc::exists,
                     fmt::format("{} is locked: another process uses this directory; stop it first", path));
     return system_failure(errno, "lock", path);
+}
+
+void PosixDisk::watch(const std::string& directory, const std::shared_ptr<runtime::DiskActivity>& activity) {
+    watched_.emplace_back(directory, activity);
+    std::ranges::sort(watched_, std::greater<>(), [](const auto& each) { return each.first.size(); });
+}
+
+std::shared_ptr<runtime::DiskActivity> PosixDisk::activity_of(const std::string& path) const {
+    for (const auto& [directory, activity] : watched_)
+        if (path.starts_with(directory) &&
+            (path.size() == directory.size() || directory.ends_with('/') || path[directory.size()] == '/'))
+            return activity;
+    return nullptr;
 }
 
 void PosixDisk::post_blocking(runtime::Work& work) {

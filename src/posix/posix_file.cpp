@@ -30,10 +30,12 @@ std::size_t fill_vectors(std::span<const ByteView> parts, std::size_t skip, std:
 }  // namespace
 
 PosixFile::~PosixFile() {
+    const auto call = begin_call();
     ::close(descriptor_);
 }
 
 Result<> PosixFile::write_at(std::span<const ByteView> parts, std::uint64_t position) {
+    const auto call = begin_call();
     std::size_t skip = 0;  // bytes of the first part that are written
     while (true) {
         while (!parts.empty() && skip == parts.front().size()) {
@@ -62,6 +64,7 @@ Result<> PosixFile::write_at(std::span<const ByteView> parts, std::uint64_t posi
 }
 
 Result<std::size_t> PosixFile::read_at(MutableBytes into, std::uint64_t position) const {
+    const auto call = begin_call();
     std::size_t done = 0;
     while (done < into.size()) {
         const ssize_t count = uninterrupted([&] {
@@ -101,6 +104,7 @@ Result<> PosixFile::load(std::uint64_t position, std::uint64_t size) const {
 }
 
 Result<> PosixFile::truncate(std::uint64_t size) {
+    const auto call = begin_call();
     if (uninterrupted([&] { return ::ftruncate(descriptor_, static_cast<off_t>(size)); }) != 0)
         return system_failure(errno, "truncate", path_);
     return {};
@@ -114,7 +118,9 @@ Result<std::uint64_t> PosixFile::size() const {
 }
 
 Result<> PosixFile::sync() {
+    const auto call = begin_call();
     if (uninterrupted([&] { return ::fdatasync(descriptor_); }) != 0) return sync_failure(errno, "fdatasync", path_);
+    if (activity_) activity_->on_sync();
     return {};
 }
 
@@ -124,6 +130,7 @@ void PosixFile::async_sync(runtime::Shard& home, runtime::Handler<Result<>> hand
 }
 
 void PosixFile::write_back(std::uint64_t position, std::uint64_t size) {
+    const auto call = begin_call();
     // Only a hint: where it fails, the sync that follows does the work, and reports.
     ::sync_file_range(descriptor_, static_cast<off64_t>(position), static_cast<off64_t>(size), SYNC_FILE_RANGE_WRITE);
 }

@@ -2,9 +2,11 @@
 // A real file: one descriptor.
 
 #include <atomic>
+#include <memory>
 #include <string>
 
 #include <moldau/runtime/disk.h>
+#include <moldau/runtime/disk_activity.h>
 
 #include "io_pool.h"
 
@@ -12,9 +14,9 @@ namespace moldau::posix {
 
 class PosixFile final : public runtime::File {
  public:
-    /// Takes `descriptor`. `syncs` must outlive the calls of async_sync, not the file.
-    PosixFile(int descriptor, std::string path, IoPool& syncs)
-        : descriptor_(descriptor), path_(std::move(path)), syncs_(syncs) {}
+    /// Takes `descriptor`. `syncs` must outlive the calls of async_sync, not the file. `activity` may be null.
+    PosixFile(int descriptor, std::string path, IoPool& syncs, std::shared_ptr<runtime::DiskActivity> activity)
+        : descriptor_(descriptor), path_(std::move(path)), syncs_(syncs), activity_(std::move(activity)) {}
     PosixFile(const PosixFile&) = delete;
     PosixFile& operator=(const PosixFile&) = delete;
     ~PosixFile() override;
@@ -31,9 +33,12 @@ class PosixFile final : public runtime::File {
     int descriptor() const override { return descriptor_; }
 
  private:
+    runtime::DiskActivity::Call begin_call() const { return runtime::DiskActivity::Call(activity_.get()); }
+
     const int descriptor_;
     const std::string path_;
     IoPool& syncs_;
+    const std::shared_ptr<runtime::DiskActivity> activity_;
     mutable std::atomic<bool> reads_cannot_try_ = false;  // this file system knows no RWF_NOWAIT
 };
 

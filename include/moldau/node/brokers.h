@@ -38,4 +38,7 @@ bool is_alive(const metadata::Image& image, NodeId id);
 /// What clients take for the controller: under KRaft any broker that is alive, since it forwards; no_node when none is.
 NodeId told_controller(const metadata::Image& image);
 
+/// Whether a broker other than `self` could take over its leaderships.
+bool has_other_active_broker(const metadata::Image& image, NodeId self);
+
 }  // namespace moldau::node

@@ -93,6 +93,15 @@ class Node {
     /// Returns why the start cannot go on before an operator acts; else an empty text. On the first shard.
     std::string obstacle() const;
 
+    /// Returns which disk or thread hangs; else an empty text. On every shard.
+    std::string stall() const;
+    /// Returns the number of partitions that this broker does not serve because it is cut off. On every shard.
+    std::size_t count_cut_off() const;
+    /// Whether the view of `shard` names this broker as the leader of a partition that it has or may have lost, because
+    /// it is stalled or cut off.
+    bool has_lost(const runtime::Shard& shard, const TopicId& topic, const metadata::Partition& partition,
+                  PartitionIndex index) const;
+
     /// Whether the node has yet to recover from a lost or restored metadata log. On the first shard.
     bool is_recovering() const;
 

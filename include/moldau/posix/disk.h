@@ -3,6 +3,9 @@
 // of them syncs alone; all but the first thread of each are started when there is something for them to do.
 
 #include <memory>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include <moldau/runtime/disk.h>
 
@@ -36,10 +39,15 @@ class PosixDisk final : public runtime::Disk {
                            std::span<const std::string> directories) override;
     Result<runtime::DiskSpace> space(const std::string& directory) override;
     Result<std::unique_ptr<runtime::DirectoryLock>> lock(const std::string& directory) override;
+    void watch(const std::string& directory, const std::shared_ptr<runtime::DiskActivity>& activity) override;
     void post_blocking(runtime::Work& work) override;
     void post_sync(runtime::Work& work) override;
 
  private:
+    /// Returns the activity of the innermost watched directory that holds `path`; null if there is none.
+    std::shared_ptr<runtime::DiskActivity> activity_of(const std::string& path) const;
+
+    std::vector<std::pair<std::string, std::shared_ptr<runtime::DiskActivity>>> watched_;  // longer paths first
     std::unique_ptr<IoPool> syncs_;
     std::unique_ptr<IoPool> pool_;
 };

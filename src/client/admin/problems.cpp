@@ -72,6 +72,13 @@ class Search {
  private:
     bool is_active(NodeId broker) const { return state_.metadata.brokers.contains(broker); }
 
+    bool follows_metadata(NodeId node) const {
+        constexpr std::int64_t two_fetches_ms = 1'000;
+        const QuorumReplica* replica = state_.quorum ? state_.quorum->find(node) : nullptr;
+        return replica != nullptr &&
+               (node == state_.quorum->leader || replica->last_fetch_age_ms.value_or(two_fetches_ms) < two_fetches_ms);
+    }
+
     void check_disks() {
         for (const UnusableDisk& disk : state_.unusable_disks) {
             if (disk.has_failed) {
@@ -198,11 +205,18 @@ class Search {
         Nodes fenced;
         for (const auto& [id, broker] : state_.brokers.by_id)
             if (broker.is_fenced) fenced.insert(id);
+        Nodes running = fenced;
+        std::erase_if(running, [this](NodeId id) { return !follows_metadata(id); });
+        const std::string hint = running.empty()
+                                     ? ""
+                                     : fmt::format(" Still in contact with them: {}. That points to a start, or to a "
+                                                   "disk that hangs or is full.",
+                                                   named("broker", running));
         if (!fenced.empty())
             problems_.push_back(
                 {.kind = "broker-fenced",
-                 .message = fmt::format("Fenced: {}. A fenced broker has stopped, or does not reach the controllers.",
-                                        named("broker", fenced)),
+                 .message = fmt::format("Fenced: {}. A fenced broker has stopped, or does not reach the controllers.{}",
+                                        named("broker", fenced), hint),
                  .remedy = "Start the node again, or read its log. If it is lost, start a new node with its id, or run "
                            "'moldau cluster decommission'.",
                  .nodes = list_of(fenced)});

@@ -297,6 +297,7 @@ void Control::on_leader_change(const raft::Leadership& leadership) {
     for (const raft::Endpoint& endpoint : raft_->core().leader_endpoints())
         if (leader.endpoint.host.empty() || endpoint.listener == options_.controller_listener)
             leader.endpoint = {endpoint.host, endpoint.port};
+    leader_ = leader;
     first_.post([this, leader] { listener_.on_leader(leader); });
     changed_.notify_all();
 }

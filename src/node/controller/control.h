@@ -84,6 +84,12 @@ class Control final : public MetadataListener {
     /// Returns the end of what is committed. Requires: is_open().
     runtime::Task<Result<Offset>> close();
 
+    // On the control thread.
+
+    /// Returns the committed metadata.
+    const metadata::Image& image() const { return builder_.stable_image(); }
+    const RemoteController::Leader& leader() const { return leader_; }
+
     // On every shard.
 
     /// RaftDriver::flushing_since(). Requires: is_open().
@@ -147,6 +153,7 @@ class Control final : public MetadataListener {
     std::unique_ptr<RaftDriver> raft_;
     std::unique_ptr<ControllerDriver> controller_;
     BrokerWatch watch_;
+    RemoteController::Leader leader_;
     metadata::ImageBuilder builder_;
     /// What the log will lead to, until that is committed: a start that is refused has written nothing.
     std::optional<metadata::ImageBuilder> rehearsal_;

@@ -79,9 +79,14 @@ protocol::BrokerHeartbeatRequest BrokerLifecycle::heartbeat(Offset published_end
     return request;
 }
 
-void BrokerLifecycle::on_heartbeat_response(runtime::TimePoint sent, runtime::TimePoint now) {
-    if (sent - heard_at_.load() >= session_time_) catches_up_until_ = runtime::after(now, catch_up_time);
-    heard_at_ = sent;
+void BrokerLifecycle::on_heartbeat_response(runtime::TimePoint sent, runtime::TimePoint now, bool is_fenced) {
+    if (!is_fenced) {
+        // Apache Kafka's controller unfences a broker that has not read its fencing yet.
+        if (is_fenced_ || sent - heard_at_.load() >= lease_time())
+            catches_up_until_ = runtime::after(now, catch_up_time);
+        heard_at_ = sent;
+    }
+    is_fenced_ = is_fenced;
 }
 
 // A replica on a full disk takes no records, and all producers would wait for it.
@@ -98,7 +103,7 @@ bool BrokerLifecycle::on_disk_space(bool is_full, const metadata::Image& image, 
 }
 
 bool BrokerLifecycle::may_be_fenced(runtime::TimePoint now) const {
-    return now - heard_at_.load() >= session_time_ || now < catches_up_until_.load();
+    return is_fenced_ || now - heard_at_.load() >= lease_time() || now < catches_up_until_.load();
 }
 
 }  // namespace moldau::node

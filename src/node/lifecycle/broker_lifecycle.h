@@ -41,15 +41,21 @@ class BrokerLifecycle {
     /// `published_end`: of the metadata log, in the views.
     protocol::BrokerHeartbeatRequest heartbeat(Offset published_end) const;
     /// The controller has responded to a heartbeat that was sent at `sent`.
-    void on_heartbeat_response(runtime::TimePoint sent, runtime::TimePoint now);
+    void on_heartbeat_response(runtime::TimePoint sent, runtime::TimePoint now, bool is_fenced);
+    /// Returns when the last heartbeat was sent that has renewed the lease.
+    runtime::TimePoint renewed_at() const { return heard_at_; }
 
     /// Decides whether heartbeats ask for fencing because of a full disk. Returns true if that has changed.
     bool on_disk_space(bool is_full, const metadata::Image& image, runtime::TimePoint now);
-    /// Whether the session may have ended without the views showing it, as after a pause or a cut link. On every shard.
+    /// Whether the lease has ended: the session may end, or have ended, without the views showing it, as after a pause
+    /// or a cut link. On every shard.
     bool may_be_fenced(runtime::TimePoint now) const;
     runtime::Duration session_time() const { return session_time_; }
 
  private:
+    /// Shorter than the session, because a controller that was just replaced still answers for a moment.
+    runtime::Duration lease_time() const { return session_time_ / 4 * 3; }
+
     const NodeId id_;
     const runtime::Duration session_time_;
     BrokerEpoch epoch_ = no_broker_epoch;
@@ -61,7 +67,8 @@ class BrokerLifecycle {
     bool has_stepped_aside_ = false;                         ///< the disk is full, and other brokers lead
     std::optional<runtime::TimePoint> space_differs_since_;  ///< from has_stepped_aside_
 
-    std::atomic<runtime::TimePoint> heard_at_{};          ///< when the last heartbeat with a response was sent
+    std::atomic<bool> is_fenced_ = false;                 ///< by the last response
+    std::atomic<runtime::TimePoint> heard_at_{};          ///< when the last heartbeat without a fencing was sent
     std::atomic<runtime::TimePoint> catches_up_until_{};  ///< the views may lag after a silence
 };
 

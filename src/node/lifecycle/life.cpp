@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <moldau/base/log.h>
+#include <moldau/config/config_def.h>
 #include <moldau/raft/format.h>
 
 namespace moldau::node {
@@ -93,6 +94,9 @@ void Node::Life::make_tools() {
     const auto sharers = static_cast<std::size_t>(std::ranges::count(open, true, &NodeDirectory::takes_replicas));
     const std::size_t files = std::max<std::size_t>(options_.max_open_files / world_.shards.size() / sharers, 1);
     const storage::FlushConfig flush{.checkpoint_delay = checkpoint_interval(), .max_journaled_logs = files / 2};
+    const metadata::Image no_image;
+    const metadata::ConfigView settings(no_image, options_.id, options_.file);
+    const bool confirms = metadata::parse_boolean(*settings.broker_value("moldau.leader.confirmation.enable"));
     for (NodeDirectory& directory : open) {
         const auto journal = directory.storage->make_journal(broker_config().journal_bytes, shard_.random().next());
         for (runtime::Shard* shard : world_.shards) {
@@ -102,6 +106,10 @@ void Node::Life::make_tools() {
             tools->max_replica_lag = runtime::duration_of_ms(broker_config().replica_lag_time_max_ms);
             tools->throttles = throttles_;
             tools->may_be_replaced = [this, shard] { return lifecycle_->may_be_fenced(shard->now()); };
+            tools->confirms_leaders = confirms;
+            tools->confirm_session = [this, shard](runtime::TimePoint since, runtime::TimePoint deadline) {
+                return runtime::run_on(*shard, shard_, [=, this] { return confirm_session(since, deadline); });
+            };
             tools->ask_for_isr = [this](replication::Partition& partition, replication::IsrChange change) {
                 const PartitionKey key{*partition.log().topic_id(), partition.log().name().partition};
                 shard_.post(
@@ -128,6 +136,7 @@ Task<bool> Node::Life::stop() {
     changed_.notify_all();
     const auto deadline = runtime::after(shard_.now(), stop_deadline);
     bool clean = !failure_;
+    if (stall_reporter_) co_await runtime::run_on(shard_, control_shard_, [this] { return stall_reporter_->close(); });
     co_await hand_over();
     if (publisher_) publisher_->close();
     if (isr_changes_) isr_changes_->close();

@@ -1,6 +1,7 @@
 #pragma once
 // What a node is between start and stop. On the first shard; Control, a part of it, has a thread of its own.
 
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -21,6 +22,8 @@
 #include "partitions/replica_store.h"
 #include "producer_id_allocator.h"
 #include "replication/isr_changes.h"
+#include "stall_reporter.h"
+#include "stall_watch.h"
 
 namespace moldau::node {
 
@@ -48,6 +51,9 @@ class Node::Life final {
     const std::string& cluster_id() const { return cluster_id_; }
     std::vector<DirectoryReport> describe_directories() const;
     std::string obstacle() const;
+    std::string stall() const { return stalls_->reason(); }
+    bool steps_aside(const runtime::Shard& shard) const;
+    std::size_t count_cut_off() const;
     std::optional<Error> failure() const;
     void on_failure(std::move_only_function<void(Error)> notify) { notify_failure_ = std::move(notify); }
 
@@ -71,6 +77,16 @@ class Node::Life final {
                                           Offset metadata_end);
     runtime::Task<Result<>> assign_replicas(std::span<const PartitionKey> replicas, Uuid directory);
     ReplicaStore::Ports store_ports();
+
+    // Stalls and lost contact: life_standing.cpp.
+    std::shared_ptr<StallWatch> make_stall_watch();
+    void begin_watching();
+    runtime::Task<void> watch_standing(runtime::Gate::Hold hold);
+    /// Partition::check_contact() for the partitions of `shard`, on that shard.
+    void check_contact(runtime::Shard& shard);
+    void hurry_heartbeat();
+    /// PartitionTools::confirm_session.
+    runtime::Task<bool> confirm_session(runtime::TimePoint since, runtime::TimePoint deadline);
 
     /// Whether the configuration names a controller beside this node.
     bool has_other_controllers() const;
@@ -148,6 +164,10 @@ class Node::Life final {
     std::unique_ptr<BrokerLifecycle> lifecycle_;
     std::unique_ptr<MetadataPublisher> publisher_;
     std::unique_ptr<ProducerIdAllocator> producer_ids_;
+    const std::shared_ptr<StallWatch> stalls_ = make_stall_watch();
+    std::unique_ptr<StallReporter> stall_reporter_;
+    /// By shard: the partitions whose leader is cut off.
+    std::vector<std::atomic<std::size_t>> cut_off_ = std::vector<std::atomic<std::size_t>>(world_.shards.size());
 
     bool is_awaited_ = false;     ///< the next heartbeat is to be sent at once
     std::string foreign_member_;  ///< why members of another cluster refuse this node; empty: none did

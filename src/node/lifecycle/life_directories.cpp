@@ -183,11 +183,7 @@ ReplicaStore::Ports Node::Life::store_ports() {
             .assign = std::bind_front(&Life::assign_replicas, this),
             .on_checkpoint = [this](auto& checkpoints) { note_metadata_log(checkpoints, publisher_->changed_end()); },
             .on_retry_due = [this] { publisher_->on_retry_due(); },
-            .on_directory_failed =
-                [this] {
-                    is_awaited_ = true;
-                    changed_.notify_all();
-                },
+            .on_directory_failed = [this] { hurry_heartbeat(); },
             .on_failure = [this](const Error& error) { on_failure(error); }};
 }
 

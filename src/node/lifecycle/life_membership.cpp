@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/log.h>
+#include <moldau/node/brokers.h>
 
 #include "life.h"
 #include "registrations.h"
@@ -158,10 +159,14 @@ Task<Result<>> Node::Life::unfence() {
     lifecycle_->begin_serving(shard_.now());
     while (true) {
         if (auto going_on = check_going_on(); !going_on) co_return going_on;
+        const runtime::TimePoint sent = shard_.now();
         const auto answer = check(co_await controller_->call(shard_, heartbeat(), registration_patience));
         if (!answer && (is_shortage(answer.error()) || failure_))
             co_return std::unexpected(not_started(answer.error()));
-        if (answer && !answer->is_fenced) break;
+        if (answer && !answer->is_fenced) {
+            lifecycle_->begin_serving(sent);
+            break;
+        }
         co_await changed_.wait(runtime::after(shard_.now(), unfence_interval));
     }
     // Clients that connect now find this broker.
@@ -170,6 +175,7 @@ Task<Result<>> Node::Life::unfence() {
         co_await changed_.wait();
     }
     partitions_->begin_reporting();
+    begin_watching();
     co_return Result<>{};
 }
 
@@ -192,6 +198,7 @@ bool Node::Life::is_shown_as_serving() const {
 
 protocol::BrokerHeartbeatRequest Node::Life::heartbeat() const {
     protocol::BrokerHeartbeatRequest request = lifecycle_->heartbeat(publisher_->published_end());
+    request.want_fence = request.want_fence || steps_aside(shard_);
     request.offline_log_dirs = partitions_->failed_directories();
     if (publisher_->published_end() > Offset(0))  // as Apache Kafka's brokers: once caught up
         request.cordoned_log_dirs = cordoned_directories(*views_[shard_.index()].image);
@@ -200,10 +207,7 @@ protocol::BrokerHeartbeatRequest Node::Life::heartbeat() const {
 
 Task<void> Node::Life::leave() {
     // Without another broker nobody could take over: then clients are served until their connections are drained.
-    const metadata::Image& image = *views_[shard_.index()].image;
-    const bool others_serve = std::ranges::any_of(
-        image.brokers, [this](const auto& broker) { return broker.first != options_.id && broker.second.active(); });
-    if (others_serve) co_await hand_over();
+    if (has_other_active_broker(*views_[shard_.index()].image, options_.id)) co_await hand_over();
     if (control_.is_open()) co_await control_.resign();
 }
 
@@ -251,8 +255,10 @@ Task<void> Node::Life::keep_alive(runtime::Gate::Hold hold) {
         const runtime::TimePoint sent = shard_.now();
         const runtime::Duration timeout =
             std::max(interval, std::min(heartbeat_timeout, lifecycle_->session_time() / 2));
+        const bool was_unfenced = stall_reporter_ != nullptr;  // else the start waits for that
         const auto alive = check(co_await controller_->ask(shard_, heartbeat(), timeout));
-        if (alive) lifecycle_->on_heartbeat_response(sent, shard_.now());
+        if (alive && was_unfenced) lifecycle_->on_heartbeat_response(sent, shard_.now(), alive->is_fenced);
+        changed_.notify_all();
         if (!alive && alive.error().code != Errc::timed_out && !is_shortage(alive.error()))
             log::warn("heartbeat: {}", alive.error().message);
     }

@@ -66,6 +66,22 @@ std::string Node::obstacle() const {
     return life_->obstacle();
 }
 
+std::string Node::stall() const {
+    return life_->stall();
+}
+
+std::size_t Node::count_cut_off() const {
+    return life_->count_cut_off();
+}
+
+bool Node::has_lost(const runtime::Shard& shard, const TopicId& topic, const metadata::Partition& partition,
+                    PartitionIndex index) const {
+    if (partition.leader != options_.id) return false;
+    if (life_->steps_aside(shard)) return true;
+    const auto* open = view(shard).partitions.find(std::pair(topic, index));
+    return open != nullptr && (*open)->is_cut_off();
+}
+
 bool Node::is_recovering() const {
     return life_->control().is_recovering();
 }

@@ -58,11 +58,21 @@ TEST_F(BrokerLifecycleTest, LastingFullDiskAsksForFencing) {
 
 TEST_F(BrokerLifecycleTest, SilenceOfASessionMayMeanFencingUntilViewsCatchUp) {
     lifecycle.begin_serving(second(0));
-    EXPECT_FALSE(lifecycle.may_be_fenced(second(19)));
-    EXPECT_TRUE(lifecycle.may_be_fenced(second(20)));
-    lifecycle.on_heartbeat_response(second(30), second(30));
+    EXPECT_FALSE(lifecycle.may_be_fenced(second(14)));
+    EXPECT_TRUE(lifecycle.may_be_fenced(second(15))) << "the lease ends before the session";
+    lifecycle.on_heartbeat_response(second(30), second(30), false);
     EXPECT_TRUE(lifecycle.may_be_fenced(second(30)));
     EXPECT_FALSE(lifecycle.may_be_fenced(second(31)));
+}
+
+TEST_F(BrokerLifecycleTest, FencingEndsTheLeaseAtOnce) {
+    lifecycle.begin_serving(second(0));
+    lifecycle.on_heartbeat_response(second(1), second(1), true);
+    EXPECT_TRUE(lifecycle.may_be_fenced(second(1)));
+    EXPECT_EQ(lifecycle.renewed_at(), second(0));
+    lifecycle.on_heartbeat_response(second(2), second(2), false);
+    EXPECT_TRUE(lifecycle.may_be_fenced(second(2)));
+    EXPECT_FALSE(lifecycle.may_be_fenced(second(3)));
 }
 
 }  // namespace

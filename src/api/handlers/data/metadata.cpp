@@ -45,15 +45,28 @@ Topic describe(const Call& call, const node::View& view, const metadata::Topic& 
     for (const auto& [index, partition] : topic.partitions) {
         auto& out = told.partitions.emplace_back();
         out.partition_index = index;
-        out.leader_id = partition.leader;
+        const bool is_lost = call.shell.node.has_lost(call.shard(), topic.id, partition, index);
+        out.leader_id = is_lost ? no_node : partition.leader;
         out.leader_epoch = partition.leader_epoch;
         out.replica_nodes = partition.replicas;
         out.isr_nodes = partition.isr;
         out.offline_replicas = view.offline_replicas(topic, index, call.shell.node.options().id);
-        if (partition.leader == no_node) out.error_code = ErrorCode::leader_not_available;
+        if (out.leader_id == no_node) out.error_code = ErrorCode::leader_not_available;
     }
     if (operations) told.topic_authorized_operations = authorized_operations(call, ResourceType::topic, topic.name);
     return told;
+}
+
+/// Clients keep asking the broker that they are connected to. One that is cut off or stalled therefore leaves itself out,
+/// unless it still serves one of the requested partitions or knows no other broker.
+void send_elsewhere(const Call& call, MetadataResponse& response) {
+    const node::Node& node = call.shell.node;
+    if (response.brokers.size() < 2 || (node.count_cut_off() == 0 && node.stall().empty())) return;
+    const NodeId self = node.options().id;
+    for (const Topic& topic : response.topics)
+        if (std::ranges::any_of(topic.partitions, [self](const auto& each) { return each.leader_id == self; })) return;
+    if (response.topics.empty()) return;
+    std::erase_if(response.brokers, [self](const auto& broker) { return broker.node_id == self; });
 }
 
 Topic refused(ErrorCode error, std::optional<protocol::Text> name, const TopicId& id = {}) {
@@ -204,6 +217,7 @@ Answer<MetadataResponse> metadata(Call& call, MetadataRequest& request) {
                     authorized_operations(call, ResourceType::topic, name);
         }
     }
+    send_elsewhere(call, response);
     co_return response;
 }
 

@@ -60,7 +60,10 @@ void tell_coordinator(const Call& call, std::int8_t type, std::string_view key, 
     if (topic == nullptr || topic->partitions.empty())
         return refuse(told, ErrorCode::coordinator_not_available, protocol::error_text(missing_topic));
     const auto partitions = static_cast<std::int32_t>(topic->partitions.size());
-    const metadata::Partition* partition = topic->partitions.find(coordinator::partition_of(key, partitions));
+    const PartitionIndex index = coordinator::partition_of(key, partitions);
+    const metadata::Partition* partition = topic->partitions.find(index);
+    if (partition != nullptr && call.shell.node.has_lost(call.shard(), topic->id, *partition, index))
+        return refuse(told, ErrorCode::coordinator_not_available, "This broker is cut off or stalled; ask another one.");
     const auto brokers = node::brokers_at(image, call.peer().listener, node::Fenced::left_out);
     const auto leader = std::ranges::find_if(
         brokers, [&](const auto& broker) { return partition != nullptr && broker.id == partition->leader; });
