@@ -84,6 +84,8 @@ class Producer {
         std::deque<Batch> ready;
         std::vector<Batch> returned;        // failed, to be sent again once in_flight is empty
         std::set<std::uint64_t> in_flight;  // numbers of batches
+        std::size_t overtakers = 0;         // acknowledged since in_flight was empty, while an older one was in it
+        bool is_known = false;              // the broker has a batch of this producer
         bool is_added = false;              // to the open transaction
         bool is_adding = false;             // the answer is still to come
         unsigned failures_in_row = 0;

@@ -57,8 +57,11 @@ void Producer::add(std::int32_t partition, const protocol::RecordToWrite& record
 }
 
 bool Producer::may_send(const Partition& partition, TimePoint now) const {
+    // A broker takes any first sequence, so the second batch could pass a refused first one. And it recognises only
+    // the last five batches when one is sent again.
+    const std::size_t limit = idempotent() && !partition.is_known ? 1 : options_.max_batches_per_partition;
     return takes_part(partition) && !partition.ready.empty() && partition.returned.empty() &&
-           partition.not_before <= now && partition.in_flight.size() < options_.max_batches_per_partition;
+           partition.not_before <= now && partition.in_flight.size() + partition.overtakers < limit;
 }
 
 std::vector<Batch> Producer::collect(NodeId leader, TimePoint now) {
@@ -161,6 +164,8 @@ void Producer::settle(Batch batch, ErrorCode error, const std::optional<protocol
     const bool came_early = idempotent() && error == ErrorCode::out_of_order_sequence_number && is_behind_another;
     if (error == ErrorCode::none || error == ErrorCode::duplicate_sequence_number) {
         partition.failures_in_row = 0;
+        partition.is_known = true;
+        if (is_behind_another) ++partition.overtakers;
         acknowledged_ += batch.records;
         closed_bytes_ -= batch.bytes.size();
         if (on_delivery_) on_delivery_(batch.records, static_cast<std::int64_t>(batch.bytes.size()));
@@ -194,7 +199,9 @@ void Producer::send_again(Batch batch, std::string reason) {
 /// When all that was under way has come back, what is to be sent again goes to the front, in its order.
 void Producer::landed(std::int32_t index) {
     Partition& partition = partitions_[index];
-    if (!partition.in_flight.empty() || partition.returned.empty()) return;
+    if (!partition.in_flight.empty()) return;
+    partition.overtakers = 0;
+    if (partition.returned.empty()) return;
     std::ranges::sort(partition.returned, std::greater<>(), &Batch::number);
     for (Batch& batch : partition.returned) partition.ready.push_front(std::move(batch));
     partition.returned.clear();
