@@ -82,7 +82,7 @@ else()
   foreach(features IN ITEMS separate-controllers,dynamic-voters,internal-listener,stop lost-volume lost-volume,full-stop
           lost-volume,full-stop,dynamic-voters restored-volume,full-stop undeclared-copy deleted-quorum-state,kill
           exchanged-addresses distance metadata-backlog connection-limit session-limit fetch-sizes blocked-fetches
-          second-disk second-disk,failing-disk share-group)
+          second-disk second-disk,failing-disk share-group cut-off hung-disk late-requests,isolate)
     string(MAKE_C_IDENTIFIER "${features}" name)
     run_brokers(cluster_with_${name} --brokers 3 --seed 2 --without all --with ${features})
   endforeach()

@@ -212,6 +212,7 @@ class ClusterRun {
         for (std::uint64_t i = 0, count = random_.between(2, 5); i < count; ++i) {
             const ProducerPlan plan{.id = id++,
                                     .partitions = {partitions_[random_.below(partitions_.size())].first},
+                                    .is_like_librdkafka = librdkafka_random_.coin(),
                                     .in_flight = static_cast<unsigned>(random_.between(1, 5)),
                                     .batches = random_.between(50, 300),
                                     .longest_pause = milliseconds(random_.coin() ? 50 : 500)};
@@ -233,6 +234,16 @@ class ClusterRun {
         if (random_.coin()) draw_members(topics[random_.below(topics.size())]);
         if (transfers_) draw_transactors();
         if (shares_) draw_consumer_members();
+        if (features_.has(Feature::cut_off) && !group_) draw_members(topics.front());
+        add_auditors();
+        if (features_.has(Feature::late_requests))
+            add_worker([&](const World& world) { return recreate_topics(workload_, world, health_.topics, done_); });
+    }
+
+    void add_auditors() {
+        for (const auto* group : {&group_, &sharing_group_})
+            for (const runtime::Endpoint& broker : *group ? workload_.brokers : std::vector<runtime::Endpoint>())
+                spawn_client([&](const World& world) { return audit_offsets(workload_, world, **group, broker); });
     }
 
     /// `topics`: those of the other clients, which are created after the group's settings.
@@ -416,6 +427,7 @@ class ClusterRun {
     SimRandom random_;
     Network network_;
     SimRandom copies_random_ = simulation_.split("copies");
+    SimRandom librdkafka_random_ = simulation_.split("librdkafka");
     SimRandom transactions_random_ = simulation_.split("transactions");
     SimRandom sharing_random_ = simulation_.split("consumer groups");
     const milliseconds member_session_{sharing_random_.between(1'500, 5'000)};        ///< of consumer groups

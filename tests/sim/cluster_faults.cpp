@@ -24,7 +24,8 @@ ClusterFaults::ClusterFaults(Simulation& simulation, Network& network, Model& mo
       longest_gap_(random_.coin() ? seconds(2) : seconds(10)) {
     for (const Feature kind : features_named("basic"))
         if (features.decide(kind, random_.coin())) kinds_.push_back(kind);
-    for (const Feature kind : {Feature::exchanged_addresses, Feature::blocked_fetches})
+    for (const Feature kind : {Feature::exchanged_addresses, Feature::blocked_fetches, Feature::cut_off,
+                               Feature::hung_disk, Feature::late_requests})
         if (features.has(kind)) kinds_.push_back(kind);
 }
 
@@ -79,7 +80,15 @@ void ClusterFaults::strike(Feature kind, SimNode& node) {
                 if (random_.chance(200)) network_.cut(id);
             return;
         case Feature::isolate:
-            return isolate(node);
+            return isolate(node, lasting());
+        case Feature::cut_off:
+            return cut_off(node);
+        case Feature::hung_disk:
+            return hang_disk(node);
+        case Feature::late_requests:
+            for (const Network::ConnectionId id : network_.connections())
+                if (random_.chance(100)) network_.hold_requests(id, random_.duration(seconds(1), seconds(20)));
+            return;
         case Feature::part_two:
             return part(node, any_node(), lasting());
         case Feature::block_one_way:
@@ -148,8 +157,29 @@ void ClusterFaults::block_fetches(const SimNode& node) {
         if (leader != &node) network_.block_port(node.host(), {leader->host(), deployment_.replication_port()});
 }
 
-void ClusterFaults::isolate(const SimNode& node) {
+void ClusterFaults::cut_off(const SimNode& node) {
+    if (simulation_.now() < cut_off_until_) return;  // the others are to go on
+    const Duration time = random_.duration(seconds(5), seconds(30));
+    cut_off_until_ = simulation_.now() + time;
+    const bool rejects = random_.coin();
+    simulation_.count(rejects ? "node cut off, rejecting" : "node cut off, dropping");
+    log::info("simulator: {} is cut off by a firewall that {}", node.host(), rejects ? "rejects" : "drops");
+    if (!rejects) return isolate(node, time);
+    for (const SimNode* other : nodes_) {
+        if (other == &node) continue;
+        network_.reject(node.host(), other->host());
+        later(time, [this, &node, other] { network_.admit(node.host(), other->host()); });
+    }
+}
+
+void ClusterFaults::hang_disk(SimNode& node) {
+    const bool is_second = node.disk().exists(std::string(second_directory)).value_or(false) && random_.coin();
+    log::info("simulator: {} disk of {} hangs", is_second ? "the second" : "each", node.host());
     const Duration time = lasting();
+    node.disk().hang(is_second ? std::string(second_directory) : "/", time, is_second || random_.coin());
+}
+
+void ClusterFaults::isolate(const SimNode& node, Duration time) {
     for (const SimNode* other : nodes_)
         if (other != &node) part(node, *other, time);
 }

@@ -39,7 +39,10 @@ class ClusterFaults {
     void exchange_addresses();
     void start(SimNode& node);
     void lose_power_in_turn();
-    void isolate(const SimNode& node);
+    void isolate(const SimNode& node, Duration time);
+    /// Isolates the node for longer than a session, by a firewall that drops or rejects. Clients still reach it.
+    void cut_off(const SimNode& node);
+    void hang_disk(SimNode& node);
     void part(const SimNode& one, const SimNode& other, Duration time);
     void block(const std::string& from, const std::string& to, Duration time);
     void restart_later(SimNode& node);
@@ -57,6 +60,7 @@ class ClusterFaults {
     SimRandom random_;
     std::vector<Feature> kinds_;  ///< of this run: some weaknesses show only while nothing else happens
     Duration longest_gap_;
+    TimePoint cut_off_until_{};
     bool healed_ = false;
 };
 

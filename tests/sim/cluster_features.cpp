@@ -48,6 +48,9 @@ constexpr FeatureRow feature_rows[] = {
     {Feature::second_disk, "second-disk", 250},
     {Feature::failing_disk, "failing-disk", 500},
     {Feature::share_group, "share-group", 400},
+    {Feature::cut_off, "cut-off", 350},
+    {Feature::hung_disk, "hung-disk", 250},
+    {Feature::late_requests, "late-requests", 300},
 };
 
 std::string_view feature_name(Feature feature) {

@@ -48,6 +48,9 @@ enum class Feature : std::uint8_t {
     second_disk,
     failing_disk,
     share_group,
+    cut_off,
+    hung_disk,
+    late_requests,
 };
 
 /// Turns features on or off, whatever the seed draws.

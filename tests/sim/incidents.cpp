@@ -38,6 +38,7 @@ void Incidents::run_alone() {
     static constexpr std::pair<Feature, void (Incidents::*)()> incidents[] = {
         {Feature::undeclared_copy, &Incidents::restore_undeclared_copy},
         {Feature::failing_disk, &Incidents::fail_disk_alone},
+        {Feature::hung_disk, &Incidents::hang_disk},
         {Feature::blocked_fetches, &Incidents::block_fetches},
         {Feature::connection_limit, &Incidents::exhaust_connections},
         {Feature::metadata_backlog, &Incidents::build_metadata_backlog}};
@@ -98,6 +99,22 @@ void Incidents::build_metadata_backlog() {
     await("the metadata has grown", [this] { return backlogs_written_ > 0 ? "" : "the client is not done"; });
     parts_.faults.release(node);
     await_whole("after a node fell far behind the metadata");
+}
+
+void Incidents::hang_disk() {
+    const std::vector<SimNode*> brokers = deployment_.brokers();
+    SimNode& node = *brokers[random_.below(brokers.size())];
+    const std::optional<ProcessStatus> before = deployment_.status(node);
+    if (!before) return;
+    const NodeId id = deployment_.id_of(node);
+    // The others must first replace a controller that hangs, and the new one begins all sessions again.
+    const Duration limit = seconds(before->controller == id ? 16 : 10);
+    node.disk().hang("/", limit + seconds(1), random_.coin());
+    pass(limit);
+    const std::optional<ProcessStatus> after = deployment_.status(*brokers[&node == brokers.front() ? 1 : 0]);
+    if (!after || !after->image->find_broker(id)->fenced)
+        parts_.workload.model.broken(node.host() + " still leads, though its disk hangs");
+    await_whole("after a disk hung");
 }
 
 // Volumes

@@ -50,6 +50,7 @@ class Incidents {
     void build_metadata_backlog();
     void restore_undeclared_copy();
     void replace_volume();
+    void hang_disk();
     void fail_disk_alone();
     void fail_disk_among_faults();
     /// Makes the second disk of a broker fail under load.

@@ -2,6 +2,7 @@
 
 #include <moldau/protocol/messages/create_topics.h>
 #include <moldau/protocol/messages/delete_topics.h>
+#include <moldau/protocol/messages/metadata.h>
 
 #include "clients.h"
 
@@ -74,7 +75,59 @@ Task<> remove(Session& session, std::string name) {
     }
 }
 
+/// Returns the id under which that broker knows the topic; zero if it does not, or does not answer.
+Task<TopicId> find_id(Session& session, std::shared_ptr<Rpc> rpc, std::string name) {
+    protocol::MetadataRequest request;
+    request.topics.emplace().emplace_back().name = protocol::Text(name);
+    request.allow_auto_topic_creation = false;
+    const auto answer = co_await session.ask(rpc, std::move(request));
+    co_return answer && !answer->message.topics.empty() ? answer->message.topics.front().topic_id : TopicId();
+}
+
+/// Returns the broker's error; nullopt if it does not answer.
+Task<std::optional<ErrorCode>> delete_once(Session& session, std::shared_ptr<Rpc> rpc,
+                                           protocol::DeleteTopicsRequest::DeleteTopicState topic) {
+    protocol::DeleteTopicsRequest request;
+    request.timeout_ms = 1000;
+    request.topics.push_back(std::move(topic));
+    const auto answer = co_await session.ask(rpc, std::move(request));
+    if (!answer || answer->message.responses.empty()) co_return std::nullopt;
+    co_return answer->message.responses.front().error_code;
+}
+
+/// Connects to a broker that is drawn again each time.
+Task<std::shared_ptr<Rpc>> connect_any(Session& session) {
+    (co_await session.connect({}))->close(Errc::closed, "another broker is wanted");
+    co_await session.pause(milliseconds(1), milliseconds(200));
+    co_return co_await session.connect({});
+}
+
 }  // namespace
+
+Task<> recreate_topics(Workload& workload, runtime::World world, std::vector<std::string>& recreated, unsigned& done) {
+    Session session(workload, world, "recreator", workload.simulation.split("recreator"));
+    for (int i = 0; i < 6; ++i) {
+        const std::string name = fmt::format("recreated{}", i);
+        const TopicPlan plan{.name = name, .replication_factor = 2};
+        co_await create(session, plan);
+        co_await session.pause(milliseconds(100), milliseconds(5'000));
+        auto rpc = co_await connect_any(session);
+        const TopicId first = co_await find_id(session, rpc, name);
+        if (first.is_zero()) continue;
+        auto error = co_await delete_once(session, rpc, {.name = protocol::Text(name), .topic_id = {}});
+        // The client's own request may still arrive, and nobody could tell which topic it means.
+        if (!error) continue;
+        if (error != ErrorCode::none) workload.simulation.count("deletion given up by a broker");
+        for (TopicId id; id.is_zero() || id == first;) {
+            rpc = co_await connect_any(session);
+            co_await delete_once(session, rpc, {.name = std::nullopt, .topic_id = first});
+            co_await create(session, plan);
+            id = co_await find_id(session, co_await session.connect({}), name);
+        }
+        recreated.push_back(name);
+    }
+    ++done;
+}
 
 Task<> create_topics(Workload& workload, runtime::World world, std::vector<TopicPlan> topics, unsigned& done) {
     Session session(workload, world, "admin", workload.simulation.split("admin"));

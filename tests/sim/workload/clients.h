@@ -19,6 +19,8 @@ struct ProducerPlan {
     std::vector<Model::Partition> partitions;  ///< of one topic; a request may carry a batch of each
     Acks acks = Acks::all;
     bool idempotent = true;
+    /// As librdkafka: the first batch does not go alone, and any OUT_OF_ORDER_SEQUENCE_NUMBER would repeat records.
+    bool is_like_librdkafka = false;
     unsigned in_flight = 1;       ///< batches of a partition, at most 5 for an idempotent one
     std::uint64_t batches = 100;  ///< in all
     unsigned largest_batch_records = 5;
@@ -95,6 +97,11 @@ runtime::Task<> create_topics(Workload& workload, runtime::World world, std::vec
 /// same name each time. In a cluster another broker may still serve the former topic of that name.
 runtime::Task<> churn(Workload& workload, runtime::World world, ChurnPlan plan, unsigned& done);
 
+/// Deletes topics by name and creates them again, also after a broker has given the deletion up. Adds each to
+/// `recreated`: a deletion that arrives late must not hit it. Counts `done` up.
+runtime::Task<> recreate_topics(Workload& workload, runtime::World world, std::vector<std::string>& recreated,
+                                unsigned& done);
+
 /// Changes configurations and reads them again; counts `done` up.
 runtime::Task<> operate(Workload& workload, runtime::World world, OperatorPlan plan, unsigned& done);
 
@@ -117,6 +124,9 @@ runtime::Task<> be_consumer_member(Workload& workload, runtime::World world, Con
 
 /// Reads what the group has committed and lets its model compare; counts `done` up.
 runtime::Task<> check_committed_offsets(Workload& workload, runtime::World world, MemberPlan plan, unsigned& done);
+
+/// Asks one broker for the group's offsets until the workload converges, whether or not it coordinates the group.
+runtime::Task<> audit_offsets(Workload& workload, runtime::World world, MemberPlan plan, runtime::Endpoint broker);
 
 /// Runs all of its transactions; counts `done` up.
 runtime::Task<> transact(Workload& workload, runtime::World world, TransactorPlan plan, unsigned& done);

@@ -61,6 +61,16 @@ class Member {
         }
     }
 
+    Task<> audit(runtime::Endpoint broker) {
+        for (std::int32_t partition = 0; partition < plan_.partitions; ++partition) owned_.insert(partition);
+        co_await client_.find();
+        while (!session_.workload().converging) {
+            session_.prefer(broker);
+            if (co_await fetch_offsets()) session_.workload().simulation.count("offsets audited");
+            co_await session_.pause(milliseconds(50), milliseconds(600));
+        }
+    }
+
  private:
     template <class Request>
     Request of_member() const {
@@ -333,6 +343,11 @@ Task<> be_member(Workload& workload, runtime::World world, MemberPlan plan, unsi
     Member member(workload, world, plan, fmt::format("member{}", plan.id));
     co_await member.run();
     ++done;
+}
+
+Task<> audit_offsets(Workload& workload, runtime::World world, MemberPlan plan, runtime::Endpoint broker) {
+    Member member(workload, world, plan, fmt::format("auditor{}-{}", plan.id, broker.host));
+    co_await member.audit(std::move(broker));
 }
 
 Task<> check_committed_offsets(Workload& workload, runtime::World world, MemberPlan plan, unsigned& done) {

@@ -138,7 +138,7 @@ class Producer {
             Lane& lane = lanes_[i];
             if (lanes_.size() > 1 && session_.random().chance(300)) continue;
             // Kafka takes any first sequence of a producer that it does not know: the first batch goes alone.
-            const unsigned in_flight = lane.acknowledged_any ? plan_.in_flight : 1;
+            const unsigned in_flight = lane.acknowledged_any || plan_.is_like_librdkafka ? plan_.in_flight : 1;
             while (made_ < plan_.batches && lane.window.size() < in_flight) lane.window.push_back(make_batch(i));
         }
     }
@@ -216,7 +216,7 @@ class Producer {
         const bool is_too_large = batch.bytes.size() > session_.workload().segment_bytes(life);
         if (is_too_large && error == ErrorCode::record_list_too_large)
             session_.judge("produce", error, life, {error});
-        else if (plan_.idempotent)  // that the front does not get it is seen to below
+        else if (plan_.idempotent && !plan_.is_like_librdkafka)  // that the front does not get it is seen to below
             session_.judge("produce", error, life, {ErrorCode::out_of_order_sequence_number});
         else
             session_.judge("produce", error, life);

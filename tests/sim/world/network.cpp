@@ -69,6 +69,7 @@ void Network::block(const std::string& from, const std::string& to) {
 
 void Network::heal() {
     blocked_.clear();
+    rejected_.clear();
     blocked_ports_.clear();
     names_.clear();
     resend_waiting();
@@ -76,6 +77,25 @@ void Network::heal() {
 
 void Network::unblock(const std::string& from, const std::string& to) {
     if (blocked_.erase({from, to}) > 0) resend_waiting();
+}
+
+void Network::reject(const std::string& one, const std::string& other) {
+    rejected_.insert({{one, other}, {other, one}});
+    for (const ConnectionId id : connections()) {
+        const Connection& connection = *connections_.at(id);
+        if (rejected_.contains({connection.sides[0].host, connection.sides[1].host}) && !connection.sides[0].severed)
+            cut(id);
+    }
+}
+
+void Network::admit(const std::string& one, const std::string& other) {
+    rejected_.erase({one, other});
+    rejected_.erase({other, one});
+}
+
+void Network::hold_requests(ConnectionId id, Duration time) {
+    simulation_.count("requests held");
+    connections_.at(id)->sides[1].held_until = simulation_.now() + time;
 }
 
 void Network::unblock_ports(const std::string& from) {
@@ -167,6 +187,8 @@ void Network::attempt(Attempt attempt_now) {
         return refuse(std::move(attempt_now), Errc::timed_out, "no answer from " + to);
     const auto host = hosts_.find(to);
     if (host == hosts_.end()) return refuse(std::move(attempt_now), Errc::not_found, "unknown host " + to);
+    if (rejected_.contains({attempt_now.from, to}))
+        return refuse(std::move(attempt_now), Errc::closed, "a firewall rejects connections to " + to);
     if (!host->second.reachable || is_blocked(attempt_now.from, to) || is_blocked(to, attempt_now.from) ||
         blocked_ports_.contains({attempt_now.from, {to, attempt_now.to.port}})) {
         const TimePoint at = std::min(simulation_.now() + seconds(1), attempt_now.deadline);
@@ -237,6 +259,7 @@ void Network::send(const ConnectionPtr& connection, int to, Bytes bytes, Mark ma
                       hash_of(bytes));
     if (sender.severed || silenced_.contains(sender.incarnation)) return;
     TimePoint arrival = simulation_.now() + options_.delay.draw(random_) + connection->distance;
+    arrival = std::max(arrival, side.held_until);
     if (!side.on_the_way.empty()) arrival = std::max(arrival, side.on_the_way.back().arrival);
     side.on_the_way.push_back({arrival, std::move(bytes), mark});
     schedule_arrival(connection, to, arrival);
@@ -360,6 +383,10 @@ void Network::close(const ConnectionPtr& connection, int index) {
     Side& side = connection->sides[index];
     if (side.closed) return;
     simulation_.trace(EventKind::network, side.incarnation, "close", connection->id);
+    // Bytes that wait for a link are still with the sender.
+    Side& peer = connection->sides[1 - index];
+    if (side.resets_on_close && is_blocked(side.host, peer.host))
+        std::erase_if(peer.on_the_way, [](const Segment& segment) { return segment.mark == Mark::none; });
     const Mark mark = side.readable.empty() ? Mark::end : Mark::reset;
     send(connection, 1 - index, {}, mark);
     side.closed = true;

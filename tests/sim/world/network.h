@@ -56,6 +56,11 @@ class Network {
     /// Ends one block(); others stay.
     void unblock(const std::string& from, const std::string& to);
     bool is_blocked(const std::string& from, const std::string& to) const { return blocked_.contains({from, to}); }
+    /// A firewall between two hosts resets their connections and refuses new ones, until heal() or admit().
+    void reject(const std::string& one, const std::string& other);
+    void admit(const std::string& one, const std::string& other);
+    /// What the connecting side sends within `time` arrives only then, even if it has closed the connection.
+    void hold_requests(ConnectionId id, Duration time);
     std::vector<ConnectionId> connections() const;
     void cut(ConnectionId id);
     void set_delay(Latency delay) { options_.delay = delay; }
@@ -93,6 +98,7 @@ class Network {
         runtime::Endpoint local;
         bool closed = false;   ///< by its owner, or because its life has ended
         bool severed = false;  ///< what it writes is lost: the connection was cut
+        bool resets_on_close = false;
         bool end_seen = false;
         bool reset_seen = false;
         std::deque<Segment> on_the_way;
@@ -100,6 +106,7 @@ class Network {
         std::uint64_t window_bytes = 0;  ///< of on_the_way and readable and what was read and is not yet acknowledged
         std::uint64_t in_window_bytes = 0;
         TimePoint writes_block_until{};  ///< of its own writes
+        TimePoint held_until{};          ///< nothing that is sent to it arrives earlier
         std::optional<runtime::Handler<Result<>>> reader;
         std::optional<runtime::Handler<Result<>>> writer;
         bool read_scheduled = false;
@@ -156,6 +163,7 @@ class Network {
     std::map<ConnectionId, ConnectionPtr> connections_;
     std::map<std::uint64_t, SimListener*> listeners_;
     std::set<std::pair<std::string, std::string>> blocked_;
+    std::set<std::pair<std::string, std::string>> rejected_;
     std::set<std::pair<std::string, runtime::Endpoint>> blocked_ports_;
     std::map<std::string, std::string> names_;
     std::map<std::pair<std::string, std::string>, Duration> distances_;

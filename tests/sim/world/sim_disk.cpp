@@ -318,6 +318,7 @@ void SimDisk::begin_life(Incarnation incarnation) {
 void SimDisk::end_life() {
     incarnation_ = no_incarnation;
     locked_.clear();
+    watched_.clear();
     power_off_at(0, nullptr);
 }
 
@@ -335,11 +336,40 @@ Result<std::unique_ptr<runtime::DirectoryLock>> SimDisk::lock(const std::string&
 }
 
 void SimDisk::post_blocking(runtime::Work& work) {
-    simulation_.schedule_after(options_.pool.draw(random_) * slowness_, EventKind::disk, {incarnation_, nullptr},
-                               HeldWork(work));
+    simulation_.schedule_after(options_.pool.draw(random_) * slowness_ + wait_for_device("/"), EventKind::disk,
+                               {incarnation_, nullptr}, HeldWork(work));
+}
+
+void SimDisk::watch(const std::string& directory, const std::shared_ptr<runtime::DiskActivity>& activity) {
+    watched_[directory] = activity;
 }
 
 // Faults
+
+void SimDisk::hang(std::string prefix, Duration time, bool is_frozen) {
+    simulation_.count("disk hung");
+    hung_prefix_ = std::move(prefix);
+    hung_until_ = simulation_.now() + time;
+    is_frozen_ = is_frozen;
+}
+
+Duration SimDisk::wait_for_device(const std::string& path) {
+    if (simulation_.now() >= hung_until_ || !path.starts_with(hung_prefix_)) return Duration(0);
+    for (const auto& [directory, activity] : watched_) {
+        if (!directory.starts_with(hung_prefix_)) continue;
+        // watched_ keeps the activity until the events of this life are gone.
+        simulation_.schedule(hung_until_, EventKind::disk, {incarnation_, nullptr},
+                             [call = std::make_unique<runtime::DiskActivity::Call>(activity.get())] {});
+    }
+    return hung_until_ - simulation_.now();
+}
+
+void SimDisk::wait_for_thaw(const std::string& path) {
+    SimShard* shard = simulation_.current_shard();
+    if (!is_frozen_ || shard == nullptr || wait_for_device(path) == Duration(0)) return;
+    if (shard->stalled_until() < hung_until_)
+        shard->stall(hung_until_ - std::max(shard->stalled_until(), simulation_.now()));
+}
 
 Result<> SimDisk::begin_change() {
     ++changing_calls_;

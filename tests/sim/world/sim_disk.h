@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <moldau/runtime/disk.h>
+#include <moldau/runtime/disk_activity.h>
 
 #include "file_content.h"
 #include "simulation.h"
@@ -43,6 +44,7 @@ class SimDisk final : public runtime::Disk {
     Result<> sync_directory(const std::string& directory) override;
     Result<runtime::DiskSpace> space(const std::string& directory) override;
     Result<std::unique_ptr<runtime::DirectoryLock>> lock(const std::string& directory) override;
+    void watch(const std::string& directory, const std::shared_ptr<runtime::DiskActivity>& activity) override;
     void post_blocking(runtime::Work& work) override;
 
     // What the world does to it.
@@ -63,6 +65,9 @@ class SimDisk final : public runtime::Disk {
 
     /// Calls take `factor` times as long.
     void slow_down(unsigned factor) { slowness_ = factor; }
+    /// Syncs of paths that begin with `prefix` end only after `time`; writes too if `is_frozen`, and they block their
+    /// shard. The I/O pool cannot be stopped within its work: it waits as a whole for the prefix "/", else not at all.
+    void hang(std::string prefix, Duration time, bool is_frozen);
     void set_capacity(std::uint64_t bytes) { options_.capacity_bytes = bytes; }
     std::uint64_t used_bytes() const { return used_bytes_; }
     /// The next `count` syncs, of files or directories, fail.
@@ -149,6 +154,10 @@ class SimDisk final : public runtime::Disk {
     Result<> begin_change();
     void spend(const Latency& latency);
     Duration sync_latency();
+    /// Returns how long a call on `path` has to wait for a hung device, and reports it as pending until then.
+    Duration wait_for_device(const std::string& path);
+    /// Blocks the calling shard while `path` is frozen.
+    void wait_for_thaw(const std::string& path);
     bool sync_fails(const std::string& path);
     /// Fails if `path` is on a device that has failed.
     Result<> check_device(const std::string& path);
@@ -174,6 +183,10 @@ class SimDisk final : public runtime::Disk {
     std::uint64_t used_bytes_ = 0;
     std::uint64_t changing_calls_ = 0;
     unsigned slowness_ = 1;
+    std::string hung_prefix_;
+    TimePoint hung_until_{};
+    bool is_frozen_ = false;
+    std::map<std::string, std::shared_ptr<runtime::DiskActivity>> watched_;  ///< by directory, of this life
     unsigned syncs_to_fail_ = 0;
     std::string failed_prefix_;
     std::uint64_t power_off_after_ = 0;  ///< changing calls left; 0: no order

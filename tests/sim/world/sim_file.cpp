@@ -12,6 +12,7 @@ Result<> SimFile::write_at(std::span<const ByteView> parts, std::uint64_t positi
     MOLDAU_ASSERT(writable_);
     MOLDAU_CHECK(disk_.begin_change());
     disk_.spend(disk_.options_.call);
+    disk_.wait_for_thaw(inode_->path);
     FileContent& content = inode_->content;
     std::uint64_t total = 0;
     for (const ByteView part : parts) total += part.size();
@@ -97,7 +98,7 @@ void SimFile::async_sync(runtime::Shard& home, runtime::Handler<Result<>> handle
     // When the power goes now the event is still due, so that the handler lives until the node's end destroys it.
     (void)disk_.begin_change();
     disk_.simulation_.schedule_after(
-        disk_.sync_latency(), EventKind::disk, {disk_.incarnation_, nullptr},
+        disk_.sync_latency() + disk_.wait_for_device(inode_->path), EventKind::disk, {disk_.incarnation_, nullptr},
         [&disk = disk_, &shard, inode = inode_, point = inode_->content.sync_point(),
          handler = std::move(handler)]() mutable {
             Result<> outcome = disk.begin_change();

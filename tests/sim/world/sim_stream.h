@@ -16,6 +16,7 @@ class SimStream final : public runtime::Stream {
     Result<std::size_t> try_write(std::span<const ByteView> parts) override;
     void async_wait_writable(runtime::Handler<Result<>> handler) override;
     Result<std::size_t> try_send_file(const runtime::File& file, std::uint64_t position, std::size_t size) override;
+    void set_reset_on_close(bool reset) override { own().resets_on_close = reset; }
     void close() override { network_.close(connection_, side_); }
     const runtime::Endpoint& peer() const override { return connection_->sides[1 - side_].local; }
     const runtime::Endpoint& local() const override { return connection_->sides[side_].local; }
