@@ -14,7 +14,7 @@
 
 namespace moldau::runtime {
 
-class MemoryDisk final : public Disk {
+class MemoryDisk : public Disk {
  public:
     struct Inode {
         Bytes content;

@@ -17,6 +17,7 @@ moldau_unit_test(node
     raft_driver_test.cpp
     remote_controller_test.cpp
     replica_placement_test.cpp
+    stall_watch_test.cpp
     view_test.cpp
   ASIO)
 target_compile_definitions(node_test PRIVATE GOLDEN_DIRECTORY="${CMAKE_SOURCE_DIR}/tests/golden/raft")

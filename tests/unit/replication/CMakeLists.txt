@@ -1,6 +1,7 @@
 moldau_unit_test(replication
   SOURCES
     followers_test.cpp
+    partition_confirmation_test.cpp
     partition_core_test.cpp
     partition_files_test.cpp
     partition_producers_test.cpp

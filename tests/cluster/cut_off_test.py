@@ -1,0 +1,144 @@
+#!/usr/bin/env python3
+"""A node is cut off from the other nodes while clients still reach it."""
+
+import struct
+import subprocess
+
+import rig
+
+# isort: split
+import cluster_state
+import moldau_broker
+import processes
+import wire
+from cluster import Cluster
+
+GROUP, TOPIC, OFFSETS_TOPIC = "readers", "orders", "__consumer_offsets"
+SETTINGS = {**rig.SHORT_SESSIONS, "offsets.topic.num.partitions": 1}
+DELETE_TOPICS, REQUEST_TIMED_OUT, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR = 20, 7, 15, 16
+
+
+def connect(node):
+    return wire.Connection(node.port, host=node.host)
+
+
+def cut_off(network, cluster, node):
+    for other in cluster.nodes:
+        if other is not node:
+            network.cut(node.id, other.id)
+            network.cut(other.id, node.id)
+
+
+def find_coordinator(node):
+    """Returns the error code and the coordinator's id."""
+    with connect(node) as connection:
+        return struct.unpack_from(">hi", connection.call(wire.FIND_COORDINATOR, 0, wire.text(GROUP)))
+
+
+def commit(cluster, offset, nodes):
+    """Commits at whichever of `nodes` coordinates the group, and returns that node."""
+
+    def attempt():
+        error, coordinator = find_coordinator(nodes[0])
+        if error or cluster.node(coordinator) not in nodes:
+            return None
+        with connect(cluster.node(coordinator)) as connection:
+            return connection.commit(GROUP, TOPIC, [offset]) == 0 and cluster.node(coordinator)
+
+    return processes.wait_until(attempt, f"the commit of offset {offset}")
+
+
+def fetch_offset(node):
+    with connect(node) as connection:
+        return connection.committed(GROUP, TOPIC, 1)[0]
+
+
+def try_append(node, acks):
+    """Returns the error code."""
+    with connect(node) as connection:
+        try:
+            connection.produce(TOPIC, wire.record_batch([b"order"]), acks=acks)
+        except wire.Refused as refusal:
+            return refusal.code
+    return 0
+
+
+def run(node, *words):
+    return moldau_broker.run(*words, "--bootstrap", f"{node.host}:{node.port}")
+
+
+class CutOffTest(rig.FaultTest):
+    def start(self, **options):
+        cluster = self.enterContext(Cluster(overrides=SETTINGS, **options))
+        cluster.create_topic(TOPIC, 1)
+        return cluster
+
+    def test_former_coordinator_and_leader_tell_nothing_old(self):
+        network = self.make_hosts(3)
+        cluster = self.start(hosts=network)
+        victim = commit(cluster, 1, cluster.nodes)
+        others = [node for node in cluster.nodes if node is not victim]
+        replicas = ",".join(str(node.id) for node in (victim, *others))
+        run(victim, "partition", "move", f"{TOPIC}:0", "--replicas", replicas, "--execute")
+        run(victim, "partition", "elect", TOPIC, "--execute")
+        processes.wait_until(lambda: try_append(victim, acks=-1) == 0, "the coordinator to lead the topic")
+        cluster.wait_until_in_sync()
+        self.assertEqual(fetch_offset(victim), (0, 1))
+
+        cut_off(network, cluster, victim)
+        commit(cluster, 2, others)
+        self.assertEqual(fetch_offset(victim), (NOT_COORDINATOR, -1))
+        victim.wait_for_log("this broker is cut off")
+        processes.wait_until(lambda: try_append(victim, acks=1) == rig.NOT_LEADER_OR_FOLLOWER, "acks=1 to be rejected")
+        self.assertEqual(find_coordinator(victim), (COORDINATOR_NOT_AVAILABLE, -1))
+        with connect(victim) as connection:
+            self.assertEqual(cluster_state.ask_latest_offsets(connection, TOPIC, 1), {})
+        view = cluster_state.ask_metadata(victim.address, [TOPIC])
+        self.assertEqual(view.brokers, {node.id for node in others}, "clients are sent to the other brokers")
+
+        network.heal()
+        victim.wait_for_log("no longer cut off")
+        cluster.wait_until_in_sync()
+        self.assertEqual(fetch_offset(commit(cluster, 3, cluster.nodes)), (0, 3))
+
+    def test_brokers_serve_without_controllers(self):
+        cluster = self.start(nodes=["broker", "broker", "broker", "controller"])
+        coordinator = commit(cluster, 1, cluster.brokers)
+        leader = cluster.wait_for_leader(TOPIC)
+        cluster.wait_until_in_sync()
+        cluster.node(4).kill()
+        for node in {coordinator, leader}:
+            node.wait_for_log("the lease of this broker has ended")
+        self.assertEqual(fetch_offset(commit(cluster, 2, cluster.brokers)), (0, 2))
+        self.assertEqual((try_append(leader, acks=1), try_append(leader, acks=-1)), (0, 0))
+        with connect(leader) as connection:
+            self.assertEqual(cluster_state.ask_latest_offsets(connection, TOPIC, 1)[0][0], 2)
+
+    def test_abandoned_deletion_spares_the_next_topic_of_its_name(self):
+        network = self.make_hosts(3)
+        cluster = self.start(hosts=network)
+        controller = cluster.wait_for_controller()
+        victim = next(node for node in cluster.nodes if node is not controller)
+        run(victim, "topic", "create", "opens-the-link")
+        with connect(victim) as connection:
+            network.cut(victim.id, controller.id)
+            answer = connection.call(DELETE_TOPICS, 1, wire.array([wire.text(TOPIC)]) + struct.pack(">i", 500))
+        self.assertEqual(struct.unpack(">h", answer[-2:])[0], REQUEST_TIMED_OUT)
+        with connect(controller) as connection:
+            answer = connection.call(DELETE_TOPICS, 1, wire.array([wire.text(TOPIC)]) + struct.pack(">i", 30_000))
+        self.assertEqual(answer[-2:], bytes(2))
+        run(controller, "topic", "create", TOPIC, "--replication-factor", "2")
+
+        def count_unsent():
+            words = (*network.prefix(victim.id), "ss", "--no-header", "--tcp", "state", "fin-wait-1")
+            return len(subprocess.run(words, check=True, capture_output=True).stdout.splitlines())
+
+        network.heal()
+        processes.wait_until(lambda: count_unsent() == 0, "the system to deliver what it still holds")
+        run(victim, "topic", "create", "follows-the-deletion")
+        cluster.wait_until_in_sync("follows-the-deletion")
+        self.assertTrue(cluster.partitions(TOPIC), "the new topic is still there")
+
+
+if __name__ == "__main__":
+    rig.main()
