@@ -28,6 +28,7 @@ void Node::Life::begin_watching() {
 
 Task<void> Node::Life::watch_standing(runtime::Gate::Hold hold) {
     bool was_stalled = false;
+    bool had_lease = true;
     bool was_cut_off = false;
     while (hold && !stopping_ && !failure_) {
         const runtime::TimePoint next = runtime::after(shard_.now(), StallWatch::check_interval);
@@ -35,6 +36,9 @@ Task<void> Node::Life::watch_standing(runtime::Gate::Hold hold) {
         if (stopping_ || failure_) break;
         if (const bool is_stalled = stalls_->check(shard_.now()); std::exchange(was_stalled, is_stalled) != is_stalled)
             hurry_heartbeat();
+        const bool has_lease = !lifecycle_->may_be_fenced(shard_.now());
+        if (std::exchange(had_lease, has_lease) && !has_lease && views_[shard_.index()].image->brokers.size() > 1)
+            log::warn("the lease of this broker has ended: it serves only where its followers confirm that it leads");
         const std::size_t cut_off = count_cut_off();
         if (std::exchange(was_cut_off, cut_off > 0) == (cut_off > 0)) continue;
         if (cut_off == 0) {
