@@ -80,7 +80,7 @@ class CutOffTest(rig.FaultTest):
         others = [node for node in cluster.nodes if node is not victim]
         replicas = ",".join(str(node.id) for node in (victim, *others))
         run(victim, "partition", "move", f"{TOPIC}:0", "--replicas", replicas, "--execute")
-        run(victim, "partition", "elect", TOPIC, "--execute")
+        run(victim, "partition", "elect")
         processes.wait_until(lambda: try_append(victim, acks=-1) == 0, "the coordinator to lead the topic")
         cluster.wait_until_in_sync()
         self.assertEqual(fetch_offset(victim), (0, 1))
