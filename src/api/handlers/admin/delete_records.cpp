@@ -1,5 +1,5 @@
 // DeleteRecords, versions 0 to 2: moves the log start of partitions up, and answers once the new start is on the
-// leader's disk and the followers have moved theirs.
+// disks of the leader and of its followers.
 
 #include <algorithm>
 #include <chrono>
@@ -37,7 +37,8 @@ runtime::Task<void> wait_for_followers(Call& call, std::vector<Deletion> deletio
             const auto now = co_await on_partition(call, each.partition,
                                                    [](const Partition& there) { return there.low_watermark(); });
             each.told->error_code = now.error;
-            each.told->low_watermark = now.log_start;
+            // A later start may not be on the leader's disk yet.
+            each.told->low_watermark = std::min(now.log_start, each.log_start);
         }
         std::erase_if(deletions, [](const Deletion& each) {
             return each.told->error_code != ErrorCode::none || each.told->low_watermark >= each.log_start;
