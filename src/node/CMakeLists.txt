@@ -32,6 +32,7 @@ moldau_module(node
     lifecycle/producer_id_allocator.cpp
     lifecycle/registrations.cpp
     partitions/log_cleaner.cpp
+    partitions/partition_log_starts.cpp
     partitions/partition_manager.cpp
     partitions/partition_opening.cpp
     partitions/partition_removal.cpp

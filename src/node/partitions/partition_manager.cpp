@@ -52,11 +52,12 @@ PartitionManager::PartitionManager(const runtime::World& world, NodeId self, sto
       tasks_(shard_),
       cleaner_(world, shard_, directory, cleaner_ports()) {
     for (const auto& each : tools_)
-        fetchers_.push_back(
-            std::make_unique<ReplicaFetchers>(world.transport, *each, self, replication_.fetcher,
-                                              [this, &home = each->shard](std::vector<Truncation> truncations) {
-                                                  return truncate(home, std::move(truncations));
-                                              }));
+        fetchers_.push_back(std::make_unique<ReplicaFetchers>(
+            world.transport, *each, self, replication_.fetcher,
+            [this, &home = each->shard](std::vector<Truncation> truncations) {
+                return truncate(home, std::move(truncations));
+            },
+            [this, &home = each->shard](Partitions followers) { return save_log_starts(home, std::move(followers)); }));
     runtime::spawn(shard_, maintain(tasks_.enter()));
     runtime::spawn(shard_, cleaner_.run(tasks_.enter()));
 }

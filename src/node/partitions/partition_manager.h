@@ -87,6 +87,11 @@ class PartitionManager {
     /// are removed in the background.
     runtime::Task<Result<>> commit_log_starts(std::vector<std::shared_ptr<replication::Partition>> moved);
 
+    /// Writes the log starts of followers, and returns the durable start of each. It is lower than the start in memory
+    /// after a failure. Called on `home`.
+    runtime::Task<std::vector<Offset>> save_log_starts(runtime::Shard& home,
+                                                       std::vector<std::shared_ptr<replication::Partition>> followers);
+
     /// Tells a leader what the controller says of its in-sync replicas.
     void on_isr_answer(const PartitionKey& key, const replication::IsrAnswer& answer);
 
@@ -254,6 +259,14 @@ class PartitionManager {
     runtime::Task<void> take_turn();
     void end_turn();
 
+    // Log starts: partition_log_starts.cpp.
+    runtime::Task<std::vector<Offset>> save_follower_log_starts(Partitions followers);
+    /// Completes once the present log starts are on disk, for the partitions that are still in the table.
+    runtime::Task<Result<>> write_log_starts(Partitions partitions);
+    runtime::Task<void> flush_up_to(replication::Partition& partition, Offset end);
+    Offset durable_log_start(replication::Partition& partition) const;
+    bool is_in_table(replication::Partition& partition) const;
+
     /// Calls `f` with the partition, on its shard.
     template <class F>
     auto on_shard(replication::Partition& partition, F f)
@@ -291,6 +304,8 @@ class PartitionManager {
     bool is_saving_tail_ = false;
     bool turn_taken_ = false;
     bool checkpoints_written_ = false;  ///< the last time
+    std::uint64_t collected_checkpoints_ = 0;
+    storage::OffsetsByPartition durable_log_starts_;  ///< as the checkpoint has them
     Listener listener_;
     runtime::Signal changed_;  ///< closing has begun, a turn has ended, or a directory was renamed
     runtime::Gate tasks_;

@@ -243,6 +243,7 @@ void PartitionManager::note_opened(const Opening& opening, const metadata::Image
     const auto& producers = (*opening.log)->producers().producers();
     for (auto each = producers.lower_bound(image.next_producer_id); each != producers.end(); ++each)
         taken_producer_ids_.insert(each->first);
+    durable_log_starts_[opening.options->name] = std::min(opening.options->log_start, (*opening.log)->log_start());
     const Wanted& wanted = opening.wanted;
     if (offline_.erase({wanted.topic, wanted.index}) > 0)
         log::info("partition {}-{} is back", wanted.topic, wanted.index);

@@ -145,7 +145,10 @@ storage::Departure PartitionManager::departure(const TopicPartition& name, Parti
 Task<Result<>> PartitionManager::take_away(std::vector<storage::Departure> departures) {
     if (departures.empty()) co_return Result<>{};
     co_await take_turn();
-    for (const storage::Departure& each : departures) directory_.forget_start(each.partition);
+    for (const storage::Departure& each : departures) {
+        directory_.forget_start(each.partition);
+        durable_log_starts_.erase(each.partition);
+    }
     Result<> taken = co_await runtime::run_blocking(
         world_.disk, shard_,
         [&directory = directory_, leaving = std::move(departures)] { return directory.take_away(leaving); });

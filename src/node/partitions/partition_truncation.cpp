@@ -189,6 +189,9 @@ Task<void> PartitionManager::truncate_queued() {
     const Result<> lowered = co_await runtime::run_blocking(
         world_.disk, shard_, [this, &limits] { return directory_.lower_checkpoints(limits); });
     checkpoints_written_ = false;  // the next checkpoint restores the entries of logs that are not truncated after all
+    for (const auto& [name, limit] : limits.log_starts)
+        if (const auto start = durable_log_starts_.find(name); start != durable_log_starts_.end())
+            start->second = std::min(start->second, limit);
     std::size_t truncated = 0;
     std::uint64_t unlogged_bytes = 0;
     for (TruncationJob* job : jobs) {

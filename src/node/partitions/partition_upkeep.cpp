@@ -181,21 +181,6 @@ Task<Result<>> PartitionManager::remove_expired(const std::vector<Partitions>& b
     co_return shortage;
 }
 
-Task<Result<>> PartitionManager::commit_log_starts(std::vector<std::shared_ptr<Partition>> moved) {
-    const auto hold = tasks_.enter();
-    if (!hold) co_return fail(Errc::closed, "the broker stops");
-    for (const auto& partition : moved)
-        co_await runtime::run_on(shard_, partition->shard(),
-                                 [&there = *partition] { return there.acknowledged(there.log().log_start()); });
-    Result<> noted = co_await write_checkpoints();
-    if (!noted && noted.error().code == Errc::no_space && co_await give_up_spare_file())
-        noted = co_await write_checkpoints();
-    if (!noted) co_return noted;
-    std::ranges::move(moved, std::back_inserter(trimmed_));
-    changed_.notify_all();
-    co_return noted;
-}
-
 LogCleaner::Ports PartitionManager::cleaner_ports() {
     return {.settings = cleaner_settings_,
             .table = [this]() -> const PartitionTable& { return table_; },
@@ -225,13 +210,22 @@ Task<void> PartitionManager::remove_files(std::vector<std::string> paths, runtim
 }
 
 Task<Result<>> PartitionManager::write_checkpoints() {
+    const std::uint64_t collected_before = collected_checkpoints_;
     co_await take_turn();
+    // Callers that wait together share one write.
+    if (checkpoints_written_ && collected_checkpoints_ > collected_before) {
+        end_turn();
+        co_return Result<>{};
+    }
+    ++collected_checkpoints_;
     const auto checkpoints = co_await collect_checkpoints(!checkpoints_written_);
     const Result<> written = co_await runtime::run_blocking(
         world_.disk, shard_,
         [&directory = directory_, checkpoints] { return directory.write_checkpoints(*checkpoints); });
     if (!written) log::error("cannot write the checkpoints: {}", written.error().message);
     checkpoints_written_ = written.has_value();
+    if (written)
+        for (const auto& [name, start] : checkpoints->log_starts) durable_log_starts_[name] = start;
     end_turn();
     co_return written;
 }

@@ -78,6 +78,7 @@ void ReplicaFetcher::unfollow(const PartitionKey& key) {
     followed->second.partition->notify_when_kept(nullptr);
     followed_.erase(followed);
     unkept_.erase(key);
+    unsaved_starts_.erase(key);
     session_.remove(key);
 }
 
@@ -92,9 +93,13 @@ Task<void> ReplicaFetcher::close() {
 void ReplicaFetcher::refresh(const PartitionKey& key) {
     const auto followed = followed_.find(key);
     if (followed == followed_.end() || followed->second.is_busy) return session_.exclude(key);
-    const replication::FollowerPosition position = followed->second.partition->position();
+    replication::FollowerPosition position = followed->second.partition->position();
+    Offset& durable_start = followed->second.durable_log_start;
+    durable_start = std::min(durable_start, position.log_start);  // a truncation may have lowered it
     if (position.is_kept) {
         unkept_.erase(key);
+        if (durable_start < position.log_start) unsaved_starts_.insert(key);
+        position.log_start = durable_start;
         // Not for long: the rate may be raised meanwhile.
         const runtime::Duration throttle_time = followed->second.partition->throttle_time();
         if (throttle_time > runtime::Duration{}) return pause(key, std::min(throttle_time, longest_throttle_time));
@@ -140,6 +145,8 @@ Task<void> ReplicaFetcher::run(runtime::Gate::Hold hold) {
         co_await wait_for_disk();
         resume_paused();
         if (closing_) break;
+        if (!unsaved_starts_.empty() && !std::exchange(is_saving_starts_, true))
+            runtime::spawn(shard_, save_log_starts(gate_.enter()));
         const auto endpoint = ports_.endpoint_of(leader_);
         if (session_.is_empty() || !endpoint) {
             auto next = paused_.empty() ? runtime::never : paused_.begin()->first;
@@ -252,6 +259,34 @@ Task<void> ReplicaFetcher::truncate(std::vector<Truncation> truncations, runtime
         for (const auto& [key, epoch] : finished) go_on(key, epoch);
         if (!closing_ && !truncations.empty()) co_await closed_.wait(runtime::after(shard_.now(), failure_backoff()));
     }
+}
+
+// Fetches go on meanwhile, with the earlier log starts.
+Task<void> ReplicaFetcher::save_log_starts(runtime::Gate::Hold hold) {
+    while (hold && !closing_ && !unsaved_starts_.empty()) {
+        std::vector<std::pair<PartitionKey, Followed>> asked;
+        std::vector<std::shared_ptr<Partition>> partitions;
+        for (const PartitionKey& key : std::exchange(unsaved_starts_, {})) {
+            const Followed& followed = followed_.at(key);
+            if (followed.durable_log_start >= followed.partition->log().log_start()) continue;
+            asked.emplace_back(key, followed);
+            partitions.push_back(followed.partition);
+        }
+        const std::vector<Offset> starts = co_await ports_.save_log_starts(std::move(partitions));
+        bool has_advanced = asked.empty();
+        for (std::size_t i = 0; i < asked.size(); ++i) {
+            const auto& [key, before] = asked[i];
+            const auto found = followed_.find(key);
+            if (found == followed_.end() || found->second.partition != before.partition) continue;
+            has_advanced = has_advanced || starts[i] > before.durable_log_start;
+            found->second.durable_log_start = starts[i];
+            refresh(key);
+        }
+        changed_.notify_all();
+        if (!has_advanced && !closing_ && !unsaved_starts_.empty())
+            co_await closed_.wait(runtime::after(shard_.now(), failure_backoff()));
+    }
+    is_saving_starts_ = false;
 }
 
 // It may follow in another epoch by now, and be busy with what that leader has told.

@@ -1,6 +1,7 @@
 #pragma once
 // Copies the partitions of one shard that one other broker leads. A fetch tells the leader that all records before its
-// offset are kept here, so a partition is left out of it while its last records are being synced.
+// offset are kept here, so a partition is left out of it while its last records are being synced. Likewise a fetch
+// reports only a log start that is on disk, because the leader acknowledges DeleteRecords by it.
 
 #include <functional>
 #include <map>
@@ -41,6 +42,9 @@ struct FetcherPorts {
     std::function<BrokerEpoch()> own_epoch;
     /// PartitionManager::truncate(): returns the truncations that failed.
     std::function<runtime::Task<std::vector<Truncation>>(std::vector<Truncation>)> truncate;
+    /// PartitionManager::save_log_starts(): returns the durable log start of each partition.
+    std::function<runtime::Task<std::vector<Offset>>(std::vector<std::shared_ptr<replication::Partition>>)>
+        save_log_starts;
 };
 
 class ReplicaFetcher {
@@ -61,6 +65,7 @@ class ReplicaFetcher {
         bool is_busy = false;      ///< being truncated, or its place in the leader's log is looked for
         int rejections = 0;        ///< in a row, by a leader that does not serve the partition yet
         std::string problem = {};  ///< the last one that was logged
+        Offset durable_log_start{0};
     };
     using Answer = protocol::FetchResponse::PartitionData;
 
@@ -79,6 +84,8 @@ class ReplicaFetcher {
     runtime::Duration failure_backoff() const;
     void resume_paused();
     runtime::Task<void> truncate(std::vector<Truncation> truncations, runtime::Gate::Hold hold);
+    /// Runs until `unsaved_starts_` is empty.
+    runtime::Task<void> save_log_starts(runtime::Gate::Hold hold);
     /// The leader's log has no record at this log's end: begins where it has some.
     runtime::Task<void> find_place(PartitionKey key, runtime::Gate::Hold hold);
     runtime::Task<Result<Offset>> leader_offset(const Followed& followed, const PartitionKey& key,
@@ -95,9 +102,11 @@ class ReplicaFetcher {
     FollowerSession session_;
     std::map<PartitionKey, Followed> followed_;
     std::set<PartitionKey> unkept_;  ///< the disk has not all of their records yet
+    std::set<PartitionKey> unsaved_starts_;  ///< their log starts may be above the durable ones
     std::multimap<runtime::TimePoint, PartitionKey> paused_;
     std::int32_t response_bytes_ = settings_.max_response_bytes;  ///< of the next answer, at most
     bool is_running_ = false;
+    bool is_saving_starts_ = false;
     bool closing_ = false;
     runtime::Signal changed_;
     runtime::Signal closed_;

@@ -5,7 +5,8 @@
 namespace moldau::node {
 
 ReplicaFetchers::ReplicaFetchers(runtime::Transport& transport, replication::PartitionTools& tools, NodeId self,
-                                 const FetcherSettings& settings, decltype(FetcherPorts::truncate) truncate)
+                                 const FetcherSettings& settings, decltype(FetcherPorts::truncate) truncate,
+                                 decltype(FetcherPorts::save_log_starts) save_log_starts)
     : transport_(transport),
       tools_(tools),
       self_(self),
@@ -18,7 +19,8 @@ ReplicaFetchers::ReplicaFetchers(runtime::Transport& transport, replication::Par
                      return found == members_.endpoints->end() ? std::nullopt : std::optional(found->second);
                  },
              .own_epoch = [this] { return members_.own_epoch; },
-             .truncate = std::move(truncate)} {}
+             .truncate = std::move(truncate),
+             .save_log_starts = std::move(save_log_starts)} {}
 
 void ReplicaFetchers::set_members(ClusterMembers members) {
     members_ = std::move(members);

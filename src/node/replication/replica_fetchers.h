@@ -19,7 +19,8 @@ struct ClusterMembers {
 class ReplicaFetchers {
  public:
     ReplicaFetchers(runtime::Transport& transport, replication::PartitionTools& tools, NodeId self,
-                    const FetcherSettings& settings, decltype(FetcherPorts::truncate) truncate);
+                    const FetcherSettings& settings, decltype(FetcherPorts::truncate) truncate,
+                    decltype(FetcherPorts::save_log_starts) save_log_starts);
 
     void set_members(ClusterMembers members);
     void assign(const PartitionKey& key, const std::shared_ptr<replication::Partition>& partition,

@@ -63,6 +63,22 @@ TEST_F(DeleteRecordsTest, DeletedRecordsStayDeletedAfterAnUncleanStop) {
     EXPECT_EQ(log().log_end(), before + 1);
 }
 
+TEST_F(DeleteRecordsTest, TopicWithoutFlushesIsFlushedBeforeItsStartIsAcknowledged) {
+    settings.partition.flush_before_commit = false;
+    settings.log.segment_bytes = 1 << 20;
+    stop();
+    start_again();
+    advance(10s);
+    append(payments);
+    append(payments);
+    const Offset before = log().log_end() - 1;
+    ASSERT_LT(log().durable_end(), before);
+    const auto committed = delete_records(before);
+    while (!*committed) advance(1ms);
+    ASSERT_TRUE(**committed);
+    EXPECT_EQ(text("log-start-offset-checkpoint"), fmt::format("0\n1\npayments 0 {}\n", before));
+}
+
 TEST_F(DeleteRecordsTest, MakesRoomOnAFullDisk) {
     ASSERT_TRUE(disk.has("/data/.moldau-spare"));
     disk.capacity_bytes = disk.used_bytes();
