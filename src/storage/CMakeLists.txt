@@ -16,9 +16,11 @@ moldau_module(storage
     flush_scheduler.cpp
     index_file.cpp
     journal/journal.cpp
+    journal/journal_files.cpp
     journal/journal_flushes.cpp
     journal/journal_format.cpp
     journal/journal_replay.cpp
+    journal/journal_salvage.cpp
     journal/log_journal.cpp
     leader_epoch_cache.cpp
     log.cpp

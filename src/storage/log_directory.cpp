@@ -53,6 +53,23 @@ bool has_all(const OffsetsByPartition& offsets, const OffsetsByPartition& some) 
     });
 }
 
+void report_replay(const std::string& directory, const JournalSummary& replayed) {
+    if (replayed.incomplete > 0) {
+        log::error("{}. {} partitions may lack acknowledged records, and are marked with the file {}", replayed.damage,
+                   replayed.incomplete, incomplete_file_name);
+    } else if (!replayed.damage.empty()) {
+        log::warn("{}. The intact entries are replayed, and nothing indicates that a segment lacks records. Check the disk",
+                  replayed.damage);
+    }
+    if (!replayed.unrestored.empty()) {
+        log::error("{} is full: {} of the {} partitions in the journal stay offline until there is room for {} bytes",
+                   directory, replayed.unrestored.size(), replayed.partitions, replayed.missing_bytes);
+    } else if (replayed.partitions > 0) {
+        log::info("{}: replayed {} bytes of {} partitions from the journal; {} were missing in their segments",
+                  directory, replayed.bytes, replayed.partitions, replayed.missing_bytes);
+    }
+}
+
 // True when it was there.
 bool erase(Checkpoints& checkpoints, const TopicPartition& partition) {
     return checkpoints.recovery_points.erase(partition) + checkpoints.log_starts.erase(partition) +
@@ -145,9 +162,8 @@ LogOptions LogDirectory::options_for(const TopicPartition& partition, const LogC
 Result<> LogDirectory::begin_writing() {
     if (!was_clean_) {
         MOLDAU_TRY(replayed, replay_journal(disk_, path_));
-        if (replayed.partitions > 0)
-            log::info("{}: replayed {} bytes of {} partitions from the journal; {} were missing in their segments",
-                      path_, replayed.bytes, replayed.partitions, replayed.missing_bytes);
+        report_replay(path_, replayed);
+        if (!replayed.unrestored.empty()) MOLDAU_CHECK(keep_journal(disk_, path_));
     }
     MOLDAU_CHECK(remove_journal(disk_, path_));
     auto removed = disk_.remove(path_of(clean_marker_file));

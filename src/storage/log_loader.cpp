@@ -6,6 +6,7 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
+#include <moldau/storage/journal_replay.h>
 #include <moldau/storage/log_names.h>
 #include <moldau/storage/partition_metadata.h>
 
@@ -143,6 +144,11 @@ Result<> LogLoader::note_file(const runtime::DirectoryEntry& entry) {
 
 Result<> LogLoader::take_stock() {
     MOLDAU_TRY(entries, log_.disk_.list(log_.directory_));
+    if (std::ranges::any_of(entries, [](const auto& entry) { return entry.name == incomplete_file_name; }))
+        return fail(Errc::corrupt,
+                    fmt::format("{} may lack acknowledged records that were in a damaged journal. If no other replica "
+                                "has them, remove {} and restart to go on without them",
+                                log_.directory_, log_.path_of(incomplete_file_name)));
     if (std::ranges::any_of(entries, [](const auto& entry) { return entry.name.ends_with(suffix::swap); })) {
         MOLDAU_CHECK(finish_replacements(std::move(entries)));
         MOLDAU_TRY(after, log_.disk_.list(log_.directory_));

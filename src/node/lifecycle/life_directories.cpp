@@ -102,7 +102,8 @@ Task<Result<>> Node::Life::open_directories() {
 
 Result<> Node::Life::skip_directory(const std::string& path, const Error& error) {
     const bool is_last = directories_.unreadable.size() + 1 >= options_.log_dirs.size();
-    if (error.code != Errc::io || path == options_.metadata_dir || is_last) return std::unexpected(error);
+    const bool is_of_disk = error.code == Errc::io || error.code == Errc::no_space;
+    if (!is_of_disk || path == options_.metadata_dir || is_last) return std::unexpected(error);
     log::error("{} is offline, and this broker starts without its replicas: {}", path, error.message);
     directories_.unreadable.push_back(path);
     return {};

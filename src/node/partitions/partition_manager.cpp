@@ -41,6 +41,7 @@ PartitionManager::PartitionManager(const runtime::World& world, NodeId self, sto
       shard_(world.shard(0)),
       self_(self),
       directory_(directory),
+      kept_journal_(world.disk, directory.path()),
       tools_(tools),
       replication_(std::move(replication)),
       settings_(std::move(settings)),

@@ -14,6 +14,7 @@
 #include <moldau/metadata/image_builder.h>
 #include <moldau/node/view.h>
 #include <moldau/runtime/world.h>
+#include <moldau/storage/journal_replay.h>
 #include <moldau/storage/log_directory.h>
 #include <moldau/storage/saved_tail.h>
 
@@ -278,6 +279,7 @@ class PartitionManager {
     runtime::Shard& shard_;
     NodeId self_;
     storage::LogDirectory& directory_;
+    storage::KeptJournal kept_journal_;
     std::span<const std::unique_ptr<replication::PartitionTools>> tools_;  ///< one a shard
     const ReplicationSettings replication_;
     std::vector<std::unique_ptr<ReplicaFetchers>> fetchers_;  ///< one a shard

@@ -71,6 +71,11 @@ Task<void> PartitionManager::open_all(std::vector<Wanted> wanted, const metadata
     SettingsByTopic settings;
     for (const Wanted& each : wanted)
         if (!settings.contains(each.topic)) settings.emplace(each.topic, settings_(image, each.topic));
+    if (kept_journal_.is_replay_due(directory_.has_room(false, 0)) && !directory_.is_offline()) {
+        const Result<> replayed =
+            co_await runtime::run_blocking(world_.disk, shard_, [this] { return kept_journal_.replay(); });
+        if (!replayed && !is_shortage(replayed.error())) directory_.set_offline(replayed.error());
+    }
     Progress progress(shard_, wanted.size());
     co_await create_directories(wanted, image);
     const std::size_t size =
@@ -150,6 +155,10 @@ void PartitionManager::open_log(Opening& opening) const {
     const auto id = storage::read_partition_metadata(world_.disk, opening.options->directory);
     opening.needs_room = id && *id && **id != opening.wanted.topic_id;
     if (opening.needs_room) return;
+    if (const Result<> restored = kept_journal_.check_restored(opening.options->directory); !restored) {
+        opening.log = std::unexpected(restored.error());
+        return;
+    }
     storage::LogOptions options = *opening.options;
     options.sync_failed = &opening.sync_failed;
     opening.log = id ? storage::Log::open(options) : std::unexpected(id.error());

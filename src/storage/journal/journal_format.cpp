@@ -8,6 +8,8 @@
 #include <moldau/storage/journal_format.h>
 #include <moldau/storage/log_names.h>
 
+#include "journal_groups.h"
+
 namespace moldau::storage {
 namespace {
 
@@ -17,13 +19,9 @@ constexpr std::string_view journal_magic = "MOLDAUJ";
 constexpr std::uint8_t journal_version = 1;
 constexpr std::size_t journal_crc_bytes = 4;
 
-struct Group {
-    std::uint64_t sequence;
-    ByteView entries;
-};
+}  // namespace
 
-/// Returns the group of that generation at the start of `bytes`, if its checksum is right.
-std::optional<Group> parse_group(ByteView bytes, std::uint64_t generation) {
+std::optional<JournalGroup> parse_group(ByteView bytes, std::uint64_t generation) {
     if (bytes.size() < journal_group_header_bytes || load_big_endian<std::uint64_t>(bytes.data()) != generation)
         return std::nullopt;
     const auto size = load_big_endian<std::uint32_t>(bytes.data() + 16);
@@ -31,7 +29,7 @@ std::optional<Group> parse_group(ByteView bytes, std::uint64_t generation) {
     const ByteView entries = bytes.subspan(journal_group_header_bytes, size);
     const std::uint32_t crc = crc32c(entries, crc32c(bytes.first(journal_group_header_bytes - journal_crc_bytes)));
     if (crc != load_big_endian<std::uint32_t>(bytes.data() + 20)) return std::nullopt;
-    return Group{load_big_endian<std::uint64_t>(bytes.data() + 8), entries};
+    return JournalGroup{load_big_endian<std::uint64_t>(bytes.data() + 8), entries};
 }
 
 bool parse_entries(ByteView bytes, std::vector<JournalEntry>& entries) {
@@ -46,6 +44,8 @@ bool parse_entries(ByteView bytes, std::vector<JournalEntry>& entries) {
     }
     return bytes.empty();
 }
+
+namespace {
 
 /// A group is written only after the one before it is synced, so a later group proves that `broken` was whole once.
 bool has_group_after(ByteView rest, JournalGroupId broken) {

@@ -2,6 +2,7 @@
 
 #include <moldau/storage/flush_scheduler.h>
 #include <moldau/storage/journal_replay.h>
+#include <moldau/storage/log_directory.h>
 #include <moldau/storage/new_partitions.h>
 #include <moldau/storage/partition_metadata.h>
 
@@ -213,9 +214,87 @@ TEST_F(JournalTest, DamagedEndOfTheOlderFileIsReported) {
     kill();
     Bytes& older = disk.content("/data/.moldau-journal-1");
     older[parse_journal(older).value().value_or(JournalContent{}).end_position - 1] ^= 1;
-    const auto replayed = replay_journal(disk, "/data");
-    ASSERT_FALSE(replayed);
-    EXPECT_TRUE(replayed.error().message.starts_with("/data/.moldau-journal-1: the group at position"));
+    EXPECT_TRUE(restart().damage.starts_with("/data/.moldau-journal-1: the group at position"));
+}
+
+TEST_F(JournalTest, DamageOfObsoleteEntriesConcernsNoLog) {
+    for (int i = 0; i < 3; ++i) append_durably();
+    pass(70s);
+    cut_power();
+    Bytes& file = disk.content("/data/.moldau-journal-1");
+    const Bytes whole = file;
+    const std::size_t end = parse_journal(whole).value().value_or(JournalContent{}).end_position;
+    for (std::size_t at = 0; at < end / 2; ++at) {
+        file = whole;
+        file[at] ^= 2;
+        const JournalSummary replayed = replay_journal(disk, "/data").value();
+        EXPECT_FALSE(replayed.damage.empty()) << at;
+        EXPECT_EQ(replayed.incomplete, 0U) << at;
+    }
+    std::fill_n(file.begin(), end / 2, 0);
+    restart();
+    EXPECT_EQ(log->log_end(), Offset(4));
+}
+
+TEST_F(JournalTest, DamageAndPowerCutNeverShortenALogSilently) {
+    for (int i = 0; i < 3; ++i) append_durably();
+    cut_power();
+    const std::size_t end =
+        parse_journal(disk.content("/data/.moldau-journal-1")).value().value_or(JournalContent{}).end_position;
+    const std::size_t last_group = end - (end - journal_file_header_bytes) / 3;
+    for (std::size_t at = 0; at < last_group; ++at) {
+        runtime::MemoryDisk image;
+        image.take_image_of(disk);
+        image.content("/data/.moldau-journal-1")[at] ^= 2;
+        ASSERT_TRUE(replay_journal(image, "/data"));
+        const auto opened = Log::open({.disk = image, .directory = log_directory, .name = options().name});
+        if (at < journal_file_header_bytes) {
+            EXPECT_EQ(opened.value()->log_end(), Offset(4)) << at;
+        } else {
+            ASSERT_FALSE(opened) << at;
+            EXPECT_TRUE(opened.error().message.contains("remove /data/topic-0/moldau.incomplete"));
+        }
+    }
+}
+
+TEST_F(JournalTest, RemainsOfALostEntryMarkItsLog) {
+    append_durably();
+    const Bytes synced = disk.durable(path(0, suffix::log));
+    kill();
+    disk.content(path(0, suffix::log)) = synced;
+    // The only later group is obsolete, so that no intact entry shows the power cut.
+    Bytes& file = disk.content("/data/.moldau-journal-1");
+    const JournalContent content = parse_journal(file).value().value_or(JournalContent{});
+    const auto later = encode_journal_group_header({content.first_group.generation, content.next_sequence}, {});
+    std::ranges::copy(later, file.begin() + static_cast<std::ptrdiff_t>(content.end_position));
+    file[content.end_position - 1] ^= 1;
+    EXPECT_EQ(replay_journal(disk, "/data")->incomplete, 1U);
+}
+
+TEST_F(JournalTest, FullDiskKeepsEntriesOverRestartsUntilThereIsRoom) {
+    while (!disk.has("/data/.moldau-journal-0")) append_durably();
+    append_durably();
+    const Offset end = log->log_end();
+    cut_power();
+    disk.capacity_bytes = disk.used_bytes();
+    for (int start = 0; start < 2; ++start) {
+        const auto directory = LogDirectory::open(disk, "/data").value();
+        ASSERT_TRUE(directory->begin_writing());
+        disk.lose_unsynced();
+    }
+    KeptJournal kept(disk, "/data");
+    ASSERT_TRUE(kept.replay());
+    EXPECT_EQ(kept.check_restored(log_directory).error().code, Errc::no_space);
+    EXPECT_TRUE(kept.check_restored("/data/other-0"));
+
+    disk.capacity_bytes = UINT64_MAX;
+    ASSERT_TRUE(kept.is_replay_due(true));
+    ASSERT_TRUE(kept.replay());
+    ASSERT_TRUE(kept.check_restored(log_directory));
+    EXPECT_FALSE(disk.has("/data/.moldau-journal-kept-0"));
+    disk.lose_unsynced();
+    open();
+    EXPECT_EQ(log->log_end(), end);
 }
 
 }  // namespace
