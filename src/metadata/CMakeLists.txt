@@ -13,6 +13,7 @@ moldau_module(metadata
     image_difference.cpp
     image_writer.cpp
     registrations.cpp
+    replica_placement.cpp
     security_records.cpp
     tiered_topics.cpp
     topic_name.cpp

@@ -42,7 +42,6 @@ moldau_module(node
     partitions/partition_upkeep.cpp
     partitions/replica_directories.cpp
     partitions/replica_moves.cpp
-    partitions/replica_placement.cpp
     partitions/replica_store.cpp
     quorum/election_files.cpp
     quorum/log_batches.cpp

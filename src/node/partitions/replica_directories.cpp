@@ -150,7 +150,7 @@ void ReplicaStore::track(const metadata::Delta& delta, const metadata::Image& af
     }
 }
 
-DirectoryState ReplicaStore::state_of(const Member& member) const {
+metadata::DirectoryState ReplicaStore::state_of(const Member& member) const {
     const storage::LogDirectory& storage = *member.directory.storage;
     return {.id = member.directory.id(),
             .takes_replicas = member.directory.takes_replicas,
@@ -160,14 +160,14 @@ DirectoryState ReplicaStore::state_of(const Member& member) const {
 }
 
 Task<Result<ReplicaStore::Keys>> ReplicaStore::place(const metadata::Image& image) {
-    using Action = ReplicaPlacement::Action;
+    using Action = metadata::ReplicaPlacement::Action;
     if (!std::exchange(has_surveyed_, true))
         if (auto surveyed = co_await survey(image); !surveyed) co_return std::unexpected(std::move(surveyed).error());
     next_placement_ = runtime::never;
     Keys placed;
     if (unplaced_.empty()) co_return placed;
     const std::vector<Uuid> cordoned = ports_.cordoned_directories(image);
-    std::vector<DirectoryState> states;
+    std::vector<metadata::DirectoryState> states;
     for (const Member& member : members_) {
         states.push_back(state_of(member));
         states.back().is_avoided |= std::ranges::count(cordoned, member.directory.id()) > 0;
@@ -182,10 +182,10 @@ Task<Result<ReplicaStore::Keys>> ReplicaStore::place(const metadata::Image& imag
     Keys to_give_up;
     for (const PartitionKey& key : keys) {
         const metadata::Partition& partition = *find_replica(image, key);
-        UnplacedReplica replica{.recorded = metadata::directory_of(partition, self_),
-                                .has_leader = partition.leader != no_node,
-                                .is_leader = partition.leader == self_,
-                                .has_successor = has_successor(partition, self_)};
+        metadata::UnplacedReplica replica{.recorded = metadata::directory_of(partition, self_),
+                                          .has_leader = partition.leader != no_node,
+                                          .is_leader = partition.leader == self_,
+                                          .has_successor = has_successor(partition, self_)};
         replica.has_moved_away = leftovers_.contains(key);
         if (auto found = found_.extract(key)) replica.found_in = std::move(found.mapped());
         if (const auto preferred = preferred_.find(key); preferred != preferred_.end())

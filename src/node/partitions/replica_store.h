@@ -11,11 +11,11 @@
 #include <span>
 #include <vector>
 
+#include <moldau/metadata/replica_placement.h>
 #include <moldau/node/directory_report.h>
 
 #include "node_directory.h"
 #include "partition_manager.h"
-#include "replica_placement.h"
 
 namespace moldau::node {
 
@@ -104,7 +104,7 @@ class ReplicaStore {
     runtime::Task<Result<Keys>> place(const metadata::Image& image);
     /// Asks the controller. After a failure the replicas are placed again soon.
     runtime::Task<bool> assign_unplaced(const Keys& keys, Uuid directory);
-    DirectoryState state_of(const Member& member) const;
+    metadata::DirectoryState state_of(const Member& member) const;
     runtime::Task<void> remove_leftovers();
     runtime::Task<void> report_directories(runtime::Gate::Hold hold);
 

@@ -3,6 +3,7 @@ moldau_unit_test(metadata
     image_test.cpp
     persistent_map_test.cpp
     acl_index_test.cpp
+    replica_placement_test.cpp
     setting_warnings_test.cpp
     single_node_test.cpp
   USES moldau::metadata)

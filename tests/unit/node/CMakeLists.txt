@@ -16,7 +16,6 @@ moldau_unit_test(node
     partition_truncation_test.cpp
     raft_driver_test.cpp
     remote_controller_test.cpp
-    replica_placement_test.cpp
     view_test.cpp
   ASIO)
 target_compile_definitions(node_test PRIVATE GOLDEN_DIRECTORY="${CMAKE_SOURCE_DIR}/tests/golden/raft")

@@ -9,7 +9,7 @@
 
 #include <moldau/metadata/image.h>
 
-namespace moldau::node {
+namespace moldau::metadata {
 
 struct DirectoryState {
     Uuid id;
@@ -49,7 +49,7 @@ ReplicaPlacement place_replica(const UnplacedReplica& replica, std::span<const D
 
 /// Returns whether the broker `self` should report that its replica is in `actual`.
 /// `is_open`: the replica works. `has_several`: log.dirs has more than one entry.
-bool should_report_directory(const metadata::Partition& partition, NodeId self, const DirectoryState& actual,
+bool should_report_directory(const Partition& partition, NodeId self, const DirectoryState& actual,
                              bool is_open, bool has_several);
 
-}  // namespace moldau::node
+}  // namespace moldau::metadata

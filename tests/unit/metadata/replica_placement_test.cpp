@@ -1,8 +1,8 @@
-#include "partitions/replica_placement.h"
-
 #include <gtest/gtest.h>
 
-namespace moldau::node {
+#include <moldau/metadata/replica_placement.h>
+
+namespace moldau::metadata {
 namespace {
 
 using Action = ReplicaPlacement::Action;
@@ -18,9 +18,9 @@ class ReplicaPlacementTest : public testing::Test {
     }
     /// For broker 1, whose replica is in the first directory.
     bool reports(const Uuid& recorded, NodeId leader, bool is_in_sync, bool has_several = true) const {
-        metadata::Partition partition;
+        Partition partition;
         partition.replicas = {NodeId(1), NodeId(2)};
-        partition.directories = {recorded, metadata::unassigned_directory};
+        partition.directories = {recorded, unassigned_directory};
         partition.isr = {is_in_sync ? NodeId(1) : NodeId(2)};
         partition.leader = leader;
         return should_report_directory(partition, NodeId(1), directories[0], directories[0].is_online, has_several);
@@ -32,7 +32,7 @@ class ReplicaPlacementTest : public testing::Test {
 };
 
 TEST_F(ReplicaPlacementTest, NewReplicaIsAssignedToTheEmptiestUsableDirectory) {
-    const UnplacedReplica replica{.recorded = metadata::unassigned_directory};
+    const UnplacedReplica replica{.recorded = unassigned_directory};
     EXPECT_EQ(place(replica), (ReplicaPlacement{Action::assign, 1}));
     EXPECT_EQ(place({.recorded = replica.recorded, .preferred = 0}), (ReplicaPlacement{Action::assign, 0}));
     directories[1].is_avoided = true;
@@ -54,7 +54,7 @@ TEST_F(ReplicaPlacementTest, MetadataDecidesBetweenTwoCopies) {
 
 TEST_F(ReplicaPlacementTest, ReplicaOfAReplacedDiskIsGivenUpBeforeItIsCreated) {
     EXPECT_EQ(place({.recorded = former_disk}).action, Action::give_up);
-    EXPECT_EQ(place({.recorded = metadata::replaced_directory}), (ReplicaPlacement{Action::open, 1}));
+    EXPECT_EQ(place({.recorded = replaced_directory}), (ReplicaPlacement{Action::open, 1}));
 }
 
 TEST_F(ReplicaPlacementTest, ReplicaThatMovedToALostDiskUnreportedIsGivenUp) {
@@ -71,13 +71,13 @@ TEST_F(ReplicaPlacementTest, LastReplicaOfAMissingDirectoryWaitsForAnUncleanElec
 TEST_F(ReplicaPlacementTest, ReplicaThatMayBeOnAnUnreadableDiskIsNotCreated) {
     EXPECT_EQ(place({.recorded = former_disk}, true).action, Action::wait);
     EXPECT_EQ(place({.recorded = former_disk, .is_leader = true}, true).action, Action::wait);
-    EXPECT_EQ(place({.recorded = metadata::migrating_directory}, true).action, Action::wait);
-    EXPECT_EQ(place({.recorded = metadata::unassigned_directory}, true).action, Action::assign);
+    EXPECT_EQ(place({.recorded = migrating_directory}, true).action, Action::wait);
+    EXPECT_EQ(place({.recorded = unassigned_directory}, true).action, Action::assign);
 }
 
 TEST_F(ReplicaPlacementTest, GivenUpReplicaIsReportedOnlyUnderALeader) {
-    EXPECT_FALSE(reports(metadata::replaced_directory, no_node, true));
-    EXPECT_TRUE(reports(metadata::replaced_directory, NodeId(2), false));
+    EXPECT_FALSE(reports(replaced_directory, no_node, true));
+    EXPECT_TRUE(reports(replaced_directory, NodeId(2), false));
     EXPECT_TRUE(reports(second_disk, no_node, true));
     EXPECT_FALSE(reports(first_disk, NodeId(2), false));
 }
@@ -91,8 +91,8 @@ TEST_F(ReplicaPlacementTest, OnlyDirectoryIsReportedOnceTheReplicaIsInSync) {
 TEST_F(ReplicaPlacementTest, FailedDirectoryIsReportedForAReplicaThatCountsAsOnline) {
     directories[0].is_online = false;
     EXPECT_TRUE(reports(second_disk, NodeId(1), true));
-    EXPECT_FALSE(reports(metadata::replaced_directory, NodeId(2), false));
+    EXPECT_FALSE(reports(replaced_directory, NodeId(2), false));
 }
 
 }  // namespace
-}  // namespace moldau::node
+}  // namespace moldau::metadata

@@ -1,11 +1,10 @@
-#include "replica_placement.h"
-
 #include <algorithm>
 #include <utility>
 
 #include <moldau/metadata/directories.h>
+#include <moldau/metadata/replica_placement.h>
 
-namespace moldau::node {
+namespace moldau::metadata {
 namespace {
 
 using Action = ReplicaPlacement::Action;
@@ -35,39 +34,39 @@ ReplicaPlacement place_replica(const UnplacedReplica& replica, std::span<const D
     // The controller takes the recorded directory for a good one, and could elect this replica.
     if (replica.has_moved_away && replica.found_in.empty() && !is_given_up) return {Action::give_up};
 
-    const bool is_new = replica.recorded == metadata::unassigned_directory;
+    const bool is_new = replica.recorded == unassigned_directory;
     const bool may_be_unreadable = has_unreadable && named == directories.end() && !is_new && !is_given_up;
-    if (may_be_unreadable && (replica.found_in.empty() || !metadata::is_unnamed(replica.recorded)))
+    if (may_be_unreadable && (replica.found_in.empty() || !is_unnamed(replica.recorded)))
         return {Action::wait};
     if (!replica.found_in.empty()) return {Action::open, replica.found_in.front()};
     if (named != directories.end()) return {Action::open, named_index};
 
     const auto chosen = choose_directory(replica.preferred, directories);
     if (!chosen) return {Action::wait};
-    if (replica.is_leader || metadata::is_unnamed(replica.recorded)) return {Action::assign, *chosen};
+    if (replica.is_leader || is_unnamed(replica.recorded)) return {Action::assign, *chosen};
     if (!is_given_up && (replica.has_leader || replica.has_successor)) return {Action::give_up};
     // The directory may only be missing from log.dirs, and hold the last copy.
     if (!replica.has_leader) return {Action::wait};
     return {Action::open, *chosen};
 }
 
-bool should_report_directory(const metadata::Partition& partition, NodeId self, const DirectoryState& actual,
+bool should_report_directory(const Partition& partition, NodeId self, const DirectoryState& actual,
                              bool is_open, bool has_several) {
-    const Uuid recorded = metadata::directory_of(partition, self);
+    const Uuid recorded = directory_of(partition, self);
     const bool is_in_sync = std::ranges::count(partition.isr, self) > 0;
     if (!actual.is_online) {
         // The report also takes it out of the in-sync replicas, which it may have joined by its last fetch.
         if (is_in_sync && partition.isr.size() > 1) return true;
-        return recorded != actual.id && !metadata::is_given_up(recorded);
+        return recorded != actual.id && !is_given_up(recorded);
     }
     if (recorded == actual.id) return false;
-    if (metadata::is_unnamed(recorded)) return has_several;
+    if (is_unnamed(recorded)) return has_several;
     if (!is_open) return false;
     // Without a leader the controller may still count on records that this replica has lost, and would elect it.
     const bool has_leader = partition.leader != no_node;
     // A broker with one directory creates missing replicas without giving them up first.
     if (!has_several) return has_leader && is_in_sync;
-    return has_leader || !metadata::is_given_up(recorded);
+    return has_leader || !is_given_up(recorded);
 }
 
-}  // namespace moldau::node
+}  // namespace moldau::metadata
