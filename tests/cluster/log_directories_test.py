@@ -5,6 +5,7 @@ import fcntl
 import json
 import os
 import pathlib
+import shutil
 import struct
 import subprocess
 import tempfile
@@ -164,6 +165,33 @@ class LogDirectoriesTest(rig.FaultTest):
             (second / NAMES[0]).rename(first / NAMES[0])
             start_with(first)
             self.assertEqual(append(), 2)
+
+    def test_replica_that_moved_unreported_to_a_missing_directory_is_lost(self):
+        cluster = rig.Cluster(1)
+        add_second_directories(cluster)
+        with cluster:
+            node = cluster.node(1)
+            first, second = node.data, node.further_log_dirs[0]
+            cluster.create_topic(rig.TOPIC, 1)
+            move(cluster, node, rig.TOPIC, first, "--execute")
+            with rig.wire.Connection(node.port, host=node.host) as connection:
+                rig.produce(connection, rig.TOPIC, b"record")
+            node.kill()
+            # The files as a move leaves them just before it reports the new directory.
+            shutil.copytree(first / NAMES[0], second / NAMES[0])
+            (first / NAMES[0]).rename(first / f"{NAMES[0]}.{'0' * 31}1-future")
+            for checkpoint in first.glob("*-offset-checkpoint"):
+                checkpoint.unlink()
+
+            node.own_settings["log.dirs"] = str(first)
+            node.write_properties({**cluster.settings(), **node.program.settings})
+            checked = moldau_broker.run("storage", "check", str(node.properties), check=False)
+            node.start()
+            cluster.wait_until_complete()
+            self.assertFalse((first / NAMES[0]).exists(), "an empty replica")
+            node.wait_for_log("missing from log.dirs")
+            self.assertLess(cluster.partitions(rig.TOPIC)[0].leader, 0)
+            self.assertIn("missing from log.dirs", checked.stdout)
 
 
 if __name__ == "__main__":

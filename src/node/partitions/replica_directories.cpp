@@ -125,6 +125,16 @@ bool ReplicaStore::has_lost_directory(const metadata::Image& image) const {
     });
 }
 
+Task<bool> ReplicaStore::has_traces_of_moves(const metadata::Image& image) {
+    if (image.metadata_version() < metadata::metadata_version_with_directories) co_return false;
+    const storage::LogDirectory& only = *members_[*only_home_].directory.storage;
+    const auto entries = co_await runtime::run_blocking(world_.disk, shard_, [&only] { return only.partitions(); });
+    // The survey reports a directory that cannot be listed.
+    co_return !entries || std::ranges::any_of(*entries, [](const storage::PartitionDirectory& entry) {
+        return entry.name.kind == PartitionDirectoryKind::future;
+    });
+}
+
 void ReplicaStore::track(const metadata::Delta& delta, const metadata::Image& after) {
     const auto forget = [this](const PartitionKey& key) {
         set_home(key, std::nullopt);

@@ -62,7 +62,9 @@ Task<void> ReplicaStore::apply(const metadata::Delta& delta, const metadata::Ima
     for (const auto& [id, change] : delta.topics)
         for (const PartitionIndex index : change.partitions)
             if (find_replica(after, {id, index}) != nullptr) changed_keys_.insert({id, index});
-    if (!std::exchange(was_applied_, true) && only_home_ && has_lost_directory(after)) only_home_.reset();
+    if (!std::exchange(was_applied_, true) && only_home_) {
+        if (has_lost_directory(after) || co_await has_traces_of_moves(after)) only_home_.reset();
+    }
     std::optional<metadata::Delta> widened;
     if (!only_home_) {
         Keys reopened = co_await run_due_switch(after);

@@ -99,6 +99,8 @@ class ReplicaStore {
     runtime::Task<Result<>> survey(const metadata::Image& image);
     /// Returns whether the metadata places replicas in a directory beside the only one, which is no new volume.
     bool has_lost_directory(const metadata::Image& image) const;
+    /// Returns whether the only directory has files of a move, which show that log.dirs had another entry.
+    runtime::Task<bool> has_traces_of_moves(const metadata::Image& image);
     void track(const metadata::Delta& delta, const metadata::Image& after);
     /// Gives the unplaced replicas a directory, and returns those that have one now.
     runtime::Task<Result<Keys>> place(const metadata::Image& image);
