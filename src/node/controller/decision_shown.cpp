@@ -1,7 +1,9 @@
 #include <algorithm>
 
 #include <moldau/metadata/security_records.h>
+#include <moldau/metadata/topic_name.h>
 #include <moldau/node/decision_shown.h>
+#include <moldau/security/scram.h>
 
 namespace moldau::node {
 
@@ -10,7 +12,11 @@ using protocol::ErrorCode;
 bool is_shown(const metadata::Image& image, const protocol::CreateTopicsRequest& request,
               const protocol::CreateTopicsResponse& response) {
     return request.validate_only || std::ranges::all_of(response.topics, [&image](const auto& topic) {
-               return topic.error_code != ErrorCode::none || image.find_topic(topic.name.view()) != nullptr;
+               // The loser of a race for an internal topic needs it too. Other topics may be deleted meanwhile.
+               const bool is_awaited =
+                   topic.error_code == ErrorCode::none || (topic.error_code == ErrorCode::topic_already_exists &&
+                                                           metadata::is_internal_topic(topic.name.view()));
+               return !is_awaited || image.find_topic(topic.name.view()) != nullptr;
            });
 }
 
@@ -64,7 +70,13 @@ bool is_shown(const metadata::Image& image, const protocol::AlterUserScramCreden
         if (!changed.contains(change.name.view())) return true;
         const auto credential = metadata::find_scram_credential(image, change.name, change.mechanism);
         if constexpr (requires { change.salt; }) {
-            return credential && credential->salt == change.salt;
+            if (!credential) return false;
+            // A client may keep the salt when it changes the password.
+            const security::ScramCredential wanted = security::make_credential(
+                static_cast<security::ScramMechanism>(change.mechanism), text_of(change.salted_password),
+                std::string(text_of(change.salt)), change.iterations);
+            return credential->salt == change.salt && credential->iterations == wanted.iterations &&
+                   text_of(credential->stored_key) == wanted.stored_key;
         } else {
             return !credential;
         }

@@ -5,6 +5,7 @@ moldau_unit_test(node
     control_test.cpp
     controller_refusal_test.cpp
     decision_events_test.cpp
+    decision_shown_test.cpp
     delete_records_test.cpp
     directory_format_test.cpp
     event_log_test.cpp
