@@ -125,6 +125,7 @@ moldau_module(cli
     storage/metadata_log.cpp
     storage/node_properties.cpp
     storage/readiness.cpp
+    storage/start_rehearsal.cpp
     topics/selection.cpp
     topics/topic_pattern.cpp
   USES moldau::client moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit

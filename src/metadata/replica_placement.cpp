@@ -22,6 +22,10 @@ std::optional<std::size_t> choose_directory(std::optional<std::size_t> preferred
 
 }  // namespace
 
+bool may_be_recorded_in(const Uuid& recorded, const Uuid& directory) {
+    return recorded == directory || is_given_up(recorded) || is_unnamed(recorded);
+}
+
 ReplicaPlacement place_replica(const UnplacedReplica& replica, std::span<const DirectoryState> directories,
                                bool has_unreadable) {
     const auto named = std::ranges::find_if(
@@ -36,8 +40,7 @@ ReplicaPlacement place_replica(const UnplacedReplica& replica, std::span<const D
 
     const bool is_new = replica.recorded == unassigned_directory;
     const bool may_be_unreadable = has_unreadable && named == directories.end() && !is_new && !is_given_up;
-    if (may_be_unreadable && (replica.found_in.empty() || !is_unnamed(replica.recorded)))
-        return {Action::wait};
+    if (may_be_unreadable && (replica.found_in.empty() || !is_unnamed(replica.recorded))) return {Action::wait};
     if (!replica.found_in.empty()) return {Action::open, replica.found_in.front()};
     if (named != directories.end()) return {Action::open, named_index};
 
@@ -50,8 +53,8 @@ ReplicaPlacement place_replica(const UnplacedReplica& replica, std::span<const D
     return {Action::open, *chosen};
 }
 
-bool should_report_directory(const Partition& partition, NodeId self, const DirectoryState& actual,
-                             bool is_open, bool has_several) {
+bool should_report_directory(const Partition& partition, NodeId self, const DirectoryState& actual, bool is_open,
+                             bool has_several) {
     const Uuid recorded = directory_of(partition, self);
     const bool is_in_sync = std::ranges::count(partition.isr, self) > 0;
     if (!actual.is_online) {

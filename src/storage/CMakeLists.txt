@@ -12,6 +12,7 @@ moldau_module(storage
     cleaner/offset_map.cpp
     cleaner/segment_writer.cpp
     cleaner/transaction_tracker.cpp
+    dry_run_disk.cpp
     flush_job.cpp
     flush_scheduler.cpp
     index_file.cpp

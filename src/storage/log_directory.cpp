@@ -58,7 +58,7 @@ void report_replay(const std::string& directory, const JournalSummary& replayed)
         log::error("{}. {} partitions may lack acknowledged records, and are marked with the file {}", replayed.damage,
                    replayed.incomplete, incomplete_file_name);
     } else if (!replayed.damage.empty()) {
-        log::warn("{}. The intact entries are replayed, and nothing indicates that a segment lacks records. Check the disk",
+        log::warn("{}. The intact entries are replayed, and no segment seems to lack records. Check the disk",
                   replayed.damage);
     }
     if (!replayed.unrestored.empty()) {

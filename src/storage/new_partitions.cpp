@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <vector>
 
 #include <moldau/storage/log_names.h>
@@ -51,6 +52,14 @@ Result<> prepare_partitions(runtime::Disk& disk, const std::string& root, std::s
     MOLDAU_CHECK(disk.sync_together(root, {}, directories));
     for (NewPartition* each : std::span(created).first(directories.size())) each->is_prepared = true;
     return {};
+}
+
+bool has_records(runtime::Disk& disk, const std::string& directory) {
+    const auto files = disk.list(directory);
+    return !files || std::ranges::any_of(*files, [](const runtime::DirectoryEntry& file) {
+        const auto base = offset_in_name(file.name, suffix::log);
+        return base && (file.size > 0 || *base > Offset(0));
+    });
 }
 
 }  // namespace moldau::storage

@@ -46,7 +46,7 @@ class AcknowledgedChangesTest(unittest.TestCase):
             with wire.Connection(leader.port, host=leader.host) as connection:
                 for _ in range(5):
                     rig.produce(connection, rig.TOPIC, b"record")
-            trim = ("topic", "trim", rig.TOPIC, "--to-offset", "3", "--execute")
+            trim = ("topic", "trim", rig.TOPIC, "--before", "3", "--execute")
             moldau_broker.run(*trim, "--bootstrap", cluster.bootstrap)
             for node in cluster.nodes:
                 node.pause()

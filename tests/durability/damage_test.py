@@ -3,7 +3,7 @@
 
 Whatever it is, the broker does not die of it: it serves what it served before, bit by bit, or says of a partition that it
 cannot, or does not start, naming what is damaged. And it makes nothing worse: with the file as it was, everything is there
-again.
+again. `storage check` predicts each start, and changes nothing.
 
 MOLDAU_DAMAGES: how many (40). MOLDAU_SEED: the first's seed.
 """
@@ -12,6 +12,7 @@ import contextlib
 import os
 import pathlib
 import random
+import re
 import shutil
 import struct
 import sys
@@ -23,7 +24,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 import processes  # noqa: E402
 import soak  # noqa: E402
 import wire  # noqa: E402
-from moldau_broker import MoldauBroker, run  # noqa: E402
+from moldau_broker import START_LINE, MoldauBroker, run  # noqa: E402
 
 DAMAGES = int(os.environ.get("MOLDAU_DAMAGES", "40"))
 SEED = soak.choose_seed()
@@ -34,6 +35,7 @@ LOG_STARTS = "log-start-offset-checkpoint"
 NOT_FORMATTED = "is not formatted"
 # Of a directory that bears another topic's id.
 MOVES_ASIDE = "-stray"
+OFFLINE = re.compile(r"partition (\S+) is offline")
 
 
 def batch_with_wrong_checksum(data):
@@ -149,6 +151,25 @@ class Damage(unittest.TestCase):
         self.broker.kill()
         return "; ".join(wrong)
 
+    def predict(self):
+        def contents():
+            return {path: path.read_bytes() for path in self.broker.data.rglob("*") if path.is_file()}
+
+        properties = self.broker.directory / "check.properties"
+        properties.write_text("".join(f"{key}={value}\n" for key, value in self.broker.configuration().items()))
+        before = contents()
+        checked = run("storage", "check", str(properties), check=False)
+        self.assertEqual(contents(), before)
+        return checked
+
+    def compare_with(self, prediction):
+        """Returns what is wrong with the result of `storage check`, after the start."""
+        is_whole = START_LINE in self.log() and not OFFLINE.search(self.log())
+        same_partitions = set(OFFLINE.findall(prediction.stdout)) == set(OFFLINE.findall(self.log()))
+        if prediction.returncode == (0 if is_whole else 1) and same_partitions:
+            return ""
+        return f"storage check said\n{prediction.stdout}{prediction.stderr}and the start\n{self.log()[-2000:]}"
+
     def look_at_all(self, room):
         """Returns what is wrong with the partitions. After a kill it takes a moment until all records count as durable."""
         wrong = dict.fromkeys(PARTITIONS)
@@ -198,7 +219,8 @@ class Damage(unittest.TestCase):
         target.unlink()
         if changed is not None:
             target.write_bytes(changed)
-        found = self.start_on_damage(path)
+        prediction = self.predict()
+        found = self.start_on_damage(path) or self.compare_with(prediction)
         if not found:
             self.take_back(path.parts[0])
             target.parent.mkdir(exist_ok=True)

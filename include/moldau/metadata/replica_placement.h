@@ -43,13 +43,17 @@ struct ReplicaPlacement {
     bool operator==(const ReplicaPlacement&) const = default;
 };
 
+/// Returns whether the metadata's entry `recorded` allows for a replica in `directory`. Otherwise a copy there counts
+/// only if it has records.
+bool may_be_recorded_in(const Uuid& recorded, const Uuid& directory);
+
 /// `has_unreadable`: some directory of log.dirs could not be read at the start.
 ReplicaPlacement place_replica(const UnplacedReplica& replica, std::span<const DirectoryState> directories,
                                bool has_unreadable);
 
 /// Returns whether the broker `self` should report that its replica is in `actual`.
 /// `is_open`: the replica works. `has_several`: log.dirs has more than one entry.
-bool should_report_directory(const Partition& partition, NodeId self, const DirectoryState& actual,
-                             bool is_open, bool has_several);
+bool should_report_directory(const Partition& partition, NodeId self, const DirectoryState& actual, bool is_open,
+                             bool has_several);
 
 }  // namespace moldau::metadata

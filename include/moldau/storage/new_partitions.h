@@ -22,4 +22,7 @@ struct NewPartition {
 /// marker. Opening a log completes whatever a shortage leaves undone here. Errors: of a sync.
 Result<> prepare_partitions(runtime::Disk& disk, const std::string& root, std::span<NewPartition> partitions);
 
+/// Returns false only for a log that has never had a record.
+bool has_records(runtime::Disk& disk, const std::string& directory);
+
 }  // namespace moldau::storage

@@ -116,7 +116,7 @@ void define_storage(CLI::App& root, Plan& plan) {
 
     auto checked = std::make_shared<StorageCheck>();
     CLI::App& check = *storage.add_subcommand(
-        "check", "Say whether this version opens the log directory, and what to do where it does not");
+        "check", "Say whether this version opens the log directories and partitions, and what to do where it does not");
     check.add_option("CONFIG,-c,--config", checked->config, "The node's server.properties: by place, or with --config")
         ->required()
         ->check(not_empty())

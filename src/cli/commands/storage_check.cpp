@@ -1,4 +1,8 @@
+#include <cstdio>
+
 #include <fmt/format.h>
+
+#include <moldau/base/log.h>
 
 #include "commands/storage.h"
 #include "storage/readiness.h"
@@ -12,7 +16,10 @@ std::string text_of(const Readiness& readiness, const std::string& config) {
     for (const std::string& line : readiness.found) text += line + "\n";
     if (readiness.steps.empty())
         return text + fmt::format("\nThis version opens it: moldau broker --config {}\n", config);
-    text += "\nThis version does not open it yet. To do first:\n";
+    text += readiness.has_only_offline_partitions
+                ? "\nThis version starts without these partitions. Damaged ones are copied from replicas that are in "
+                  "sync, if there are any:\n"
+                : "\nThis version does not open it yet. To do first:\n";
     for (std::size_t i = 0; i < readiness.steps.size(); ++i) {
         text += fmt::format("{}. {}\n", i + 1, readiness.steps[i].reason);
         for (const std::string& command : readiness.steps[i].commands) text += fmt::format("     {}\n", command);
@@ -28,6 +35,10 @@ ExitCode storage_check(Environment& environment, const StorageCheck& asked) {
         environment.terminal().write_error(fmt::format("moldau: {}\n", node.error().message));
         return node.error().code;
     }
+    // Recovery logs its changes, which this command does not make.
+    log::set_sink(
+        [](log::Level, std::string_view line) { fmt::print(stderr, "moldau: a start would log: {}\n", line); },
+        log::Level::warn);
     const Readiness readiness = check_readiness(environment.disk(), *node, asked.config);
     (void)environment.terminal().write_output(bytes_of(text_of(readiness, asked.config)));  // run() tells of a failure
     return readiness.steps.empty() ? ExitCode::ok : ExitCode::failed;

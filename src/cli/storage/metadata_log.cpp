@@ -39,6 +39,8 @@ class Reader {
     }
 
     bool has_log() const { return has_log_; }
+    Offset snapshot_end() const { return snapshot_end_; }
+    Offset end() const { return end_; }
     const metadata::Image& image() const { return builder_.stable_image(); }
     const raft::VoterSet& voters() const { return control_.voters(); }
 
@@ -57,7 +59,7 @@ class Reader {
             if (!header) continue;  // a start passes it over, too
             builder_ = std::move(builder);
             if (header->kraft_version > 0) control_.set_base(header->kraft_version, header->voters);
-            end_ = id.end_offset;
+            snapshot_end_ = end_ = id.end_offset;
             return {};
         }
         return {};
@@ -108,6 +110,7 @@ class Reader {
     std::string directory_;
     raft::ControlHistory control_;
     metadata::ImageBuilder builder_;
+    Offset snapshot_end_{0};
     Offset end_{0};
     bool has_log_ = false;
 };
@@ -147,6 +150,8 @@ Result<StoredMetadata> read_stored_metadata(runtime::Disk& disk, const std::stri
     stored.has_run = reader.has_log();
     if (stored.has_run && reader.image().metadata_version() != 0) stored.image = reader.image();
     stored.voters = reader.voters();
+    stored.snapshot_end = reader.snapshot_end();
+    stored.intact_end = reader.end();
     return stored;
 }
 

@@ -16,6 +16,8 @@ struct StoredMetadata {
     bool has_run = false;             ///< otherwise `image` is what the directory was formatted with
     std::int16_t formatted_with = 0;  ///< metadata.version of bootstrap.checkpoint; 0 without that file
     raft::VoterSet voters;            ///< empty if they are static or not known yet
+    Offset snapshot_end{0};           ///< of the newest whole snapshot
+    Offset intact_end{0};             ///< of the snapshot and the intact batches after it
 };
 
 /// Reads the newest whole snapshot and the log behind it, up to where it ends or is damaged. Errors: io; corrupt,

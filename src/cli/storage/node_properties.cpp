@@ -60,6 +60,9 @@ void add_directories(const Properties& file, const std::string& working_director
     if (list_of(file, "log.dirs").empty() && list_of(file, "log.dir").empty() &&
         named.front() == metadata::default_log_directory)
         warn(metadata::doubt_about_default_directory);
+    if (node.is_broker)
+        for (const std::string& path : named)
+            node.replica_dirs.push_back(metadata::absolute_path(path, working_directory));
     named.push_back(metadata_dir);
     std::ranges::sort(named);
     const auto duplicates = std::ranges::unique(named);
@@ -100,6 +103,7 @@ Outcome<NodeProperties> read_node_properties(std::string_view text, const Surrou
     if (Outcome<> added = add_endpoints(*file, surroundings.host_name, node); !added)
         return std::unexpected(std::move(added).error());
     for (const Error& reason : metadata::unsupported_settings(*file)) node.refusals.push_back(reason.message);
+    node.file = *std::move(file);
     return node;
 }
 

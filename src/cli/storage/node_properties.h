@@ -11,6 +11,7 @@
 #include <moldau/cli/cli.h>
 #include <moldau/client/failure.h>
 #include <moldau/config/config_providers.h>
+#include <moldau/config/properties.h>
 #include <moldau/raft/voter_set.h>
 
 namespace moldau::cli {
@@ -20,6 +21,7 @@ struct NodeProperties {
     bool is_broker = false;
     bool is_controller = false;
     std::vector<std::string> log_dirs;  ///< absolute, without duplicates; the metadata directory among them
+    std::vector<std::string> replica_dirs;  ///< those of `log_dirs` that log.dirs names, on a broker
     std::string metadata_dir;
     bool has_static_voters = false;  ///< controller.quorum.voters is set
     bool has_other_nodes = false;    ///< the settings tell of other nodes in the cluster
@@ -28,6 +30,7 @@ struct NodeProperties {
     bool names_controller_host = false;  ///< otherwise the first of these endpoints has the name of this machine
     std::string bootstrap_server;        ///< where clients on this machine reach the broker: host:port
     std::vector<std::string> refusals;   ///< why no broker starts with them; none: one does
+    metadata::Properties file;           ///< all settings, normalized
 };
 
 /// What a server.properties is read in.

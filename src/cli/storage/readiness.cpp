@@ -12,6 +12,7 @@
 #include "storage/format_levels.h"
 #include "storage/log_directories.h"
 #include "storage/metadata_log.h"
+#include "storage/start_rehearsal.h"
 
 namespace moldau::cli {
 
@@ -98,6 +99,23 @@ class Check {
         check_unused(directory);
         for (const std::string& other : node_.log_dirs)
             if (other != directory) check_further(other, identity);
+        if (result_.steps.empty() && !is_in_use_) check_start(*stored);
+    }
+
+    void check_start(const StoredMetadata& stored) {
+        constexpr std::size_t max_listed = 20;
+        const Rehearsal start = rehearse_start(disk_, node_, stored);
+        for (const std::string& failure : start.failures) require(failure);
+        for (std::size_t i = 0; i < std::min(start.offline.size(), max_listed); ++i) require(start.offline[i]);
+        if (start.offline.size() > max_listed)
+            require(fmt::format("{} more partitions are offline", start.offline.size() - max_listed));
+        result_.has_only_offline_partitions = start.failures.empty() && !start.offline.empty();
+        if (start.opened_replicas + start.offline.size() > 0)
+            find("replicas", fmt::format("{} open, {} are offline", start.opened_replicas, start.offline.size()));
+        if (start.lost_replicas > 0)
+            find("lost replicas", fmt::format("{} were in a directory that is missing from log.dirs; they are copied "
+                                              "from their leaders",
+                                              start.lost_replicas));
     }
 
     void check_further(const std::string& directory, const storage::MetaProperties& first) {
@@ -116,13 +134,17 @@ class Check {
         check_unused(directory);
     }
 
+    /// Creates no lock file where there is none.
     void check_unused(const std::string& directory) {
-        const auto lock = disk_.exists(runtime::join_path(directory, ".lock")).value_or(false)
-                              ? disk_.lock(directory)
-                              : Result<std::unique_ptr<runtime::DirectoryLock>>();
-        if (lock) return check_journal(directory);
-        if (lock.error().code == Errc::exists) {
-            find("in use", "a broker runs on it now; stop it before another one starts");
+        auto lock = disk_.exists(runtime::join_path(directory, ".lock")).value_or(false)
+                        ? disk_.lock(directory)
+                        : Result<std::unique_ptr<runtime::DirectoryLock>>();
+        if (lock) {
+            locks_.push_back(*std::move(lock));
+            check_journal(directory);
+        } else if (lock.error().code == Errc::exists) {
+            is_in_use_ = true;
+            find("in use", "a broker runs on it now; stop it before another one starts, and to check the partitions");
         } else {
             require(
                 fmt::format("{}; the directory must belong to the user that runs the broker", lock.error().message));
@@ -132,6 +154,7 @@ class Check {
     void check_journal(const std::string& directory) {
         const auto journal = storage::inspect_journal(disk_, directory);
         if (!journal) return require(journal.error().message);
+        if (!journal->damage.empty()) find("journal", journal->damage);
         if (journal->missing_bytes == 0) return;
         find("journal", fmt::format("the segments lack records after a power cut ({} bytes to restore): start and stop "
                                     "this version once before Apache Kafka or an older Moldau opens the directory",
@@ -196,10 +219,11 @@ class Check {
              format_command(config_, cluster_id, node_)});
     }
 
-    /// Makes no lock file where there is none.
     runtime::Disk& disk_;
     const NodeProperties& node_;
     const std::string& config_;
+    std::vector<std::unique_ptr<runtime::DirectoryLock>> locks_;
+    bool is_in_use_ = false;
     Readiness result_;
 };
 

@@ -18,8 +18,9 @@ struct Step {
 };
 
 struct Readiness {
-    std::vector<std::string> found;  ///< lines about the directory
-    std::vector<Step> steps;         ///< none: the broker opens it
+    std::vector<std::string> found;            ///< lines about the directory
+    std::vector<Step> steps;                   ///< none: the broker opens it
+    bool has_only_offline_partitions = false;  ///< the broker starts in spite of the steps
 };
 
 /// `config`: the file that `node` was read from, as commands name it.

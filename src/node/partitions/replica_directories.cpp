@@ -8,6 +8,7 @@
 
 #include <moldau/base/log.h>
 #include <moldau/metadata/directories.h>
+#include <moldau/storage/new_partitions.h>
 #include <moldau/storage/partition_metadata.h>
 
 #include "replica_store.h"
@@ -16,6 +17,7 @@ namespace moldau::node {
 namespace {
 
 using runtime::Task;
+using storage::has_records;
 using storage::PartitionDirectoryKind;
 
 constexpr runtime::Duration report_backoff = std::chrono::milliseconds(200);
@@ -23,15 +25,6 @@ constexpr runtime::Duration report_backoff = std::chrono::milliseconds(200);
 bool has_successor(const metadata::Partition& partition, NodeId self) {
     const auto is_other = [self](NodeId id) { return id != self; };
     return std::ranges::any_of(partition.elr, is_other) || std::ranges::any_of(partition.last_known_elr, is_other);
-}
-
-/// Returns false only for a log that has never had a record. Waits for the disk.
-bool has_records(runtime::Disk& disk, const std::string& directory) {
-    const auto files = disk.list(directory);
-    return !files || std::ranges::any_of(*files, [](const runtime::DirectoryEntry& file) {
-        const auto base = storage::offset_in_name(file.name, storage::suffix::log);
-        return base && (file.size > 0 || *base > Offset(0));
-    });
 }
 
 struct StoredReplica {
@@ -81,7 +74,7 @@ Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
             } else if (const metadata::Partition* partition = find_replica(image, replica.key)) {
                 // An empty replica may have been created in place of one whose directory was missing.
                 const Uuid recorded = metadata::directory_of(*partition, self_);
-                if (recorded == directory.id() || metadata::is_given_up(recorded) || metadata::is_unnamed(recorded) ||
+                if (metadata::may_be_recorded_in(recorded, directory.id()) ||
                     co_await runtime::run_blocking(world_.disk, shard_,
                                                    [&] { return has_records(world_.disk, replica.directory.path); })) {
                     found_[replica.key].push_back(i);

@@ -101,7 +101,7 @@ class ReplicaFetcher {
     std::shared_ptr<net::Channel> channel_;
     FollowerSession session_;
     std::map<PartitionKey, Followed> followed_;
-    std::set<PartitionKey> unkept_;  ///< the disk has not all of their records yet
+    std::set<PartitionKey> unkept_;          ///< the disk has not all of their records yet
     std::set<PartitionKey> unsaved_starts_;  ///< their log starts may be above the durable ones
     std::multimap<runtime::TimePoint, PartitionKey> paused_;
     std::int32_t response_bytes_ = settings_.max_response_bytes;  ///< of the next answer, at most

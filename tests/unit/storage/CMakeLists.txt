@@ -6,6 +6,7 @@ moldau_unit_test(storage
     cleaner_property_test.cpp
     cleaner_transactions_test.cpp
     log_cleaning_test.cpp
+    dry_run_disk_test.cpp
     flush_scheduler_test.cpp
     journal_format_test.cpp
     journal_test.cpp
