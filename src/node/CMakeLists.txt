@@ -35,6 +35,7 @@ moldau_module(node
     lifecycle/stall_reporter.cpp
     lifecycle/stall_watch.cpp
     partitions/log_cleaner.cpp
+    partitions/partition_log_starts.cpp
     partitions/partition_manager.cpp
     partitions/partition_opening.cpp
     partitions/partition_removal.cpp
@@ -44,7 +45,6 @@ moldau_module(node
     partitions/partition_upkeep.cpp
     partitions/replica_directories.cpp
     partitions/replica_moves.cpp
-    partitions/replica_placement.cpp
     partitions/replica_store.cpp
     quorum/election_files.cpp
     quorum/log_batches.cpp

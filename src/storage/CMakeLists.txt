@@ -12,13 +12,16 @@ moldau_module(storage
     cleaner/offset_map.cpp
     cleaner/segment_writer.cpp
     cleaner/transaction_tracker.cpp
+    dry_run_disk.cpp
     flush_job.cpp
     flush_scheduler.cpp
     index_file.cpp
     journal/journal.cpp
+    journal/journal_files.cpp
     journal/journal_flushes.cpp
     journal/journal_format.cpp
     journal/journal_replay.cpp
+    journal/journal_salvage.cpp
     journal/log_journal.cpp
     leader_epoch_cache.cpp
     log.cpp

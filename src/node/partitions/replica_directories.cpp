@@ -8,6 +8,7 @@
 
 #include <moldau/base/log.h>
 #include <moldau/metadata/directories.h>
+#include <moldau/storage/new_partitions.h>
 #include <moldau/storage/partition_metadata.h>
 
 #include "replica_store.h"
@@ -16,6 +17,7 @@ namespace moldau::node {
 namespace {
 
 using runtime::Task;
+using storage::has_records;
 using storage::PartitionDirectoryKind;
 
 constexpr runtime::Duration report_backoff = std::chrono::milliseconds(200);
@@ -23,15 +25,6 @@ constexpr runtime::Duration report_backoff = std::chrono::milliseconds(200);
 bool has_successor(const metadata::Partition& partition, NodeId self) {
     const auto is_other = [self](NodeId id) { return id != self; };
     return std::ranges::any_of(partition.elr, is_other) || std::ranges::any_of(partition.last_known_elr, is_other);
-}
-
-/// Returns false only for a log that has never had a record. Waits for the disk.
-bool has_records(runtime::Disk& disk, const std::string& directory) {
-    const auto files = disk.list(directory);
-    return !files || std::ranges::any_of(*files, [](const runtime::DirectoryEntry& file) {
-        const auto base = storage::offset_in_name(file.name, storage::suffix::log);
-        return base && (file.size > 0 || *base > Offset(0));
-    });
 }
 
 struct StoredReplica {
@@ -81,7 +74,7 @@ Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
             } else if (const metadata::Partition* partition = find_replica(image, replica.key)) {
                 // An empty replica may have been created in place of one whose directory was missing.
                 const Uuid recorded = metadata::directory_of(*partition, self_);
-                if (recorded == directory.id() || metadata::is_given_up(recorded) || metadata::is_unnamed(recorded) ||
+                if (metadata::may_be_recorded_in(recorded, directory.id()) ||
                     co_await runtime::run_blocking(world_.disk, shard_,
                                                    [&] { return has_records(world_.disk, replica.directory.path); })) {
                     found_[replica.key].push_back(i);
@@ -125,6 +118,16 @@ bool ReplicaStore::has_lost_directory(const metadata::Image& image) const {
     });
 }
 
+Task<bool> ReplicaStore::has_traces_of_moves(const metadata::Image& image) {
+    if (image.metadata_version() < metadata::metadata_version_with_directories) co_return false;
+    const storage::LogDirectory& only = *members_[*only_home_].directory.storage;
+    const auto entries = co_await runtime::run_blocking(world_.disk, shard_, [&only] { return only.partitions(); });
+    // The survey reports a directory that cannot be listed.
+    co_return !entries || std::ranges::any_of(*entries, [](const storage::PartitionDirectory& entry) {
+        return entry.name.kind == PartitionDirectoryKind::future;
+    });
+}
+
 void ReplicaStore::track(const metadata::Delta& delta, const metadata::Image& after) {
     const auto forget = [this](const PartitionKey& key) {
         set_home(key, std::nullopt);
@@ -150,7 +153,7 @@ void ReplicaStore::track(const metadata::Delta& delta, const metadata::Image& af
     }
 }
 
-DirectoryState ReplicaStore::state_of(const Member& member) const {
+metadata::DirectoryState ReplicaStore::state_of(const Member& member) const {
     const storage::LogDirectory& storage = *member.directory.storage;
     return {.id = member.directory.id(),
             .takes_replicas = member.directory.takes_replicas,
@@ -160,14 +163,14 @@ DirectoryState ReplicaStore::state_of(const Member& member) const {
 }
 
 Task<Result<ReplicaStore::Keys>> ReplicaStore::place(const metadata::Image& image) {
-    using Action = ReplicaPlacement::Action;
+    using Action = metadata::ReplicaPlacement::Action;
     if (!std::exchange(has_surveyed_, true))
         if (auto surveyed = co_await survey(image); !surveyed) co_return std::unexpected(std::move(surveyed).error());
     next_placement_ = runtime::never;
     Keys placed;
     if (unplaced_.empty()) co_return placed;
     const std::vector<Uuid> cordoned = ports_.cordoned_directories(image);
-    std::vector<DirectoryState> states;
+    std::vector<metadata::DirectoryState> states;
     for (const Member& member : members_) {
         states.push_back(state_of(member));
         states.back().is_avoided |= std::ranges::count(cordoned, member.directory.id()) > 0;
@@ -182,10 +185,10 @@ Task<Result<ReplicaStore::Keys>> ReplicaStore::place(const metadata::Image& imag
     Keys to_give_up;
     for (const PartitionKey& key : keys) {
         const metadata::Partition& partition = *find_replica(image, key);
-        UnplacedReplica replica{.recorded = metadata::directory_of(partition, self_),
-                                .has_leader = partition.leader != no_node,
-                                .is_leader = partition.leader == self_,
-                                .has_successor = has_successor(partition, self_)};
+        metadata::UnplacedReplica replica{.recorded = metadata::directory_of(partition, self_),
+                                          .has_leader = partition.leader != no_node,
+                                          .is_leader = partition.leader == self_,
+                                          .has_successor = has_successor(partition, self_)};
         replica.has_moved_away = leftovers_.contains(key);
         if (auto found = found_.extract(key)) replica.found_in = std::move(found.mapped());
         if (const auto preferred = preferred_.find(key); preferred != preferred_.end())

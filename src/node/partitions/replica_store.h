@@ -11,11 +11,11 @@
 #include <span>
 #include <vector>
 
+#include <moldau/metadata/replica_placement.h>
 #include <moldau/node/directory_report.h>
 
 #include "node_directory.h"
 #include "partition_manager.h"
-#include "replica_placement.h"
 
 namespace moldau::node {
 
@@ -99,12 +99,14 @@ class ReplicaStore {
     runtime::Task<Result<>> survey(const metadata::Image& image);
     /// Returns whether the metadata places replicas in a directory beside the only one, which is no new volume.
     bool has_lost_directory(const metadata::Image& image) const;
+    /// Returns whether the only directory has files of a move, which show that log.dirs had another entry.
+    runtime::Task<bool> has_traces_of_moves(const metadata::Image& image);
     void track(const metadata::Delta& delta, const metadata::Image& after);
     /// Gives the unplaced replicas a directory, and returns those that have one now.
     runtime::Task<Result<Keys>> place(const metadata::Image& image);
     /// Asks the controller. After a failure the replicas are placed again soon.
     runtime::Task<bool> assign_unplaced(const Keys& keys, Uuid directory);
-    DirectoryState state_of(const Member& member) const;
+    metadata::DirectoryState state_of(const Member& member) const;
     runtime::Task<void> remove_leftovers();
     runtime::Task<void> report_directories(runtime::Gate::Hold hold);
 

@@ -5,6 +5,7 @@ moldau_unit_test(node
     control_test.cpp
     controller_refusal_test.cpp
     decision_events_test.cpp
+    decision_shown_test.cpp
     delete_records_test.cpp
     directory_format_test.cpp
     event_log_test.cpp
@@ -16,7 +17,6 @@ moldau_unit_test(node
     partition_truncation_test.cpp
     raft_driver_test.cpp
     remote_controller_test.cpp
-    replica_placement_test.cpp
     stall_watch_test.cpp
     view_test.cpp
   ASIO)
