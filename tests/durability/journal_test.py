@@ -98,7 +98,7 @@ class Journal(unittest.TestCase):
         mark = self.segment.with_name("moldau.incomplete")
         for _ in range(2):
             self.assert_offline(f"remove {mark}")
-            self.broker.stop()
+            self.broker.kill()
         mark.unlink()
         self.broker.start()
         with wire.Connection(self.broker.port) as connection:
@@ -114,10 +114,12 @@ class Journal(unittest.TestCase):
     def test_full_disk_delays_only_the_partitions_that_lack_records(self):
         self.broker.start()
         run("topic", "create", "bulky", "--bootstrap", self.broker.address)
-        batch, count = wire.record_batch([bytes(30_000)]), 20
+        batch, count = wire.record_batch([bytes(30_000)]), 40  # more than the spare file holds
         with wire.Connection(self.broker.port) as connection:
             for _ in range(count):
                 connection.produce("bulky", batch, acks=-1)
+        spare = self.broker.data / ".moldau-spare"
+        processes.wait_until(lambda: spare.exists() and spare.stat().st_size == 1 << 20, "the spare file")
         self.broker.kill()
         os.truncate(self.broker.data / "bulky-0" / self.segment.name, len(batch))
 
@@ -131,17 +133,18 @@ class Journal(unittest.TestCase):
         with contextlib.suppress(OSError):
             (disk / "ballast").write_bytes(bytes(32 << 20))
 
-        self.assertIn("partition bulky-0 is offline", self.check().stdout)
+        checked = self.check()
         for _ in range(2):
             self.broker.kill()
             self.broker.start()
             self.wait_for_all_records()
         self.assertRegex(self.broker.log_path.read_text(), "partition bulky-0 is offline: .*Free space in")
+        self.assertIn("partition bulky-0 is offline", checked.stdout)
         (disk / "ballast").unlink()
 
         def is_restored():
             with contextlib.suppress(RuntimeError), wire.Connection(self.broker.port) as connection:
-                return wire.end_offset(connection.fetch("bulky", 0, 0, max_wait_ms=0), 0) == count
+                return wire.end_offset(connection.fetch("bulky", 0, count - 1, max_wait_ms=0), 0) == count
 
         processes.wait_until(is_restored, "the records that were only in the journal")
         self.assertEqual(list(disk.rglob(".moldau-journal-kept-*")), [])
