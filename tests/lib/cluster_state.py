@@ -9,9 +9,10 @@ from dataclasses import dataclass
 import wire
 
 METADATA_VERSION, DESCRIBE_QUORUM_VERSION, LIST_OFFSETS_VERSION = 7, 0, 4
-DESCRIBE_QUORUM = 55
+STABLE_OFFSET_FETCH_VERSION, DELETE_RECORDS_VERSION = 7, 1
+DELETE_RECORDS, DESCRIBE_QUORUM = 21, 55
 METADATA_TOPIC = "__cluster_metadata"
-LATEST = -1
+LATEST, EARLIEST = -1, -2
 NO_TAGS = b"\0"
 NULL_ARRAY, NO_TOPIC_CREATION = struct.pack(">i", -1), b"\0"
 ANSWER_TIMEOUT_S = 2
@@ -129,7 +130,12 @@ def ask_quorum(connection):
 
 def ask_latest_offsets(connection, topic, count):
     """Returns {partition: (end offset, leader epoch)} for what this broker leads of the first `count` partitions."""
-    wanted = [struct.pack(">iiq", index, -1, LATEST) for index in range(count)]
+    return ask_offsets(connection, topic, count, LATEST)
+
+
+def ask_offsets(connection, topic, count, timestamp):
+    """As ask_latest_offsets, for a time, LATEST or EARLIEST."""
+    wanted = [struct.pack(">iiq", index, -1, timestamp) for index in range(count)]
     body = struct.pack(">ib", -1, 0) + wire.array([wire.text(topic) + wire.array(wanted)])
     answer = Answer(connection.call(wire.LIST_OFFSETS, LIST_OFFSETS_VERSION, body))
     answer.number("i")  # throttle time
@@ -143,3 +149,33 @@ def ask_latest_offsets(connection, topic, count):
             if error == 0:
                 found[index] = (offset, epoch)
     return found
+
+
+def ask_stable_offsets(connection, group, topic, count):
+    """Returns {partition: committed offset}, without errors and without offsets that a transaction is about to change."""
+    indexes = wire.compact_array([struct.pack(">i", index) for index in range(count)])
+    topics = wire.compact_array([wire.compact_text(topic) + indexes + NO_TAGS])
+    body = NO_TAGS + wire.compact_text(group) + topics + struct.pack("?", True) + NO_TAGS
+    answer = Answer(connection.call(wire.OFFSET_FETCH, STABLE_OFFSET_FETCH_VERSION, body))
+    answer.skip_tags()
+    answer.number("i")  # throttle time
+    found = {}
+    for _ in range(answer.compact_count()):
+        answer.compact_text()
+        for _ in range(answer.compact_count()):
+            index, offset = answer.number("i"), answer.number("q")
+            answer.number("i")  # leader epoch
+            answer.compact_text()
+            if answer.number("h") == 0:
+                found[index] = offset
+            answer.skip_tags()
+        answer.skip_tags()
+    return found if answer.number("h") == 0 else {}
+
+
+def delete_records(connection, topic, index, before):
+    """Deletes the records of a partition before an offset. Returns whether its leader has acknowledged that."""
+    topics = wire.array([wire.text(topic) + wire.array([struct.pack(">iq", index, before)])])
+    timeout_ms = ANSWER_TIMEOUT_S * 1000
+    response = connection.call(DELETE_RECORDS, DELETE_RECORDS_VERSION, topics + struct.pack(">i", timeout_ms))
+    return response.endswith(struct.pack(">h", 0))  # the error of the only partition

@@ -14,7 +14,8 @@ import processes
 
 CLONE_NEWNET = 0x40000000
 SUBNET = "10.79.0"
-BRIDGE_ADDRESS = f"{SUBNET}.254"
+BRIDGE = 254  # the number of this process as a sender
+BRIDGE_ADDRESS = f"{SUBNET}.{BRIDGE}"
 
 
 class NotPermitted(Exception):
@@ -83,6 +84,11 @@ class Hosts:
     def cut(self, sender, receiver):
         """Drops all packets from one host to another, silently. The other direction stays as it is."""
         run(*self.prefix(receiver), "nft", f"add rule inet cuts input ip saddr {self.address(sender)} drop")
+
+    def reject(self, sender, receiver):
+        """Resets the connections from one host to another, as a rejecting firewall does. Resets themselves pass."""
+        rule = f"ip saddr {self.address(sender)} tcp flags & rst == 0 reject with tcp reset"
+        run(*self.prefix(receiver), "nft", f"add rule inet cuts input {rule}")
 
     def heal(self):
         """Ends all cuts."""

@@ -4,6 +4,7 @@ Every process is ended by its own id, and every wait has a deadline.
 """
 
 import atexit
+import collections
 import contextlib
 import os
 import pathlib
@@ -83,12 +84,13 @@ class Server:
     """One server process whose output goes to a file. `on_line` is called with each line, by the thread that reads them.
 
     `has_input`: `write_line` gives it lines on its standard input.
+    `keeps_lines`: false for a process that prints without end. Only `tail` and `on_line` see its lines then.
     """
 
-    def __init__(self, name, command, log_path, environment=None, on_line=None, has_input=False):
+    def __init__(self, name, command, log_path, environment=None, on_line=None, has_input=False, keeps_lines=True):
         self.name = name
         self.log_path = log_path
-        self._lines = []
+        self._lines = [] if keeps_lines else collections.deque(maxlen=100)
         self._seen = threading.Condition()
         self._on_line = on_line
         self._log = open(log_path, "ab")
@@ -199,7 +201,7 @@ class Server:
         if self.process.poll() is not None:
             self._reader.join(DEADLINE_S)  # It may still read the last lines.
         with self._seen:
-            return "\n".join(line for line in self._lines[-count:] if line is not None)
+            return "\n".join(line for line in list(self._lines)[-count:] if line is not None)
 
     def _fail(self, what):
         raise RuntimeError(f"{self.name} {what}; its log is {self.log_path}:\n{self.tail()}")
