@@ -70,13 +70,24 @@ class Compiler {
             if (read_for_objects(keyword, rule)) rule.implied_types |= object_type;
             if (read_for_arrays(keyword, rule)) rule.implied_types |= array_type;
         }
-        // Without subschemas that could evaluate them, unevaluated members are the additional ones.
-        if (!rule.all_of.empty() || !rule.any_of.empty() || !rule.one_of.empty() || rule.condition != nullptr) return;
-        if (const JsonNode* rest = node.find("unevaluatedProperties");
-            rest != nullptr && rule.other_properties == nullptr)
-            rule.other_properties = rule_of(*rest);
-        if (const JsonNode* rest = node.find("unevaluatedItems"); rest != nullptr && rule.other_items == nullptr)
-            rule.other_items = rule_of(*rest);
+        read_unevaluated(node, rule);
+    }
+
+    /// Without subschemas that could evaluate them, unevaluated members are the additional ones.
+    void read_unevaluated(const JsonNode& node, Rule& rule) {
+        const bool is_combined =
+            !rule.all_of.empty() || !rule.any_of.empty() || !rule.one_of.empty() || rule.condition != nullptr;
+        const auto read = [&](std::string_view key, TypeSet type, bool has_subschemas, const Rule*& others) {
+            const JsonNode* rest = node.find(key);
+            if (rest == nullptr || others != nullptr) return;
+            if (has_subschemas) {
+                rule.unchecked_types |= type;
+            } else {
+                others = rule_of(*rest);
+            }
+        };
+        read("unevaluatedProperties", object_type, is_combined || !rule.dependent_rules.empty(), rule.other_properties);
+        read("unevaluatedItems", array_type, is_combined || rule.contains != nullptr, rule.other_items);
     }
 
     void read_general(const JsonNode& keyword, Rule& rule) {
@@ -86,6 +97,12 @@ class Compiler {
         if (key == "enum" && check(keyword.is_array(), keyword, "an array")) restrict_values(keyword.children, rule);
         if (key == "default") rule.has_default = true;
         if (key == "$ref" || key == "$dynamicRef" || key == "$recursiveRef") read_reference(keyword, rule);
+        // Their targets depend on the path to the keyword, and only the static one is checked.
+        if (key == "$dynamicRef" || key == "$recursiveRef") rule.unchecked_types = all_types;
+        if (key == "format") rule.unchecked_types |= string_type | number_types;
+        if (key == "contentEncoding" || key == "contentMediaType") rule.unchecked_types |= string_type;
+        if (key == "minContains" && is_short_number(keyword)) rule.min_contains = &keyword;
+        if (key == "maxContains" && is_short_number(keyword)) rule.max_contains = &keyword;
         if (key == "allOf") std::ranges::copy(rules_of(keyword), std::back_inserter(rule.all_of));
         if (key == "anyOf") rule.any_of = rules_of(keyword);
         if (key == "oneOf") rule.one_of = rules_of(keyword);
@@ -136,7 +153,9 @@ class Compiler {
         if (const JsonNode* target = locator_.find(keyword)) {
             rule.all_of.push_back(rule_of(*target));
             rule.has_default |= target->find("default") != nullptr;
-        } else if (error_.empty() && !keyword.text.contains("://json-schema.org/")) {
+        } else if (keyword.text.contains("://json-schema.org/")) {
+            rule.unchecked_types = all_types;
+        } else if (error_.empty()) {
             error_ = fmt::format(
                 "the $ref \"{:.500}\" names nothing in the schema or its references; correct it, or "
                 "add a reference with this name",

@@ -92,13 +92,15 @@ std::string Bound::text() const {
     return fmt::format("{} {}", is_maximum ? keywords.maximum : keywords.minimum, limit->text);
 }
 
-Rules Rule::rules_for(std::string_view property, Findings& findings) const {
+Rules Rule::rules_for(std::string_view property, Findings& findings, Rules* undecided) const {
     Rules rules;
     if (const auto declared = properties.find(property); declared != properties.end())
         rules.push_back(declared->second);
     for (const auto& [name_pattern, rule] : pattern_properties) {
         if (!findings.step()) break;
-        if (name_pattern->matches(property, findings).value_or(false)) rules.push_back(rule);
+        const std::optional<bool> is_match = name_pattern->matches(property, findings);
+        if (is_match.value_or(false)) rules.push_back(rule);
+        if (!is_match && undecided != nullptr) undecided->push_back(rule);
     }
     if (rules.empty() && other_properties != nullptr) rules.push_back(other_properties);
     return rules;

@@ -84,6 +84,7 @@ struct Rule {
     const JsonNode* multiple_of = nullptr;
     const Pattern* pattern = nullptr;
     bool has_default = false;
+    TypeSet unchecked_types = 0;  ///< those for which it has keywords that no member stands for, such as "format"
 
     std::map<std::string_view, const Rule*> properties{};
     std::vector<std::pair<const Pattern*, const Rule*>> pattern_properties{};
@@ -96,6 +97,8 @@ struct Rule {
     Rules first_items{};
     const Rule* other_items = nullptr;
     const Rule* contains = nullptr;
+    const JsonNode* min_contains = nullptr;
+    const JsonNode* max_contains = nullptr;
     bool has_unique_items = false;
 
     Rules all_of{};  ///< and the target of $ref
@@ -106,8 +109,9 @@ struct Rule {
     const Rule* then = nullptr;
     const Rule* otherwise = nullptr;
 
-    /// Returns the rules for the value of a property.
-    Rules rules_for(std::string_view property, Findings& findings) const;
+    /// Returns the rules for the value of a property. A pattern that RE2 does not support counts as no match, and its
+    /// rule is added to `undecided` unless that is null.
+    Rules rules_for(std::string_view property, Findings& findings, Rules* undecided = nullptr) const;
     /// Returns null if any item is allowed.
     const Rule* rule_for(std::size_t item) const { return item < first_items.size() ? first_items[item] : other_items; }
 };

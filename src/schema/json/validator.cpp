@@ -9,12 +9,25 @@ long double quantity_of(const JsonNode& value) {
     return value.children.size();
 }
 
+/// `maybe`: it depends on a skipped check.
+enum class Fit { no, maybe, yes };
+
+struct FitCount {
+    std::size_t certain = 0;
+    std::size_t possible = 0;  ///< includes the certain ones
+
+    void add(Fit fit) {
+        certain += fit == Fit::yes ? 1 : 0;
+        possible += fit != Fit::no ? 1 : 0;
+    }
+};
+
 class Validator {
  public:
     Result<> run(const Rule& rule, const JsonNode& document) { return findings_.result(check(&rule, document, {})); }
 
  private:
-    /// A null rule allows everything.
+    /// Returns false if the value is certainly invalid. A null rule allows everything.
     bool check(const Rule* rule, const JsonNode& value, const Path& path) {
         if (rule == nullptr) return true;
         if (!findings_.step(1 + value.text.size() / 64 + value.children.size())) return false;
@@ -27,8 +40,12 @@ class Validator {
         return verdict;
     }
 
-    bool fits(const Rule* rule, const JsonNode& value) {
-        return findings_.trial([&] { return check(rule, value, {}); });
+    Fit fit(const Rule* rule, const JsonNode& value) {
+        const bool had_doubt = std::exchange(has_doubt_, false);
+        const bool may_fit = findings_.trial([&] { return check(rule, value, {}); });
+        const bool is_doubtful = std::exchange(has_doubt_, had_doubt);
+        if (!may_fit) return Fit::no;
+        return is_doubtful ? Fit::maybe : Fit::yes;
     }
 
     std::string counted_identity(const JsonNode& value) {
@@ -49,10 +66,12 @@ class Validator {
                 return findings_.reject(path, "{} violates {}", excerpt(value), bound.text());
         if (value.is_number() && rule.multiple_of != nullptr && !is_multiple(value, *rule.multiple_of))
             return findings_.reject(path, "{} is no multiple of {}", excerpt(value), rule.multiple_of->text);
-        if (value.is_string() && rule.pattern != nullptr &&
-            !rule.pattern->matches(value.text, findings_).value_or(true))
-            return findings_.reject(path, "{} does not match the pattern {}", excerpt(value), rule.pattern->text());
-        return true;
+        has_doubt_ |= (rule.unchecked_types & type) != 0;
+        if (!value.is_string() || rule.pattern == nullptr) return true;
+        const std::optional<bool> is_match = rule.pattern->matches(value.text, findings_);
+        has_doubt_ |= !is_match;
+        return is_match.value_or(true) ||
+               findings_.reject(path, "{} does not match the pattern {}", excerpt(value), rule.pattern->text());
     }
 
     bool check_object(const Rule& rule, const JsonNode& value, const Path& path) {
@@ -70,10 +89,20 @@ class Validator {
             if (rule.property_names != nullptr &&
                 !check(rule.property_names, {.kind = JsonNode::Kind::string, .text = member.key}, member_path))
                 return false;
-            for (const Rule* each : rule.rules_for(member.key, findings_))
-                if (!check(each, member, member_path)) return false;
+            if (!check_member(rule, member, member_path)) return false;
         }
         return true;
+    }
+
+    bool check_member(const Rule& rule, const JsonNode& member, const Path& path) {
+        Rules undecided;
+        const Rules rules = rule.rules_for(member.key, findings_, &undecided);
+        has_doubt_ |= !undecided.empty();
+        // The property is no additional one if its name matches one of the undecided patterns.
+        if (!undecided.empty() && rules == Rules{rule.other_properties} &&
+            std::ranges::any_of(undecided, [&](const Rule* each) { return fit(each, member) != Fit::no; }))
+            return true;
+        return std::ranges::all_of(rules, [&](const Rule* each) { return check(each, member, path); });
     }
 
     bool check_array(const Rule& rule, const JsonNode& value, const Path& path) {
@@ -83,25 +112,51 @@ class Validator {
             if (rule.has_unique_items && !seen.insert(counted_identity(value.children[i])).second)
                 return findings_.reject(path.item(i), "it repeats an earlier item");
         }
-        return rule.contains == nullptr ||
-               std::ranges::any_of(value.children, [&](const JsonNode& item) { return fits(rule.contains, item); }) ||
-               findings_.reject(path, "no item fits \"contains\"");
+        return rule.contains == nullptr || check_contains(rule, value, path);
+    }
+
+    bool check_contains(const Rule& rule, const JsonNode& value, const Path& path) {
+        const long double minimum = rule.min_contains != nullptr ? number_of(*rule.min_contains) : 1;
+        const long double maximum =
+            rule.max_contains != nullptr ? number_of(*rule.max_contains) : value.children.size();
+        FitCount count;
+        for (const JsonNode& item : value.children) {
+            if (rule.max_contains == nullptr && count.certain >= minimum) break;
+            count.add(fit(rule.contains, item));
+        }
+        if (count.possible < minimum)
+            return findings_.reject(path, "{} \"contains\"",
+                                    count.possible == 0 ? "no item fits" : "too few items fit");
+        if (count.certain > maximum) return findings_.reject(path, "too many items fit \"contains\"");
+        has_doubt_ |= count.certain < minimum || count.possible > maximum;
+        return true;
     }
 
     bool check_combined(const Rule& rule, const JsonNode& value, const Path& path) {
         for (const Rule* each : rule.all_of)
             if (!check(each, value, path)) return false;
-        const auto fits_value = [&](const Rule* each) { return fits(each, value); };
-        if (!rule.any_of.empty() && std::ranges::none_of(rule.any_of, fits_value))
-            return fits_none(rule.any_of, value, path);
-        if (!rule.one_of.empty()) {
-            const auto count = std::ranges::count_if(rule.one_of, fits_value);
-            if (count == 0) return fits_none(rule.one_of, value, path);
-            if (count > 1) return findings_.reject(path, "it fits {} alternatives of \"oneOf\"", count);
+        if (!rule.any_of.empty() && !check_choice(rule.any_of, false, value, path)) return false;
+        if (!rule.one_of.empty() && !check_choice(rule.one_of, true, value, path)) return false;
+        const Fit excluded = rule.negation != nullptr ? fit(rule.negation, value) : Fit::no;
+        if (excluded == Fit::yes) return findings_.reject(path, "it fits \"not\"");
+        has_doubt_ |= excluded == Fit::maybe;
+        if (rule.condition == nullptr) return true;
+        const Fit condition = fit(rule.condition, value);
+        has_doubt_ |= condition == Fit::maybe;
+        if (condition == Fit::maybe && fit(rule.otherwise, value) != Fit::no) return true;
+        return check(condition == Fit::no ? rule.otherwise : rule.then, value, path);
+    }
+
+    bool check_choice(const Rules& alternatives, bool is_exclusive, const JsonNode& value, const Path& path) {
+        FitCount count;
+        for (const Rule* each : alternatives) {
+            count.add(fit(each, value));
+            if (!is_exclusive && count.certain > 0) return true;
         }
-        if (rule.negation != nullptr && fits(rule.negation, value)) return findings_.reject(path, "it fits \"not\"");
-        return rule.condition == nullptr ||
-               check(fits(rule.condition, value) ? rule.then : rule.otherwise, value, path);
+        if (count.possible == 0) return fits_none(alternatives, value, path);
+        if (count.certain > 1) return findings_.reject(path, "it fits {} alternatives of \"oneOf\"", count.certain);
+        has_doubt_ |= count.possible > count.certain;
+        return true;
     }
 
     /// If only one alternative has the type of the value, its message is the better one.
@@ -114,6 +169,7 @@ class Validator {
 
     Findings findings_;
     std::size_t depth_ = 0;
+    bool has_doubt_ = false;  // a skipped check could fail for the value of the innermost fit()
 };
 
 }  // namespace
