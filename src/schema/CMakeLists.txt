@@ -1,6 +1,7 @@
 moldau_module(schema
   SOURCES
     avro/avro_schema.cpp
+    avro/defaults.cpp
     avro/parser.cpp
     avro/printer.cpp
     avro/resolution.cpp

@@ -16,7 +16,9 @@ class Comparison : public Findings {
     /// Identifies a pair of types by addresses.
     using Key = std::vector<const void*>;
 
-    explicit Comparison(Direction direction) : is_backward_(direction == Direction::backward) {}
+    Comparison(Direction direction, Policy policy) : is_backward_(direction == Direction::backward), policy_(policy) {}
+
+    bool is_lenient() const { return policy_ == Policy::lenient; }
 
     /// Return "the new schema" or "the old schema".
     std::string_view reader() const { return is_backward_ ? "the new schema" : "the old schema"; }
@@ -35,6 +37,7 @@ class Comparison : public Findings {
     using Verdicts = std::map<Key, State>;
 
     bool is_backward_;
+    Policy policy_;
     Verdicts verdicts_;
     std::vector<Verdicts::iterator> compatible_;  // in the order of the verdicts
     std::size_t depth_ = 0;

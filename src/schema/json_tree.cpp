@@ -3,6 +3,7 @@
 #include <numeric>
 
 #include <boost/json/basic_parser_impl.hpp>
+#include <fmt/format.h>
 
 #include <moldau/schema/limits.h>
 
@@ -164,10 +165,12 @@ void write_json(const JsonNode& node, Order order, Json& out) {
     } else if (node.is_object()) {
         out.begin_object();
         for (std::size_t i = 0; i < node.children.size(); ++i) {
-            const JsonNode& member = node.children[order == Order::sorted ? node.by_key[i] : i];
+            const JsonNode& member = node.children[order == Order::as_written ? i : node.by_key[i]];
             write_json(member, order, out.key(member.key));
         }
         out.end_object();
+    } else if (order == Order::by_value && node.is_number() && node.text.find_first_of(".eE") != std::string::npos) {
+        out.json(fmt::to_string(std::strtod(node.text.c_str(), nullptr)));
     } else {
         out.json(node.text);
     }

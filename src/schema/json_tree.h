@@ -42,7 +42,11 @@ Result<JsonNode> parse_json_tree(std::string_view text, Comments comments = Comm
 /// Checks `text`, and returns it without white space. Builds no tree.
 Result<std::string> compact_json(std::string_view text);
 
-enum class Order { as_written, sorted };
+enum class Order {
+    as_written,
+    sorted,
+    by_value,  ///< sorted, and a number with a fraction or an exponent is written as its double
+};
 
 void write_json(const JsonNode& node, Order order, Json& out);
 std::string json_text(const JsonNode& node, Order order = Order::as_written);

@@ -81,8 +81,8 @@ Result<SchemaPtr> parse(Format format, std::string_view text, std::vector<Refere
     return schema;
 }
 
-std::vector<std::string> can_read(const Schema& reader, const Schema& writer, Direction direction) {
-    Comparison comparison(direction);
+std::vector<std::string> can_read(const Schema& reader, const Schema& writer, Direction direction, Policy policy) {
+    Comparison comparison(direction, policy);
     if (reader.format() != writer.format())
         return {fmt::format("{} is {} and {} is {}; use another subject, or the compatibility NONE",
                             comparison.reader(), format_name(reader.format()), comparison.writer(),

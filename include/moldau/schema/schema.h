@@ -47,10 +47,16 @@ enum class Direction {
     forward,   ///< the reverse
 };
 
+/// Confluent's `compatibilityPolicy`. It matters only for JSON Schema.
+enum class Policy {
+    strict,
+    lenient,  ///< objects may gain and lose optional properties, and may be closed
+};
+
 /// Returns the reasons why `reader` cannot read all data of `writer`; empty if it can. Each is a sentence that names
 /// the field and the remedy. Different formats, and a comparison past its limit, are reasons too.
-std::vector<std::string> can_read(const Schema& reader, const Schema& writer,
-                                  Direction direction = Direction::backward);
+std::vector<std::string> can_read(const Schema& reader, const Schema& writer, Direction direction = Direction::backward,
+                                  Policy policy = Policy::strict);
 
 class Schema {
  public:
@@ -67,6 +73,15 @@ class Schema {
     virtual std::string normalized_text() const = 0;
     /// Returns the text for `format=serialized`: Protobuf's FileDescriptorProto in base64, else text().
     virtual std::string serialized_text() const { return text_; }
+    /// Returns the text for `format=resolved`: Avro with each referenced type defined at its first use, else text().
+    /// Errc::invalid if one name has two definitions, or if the types nest too deeply.
+    virtual Result<std::string> resolved_text() const { return text_; }
+    /// Returns a text that Avro schemas share if they are equal once parsed: references, the order of attributes and
+    /// the spelling of numbers make no difference. `nullopt` for other formats, and if resolved_text() fails.
+    virtual std::optional<std::string> identity() const { return std::nullopt; }
+    /// Returns a sentence for each default of an Avro field that does not fit its type, sorted. parse() accepts these,
+    /// because registries have stored them.
+    virtual std::vector<std::string> invalid_defaults() const { return {}; }
     /// Returns the full name of the Avro type or of the first Protobuf message, or the title of a JSON Schema. May be
     /// empty.
     virtual std::string name() const = 0;

@@ -22,6 +22,12 @@ class AvroSchema final : public Schema {
     }
 
     std::string normalized_text() const override { return canonical_text(types_, Order::sorted); }
+    Result<std::string> resolved_text() const override { return inlined_text(types_, Order::as_written); }
+    std::optional<std::string> identity() const override {
+        Result<std::string> inlined = inlined_text(types_, Order::by_value);
+        return inlined ? std::optional(std::move(*inlined)) : std::nullopt;
+    }
+    std::vector<std::string> invalid_defaults() const override { return find_invalid_defaults(types_); }
     std::string name() const override { return types_.root->full_name; }
     Result<std::string> decode(const Framed& record) const override { return decode_record(*types_.root, record.data); }
 

@@ -1,5 +1,5 @@
-// From JSON to the types of an Avro schema. Defaults and namespaces are not validated, because Confluent's registry and
-// older Avro libraries accept invalid ones, and such schemas are in use.
+// From JSON to the types of an Avro schema. Defaults and namespaces are not validated here, because older registries
+// and Avro libraries accept invalid ones, and such schemas are in use.
 
 #include <cctype>
 #include <cmath>

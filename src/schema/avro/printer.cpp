@@ -6,18 +6,36 @@
 namespace moldau::schema::avro {
 namespace {
 
+/// The named types that are defined at their first use. The others stay names.
+enum class Definitions { own, all, only_root };
+
 class Printer {
  public:
-    Printer(const Types& types, Order order) : types_(types), order_(order) {}
+    Printer(const Types& types, Order order, Definitions definitions)
+        : types_(types), order_(order), definitions_(definitions) {}
 
-    std::string run() {
-        print(*types_.root, {});
+    std::string run(const Type& root) {
+        print(root, {});
         return out_.take();
     }
+
+    /// Whether the text is incomplete. A chain of referenced types can be longer than the stack allows.
+    bool is_too_deep() const { return is_too_deep_; }
 
  private:
     /// `space`: the enclosing namespace.
     void print(const Type& type, std::string_view space) {
+        is_too_deep_ |= depth_ > max_json_depth;
+        if (is_too_deep_) {
+            out_.null();
+            return;
+        }
+        ++depth_;
+        print_type(type, space);
+        --depth_;
+    }
+
+    void print_type(const Type& type, std::string_view space) {
         if (type.is_named()) return print_named(type, space);
         if (type.kind == Kind::choice) {
             out_.begin_array();
@@ -45,13 +63,19 @@ class Printer {
                                                                Kind::float32, Kind::float64, Kind::bytes, Kind::string},
                                                     [name](Kind kind) { return kind_name(kind) == name; });
         if (namespace_of(full_name) == space && !is_keyword) return std::string(name);
-        const bool is_hidden = name == full_name && types_.names.contains(fmt::format("{}.{}", space, name));
+        const Names& names = definitions_ == Definitions::own ? types_.names : printed_;
+        const bool is_hidden = name == full_name && names.contains(fmt::format("{}.{}", space, name));
         return is_hidden ? "." + full_name : full_name;
     }
 
-    void print_named(const Type& type, std::string_view space) {
+    bool may_define(const Type& type) const {
+        if (definitions_ != Definitions::own) return definitions_ == Definitions::all || printed_.empty();
         const auto own = types_.names.find(type.full_name);
-        if (own == types_.names.end() || own->second != &type || !printed_.insert(&type).second) {
+        return own != types_.names.end() && own->second == &type;
+    }
+
+    void print_named(const Type& type, std::string_view space) {
+        if (!may_define(type) || !printed_.emplace(type.full_name, &type).second) {
             out_.value(use_of(type.full_name, space));
             return;
         }
@@ -103,7 +127,7 @@ class Printer {
 
     void print_aliases(std::vector<std::string> aliases) {
         if (aliases.empty()) return;
-        if (order_ == Order::sorted) std::ranges::sort(aliases);
+        if (order_ != Order::as_written) std::ranges::sort(aliases);
         out_.key("aliases").begin_array();
         for (const std::string& alias : aliases) out_.value(alias);
         out_.end_array();
@@ -111,7 +135,7 @@ class Printer {
 
     void print_others(const JsonNode& node, std::initializer_list<std::string_view> printed) {
         for (std::size_t i = 0; i < node.children.size(); ++i) {
-            const JsonNode& member = node.children[order_ == Order::sorted ? node.by_key[i] : i];
+            const JsonNode& member = node.children[order_ == Order::as_written ? i : node.by_key[i]];
             if (std::ranges::find(printed, member.key) == printed.end())
                 write_json(member, order_, out_.key(member.key));
         }
@@ -119,14 +143,49 @@ class Printer {
 
     const Types& types_;
     Order order_;
-    std::set<const Type*> printed_;
+    Definitions definitions_;
+    Names printed_;
+    std::size_t depth_ = 0;
+    bool is_too_deep_ = false;
     Json out_;
 };
+
+/// Several references may define a name. One text can hold only one of the definitions, so they must be equal.
+Result<> check_repeated_names(const Types& types) {
+    std::map<std::string_view, std::vector<const Type*>> by_name;
+    std::set<const Type*> seen;
+    for (std::vector<const Type*> open{types.root}; !open.empty();) {
+        const Type* type = open.back();
+        open.pop_back();
+        if (type == nullptr || !seen.insert(type).second) continue;
+        if (type->is_named()) by_name[type->full_name].push_back(type);
+        open.push_back(type->element);
+        open.insert(open.end(), type->branches.begin(), type->branches.end());
+        for (const Field& field : type->fields) open.push_back(field.type);
+    }
+    for (const auto& [name, definitions] : by_name) {
+        if (definitions.size() == 1) continue;
+        std::set<std::string> texts;
+        for (const Type* type : definitions)
+            texts.insert(Printer(types, Order::by_value, Definitions::only_root).run(*type));
+        if (texts.size() > 1)
+            return fail(Errc::invalid, fmt::format("the schema and its references define '{}' in two ways", name));
+    }
+    return {};
+}
 
 }  // namespace
 
 std::string canonical_text(const Types& types, Order order) {
-    return Printer(types, order).run();
+    return Printer(types, order, Definitions::own).run(*types.root);
+}
+
+Result<std::string> inlined_text(const Types& types, Order order) {
+    MOLDAU_CHECK(check_repeated_names(types));
+    Printer printer(types, order, Definitions::all);
+    std::string text = printer.run(*types.root);
+    if (!printer.is_too_deep()) return text;
+    return fail(Errc::invalid, fmt::format("its types nest deeper than the limit of {} levels", max_json_depth));
 }
 
 }  // namespace moldau::schema::avro

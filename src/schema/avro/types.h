@@ -98,5 +98,10 @@ Result<> parse_types(const JsonNode& document, const std::vector<const Types*>& 
 
 /// Returns the schema with its attributes in the order of Avro's Java library. `order` applies to other attributes.
 std::string canonical_text(const Types& types, Order order);
+/// As canonical_text(), with each referenced type defined at its first use.
+Result<std::string> inlined_text(const Types& types, Order order);
+
+/// Implements Schema::invalid_defaults(), without the types of references.
+std::vector<std::string> find_invalid_defaults(const Types& types);
 
 }  // namespace moldau::schema::avro

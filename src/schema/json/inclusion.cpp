@@ -163,6 +163,17 @@ class Inclusion {
         return rules;
     }
 
+    /// The lenient policy assumes that writers send no property of which their schema says nothing.
+    bool is_excused_as_open(const Rules& writer) {
+        const auto allows_all = [&](const Rule* rule) { return quietly([&] { return accepts(rule, {}, {}); }); };
+        return comparison_.is_lenient() && std::ranges::all_of(writer, allows_all);
+    }
+
+    /// The lenient policy assumes that readers skip the properties that their closed objects lack.
+    bool is_excused_as_closed(const Rule& reader) const {
+        return comparison_.is_lenient() && reader.other_properties->types == 0;
+    }
+
     bool compare_properties(const Rule& reader, const Written& written, const Path& path) {
         std::set<std::string_view> names;
         for (const auto& [name, rule] : reader.properties) names.insert(name);
@@ -174,7 +185,10 @@ class Inclusion {
         bool verdict = true;
         for (const std::string_view name : names) {
             const Rules writer = written_property(written, name);
+            const bool is_new = !written.any([name](const Rule& part) { return part.properties.contains(name); });
             for (const Rule* rule : reader.rules_for(name, comparison_)) {
+                if (is_new && is_excused_as_open(writer)) continue;
+                if (rule == reader.other_properties && is_excused_as_closed(reader)) continue;
                 const auto check = [&] { return accepts(rule, writer, path.field(name)); };
                 if (!writer.empty()) {
                     verdict &= check();
@@ -183,7 +197,8 @@ class Inclusion {
                         path.field(name), "only {} declares it, and the open object of {} allows any value there; {}",
                         comparison_.reader(), comparison_.writer(),
                         comparison_.remedy(
-                            "properties can be added only to objects with \"additionalProperties\": false",
+                            "properties can be added only to objects with \"additionalProperties\": false, or with "
+                            "the compatibilityPolicy LENIENT",
                             "keep the property"));
                 }
             }
@@ -191,25 +206,30 @@ class Inclusion {
         return verdict;
     }
 
+    /// Returns the writer's rules for the undeclared properties whose names match `pattern`.
+    Rules written_pattern(const Written& written, const Pattern& pattern) {
+        return written.collect([&](const Rule& part) {
+            const Rule* same =
+                comparison_.step(1 + part.pattern_properties.size()) ? rule_for_pattern(part, pattern) : nullptr;
+            return same != nullptr ? same : part.other_properties;
+        });
+    }
+
     bool compare_other_properties(const Rule& reader, const Written& written, const Path& path) {
         bool verdict = true;
-        for (const auto& [pattern, rule] : reader.pattern_properties) {
-            const Rules writer = written.collect([&](const Rule& part) {
-                const Rule* same =
-                    comparison_.step(1 + part.pattern_properties.size()) ? rule_for_pattern(part, *pattern) : nullptr;
-                return same != nullptr ? same : part.other_properties;
-            });
-            verdict &= accepts(rule, writer, path.field(pattern->text()));
-        }
-        if (reader.other_properties != nullptr) {
+        for (const auto& [pattern, rule] : reader.pattern_properties)
+            verdict &= accepts(rule, written_pattern(written, *pattern), path.field(pattern->text()));
+        if (reader.other_properties != nullptr && !is_excused_as_closed(reader)) {
             for (const Rule* part : written.parts)
                 for (const auto& [pattern, rule] : part->pattern_properties)
                     if (comparison_.step(1 + reader.pattern_properties.size()) &&
                         rule_for_pattern(reader, *pattern) == nullptr)
-                        verdict &= accepts(reader.other_properties, {rule}, path.field(pattern->text()));
-            const Rules writer = written.collect(&Rule::other_properties);
-            verdict &= writer.empty() ? accepts_or_report(reader.other_properties, writer, path, "additionalProperties")
-                                      : accepts(reader.other_properties, writer, path.field("*"));
+                        verdict &= accepts(reader.other_properties, written_pattern(written, *pattern),
+                                           path.field(pattern->text()));
+            if (const Rules writer = written.collect(&Rule::other_properties); !is_excused_as_open(writer))
+                verdict &= writer.empty()
+                               ? accepts_or_report(reader.other_properties, writer, path, "additionalProperties")
+                               : accepts(reader.other_properties, writer, path.field("*"));
         }
         if (reader.property_names == nullptr) return verdict;
         Written names = narrowed({}, written.collect(&Rule::property_names));
@@ -266,9 +286,11 @@ class Inclusion {
         if (reader.has_unique_items && !written.any(&Rule::has_unique_items))
             verdict = stricter(path, "\"uniqueItems\"");
         if (reader.contains == nullptr) return verdict;
-        const Rules contained = written.collect(&Rule::contains);
-        if (contained.empty()) return stricter(path, "\"contains\"");
-        return accepts_or_report(reader.contains, {contained[0]}, path, "contains") && verdict;
+        // Each "contains" of the writer may be satisfied by another item, so one of them must suffice alone.
+        const auto suffices = [&](const Rule& part) {
+            return part.contains != nullptr && accepts(reader.contains, {part.contains}, path);
+        };
+        return (quietly([&] { return written.any(suffices); }) || stricter(path, "\"contains\"")) && verdict;
     }
 
     /// Tries the alternatives from `first` on, because they mostly keep their order between versions.

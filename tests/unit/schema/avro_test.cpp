@@ -60,6 +60,79 @@ TEST(Avro, ReferencedTypeStaysAName) {
     EXPECT_EQ(decoded(*order, "\6"), R"({"price":{"cents":3}})");
 }
 
+TEST(Avro, IdentityIgnoresReferencesOrderAndSpellingOfNumbers) {
+    const std::string money = R"({"type":"record","name":"Money","namespace":"m","fields":[]})";
+    const auto order = [](std::string_view first_type) {
+        return record_with(fmt::format(R"({{"name":"a","type":{}}},{{"name":"b","type":"m.Money"}})", first_type));
+    };
+    const SchemaPtr referring = parsed(Format::avro, order(R"("m.Money")"), {{"m.Money", avro(money)}});
+    EXPECT_EQ(referring->resolved_text().value(), order(money));
+    EXPECT_EQ(referring->identity().value(), avro(order(money))->identity());
+
+    const auto identity = [](std::string_view more) {
+        return avro(record_with(fmt::format(R"({{"name":"a","type":"double",{}}})", more)))->identity().value();
+    };
+    EXPECT_EQ(identity(R"("x":1,"y":{"p":1,"q":2})"), identity(R"("y":{"q":2,"p":1},"x":1)"));
+    EXPECT_EQ(identity(R"("default":1e10)"), identity(R"("default":1.0E10)"));
+    EXPECT_EQ(identity(R"("default":0)"), identity(R"("default":0.00)"));
+    EXPECT_NE(identity(R"("default":0)"), identity(R"("default":0.01)"));
+    EXPECT_NE(identity(R"("x":9007199254740993)"), identity(R"("x":9007199254740992)"));
+    EXPECT_NE(identity(R"("doc":"a")"), identity(R"("doc":"b")"));
+}
+
+TEST(Avro, ResolvedTextNeedsOneDefinitionOfEachName) {
+    const auto holder = [](std::string_view name, int size) {
+        return avro(fmt::format(R"({{"type":"record","name":"{}","fields":[)"
+                                R"({{"name":"f","type":{{"type":"fixed","name":"F","size":{}}}}}]}})",
+                                name, size));
+    };
+    const auto both = [&](int size) {
+        return parsed(Format::avro, R"(["A","B"])", {{"A", holder("A", 1)}, {"B", holder("B", size)}});
+    };
+    EXPECT_EQ(avro(both(1)->resolved_text().value())->identity(), both(1)->identity());
+    EXPECT_TRUE(has(error_of(both(2)->resolved_text()), "define 'F' in two ways"));
+    EXPECT_FALSE(both(2)->identity());
+}
+
+TEST(Avro, LongChainOfReferencedTypesIsNotResolved) {
+    std::string chain = R"([{"type":"fixed","name":"T0","size":1})";
+    for (int i = 1; i <= 10'000; ++i)
+        chain += fmt::format(R"(,{{"type":"record","name":"T{}","fields":[{{"name":"a","type":"T{}"}}]}})", i, i - 1);
+    const SchemaPtr last = parsed(Format::avro, R"("T10000")", {{"T10000", avro(chain + "]")}});
+    EXPECT_TRUE(has(error_of(last->resolved_text()), "limit of 256 levels"));
+}
+
+TEST(Avro, DefaultMustFitItsType) {
+    struct Case {
+        std::string_view type;
+        std::string_view valid;
+        std::string_view invalid;
+    };
+    constexpr Case cases[] = {
+        {R"("string")", R"("")", "null"},
+        {R"("null")", "null", R"("null")"},
+        {R"("boolean")", "false", R"("false")"},
+        {R"("int")", "-2147483648", "2147483648"},
+        {R"("long")", "2147483648", "1.5"},
+        {R"("double")", R"("NaN")", R"("")"},
+        {R"({"type":"bytes","logicalType":"decimal","precision":4})", R"("\u0000")", "0"},
+        {R"({"type":"enum","name":"E","symbols":["A"]})", R"("A")", R"("B")"},
+        {R"({"type":"array","items":"int"})", "[1]", "[1,null]"},
+        {R"({"type":"map","values":"int"})", R"({"a":1})", "[]"},
+        {R"(["string","null"])", "null", "1"},
+        {R"({"type":"record","name":"P","fields":[{"name":"x","type":"int"},{"name":"y","type":"int","default":0}]})",
+         R"({"x":1})", R"({"y":1})"}};
+    for (const Case& each : cases) {
+        const auto mistakes = [&](std::string_view value) {
+            return avro(record_with(fmt::format(R"({{"name":"a","type":{},"default":{}}})", each.type, value)))
+                ->invalid_defaults();
+        };
+        EXPECT_TRUE(mistakes(each.valid).empty()) << each.type;
+        ASSERT_EQ(mistakes(each.invalid).size(), 1U) << each.type;
+        EXPECT_TRUE(has(mistakes(each.invalid)[0], "field 'a' of 'R'"));
+    }
+}
+
 TEST(Avro, ResolutionNamesFieldAndRemedy) {
     expect_verdicts(
         Format::avro, record_with,

@@ -1,3 +1,5 @@
+#include <random>
+
 #include "schemas.h"
 
 namespace moldau::schema {
@@ -5,6 +7,123 @@ namespace {
 
 std::string in_braces(std::string_view keywords) {
     return fmt::format("{{{}}}", keywords);
+}
+
+/// Returns a schema of random keywords. Each @ is a schema again.
+std::string random_schema(std::mt19937& random, int depth) {
+    constexpr std::string_view keywords[] = {R"("type":"object")",
+                                             R"("type":["array","string"])",
+                                             R"("type":"integer")",
+                                             R"("enum":[1,"a",null])",
+                                             R"("const":"a")",
+                                             R"("minimum":1)",
+                                             R"("maxLength":3)",
+                                             R"("pattern":"^a")",
+                                             R"("required":["a"])",
+                                             R"("uniqueItems":true)",
+                                             R"("additionalProperties":false)",
+                                             R"("additionalProperties":@)",
+                                             R"("properties":{"a":@,"b":@})",
+                                             R"("patternProperties":{"^a":@})",
+                                             R"("patternProperties":{"^(?!a).":@})",
+                                             R"("propertyNames":@)",
+                                             R"("dependentSchemas":{"a":@})",
+                                             R"("items":@)",
+                                             R"("prefixItems":[@])",
+                                             R"("contains":@)",
+                                             R"("allOf":[@,@])",
+                                             R"("allOf":[@,@,@])",
+                                             R"("anyOf":[@,@])",
+                                             R"("oneOf":[@,@])",
+                                             R"("not":@)",
+                                             R"("if":@,"then":@,"else":@)"};
+    std::vector<std::string> members;
+    for (std::size_t count = random() % 4; count > 0; --count) {
+        const std::string_view keyword = keywords[random() % std::size(keywords)];
+        if (depth == 0 && keyword.contains('@')) continue;
+        std::string& member = members.emplace_back();
+        for (const char c : keyword) member += c == '@' ? random_schema(random, depth - 1) : std::string(1, c);
+    }
+    return fmt::format("{{{}}}", fmt::join(members, ","));
+}
+
+TEST(JsonSchema, RandomSchemaReadsItsOwnData) {
+    std::mt19937 random(1);
+    for (int i = 0; i < 3000; ++i) {
+        const std::string text = random_schema(random, 1 + i % 3);
+        ASSERT_EQ(problems(Format::json, text, text), "") << text;
+    }
+}
+
+TEST(JsonSchema, EachPartOfAllOfCanGiveTheGuarantee) {
+    constexpr std::string_view both = R"("allOf":[{"contains":{"const":1}},{"contains":{"const":2}}])";
+    constexpr std::string_view patterns = R"("allOf":[{"additionalProperties":false},{"patternProperties":{"^a":{}}}])";
+    expect_verdicts(
+        Format::json, in_braces,
+        {{both, both},
+         {both, R"("contains":{"const":1})"},
+         {both, R"("contains":{"const":2})"},
+         {patterns, patterns},
+         {R"("contains":{"const":1})", both, R"(has "contains")"},
+         {R"("allOf":[{"contains":{"type":"integer","minimum":1}},{"contains":{"type":"integer","maximum":1}}])",
+          R"("contains":{"minimum":1,"maximum":1})", R"(has "contains")"}});
+}
+
+TEST(JsonSchema, LenientPolicyLetsObjectsGainAndLoseProperties) {
+    const auto is_compatible = [](std::string_view writer, std::string_view reader, Policy policy) {
+        return can_read(*parsed(Format::json, in_braces(reader)), *parsed(Format::json, in_braces(writer)),
+                        Direction::backward, policy)
+            .empty();
+    };
+    constexpr std::string_view open = R"("properties":{"a":{"type":"string"}})";
+    constexpr std::string_view closed = R"("properties":{"a":{"type":"string"}},"additionalProperties":false)";
+    const Change lenient_only[] = {{R"("type":"object")", open},
+                                   {R"("additionalProperties":true)", open},
+                                   {open, closed},
+                                   {closed, R"("additionalProperties":false)"},
+                                   {R"("type":"object")", R"("additionalProperties":{"type":"string"})"}};
+    for (const Change& change : lenient_only) {
+        EXPECT_FALSE(is_compatible(change.writer, change.reader, Policy::strict)) << change.reader;
+        EXPECT_TRUE(is_compatible(change.writer, change.reader, Policy::lenient)) << change.reader;
+    }
+    const Change never[] = {
+        {open, R"("properties":{"a":{"type":"integer"}})"},
+        {R"("properties":{"a":{}})", open},
+        {R"("type":"object")", R"("properties":{"a":{"type":"string"}},"required":["a"])"},
+        {R"("additionalProperties":{"type":"integer"})", open},
+        {R"("additionalProperties":{"type":"integer"})", R"("additionalProperties":{"type":"string"})"}};
+    for (const Change& change : never)
+        EXPECT_FALSE(is_compatible(change.writer, change.reader, Policy::lenient)) << change.reader;
+}
+
+TEST(JsonSchema, SkippedCheckRejectsNoValidDocument) {
+    struct Case {
+        std::string_view keywords;
+        std::string_view valid;
+        std::string_view invalid;  ///< whatever the skipped check says
+    };
+    constexpr Case cases[] = {
+        {R"("patternProperties":{"^(?!x).":{"type":"string"}},"additionalProperties":false)", R"({"a":""})",
+         R"({"a":1})"},
+        {R"("oneOf":[{"type":"string","format":"ipv4"},{"type":"string","format":"ipv6"}])", R"("::1")", "1"},
+        {R"("oneOf":[{"pattern":"^(?=a)."},{"pattern":"^(?=b)."}])", R"("a")", "1"},
+        {R"("oneOf":[{"format":"ipv4"},{"maxLength":3},{"minLength":3}])", R"("a")", R"("abc")"},
+        {R"("not":{"pattern":"^(?=a)."})", R"("b")", "1"},
+        {R"("not":{"anyOf":[{"type":"null"},{"items":{"format":"ipv4"}}]})", R"(["a"])", "null"},
+        {R"("not":{"not":{"not":{"format":"ipv4"}}})", R"("a")", "null"},
+        {R"("if":{"format":"ipv4"},"then":{"minLength":7},"else":{"maxLength":3})", R"("a")", R"("abcde")"},
+        {R"("not":{"allOf":[{"properties":{"a":{}}}],"unevaluatedProperties":false})", R"({"b":1})", "1"},
+        {R"("dependentSchemas":{"a":{"properties":{"a":{"const":1}}}},"unevaluatedProperties":false)", R"({"a":1})",
+         R"({"a":2})"},
+        {R"("contains":{"const":1},"unevaluatedItems":false)", "[1]", "[2]"},
+        {R"("contains":{"const":1},"minContains":0,"maxContains":1)", "[2]", "[1,1]"},
+        {R"("not":{"contains":{"const":1},"minContains":2})", "[1]", "[1,1]"},
+        {R"("contains":{"format":"ipv4"},"maxContains":1)", R"(["a","10.0.0.1"])", "[]"}};
+    for (const Case& each : cases) {
+        const SchemaPtr schema = parsed(Format::json, in_braces(each.keywords));
+        EXPECT_EQ(round_trip(*schema, each.valid), each.valid) << each.keywords;
+        EXPECT_FALSE(schema->encode(1, each.invalid, "")) << each.keywords;
+    }
 }
 
 TEST(JsonSchema, TextKeepsOrderAndNumbers) {
