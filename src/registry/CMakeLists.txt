@@ -19,6 +19,7 @@ moldau_module(registry
     rest/routes.cpp
     rest/settings.cpp
     rest/subjects.cpp
+    rest/unsupported.cpp
   USES moldau::client moldau::schema moldau::security moldau::service
   COLD .
   ASIO)

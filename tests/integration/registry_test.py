@@ -83,6 +83,55 @@ class RegistryTest(Case):
         self.assertEqual(self.registry.register("new", avro_record("New")), 71)
         self.assertEqual(self.metric("skipped_records_total"), 1)
 
+    def test_generated_avro_class_finds_its_version(self):
+        day = {"type": "int", "logicalType": "date", "source": "db"}
+        part = {"type": "record", "name": "Part", "namespace": "plant", "fields": [{"name": "made", "type": day}]}
+
+        def machine(field_type):
+            return json.dumps({"type": "record", "name": "Machine", "fields": [{"name": "part", "type": field_type}]})
+
+        part_id = self.registry.register("part", json.dumps(part))
+        uses_part = [{"name": "plant.Part", "subject": "part", "version": 1}]
+        machine_id = self.registry.register("machine", machine("plant.Part"), references=uses_part)
+        reordered = {**part, "fields": [{"name": "made", "type": dict(reversed(day.items()))}]}
+        cases = (("machine", machine(part), machine_id), ("part", json.dumps(reordered), part_id))
+        for subject, text, schema_id in cases:
+            with self.subTest(subject):
+                self.assertEqual(self.registry.call("POST", f"/subjects/{subject}", {"schema": text})["id"], schema_id)
+        resolved = self.registry.get(f"/schemas/ids/{machine_id}?format=resolved")["schema"]
+        self.assertEqual(json.loads(resolved), json.loads(machine(part)))
+
+    def test_invalid_default_is_rejected_until_the_config_allows_it(self):
+        schema = json.dumps({"type": "record", "name": "R", "fields": [{"name": "n", "type": "int", "default": None}]})
+        rejected = self.rejection(self.registry.register, "s", schema)
+        self.assertEqual(rejected.code, 42201)
+        self.assertIn("validateNewSchemas", rejected.message)
+        self.registry.call("PUT", "/config/s", {"validateNewSchemas": False})
+        self.assertEqual(self.registry.register("s", schema), 1)
+
+    def test_policy_is_applied_or_rejected(self):
+        def register(*names):
+            schema = {"type": "object", "properties": {name: {"type": "string"} for name in names}}
+            return self.registry.register("s", json.dumps(schema), schemaType="JSON")
+
+        register("a")
+        self.assertEqual(self.rejection(register, "a", "b").code, 409)
+        self.registry.call("PUT", "/config/s", {"compatibilityPolicy": "LENIENT"})
+        self.assertEqual(register("a", "b"), 2)
+        rejected = self.rejection(self.registry.call, "PUT", "/config/s", {"compatibilityPolicy": "LOGICAL"})
+        self.assertIn("ignoreUnsupported", rejected.message)
+
+    def test_registry_is_repaired_after_an_import_of_the_highest_id(self):
+        self.registry.call("PUT", "/mode/high", {"mode": "IMPORT"})
+        self.registry.register("high", avro_record("High"), id=2**31 - 1)
+        self.assertEqual(self.rejection(self.registry.register, "s", avro_record("R")).code, 42205)
+        for command in (("delete", "high", "--permanent"), ("set-highest-id", "100")):
+            integration.run("schema", *command, "--registry", self.registry.url)
+        integration.wait_for_log(self.broker, "changed the highest id of the context '.' from 2147483647 to 100")
+        self.broker.kill()
+        self.broker.start()
+        self.assertEqual(self.registry.register("s", avro_record("R")), 101)
+
     def test_topic_with_retention_takes_no_writes(self):
         self.create_schemas_topic("compact,delete")
         rejected = self.rejection(self.registry.register, "s", avro_record("R"))
@@ -171,6 +220,10 @@ class ListenerTest(Case):
         self.assertEqual(self.rejection(alice.schema, secret).status, 403)
         self.assertEqual(self.rejection(alice.call, "DELETE", "/subjects/orders-value").status, 403)
         self.assertEqual(self.rejection(alice.call, "PUT", "/config", {"compatibility": "NONE"}).status, 403)
+        cluster.run("acl", "grant", "alice", "--topic", "orders", "--operation", "AlterConfigs")
+        alice.call("PUT", "/mode/orders-key", {"mode": "READONLY"})
+        rejected = self.rejection(alice.call, "PUT", "/mode/orders-key", {"mode": "IMPORT"})
+        self.assertIn("AlterConfigs on the cluster", rejected.message)
         self.assertEqual(cluster.servers[1].stop(), 0)
 
 

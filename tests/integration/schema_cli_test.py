@@ -95,6 +95,19 @@ class SchemaCommands(unittest.TestCase):
         self.assertEqual((record["key"], record["value"], record["value_schema_id"]), ("a", {"price": {"cents": 5}}, 3))
         self.assertTrue(cli(self.broker, "consume", "t", "--from-beginning", "-n", "1").stdout.startswith("\0\0\0\0\3"))
 
+    def test_json_schema_with_two_contains_is_compatible_with_itself(self):
+        text = json.dumps({"allOf": [{"contains": {"type": "string"}}, {"contains": {"type": "integer"}}]})
+        self.schema("register", "s", "-", "--type", "json", stdin=text)
+        self.assertIn("is compatible", self.schema("check", "s", "-", "--type", "json", stdin=text))
+
+    def test_skipped_checks_reject_no_valid_line(self):
+        address = {"oneOf": [{"type": "string", "format": name} for name in ("ipv4", "ipv6")]}
+        schema = {"properties": {"to": address}, "patternProperties": {"^(?=x-)": {}}, "additionalProperties": False}
+        self.schema("register", "t-value", "-", "--type", "json", stdin=json.dumps(schema))
+        lines = '{"to":"::1"}\n{"x-hops":2}\n'
+        self.assertEqual(self.produce(lines, "--schema").stderr, "")
+        self.assertEqual(self.consume().stdout, lines)
+
     def test_each_misfit_is_named(self):
         self.schema("register", "t-value", "-", stdin='"int"')
         self.assertEqual(self.produce('"x"\n' * 8, "--schema").stderr.count("is not sent"), 8)

@@ -62,6 +62,8 @@ class RegistryClient {
     /// Deletes one version, or all. Returns their numbers. A permanent delete includes the soft one.
     Outcome<std::vector<std::int32_t>> remove(std::string_view subject, std::optional<std::int32_t> version,
                                               bool is_permanent);
+    /// Makes new ids begin after `id`. Only Moldau's registry offers this.
+    Outcome<> set_highest_id(std::int32_t id);
 
     /// Fetches the references too. ExitCode::usage if this program cannot parse the schema.
     Outcome<schema::SchemaPtr> parse(const SchemaText& schema);

@@ -130,6 +130,20 @@ void define_schema_delete(CLI::App& group, Plan& plan) {
                           "  moldau schema delete orders-value --permanent");
 }
 
+void define_schema_set_highest_id(CLI::App& group, Plan& plan) {
+    auto asked = std::make_shared<SchemaSetHighestId>();
+    CLI::App& command = *group.add_subcommand("set-highest-id", "Choose the id after which new ids begin");
+    command.add_option("ID", asked->id, "At least the highest id that a record may carry")
+        ->required()
+        ->check(whole_number(0))
+        ->option_text(" ");
+    finish_schema_command(command, plan, asked,
+                          "It repairs a registry after the import of too high an id, whose versions must be deleted\n"
+                          "permanently first. Ids above ID are given again, so their old records would be misread.\n"
+                          "For a context, use --registry URL/contexts/.name.\n"
+                          "\nExamples:\n  moldau schema set-highest-id 10000");
+}
+
 /// `prefix`: "--" for values, "--key-" for keys.
 void add_schema_choice(CLI::App& group, const std::string& prefix, std::string_view part,
                        std::optional<SchemaChoice>& target) {
@@ -184,6 +198,7 @@ void define_schema(CLI::App& root, Plan& plan) {
     define_schema_register(group, plan);
     define_schema_check(group, plan);
     define_schema_delete(group, plan);
+    define_schema_set_highest_id(group, plan);
 }
 
 }  // namespace moldau::cli

@@ -98,6 +98,13 @@ class SchemaCommands {
         return {};
     }
 
+    Outcome<> operator()(const SchemaSetHighestId& asked) {
+        MOLDAU_CHECK(registry_.set_highest_id(asked.id));
+        json_.begin_object().field("highest_id", asked.id).end_object();
+        print(fmt::format("New ids begin after {}.\n", asked.id));
+        return {};
+    }
+
  private:
     /// Registries call any schema compatible with a new subject, so a misspelt one would pass every check.
     Outcome<> check_has_versions(const std::string& subject) {

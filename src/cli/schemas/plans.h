@@ -54,6 +54,11 @@ struct SchemaDelete {
     bool is_permanent = false;
 };
 
-using SchemaCommand = std::variant<SchemaList, SchemaGet, SchemaRegister, SchemaCheck, SchemaDelete>;
+struct SchemaSetHighestId {
+    std::int32_t id = 0;
+};
+
+using SchemaCommand =
+    std::variant<SchemaList, SchemaGet, SchemaRegister, SchemaCheck, SchemaDelete, SchemaSetHighestId>;
 
 }  // namespace moldau::cli

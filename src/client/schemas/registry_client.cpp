@@ -95,6 +95,11 @@ Outcome<std::string> RegistryClient::call(std::string_view method, const std::st
     return failed(code, fmt::format("the schema registry responds with status {}; check --registry", response.status));
 }
 
+Outcome<> RegistryClient::set_highest_id(std::int32_t id) {
+    MOLDAU_CHECK(call("PUT", "/schemas/highest-id", fmt::format(R"({{"id":{}}})", id)));
+    return {};
+}
+
 Outcome<> RegistryClient::check_login() {
     MOLDAU_CHECK(call("GET", "/schemas/types"));
     return {};

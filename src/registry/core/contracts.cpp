@@ -76,6 +76,22 @@ std::optional<std::string> property_of(const std::string& metadata, std::string_
     return property ? std::optional<std::string>(*property) : std::nullopt;
 }
 
+std::string with_version_property(const std::string& metadata, std::optional<std::int64_t> number) {
+    if (!metadata.contains(version_property) || !property_of(metadata, version_property)) return metadata;
+    boost::json::value json = from_canonical(metadata);
+    json.get_object().at("properties").get_object()[version_property] =
+        number ? boost::json::value(std::to_string(*number)) : boost::json::value();
+    return canonical_json(json);
+}
+
+bool has_rule_of_type(const std::string& rule_set, std::string_view type) {
+    const boost::json::value json = from_canonical(rule_set);
+    const auto has_type = [type](const boost::json::value& rule) { return string_member(rule, "type") == type; };
+    return std::ranges::any_of(json.get_object(), [&](const auto& list) {
+        return list.value().is_array() && std::ranges::any_of(list.value().get_array(), has_type);
+    });
+}
+
 Outcome<> check_rule_set(const std::string& rule_set) {
     if (rule_set.empty()) return {};
     const boost::json::value json = from_canonical(rule_set);

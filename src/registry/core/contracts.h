@@ -12,6 +12,14 @@ std::string merge_with_config(const boost::json::object& config, std::string_vie
 /// Returns a member of the metadata's `properties`.
 std::optional<std::string> property_of(const std::string& metadata, std::string_view name);
 
+/// The property in which Confluent's registry repeats the number of the version.
+inline constexpr std::string_view version_property = "confluent:version";
+
+/// Gives version_property this number, or with `nullopt` removes it. Metadata that lacks it stays as it is.
+std::string with_version_property(const std::string& metadata, std::optional<std::int64_t> number);
+
+bool has_rule_of_type(const std::string& rule_set, std::string_view type);
+
 /// Rejects rules that clients could not read.
 Outcome<> check_rule_set(const std::string& rule_set);
 

@@ -67,6 +67,15 @@ Outcome<schema::SchemaPtr> Schemas::parse_within(const Definition& definition, s
                    fmt::format("Invalid {} schema. Error: {}", schema::format_name(*format), parsed.error().message));
 }
 
+bool Schemas::has_identity(const StoredPtr& stored, const std::string& identity, std::size_t identity_hash) {
+    if (stored->identity_hash && stored->identity_hash != identity_hash) return false;
+    const auto parsed = parse(stored);
+    if (!parsed) return false;
+    const std::optional<std::string> other = (*parsed)->identity();
+    stored->identity_hash = std::hash<std::string>{}(other.value_or(""));
+    return other == identity;
+}
+
 Schemas::Matcher::Matcher(Schemas& schemas, const Definition& definition, const schema::Schema& parsed, bool normalize)
     : schemas_(schemas),
       definition_(definition),

@@ -34,6 +34,9 @@ class Schemas {
         const std::size_t normalized_hash_;
     };
 
+    /// Returns whether `stored` has this Schema::identity().
+    bool has_identity(const StoredPtr& stored, const std::string& identity, std::size_t identity_hash);
+
     /// Call it after the store was replaced.
     void clear();
 

@@ -28,10 +28,21 @@ constexpr std::array<Level, 7> levels = {{{"NONE", false, false, false},
 constexpr std::array<std::string_view, 4> modes = {"READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT"};
 
 /// The fields of a config besides its level.
-constexpr std::pair<std::string_view, kind> config_fields[] = {
-    {"alias", kind::string},           {"normalize", kind::bool_},         {"compatibilityGroup", kind::string},
-    {"defaultMetadata", kind::object}, {"overrideMetadata", kind::object}, {"defaultRuleSet", kind::object},
-    {"overrideRuleSet", kind::object}};
+constexpr std::pair<std::string_view, kind> config_fields[] = {{"alias", kind::string},
+                                                               {"normalize", kind::bool_},
+                                                               {"validateFields", kind::bool_},
+                                                               {"validateNewSchemas", kind::bool_},
+                                                               {"validateRules", kind::bool_},
+                                                               {"ignoreUnsupported", kind::bool_},
+                                                               {"compatibilityPolicy", kind::string},
+                                                               {"compatibilityGroup", kind::string},
+                                                               {"defaultMetadata", kind::object},
+                                                               {"overrideMetadata", kind::object},
+                                                               {"defaultRuleSet", kind::object},
+                                                               {"overrideRuleSet", kind::object}};
+
+/// Confluent's scope above all contexts.
+constexpr const char* global_context = ":.__GLOBAL:";
 
 std::string in_upper_case(std::string_view text) {
     std::string upper(text);
@@ -43,8 +54,8 @@ std::string in_upper_case(std::string_view text) {
 /// Returns the values that apply to a scope, the most general one first.
 std::vector<const boost::json::object*> inherited(const Store::Settings& settings, std::string_view scope) {
     std::vector<const boost::json::object*> values;
-    for (const std::string& name :
-         {std::string(), join_subject({split_subject(scope).context, ""}), std::string(scope)})
+    for (const std::string& name : {std::string(global_context), std::string(),
+                                    join_subject({split_subject(scope).context, ""}), std::string(scope)})
         if (const auto found = settings.find(name); found != settings.end()) values.push_back(&found->second);
     return values;
 }
@@ -96,6 +107,16 @@ boost::json::object config_in_force(const Store& store, std::string_view scope) 
     return config;
 }
 
+bool is_enabled(const boost::json::object& config, std::string_view field, bool fallback) {
+    const boost::json::value* value = member_of(config, field);
+    return value != nullptr && value->is_bool() ? value->get_bool() : fallback;
+}
+
+schema::Policy policy_of(const boost::json::object& config) {
+    const bool is_lenient = in_upper_case(string_of(config, "compatibilityPolicy").value_or("")) == "LENIENT";
+    return is_lenient ? schema::Policy::lenient : schema::Policy::strict;
+}
+
 std::string mode_in_force(const Store& store, std::string_view scope) {
     std::string_view mode = "READWRITE";
     for (const boost::json::object* value : inherited(store.settings(KeyType::mode), scope))
@@ -138,6 +159,8 @@ Outcome<Change> update_config(const Store& store, const std::string& scope, cons
                            "Invalid compatibility level. Valid values are none, backward, forward, full, "
                            "backward_transitive, forward_transitive, and full_transitive");
         response["compatibility"] = config["compatibilityLevel"] = level->name;
+    } else if (request.contains("compatibility")) {
+        config.erase("compatibilityLevel");
     }
     for (const auto& [name, type] : config_fields) {
         const boost::json::value* value = request.if_contains(name);
@@ -178,9 +201,19 @@ Outcome<Change> update_mode(const Store& store, const std::string& scope, std::s
                   .summary = fmt::format("set the mode of {} to {}", describe_scope(scope), name)};
 }
 
-Outcome<Change> delete_mode(const Store& store, const std::string& scope) {
-    return delete_setting(store, KeyType::mode, scope,
-                          Json().begin_object().field("mode", mode_in_force(store, scope)).end_object().take());
+Outcome<Change> delete_mode(const Store& store, const std::string& scope, bool is_recursive) {
+    std::string response = Json().begin_object().field("mode", mode_in_force(store, scope)).end_object().take();
+    if (!is_recursive || !split_subject(scope).name.empty())
+        return delete_setting(store, KeyType::mode, scope, std::move(response));
+    Change change{.response = std::move(response),
+                  .summary = fmt::format("reset the modes of {} and its subjects", describe_scope(scope))};
+    for (const auto& [subject, mode] : store.settings(KeyType::mode))
+        if (has_subject_prefix(subject, scope)) store.add_tombstones({KeyType::mode, subject}, change.records);
+    return change;
+}
+
+bool is_import_mode(std::string_view mode) {
+    return in_upper_case(mode) == "IMPORT";
 }
 
 }  // namespace moldau::registry

@@ -67,7 +67,7 @@ bool Store::apply(const Key& key, std::optional<boost::json::object> value) {
             return true;
         case KeyType::noop:
             if (value && split_subject(key.subject).name == highest_id_subject)
-                raise_highest_id(key.subject, number_of(*value, "id").value_or(0));
+                if (const auto id = number_of(*value, "id")) set_highest_id(split_subject(key.subject).context, *id);
             return true;
     }
     return false;
@@ -159,6 +159,11 @@ void Store::raise_highest_id(std::string_view subject, SchemaId id) {
     highest = std::max(highest, id);
 }
 
+void Store::set_highest_id(std::string_view context, SchemaId id) {
+    SchemaId& highest = contexts_[std::string(context)].highest_id;
+    highest = id >= highest ? id : std::max(id, highest_used_id(context));
+}
+
 const Versions& Store::versions(std::string_view subject) const {
     static const Versions none;
     const auto found = subjects_.find(subject);
@@ -203,6 +208,13 @@ std::vector<SchemaId> Store::ids_by_words(std::string_view context, std::uint64_
 SchemaId Store::highest_id(std::string_view context) const {
     const auto found = contexts_.find(context);
     return found == contexts_.end() ? 0 : found->second.highest_id;
+}
+
+SchemaId Store::highest_used_id(std::string_view context) const {
+    SchemaId highest = 0;
+    if (const auto found = contexts_.find(context); found != contexts_.end())
+        for (const auto& [id, entry] : found->second.ids) highest = std::max(highest, id);
+    return highest;
 }
 
 std::size_t Store::id_count() const {

@@ -26,6 +26,7 @@ struct Stored {
 
     mutable std::string known_guid{};
     mutable std::optional<std::size_t> normalized_hash{};  ///< of the parsed schema; set by Schemas
+    mutable std::optional<std::size_t> identity_hash{};    ///< the same
 };
 
 using StoredPtr = std::shared_ptr<const Stored>;
@@ -61,8 +62,10 @@ class Store {
     std::vector<const IdEntry*> find_guid(const std::string& guid) const;
     /// Returns the ids whose text has that word_hash(), in ascending order.
     std::vector<SchemaId> ids_by_words(std::string_view context, std::uint64_t hash) const;
-    /// Returns the highest id that the context has ever had.
+    /// Returns the id after which new ones begin: the highest that the context has ever had, unless it was set lower.
     SchemaId highest_id(std::string_view context) const;
+    /// Returns the highest id that a version has, deleted or not; 0 if there is none.
+    SchemaId highest_used_id(std::string_view context) const;
     std::size_t id_count() const;
 
     /// Returns the versions, deleted or not, that reference `target`.
@@ -96,6 +99,8 @@ class Store {
     /// Gives an id its definition, or with null removes the id.
     void set_id(const std::string& context, SchemaId id, StoredPtr stored);
     void raise_highest_id(std::string_view subject, SchemaId id);
+    /// Lowers it too, but not below an id in use.
+    void set_highest_id(std::string_view context, SchemaId id);
 
     Subjects subjects_;
     std::map<std::string, Context, std::less<>> contexts_;

@@ -16,13 +16,16 @@ namespace {
 
 constexpr std::int32_t max_number = std::numeric_limits<std::int32_t>::max();
 
-std::string registration_response(std::int32_t number, const Version& version) {
+Outcome<std::string> registration_response(std::int32_t number, const Version& version,
+                                           const Submission::Presenter& present) {
     Json json;
     json.begin_object().field("id", version.id).field("version", number).field("guid", version.stored->guid());
     // Serializers need the rules that the version has inherited.
     const Definition& definition = version.stored->definition;
-    if (!definition.metadata.empty() || !definition.rule_set.empty())
-        write_definition(json, definition, definition.text);
+    if (!definition.metadata.empty() || !definition.rule_set.empty()) {
+        MOLDAU_TRY(shown, present(version.stored));
+        write_definition(json, shown, shown.text);
+    }
     return json.end_object().take();
 }
 
@@ -58,15 +61,15 @@ Outcome<Submission> Submission::read(const Store& store, Schemas& schemas, std::
         return problem(Code::too_large, fmt::format("The schema has {} bytes, and the limit is {}. Split it by "
                                                     "references.",
                                                     size, schema::max_schema_bytes));
-    MOLDAU_CHECK(check_rule_set(definition.rule_set));
+    if (is_enabled(self.config_, "validateRules", true)) MOLDAU_CHECK(check_rule_set(definition.rule_set));
     MOLDAU_TRY(id, read_number(body, "id", 1));
     MOLDAU_TRY(version, read_number(body, "version", 1));
     self.id_ = id;
     self.version_ = version;
+    self.must_be_latest_ = number_of(body, "version") == latest_version;
     self.has_metadata_ = member_of(body, "metadata") != nullptr;
     self.has_rule_set_ = member_of(body, "ruleSet") != nullptr;
-    const boost::json::value* always = member_of(self.config_, "normalize");
-    self.normalize_ = normalize || (always != nullptr && *always == true);
+    self.normalize_ = normalize || is_enabled(self.config_, "normalize", false);
     self.sent_words_ = word_hash(definition.text);
     self.definition_ = std::move(definition);
     MOLDAU_CHECK(self.resolve_references());
@@ -87,12 +90,31 @@ Outcome<schema::SchemaPtr> Submission::parse(bool has_type) const {
     if (parsed) return parsed;
     // Other registries accept invalid names. Such a subject has to stay usable, and to be importable.
     const auto latest = find_version(store_, {subject_, latest_version}, false);
-    if (mode_in_force(store_, subject_) == "IMPORT" ||
+    if (!validates() ||
         (latest && !schemas_.parse(latest->version->stored->definition, context_, schema::Origin::user)))
         return schemas_.parse(definition_, context_, schema::Origin::registry);
     if (!has_type && (definition_.text.contains("message ") || definition_.text.contains(R"("properties")")))
         parsed.error().message += ". Protobuf and JSON Schema need 'schemaType'.";
     return parsed;
+}
+
+bool Submission::validates() const {
+    return is_enabled(config_, "validateNewSchemas", true) && mode_in_force(store_, subject_) != "IMPORT";
+}
+
+Outcome<> Submission::check_defaults() const {
+    const std::vector<std::string> mistakes = parsed_->invalid_defaults();
+    if (mistakes.empty() || !validates() || look_up(false)) return {};
+    std::vector<std::string> inherited;
+    if (const auto latest = find_version(store_, {subject_, latest_version}, false))
+        if (const auto parsed = schemas_.parse(latest->version->stored)) inherited = (*parsed)->invalid_defaults();
+    for (const std::string& mistake : mistakes)
+        if (!std::ranges::binary_search(inherited, mistake))
+            return problem(Code::invalid_schema,
+                           fmt::format("Invalid {} schema. Error: {}. To accept it as it is, set validateNewSchemas to "
+                                       "false in the config.",
+                                       definition_.type, mistake));
+    return {};
 }
 
 Outcome<> Submission::resolve_references() {
@@ -111,7 +133,8 @@ Definition Submission::completed() const {
     Definition definition = definition_;
     if (const auto latest = find_version(store_, {subject_, latest_version}, false)) {
         const Definition& previous = latest->version->stored->definition;
-        if (!has_metadata_) definition.metadata = previous.metadata;
+        if (!has_metadata_)
+            definition.metadata = with_version_property(previous.metadata, next_number().value_or(max_number));
         if (!has_rule_set_) definition.rule_set = previous.rule_set;
     }
     definition.metadata = merge_with_config(config_, "Metadata", definition.metadata);
@@ -121,15 +144,33 @@ Definition Submission::completed() const {
 
 std::optional<Found> Submission::look_up(bool with_deleted) const {
     const Schemas::Matcher is_same_schema(schemas_, definition_, *parsed_, normalize_);
+    if (auto found = find_newest(with_deleted, std::cref(is_same_schema))) return found;
+    const std::optional<std::string> identity = parsed_->identity();
+    if (!identity) return std::nullopt;
+    const std::size_t hash = std::hash<std::string>{}(*identity);
+    // A generated class has its referenced types written out, and names no references.
+    return find_newest(with_deleted, [&](const StoredPtr& stored) {
+        return (definition_.references.empty() ||
+                std::ranges::is_permutation(stored->definition.references, definition_.references)) &&
+               schemas_.has_identity(stored, *identity, hash);
+    });
+}
+
+std::optional<Found> Submission::find_newest(bool with_deleted,
+                                             const std::function<bool(const StoredPtr&)>& is_same) const {
     const Definition merged = completed();
+    const auto is_sent = [&](const std::string& metadata) {
+        return metadata == definition_.metadata || metadata == merged.metadata;
+    };
     const auto has_same_contract = [&](const Definition& other) {
-        return (!has_metadata_ || other.metadata == definition_.metadata || other.metadata == merged.metadata) &&
+        return (!has_metadata_ || is_sent(other.metadata) ||
+                is_sent(with_version_property(other.metadata, std::nullopt))) &&
                (!has_rule_set_ || other.rule_set == definition_.rule_set || other.rule_set == merged.rule_set);
     };
     std::optional<Found> deleted;
     for (const auto& [number, version] : std::views::reverse(store_.versions(subject_))) {
         if (version.is_deleted && (!with_deleted || deleted)) continue;
-        if (!has_same_contract(version.stored->definition) || !is_same_schema(version.stored)) continue;
+        if (!has_same_contract(version.stored->definition) || !is_same(version.stored)) continue;
         if (!version.is_deleted) return Found{{subject_, number}, &version};
         deleted = Found{{subject_, number}, &version};
     }
@@ -143,10 +184,12 @@ std::vector<std::string> Submission::conflicts_with(const Found& older) const {
     if (!old)
         return {fmt::format("Version {} cannot be parsed for the comparison; delete it, or set the level NONE. {}",
                             older.key.version, old.error().message)};
+    const schema::Policy policy = policy_of(config_);
     std::vector<std::string> reasons;
-    if (level.is_backward) reasons = schema::can_read(*parsed_, **old, schema::Direction::backward);
+    if (level.is_backward) reasons = schema::can_read(*parsed_, **old, schema::Direction::backward, policy);
     if (level.is_forward)
-        std::ranges::move(schema::can_read(**old, *parsed_, schema::Direction::forward), std::back_inserter(reasons));
+        std::ranges::move(schema::can_read(**old, *parsed_, schema::Direction::forward, policy),
+                          std::back_inserter(reasons));
     if (!reasons.empty())
         reasons.push_back(
             fmt::format("The old schema is version {}, and the level is {}.", older.key.version, level.name));
@@ -188,7 +231,7 @@ Outcome<std::int32_t> Submission::next_number() const {
     return problem(Code::not_permitted, fmt::format("Subject {} has the highest possible version.", subject_));
 }
 
-Outcome<std::pair<std::int32_t, Version>> Submission::next_version() const {
+Outcome<std::pair<std::int32_t, Version>> Submission::next_version(bool force) const {
     if (id_)
         return problem(
             Code::not_permitted,
@@ -197,7 +240,8 @@ Outcome<std::pair<std::int32_t, Version>> Submission::next_version() const {
     if (version_ && version_ != number)
         return problem(Code::invalid_schema,
                        fmt::format("Version is not one more than previous version: the next is {}.", number));
-    if (const std::vector<std::string> reasons = conflicts(); !reasons.empty())
+    MOLDAU_CHECK(check_defaults());
+    if (const auto reasons = force ? std::vector<std::string>() : conflicts(); !reasons.empty())
         return problem(Code::incompatible,
                        fmt::format("Schema being registered is incompatible with an earlier schema for subject \"{}\", "
                                    "details: [{}]",
@@ -207,7 +251,9 @@ Outcome<std::pair<std::int32_t, Version>> Submission::next_version() const {
         return std::pair(number, Version{*id, store_.find_id(context_, *id)->stored});
     const SchemaId highest = store_.highest_id(context_);
     if (highest == max_number)
-        return problem(Code::not_permitted, "The highest possible id is in use. Use another context.");
+        return problem(Code::not_permitted,
+                       "The highest possible id has been given. Delete its versions permanently, and lower it with "
+                       "'moldau schema set-highest-id'.");
     return std::pair(number, Version{highest + 1, std::make_shared<Stored>(Stored{std::move(definition), context_})});
 }
 
@@ -232,13 +278,16 @@ Outcome<std::pair<std::int32_t, Version>> Submission::imported_version() const {
     return std::pair(number, std::move(version));
 }
 
-Outcome<Change> Submission::register_version() const {
+Outcome<Change> Submission::register_version(bool force, const Presenter& present) const {
     MOLDAU_CHECK(check_subject(subject_));
     if (split_subject(subject_).name.empty())
         return problem(Code::invalid_subject, "The specified subject is not valid: it names only a context.");
     if (const auto known = look_up(false);
-        known && (!id_ || id_ == known->version->id) && (!version_ || version_ == known->key.version))
-        return Change{registration_response(known->key.version, *known->version)};
+        known && (!id_ || id_ == known->version->id) && (!version_ || version_ == known->key.version) &&
+        (!must_be_latest_ || find_version(store_, {subject_, latest_version}, false)->key == known->key)) {
+        MOLDAU_TRY(response, registration_response(known->key.version, *known->version, present));
+        return Change{std::move(response)};
+    }
     MOLDAU_CHECK(check_writable(store_, subject_));
     const bool is_import = mode_in_force(store_, subject_) == "IMPORT";
     for (const Reference& reference : definition_.references)
@@ -246,9 +295,10 @@ Outcome<Change> Submission::register_version() const {
             return problem(Code::invalid_schema, fmt::format("Invalid schema: it references version {} of '{}', which "
                                                              "is deleted.",
                                                              target.version, target.subject));
-    MOLDAU_TRY(added, is_import ? imported_version() : next_version());
+    MOLDAU_TRY(added, is_import ? imported_version() : next_version(force));
     const auto& [number, version] = added;
-    return Change{.response = registration_response(number, version),
+    MOLDAU_TRY(response, registration_response(number, version, present));
+    return Change{.response = std::move(response),
                   .records = {record_of({subject_, number}, version)},
                   .summary = fmt::format("registered version {} of '{}' with id {}", number, subject_, version.id)};
 }

@@ -26,11 +26,15 @@ Outcome<> check_unreferenced(const Store& store, const VersionKey& key, std::str
     return {};
 }
 
+Record highest_id_record(std::string_view context, SchemaId id) {
+    return {Key{KeyType::noop, join_subject({context, highest_id_subject})}.text(),
+            Json().begin_object().field("id", id).end_object().take()};
+}
+
 /// Compaction removes the records of permanently deleted versions. Without this record their ids would be given again.
 Record highest_id_record(const Store& store, std::string_view subject) {
     const std::string_view context = split_subject(subject).context;
-    return {Key{KeyType::noop, join_subject({context, highest_id_subject})}.text(),
-            Json().begin_object().field("id", store.highest_id(context)).end_object().take()};
+    return highest_id_record(context, store.highest_id(context));
 }
 
 }  // namespace
@@ -71,11 +75,11 @@ Outcome<Found> find_version(const Store& store, const VersionKey& key, bool with
     return no_such_subject(key.subject);
 }
 
-void write_version(Json& json, const Found& found, std::string_view text) {
+void write_version(Json& json, const Found& found, const Definition& definition) {
     const Version& version = *found.version;
     json.begin_object().field("subject", found.key.subject).field("version", found.key.version);
     json.field("id", version.id).field("guid", version.stored->guid());
-    write_definition(json, version.stored->definition, text);
+    write_definition(json, definition, definition.text);
     if (version.is_deleted) json.field("deleted", true);
     json.end_object();
 }
@@ -137,6 +141,22 @@ Outcome<Change> delete_subject(const Store& store, const std::string& subject, b
     value.begin_object().field("subject", subject).field("version", all.back().key.version).end_object();
     change.records.push_back({Key{KeyType::delete_subject, subject}.text(), value.take()});
     return change;
+}
+
+Outcome<Change> update_highest_id(const Store& store, std::string_view context, SchemaId id) {
+    MOLDAU_CHECK(check_subject(join_subject({context, ""})));
+    MOLDAU_CHECK(check_writable(store, join_subject({context, ""})));
+    if (const SchemaId used = store.highest_used_id(context); id < used) {
+        const VersionKey& user = *store.find_id(context, used)->users.begin();
+        return problem(Code::not_permitted,
+                       fmt::format("Version {} of subject '{}' has the id {}. Delete it permanently first, or name an "
+                                   "id that is not lower.",
+                                   user.version, user.subject, used));
+    }
+    return Change{.response = Json().begin_object().field("id", id).end_object().take(),
+                  .records = {highest_id_record(context, id)},
+                  .summary = fmt::format("changed the highest id of the context '{}' from {} to {}",
+                                         context.empty() ? "." : context, store.highest_id(context), id)};
 }
 
 }  // namespace moldau::registry

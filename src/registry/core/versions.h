@@ -24,10 +24,13 @@ Outcome<Found> find_version(const Store& store, const VersionKey& key, bool with
 std::unexpected<Problem> no_such_subject(std::string_view subject);
 std::unexpected<Problem> no_such_schema();
 
-/// Writes a version as the REST API shows it, with `text` as its schema.
-void write_version(Json& json, const Found& found, std::string_view text);
+/// Writes a version as the REST API shows it, with `definition` in place of its own.
+void write_version(Json& json, const Found& found, const Definition& definition);
 
 Outcome<Change> delete_version(const Store& store, const VersionKey& key, bool is_permanent);
 Outcome<Change> delete_subject(const Store& store, const std::string& subject, bool is_permanent);
+
+/// Makes the context's new ids begin after `id`. Rejects an id below one that is in use.
+Outcome<Change> update_highest_id(const Store& store, std::string_view context, SchemaId id);
 
 }  // namespace moldau::registry

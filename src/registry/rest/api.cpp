@@ -60,7 +60,7 @@ Task<Outcome<Change>> Api::decide(const service::Principal& principal, http::Req
     Call call{request, *body, replica_.store(), replica_.schemas(), filter, match->context, ""};
 
     if (route.freshness == Freshness::known && replica_.is_loaded())
-        if (Outcome<Change> known = route.handler(call)) co_return known;
+        if (Outcome<Change> known = route.handle(call)) co_return known;
     Outcome<> current = co_await replica_.catch_up();
     if (!replica_.is_loaded()) co_return std::unexpected(std::move(current).error());
     Outcome<Change> change = co_await run(principal, route, call);
@@ -78,7 +78,7 @@ Task<Outcome<Change>> Api::decide(const service::Principal& principal, http::Req
     const bool is_hit = change && change->records.empty() && route.freshness != Freshness::leader;
     if (is_hit || (current && (!change || change->records.empty()))) co_return change;
     if (!route.is_change()) co_return std::unexpected(std::move(current).error());
-    co_return co_await replica_.write([&] { return replica_.revision() == decided_at ? change : route.handler(call); });
+    co_return co_await replica_.write([&] { return replica_.revision() == decided_at ? change : route.handle(call); });
 }
 
 Task<Outcome<Change>> Api::run(const service::Principal& principal, const Route& route, Call& call) {
@@ -86,10 +86,24 @@ Task<Outcome<Change>> Api::run(const service::Principal& principal, const Route&
     if (route.follows_alias()) call.subject = resolve_alias(call.store, std::move(call.subject));
     // Protobuf's serializers look up or register each import, which has a subject of its own.
     if (route.finds_by_schema() && !call.may_read(call.subject) && handlers::sends_readable_version(call))
-        if (Outcome<Change> known = route.handler(call); known && known->records.empty()) co_return known;
+        if (Outcome<Change> known = route.handle(call); known && known->records.empty()) co_return known;
     if (Outcome<> allowed = co_await authorize(principal, route.need, call); !allowed)
         co_return std::unexpected(std::move(allowed).error());
-    co_return route.handler(call);
+    call.may_write = co_await authorize_options(principal, route, call);
+    co_return route.handle(call);
+}
+
+Task<Outcome<>> Api::authorize_options(const service::Principal& principal, const Route& route, const Call& call) {
+    const bool is_registration = route.handler == handlers::register_version;
+    // An import chooses ids, which all subjects of a context share.
+    const bool is_import = is_registration ? number_of(call.body, "id") > 0
+                                           : route.handler == handlers::put_mode &&
+                                                 is_import_mode(string_of(call.body, "mode").value_or(""));
+    if (is_import && !co_await users_.allows(principal, service::Operation::alter_configs, std::nullopt))
+        co_return denied("AlterConfigs on the cluster, which an import needs");
+    // Skipping the check of compatibility equals setting the level NONE.
+    if (is_registration && call.flag("force")) co_return co_await authorize(principal, Need::alter_configs, call);
+    co_return Outcome<>();
 }
 
 Task<Outcome<>> Api::authorize(const service::Principal& principal, Need need, const Call& call) {

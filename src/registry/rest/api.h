@@ -18,6 +18,9 @@ class Api {
     /// Runs the handler on the present state, after the check of the rights.
     runtime::Task<Outcome<Change>> run(const service::Principal& principal, const Route& route, Call& call);
     runtime::Task<Outcome<>> authorize(const service::Principal& principal, Need need, const Call& call);
+    /// Checks the further rights that the request's parameters and fields need.
+    runtime::Task<Outcome<>> authorize_options(const service::Principal& principal, const Route& route,
+                                               const Call& call);
 
     Replica& replica_;
     service::Users& users_;

@@ -17,10 +17,22 @@ Outcome<VersionKey> Call::version_key() const {
     return VersionKey{subject, version};
 }
 
-std::string Call::text_of(const StoredPtr& stored) const {
-    if (request.argument("format") == "serialized" && stored->definition.type == "PROTOBUF")
-        if (const auto parsed = schemas.parse(stored)) return (*parsed)->serialized_text();
-    return stored->definition.text;
+Outcome<Definition> Call::present(const StoredPtr& stored) const {
+    Definition definition = stored->definition;
+    const std::string format = http::lower_case(request.argument("format").value_or(""));
+    if (format == "serialized" && definition.type == "PROTOBUF")
+        if (const auto parsed = schemas.parse(stored)) definition.text = (*parsed)->serialized_text();
+    if (format == "resolved" && definition.type == "AVRO" && !definition.references.empty()) {
+        MOLDAU_TRY(parsed, schemas.parse(stored));
+        Result<std::string> text = parsed->resolved_text();
+        if (!text)
+            return problem(Code::invalid_schema,
+                           fmt::format("The schema cannot be resolved: {}. Leave 'format' out.", text.error().message));
+        definition.text = std::move(*text);
+    }
+    if (http::lower_case(request.argument("referenceFormat").value_or("")) == "qualified")
+        for (Reference& reference : definition.references) reference.target = target_of(reference, stored->context);
+    return definition;
 }
 
 bool Call::may_read(std::string_view name) const {

@@ -14,15 +14,16 @@ struct Call {
     const Store& store;
     Schemas& schemas;
     const service::Users::TopicFilter& is_visible_topic;
-    std::string context;  ///< of a path that begins with /contexts/<name>; else empty
-    std::string subject;  ///< of the path, qualified; for /config and /mode without one, the context
+    std::string context;    ///< of a path that begins with /contexts/<name>; else empty
+    std::string subject;    ///< of the path, qualified; for /config and /mode without one, the context
+    Outcome<> may_write{};  ///< the denial of a further right, which the request needs only if it changes something
 
     /// Returns whether a query parameter is "true" in any case.
     bool flag(std::string_view name) const;
     /// Returns the path's subject and version.
     Outcome<VersionKey> version_key() const;
-    /// Returns the schema's text in the `format` that the query asks for.
-    std::string text_of(const StoredPtr& stored) const;
+    /// Returns the definition in the `format` and `referenceFormat` that the query asks for.
+    Outcome<Definition> present(const StoredPtr& stored) const;
 
     bool may_read(std::string_view name) const;
     /// A version is also readable if a readable subject references it, directly or through others.

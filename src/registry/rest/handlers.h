@@ -15,6 +15,7 @@ bool sends_readable_version(const Call& call);
 
 // ids.cpp
 Handler list_types, list_schemas, get_by_id, get_text_by_id, get_subjects_of_id, get_versions_of_id, get_by_guid;
+Handler get_ids_of_guid, put_highest_id;
 
 // settings.cpp
 Handler get_config, put_config, remove_config, get_mode, put_mode, remove_mode;

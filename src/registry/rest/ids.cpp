@@ -6,6 +6,7 @@
 
 #include <moldau/base/number.h>
 
+#include "core/contracts.h"
 #include "core/subject.h"
 #include "handlers.h"
 
@@ -46,15 +47,16 @@ Change subject_list(const Call& call, const IdEntry& entry) {
     return list.finish();
 }
 
-Change schema_response(const Call& call, const IdEntry& entry) {
+Outcome<Change> schema_response(const Call& call, const IdEntry& entry) {
     const StoredPtr& stored = entry.stored;
+    MOLDAU_TRY(definition, call.present(stored));
     Json json;
     json.begin_object().field("guid", stored->guid());
-    write_definition(json, stored->definition, call.text_of(stored));
+    write_definition(json, definition, definition.text);
     // Karapace's REST proxy asks for it.
     if (call.flag("includeSubjects")) json.key("subjects").json(subject_list(call, entry).response);
     if (call.flag("fetchMaxId")) json.field("maxId", call.store.highest_id(stored->context));
-    return {json.end_object().take()};
+    return Change{json.end_object().take()};
 }
 
 }  // namespace
@@ -67,13 +69,17 @@ Outcome<Change> list_schemas(const Call& call) {
     const std::string prefix = qualified_subject(call.request.argument("subjectPrefix").value_or(""), call.context);
     const bool with_deleted = call.flag("deleted");
     const bool is_latest_only = call.flag("latestOnly");
+    const std::string_view rule_type = call.request.argument("ruleType").value_or("");
     PagedList list(call);
     for (const auto& [subject, versions] : call.store.subjects()) {
         if (!has_subject_prefix(subject, prefix) || !call.may_read(subject)) continue;
         const std::vector<Found> all = list_versions(call.store, subject, with_deleted);
-        for (const Found& found : all)
-            if (!is_latest_only || &found == &all.back())
-                if (Json* json = list.next()) write_version(*json, found, found.version->stored->definition.text);
+        for (const Found& found : all) {
+            const Definition& definition = found.version->stored->definition;
+            if (is_latest_only && &found != &all.back()) continue;
+            if (!rule_type.empty() && !has_rule_of_type(definition.rule_set, rule_type)) continue;
+            if (Json* json = list.next()) write_version(*json, found, definition);
+        }
     }
     return list.finish();
 }
@@ -85,7 +91,8 @@ Outcome<Change> get_by_id(const Call& call) {
 
 Outcome<Change> get_text_by_id(const Call& call) {
     MOLDAU_TRY(entry, entry_of_path(call));
-    return Change{call.text_of(entry->stored)};
+    MOLDAU_TRY(definition, call.present(entry->stored));
+    return Change{std::move(definition.text)};
 }
 
 Outcome<Change> get_subjects_of_id(const Call& call) {
@@ -108,6 +115,25 @@ Outcome<Change> get_by_guid(const Call& call) {
     for (const IdEntry* entry : entries)
         if (may_read_id(call, *entry)) return schema_response(call, *entry);
     return denied("Describe on the subjects of this schema");
+}
+
+Outcome<Change> get_ids_of_guid(const Call& call) {
+    PagedList list(call);
+    for (const IdEntry* entry : call.store.find_guid(http::lower_case(call.request.parameter("guid")))) {
+        const std::string& context = entry->stored->context;
+        if (Json* json = may_read_id(call, *entry) ? list.next() : nullptr)
+            json->begin_object()
+                .field("context", context.empty() ? "." : context)
+                .field("id", call.store.find(*entry->users.begin())->id)
+                .end_object();
+    }
+    return list.finish();
+}
+
+Outcome<Change> put_highest_id(const Call& call) {
+    const SchemaId id = number_of(call.body, "id").value_or(-1);
+    if (id < 0) return problem(Code::unprocessable, "'id' must be an integer from 0 to 2147483647.");
+    return update_highest_id(call.store, call.context, id);
 }
 
 }  // namespace moldau::registry::handlers

@@ -1,5 +1,7 @@
 #include "routes.h"
 
+#include "unsupported.h"
+
 namespace moldau::registry {
 namespace {
 
@@ -15,6 +17,8 @@ constexpr Route routes[] = {
     {Method::get, "/schemas/ids/{id}/subjects", handlers::get_subjects_of_id, Need::login},
     {Method::get, "/schemas/ids/{id}/versions", handlers::get_versions_of_id, Need::login},
     {Method::get, "/schemas/guids/{guid}", handlers::get_by_guid, Need::login, Freshness::known},
+    {Method::get, "/schemas/guids/{guid}/ids", handlers::get_ids_of_guid, Need::login},
+    {Method::put, "/schemas/highest-id", handlers::put_highest_id, Need::alter_configs, Freshness::leader},
     {Method::get, "/schemas/types", handlers::list_types, Need::login, Freshness::known},
     {Method::get, "/schemas", handlers::list_schemas, Need::login},
     {Method::get, "/contexts", handlers::list_contexts, Need::login},
@@ -62,6 +66,13 @@ std::string take_context(std::string_view& path) {
 }
 
 }  // namespace
+
+Outcome<Change> Route::handle(const Call& call) const {
+    MOLDAU_CHECK(check_supported(call));
+    Outcome<Change> change = handler(call);
+    if (change && !change->records.empty() && !call.may_write) return std::unexpected(call.may_write.error());
+    return change;
+}
 
 Outcome<Match> match_route(http::Request& request) {
     std::string_view path = request.path;

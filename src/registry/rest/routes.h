@@ -31,7 +31,10 @@ struct Route {
     bool is_change() const { return need >= Need::write; }
     bool finds_by_schema() const { return handler == handlers::look_up || handler == handlers::register_version; }
     /// Config and mode belong to an alias itself.
-    bool follows_alias() const { return !pattern.starts_with("/config") && !pattern.starts_with("/mode"); }
+    bool follows_alias() const { return pattern.contains("/subjects/{subject}"); }
+
+    /// Runs the handler, unless the request asks for something that is not implemented.
+    Outcome<Change> handle(const Call& call) const;
 };
 
 struct Match {

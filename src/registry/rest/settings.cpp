@@ -40,7 +40,7 @@ Outcome<Change> put_mode(const Call& call) {
 }
 
 Outcome<Change> remove_mode(const Call& call) {
-    return delete_mode(call.store, call.subject);
+    return delete_mode(call.store, call.subject, call.flag("recursive"));
 }
 
 }  // namespace moldau::registry::handlers

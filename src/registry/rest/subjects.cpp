@@ -18,10 +18,11 @@ bool is_listed(const Call& call, bool is_deleted) {
     return call.flag("deletedOnly") ? is_deleted : !is_deleted || call.flag("deleted");
 }
 
-Change version_response(const Call& call, const Found& found) {
+Outcome<Change> version_response(const Call& call, const Found& found) {
+    MOLDAU_TRY(definition, call.present(found.version->stored));
     Json json;
-    write_version(json, found, call.text_of(found.version->stored));
-    return {json.take()};
+    write_version(json, found, definition);
+    return Change{json.take()};
 }
 
 Outcome<Found> version_of_path(const Call& call, bool with_deleted) {
@@ -73,17 +74,20 @@ Outcome<Change> list_contexts(const Call& call) {
             contexts.insert(context);
     PagedList list(call);
     for (const std::string_view context : contexts)
-        if (Json* json = list.next()) json->value(context);
+        if (context.starts_with(call.request.argument("contextPrefix").value_or("")))
+            if (Json* json = list.next()) json->value(context);
     return list.finish();
 }
 
 Outcome<Change> list_subject_versions(const Call& call) {
-    const auto all = list_versions(call.store, call.subject, is_listed(call, true));
+    const bool is_signed = call.flag("deletedAsNegative");
+    const auto all = list_versions(call.store, call.subject, is_signed || is_listed(call, true));
     if (all.empty()) return no_such_subject(call.subject);
     PagedList list(call);
     for (const Found& found : all)
-        if (is_listed(call, found.version->is_deleted))
-            if (Json* json = list.next()) json->value(found.key.version);
+        if (is_signed || is_listed(call, found.version->is_deleted))
+            if (Json* json = list.next())
+                json->value(is_signed && found.version->is_deleted ? -found.key.version : found.key.version);
     return list.finish();
 }
 
@@ -94,14 +98,16 @@ Outcome<Change> get_version(const Call& call) {
 
 Outcome<Change> get_version_text(const Call& call) {
     MOLDAU_TRY(found, version_of_path(call, call.flag("deleted")));
-    return Change{call.text_of(found.version->stored)};
+    MOLDAU_TRY(definition, call.present(found.version->stored));
+    return Change{std::move(definition.text)};
 }
 
 Outcome<Change> get_referrers(const Call& call) {
     MOLDAU_TRY(found, version_of_path(call, true));
     std::set<SchemaId> ids;
     for (const VersionKey& referrer : call.store.referrers(found.key))
-        if (const Version* version = call.store.find(referrer); !version->is_deleted && call.may_read(referrer))
+        if (const Version* version = call.store.find(referrer);
+            (!version->is_deleted || call.flag("deleted")) && call.may_read(referrer))
             ids.insert(version->id);
     PagedList list(call);
     for (const SchemaId id : ids)
@@ -149,17 +155,20 @@ Outcome<Change> check_version(const Call& call) {
     if (!found && key.version != latest_version)
         return problem(Code::no_such_version, fmt::format("Version {} not found.", key.version));
     MOLDAU_TRY(submission, submission_of(call));
+    MOLDAU_CHECK(submission.check_defaults());
     return verdict(call, found ? submission.conflicts_with(*found) : std::vector<std::string>());
 }
 
 Outcome<Change> check_versions(const Call& call) {
     MOLDAU_TRY(submission, submission_of(call));
+    MOLDAU_CHECK(submission.check_defaults());
     return verdict(call, submission.conflicts());
 }
 
 Outcome<Change> register_version(const Call& call) {
     MOLDAU_TRY(submission, submission_of(call));
-    return submission.register_version();
+    return submission.register_version(call.flag("force"),
+                                       [&](const StoredPtr& stored) { return call.present(stored); });
 }
 
 Outcome<Change> remove_version(const Call& call) {

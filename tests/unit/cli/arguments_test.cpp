@@ -516,6 +516,7 @@ TEST(Arguments, EveryCommandHelpsWithExamples) {
                                 "schema register",
                                 "schema check",
                                 "schema delete",
+                                "schema set-highest-id",
                                 "log dump",
                                 "produce",
                                 "consume",

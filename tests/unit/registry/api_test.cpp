@@ -236,6 +236,160 @@ TEST_F(RegistryApi, InvalidNamesAreImportedAndTheirSubjectStaysUsable) {
     EXPECT_EQ(add("other", dashed).error(), 42201);
 }
 
+TEST_F(RegistryApi, AvroIsFoundOnceParsed) {
+    const std::string inlined = avro_record("Outer", R"({"name":"r","type":)" + empty_record + "}");
+    add("inner", empty_record);
+    add("other", empty_record);
+    add("outer", outer_record, reference_to_inner);
+    EXPECT_EQ(post("/subjects/outer", body_with(inlined)).id(), 2);
+    EXPECT_EQ(add("outer", inlined).number("version"), 1);
+    const std::string_view other_reference = R"("references":[{"name":"R","subject":"other","version":1}])";
+    EXPECT_EQ(post("/subjects/outer", body_with(outer_record, other_reference)).error(), 40403);
+    for (const std::string target : {"/schemas/ids/2", "/subjects/outer/versions/1"}) {
+        EXPECT_EQ(get(target + "?format=resolved").text("schema"), inlined);
+        EXPECT_EQ(get(target + "/schema?format=resolved").body, inlined);
+    }
+}
+
+TEST_F(RegistryApi, StoredVersionsThatAreEqualOnceParsedKeepTheirIds) {
+    const std::string first = R"({"type":"int","a":1,"b":2,"c":3})";
+    const std::string second = R"({"type":"int","b":2,"a":1,"c":3})";
+    log_.add({Key{KeyType::schema, "s", 1}.text(), body_with(first, R"("id":1)")});
+    log_.add({Key{KeyType::schema, "s", 2}.text(), body_with(second, R"("id":2)")});
+    EXPECT_EQ(add("s", first).id(), 1);
+    EXPECT_EQ(add("s", second).id(), 2);
+    EXPECT_EQ(add("s", R"({"type":"int","c":3,"b":2,"a":1})").id(), 2);
+    EXPECT_EQ(log_.end, 2);
+}
+
+TEST_F(RegistryApi, InvalidDefaultIsRejectedUnlessTheSubjectHasIt) {
+    const std::string old_field = R"({"name":"a","type":"int","default":null})";
+    const std::string stored = avro_record("R", old_field);
+    const std::string worse = avro_record("R", old_field + R"(,{"name":"b","type":"int","default":""})");
+    EXPECT_EQ(add("new", stored).error(), 42201);
+    EXPECT_EQ(post("/compatibility/subjects/new/versions", body_with(stored)).error(), 42201);
+
+    log_.add({Key{KeyType::schema, "old", 1}.text(), body_with(stored, R"("id":7)")});
+    EXPECT_TRUE(add("old", worse).text("message").contains("field 'b'"));
+    EXPECT_EQ(add("old", avro_record("R", old_field + R"(,{"name":"b","type":"int","default":0})")).id(), 8);
+    EXPECT_EQ(add("old", with_optional).id(), 9);
+    EXPECT_EQ(add("old", stored).id(), 7);
+    EXPECT_EQ(post("/subjects/old", body_with(stored)).id(), 7);
+    EXPECT_EQ(post("/compatibility/subjects/old/versions", body_with(stored)).status, 200U);
+
+    put("/config/new", R"({"validateNewSchemas":false})");
+    EXPECT_EQ(add("new", stored).id(), 7);
+}
+
+TEST_F(RegistryApi, UnimplementedOptionsAreRejectedUnlessTheConfigIgnoresThem) {
+    add("s", empty_record);
+    const auto expect_status = [&](unsigned status) {
+        for (const char* target :
+             {"/schemas/ids/1?findTags=*", "/schemas/ids/1?format=logical", "/subjects/s/versions/1?referenceFormat=x",
+              "/schemas?aliases=true", "/schemas?resourceType=topic", "/schemas?associationType=key",
+              "/schemas?lifecycle=WEAK"})
+            EXPECT_EQ(get(target).status, status) << target;
+        for (const char* field : {R"("propagateSchemaTags":true)", R"("schemaTagsToAdd":[{"tags":["a"]}])",
+                                  R"("schemaTagsToRemove":[{"tags":["a"]}])"})
+            EXPECT_EQ(add("s", empty_record, field).status, status) << field;
+        for (const char* body :
+             {R"({"validateFields":true})", R"({"aliasForDeks":"t"})", R"({"compatibilityPolicy":"LOGICAL"})"})
+            EXPECT_EQ(put("/config/s", body).status, status) << body;
+    };
+    expect_status(422);
+    EXPECT_EQ(log_.end, 1);
+    EXPECT_EQ(get("/schemas/ids/1?format=&findTags=&unknown=1").status, 200U);
+    EXPECT_EQ(get("/schemas?aliases=False").status, 200U);
+    EXPECT_EQ(add("s", empty_record, R"("propagateSchemaTags":false,"schemaTagsToAdd":[],"id":-1,"version":0)").id(),
+              1);
+    put("/config", R"({"ignoreUnsupported":true})");
+    expect_status(200);
+}
+
+TEST_F(RegistryApi, ParametersSelectFromLists) {
+    add(":.c:inner", empty_record, R"("ruleSet":{"domainRules":[{"name":"r","type":"CEL"}]})");
+    const std::string guid = add(":.c:outer", outer_record, reference_to_inner).text("guid");
+    EXPECT_EQ(get("/contexts?contextPrefix=.c").body, R"([".c"])");
+    EXPECT_EQ(get("/schemas/guids/" + guid + "/ids").body, R"([{"context":".c","id":2}])");
+    EXPECT_TRUE(get("/subjects/:.c:outer/versions/1?referenceFormat=qualified").body.contains(":.c:inner"));
+    const std::string with_rules = get("/schemas?subjectPrefix=:*:&ruleType=CEL").body;
+    EXPECT_TRUE(with_rules.contains(":.c:inner") && !with_rules.contains(":.c:outer")) << with_rules;
+    remove("/subjects/:.c:outer");
+    add(":.c:outer", empty_record);
+    EXPECT_EQ(get("/subjects/:.c:outer/versions?deletedAsNegative=true").body, "[-1,2]");
+    EXPECT_EQ(get("/subjects/:.c:inner/versions/1/referencedby").body, "[]");
+    EXPECT_EQ(get("/subjects/:.c:inner/versions/1/referencedby?deleted=true").body, "[2]");
+}
+
+TEST_F(RegistryApi, ModesAndConfigsFollowTheirScopes) {
+    for (const std::string scope : {"s", ":.c:s", ":.c:t"}) put("/mode/" + scope, R"({"mode":"READONLY"})");
+    EXPECT_EQ(remove("/mode/:.c:?recursive=true").status, 200U);
+    EXPECT_EQ(get("/mode/:.c:t").error(), 40409);
+    EXPECT_EQ(get("/mode/s").text("mode"), "READONLY");
+    put("/config/:.__GLOBAL:", R"({"compatibility":"FULL"})");
+    put("/config/:.c:s", R"({"compatibility":"NONE"})");
+    put("/config/:.c:s", R"({"compatibility":null})");
+    EXPECT_EQ(get("/config/:.c:s").text("compatibilityLevel"), "FULL");
+    put("/config/t", R"({"validateRules":false})");
+    EXPECT_EQ(add("t", empty_record, R"("ruleSet":{"domainRules":[{"mode":"WRITE"}]})").status, 200U);
+}
+
+TEST_F(RegistryApi, VersionOfMinusOneMakesTheSchemaTheLatest) {
+    add("s", empty_record, R"("metadata":{"properties":{"confluent:version":"1","owner":"a"}})");
+    EXPECT_EQ(add("s", empty_record, R"("metadata":{"properties":{"owner":"a"}})").number("version"), 1);
+    EXPECT_TRUE(add("s", with_optional).body.contains(R"("confluent:version":"2")"));
+    for (int i = 0; i < 2; ++i) EXPECT_EQ(add("s", empty_record, R"("version":-1)").number("version"), 3);
+}
+
+TEST_F(RegistryApi, ForcedRegistrationNeedsTheRightToChangeTheLevel) {
+    add("s", empty_record);
+    const auto force = [&] { return post("/subjects/s/versions?force=true", body_with(with_required)); };
+    node_->users.rights = {{"s", Operation::write}};
+    EXPECT_EQ(force().error(), 40301);
+    node_->users.rights->emplace("s", Operation::alter_configs);
+    EXPECT_EQ(force().id(), 2);
+}
+
+TEST_F(RegistryApi, ImportNeedsRightsOnTheCluster) {
+    add("mine", empty_record);
+    put("/config", R"({"alias":"mine"})");
+    node_->users.rights = {{"mine", Operation::write}, {"mine", Operation::alter_configs}};
+    EXPECT_EQ(put("/mode/mine?force=true", R"({"mode":"import"})").error(), 40301);
+    EXPECT_EQ(put("/schemas/highest-id", R"({"id":2147483647})").error(), 40301);
+    EXPECT_EQ(add("mine", empty_record, R"("id":1)").id(), 1);
+    const auto cluster_right = node_->users.rights->emplace("", Operation::alter_configs);
+    EXPECT_EQ(put("/mode/mine?force=true", R"({"mode":"IMPORT"})").status, 200U);
+    EXPECT_EQ(add("mine", with_optional, R"("id":5)").id(), 5);
+    node_->users.rights->erase(cluster_right);
+    EXPECT_EQ(add("mine", with_required, R"("id":2147483647)").error(), 40301);
+}
+
+TEST_F(RegistryApi, HighestIdIsLoweredOnceItsVersionsAreGone) {
+    for (const std::string context : {"", "/contexts/.c"}) {
+        const auto add_here = [&](const std::string& subject, std::string_view more = {}) {
+            return post(context + "/subjects/" + subject + "/versions", body_with(avro_record(subject), more));
+        };
+        const auto lower = [&](int id) {
+            return put(context + "/schemas/highest-id", fmt::format(R"({{"id":{}}})", id));
+        };
+        add_here("a");
+        put(context + "/mode/high", R"({"mode":"IMPORT"})");
+        add_here("high", R"("id":2147483647)");
+        EXPECT_TRUE(add_here("b").text("message").contains("set-highest-id"));
+        remove(context + "/subjects/high");
+        EXPECT_EQ(lower(10).error(), 42205);
+        remove(context + "/subjects/high?permanent=true");
+        EXPECT_EQ(lower(0).error(), 42205);
+        EXPECT_EQ(lower(-1).error(), 422);
+        EXPECT_EQ(lower(10).id(), 10);
+        node_.emplace(shard_, log_);
+        EXPECT_EQ(add_here("b").id(), 11);
+        EXPECT_EQ(lower(20).id(), 20);
+        compact_and_restart();
+        EXPECT_EQ(add_here("c").id(), 21);
+    }
+}
+
 TEST_F(RegistryApi, BadRequestsAreRejectedWithoutAWrite) {
     EXPECT_EQ(post("/subjects/s/versions", "{").error(), 400);
     EXPECT_EQ(post("/subjects/s/versions", std::string(100'000, '[')).error(), 400);
