@@ -35,6 +35,13 @@ Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient&
     for (LagRow& row : rows)
         if (const auto lag = of_shares.lags.find(row.partition); lag != of_shares.lags.end())
             row.share_lag = lag->second;
+    TopicPartitionSet lagging;
+    for (const LagRow& row : rows)
+        if (row.log_end && row.offset_lag() > 0) lagging.insert(row.partition);
+    if (lagging.empty()) co_return rows;
+    CLI_CO_TRY(starts, co_await log_offsets(session, lagging, earliest_offset, groups.outage()));
+    for (LagRow& row : rows)
+        if (const auto start = starts.find(row.partition); start != starts.end()) row.log_start = start->second;
     co_return rows;
 }
 

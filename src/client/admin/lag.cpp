@@ -11,10 +11,17 @@ std::optional<Offset> offset_in(const PartitionOffsets& offsets, const TopicPart
 
 }  // namespace
 
-std::optional<std::int64_t> LagRow::lag() const {
+std::optional<std::int64_t> LagRow::offset_lag() const {
     if (share_lag) return share_lag;
     if (!committed || !log_end) return std::nullopt;
     return *log_end - *committed;
+}
+
+std::optional<std::int64_t> LagRow::lag() const {
+    const std::optional<std::int64_t> with_deleted = offset_lag();
+    if (!with_deleted || !log_start || !log_end) return with_deleted;
+    // The start is read after the end, and may have passed it.
+    return std::min(*with_deleted, std::max<std::int64_t>(*log_end - *log_start, 0));
 }
 
 std::vector<LagRow> lag_rows(const GroupInfo& group, const PartitionOffsets& committed,

@@ -1,5 +1,6 @@
 #include "api/group_survey.h"
 
+#include <moldau/client/admin/lag.h>
 #include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
 #include <moldau/protocol/messages/describe_share_group_offsets.h>
@@ -46,28 +47,35 @@ class GroupSurvey {
             CLI_CO_CHECK(co_await std::move(progress));
         }
         cli::TopicPartitionSet partitions;
-        for (const Committed& each : committed_) partitions.insert(each.partition);
+        for (const Progress& each : progress_) partitions.insert(each.row.partition);
         if (partitions.empty()) co_return cli::Outcome<>();
         // Asking for the topics by name would be audited as a denial for each that the user may not see.
         CLI_CO_CHECK(co_await session_.refresh(std::nullopt));
-        const cli::PartitionOffsets ends = co_await read_offsets(session_, std::move(partitions), cli::latest_offset);
-        for (const Committed& each : committed_) {
-            const auto end = value_at(ends, each.partition);
-            if (end) add_lag(each.group->lags[each.partition.topic], *end - each.offset);
-            each.group->is_lag_partial |= !end && cli::is_there(session_, each.partition);
+        const cli::PartitionOffsets ends = co_await read_offsets(session_, partitions, cli::latest_offset);
+        const cli::PartitionOffsets starts = co_await read_offsets(session_, partitions, cli::earliest_offset);
+        for (auto& [row, group] : progress_) {
+            row.log_end = value_at(ends, row.partition);
+            row.log_start = value_at(starts, row.partition);
+            const std::optional<std::int64_t> lag = row.lag();
+            if (lag) add_lag(group->lags[row.partition.topic], *lag);
+            group->is_lag_partial |= !lag && cli::is_there(session_, row.partition);
         }
         co_return cli::Outcome<>();
     }
 
  private:
-    struct Committed {
-        cli::TopicPartition partition;
-        Offset offset;
+    struct Progress {
+        cli::LagRow row;
         GroupSummary* group;
     };
 
     static void add_lag(std::optional<double>& sum, std::int64_t lag) {
         sum = sum.value_or(0) + static_cast<double>(std::max<std::int64_t>(lag, 0));
+    }
+
+    cli::LagRow& add_row(GroupSummary* group, cli::TopicPartition partition) {
+        progress_.push_back({{std::move(partition), std::nullopt, std::nullopt}, group});
+        return progress_.back().row;
     }
 
     /// Returns null for an entry with an error.
@@ -106,8 +114,8 @@ class GroupSurvey {
                 summary->lags.try_emplace(topic.name.str());
                 for (const auto& each : topic.partitions)
                     if (each.committed_offset >= Offset(0))
-                        committed_.push_back(
-                            {{topic.name.str(), each.partition_index.value()}, each.committed_offset, summary});
+                        add_row(summary, {topic.name.str(), each.partition_index.value()}).committed =
+                            each.committed_offset;
             }
         }
         co_return cli::Outcome<>();
@@ -121,9 +129,10 @@ class GroupSurvey {
             GroupSummary* summary = summary_of(entry);
             if (summary == nullptr) continue;
             for (const auto& topic : entry.topics) {
-                std::optional<double>& lag = summary->lags[topic.topic_name.str()];
+                summary->lags.try_emplace(topic.topic_name.str());
                 for (const auto& each : topic.partitions)
-                    if (each.lag >= 0) add_lag(lag, each.lag);
+                    if (each.lag >= 0)
+                        add_row(summary, {topic.topic_name.str(), each.partition_index.value()}).share_lag = each.lag;
             }
         }
         co_return cli::Outcome<>();
@@ -131,7 +140,7 @@ class GroupSurvey {
 
     cli::Session& session_;
     GroupSummaries& groups_;
-    std::vector<Committed> committed_;
+    std::vector<Progress> progress_;
 };
 
 }  // namespace

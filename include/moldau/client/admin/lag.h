@@ -14,8 +14,12 @@ struct LagRow {
     std::optional<Offset> log_end;  ///< none: there is no such partition any more
     const MemberInfo* member = nullptr;
     std::optional<std::int64_t> share_lag{};  ///< of a share group, which finishes records in any order
+    std::optional<Offset> log_start{};        ///< needed only if offset_lag() is positive
 
-    /// None where nothing is committed, or there is no end to compare it with.
+    /// Returns the lag as Kafka's tools show it, which includes deleted records. `nullopt` if nothing is committed, or
+    /// if the end is unknown.
+    std::optional<std::int64_t> offset_lag() const;
+    /// Returns offset_lag() without the records before the log's start.
     std::optional<std::int64_t> lag() const;
 };
 
