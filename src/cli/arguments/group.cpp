@@ -77,8 +77,9 @@ void define_group_describe(CLI::App& group, Plan& plan) {
     command.add_flag("--verbose", asked->verbose, "With --members: their partitions and epochs, too");
     add_connect_options(command, plan);
     command.footer(fmt::format(
-        "LAG is how many records lie between the committed offset and the end of the partition; - where nothing is\n"
-        "committed. A partition stands there when somebody has committed an offset of it, or reads it.\n\n"
+        "LAG is how many records lie between the committed offset and the end of the partition, without deleted ones;\n"
+        "- where nothing is committed. A partition is listed if somebody has committed an offset of it, or reads "
+        "it.\n\n"
         "{}  moldau group describe readers\n  moldau group describe readers --members --verbose\n"
         "  moldau group describe --all --state -o json",
         after_a_commit));

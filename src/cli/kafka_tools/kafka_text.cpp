@@ -44,7 +44,7 @@ Table offsets_table_of(const GroupInfo& group, const std::vector<LagRow>& rows) 
     for (const LagRow& row : rows) {
         const MemberInfo& member = row.member == nullptr ? nobody : *row.member;
         table.add({group.id, row.partition.topic, std::to_string(row.partition.partition), cell_of(row.committed),
-                   cell_of(row.log_end), cell_of(row.lag()), cell_of(member.id), cell_of(member.host),
+                   cell_of(row.log_end), cell_of(row.offset_lag()), cell_of(member.id), cell_of(member.host),
                    cell_of(member.client_id)});
     }
     return table;
