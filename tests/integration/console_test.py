@@ -211,6 +211,26 @@ class ConsoleTest(unittest.TestCase):
         self.assertEqual((group["name"], group["topics"]), ("a/../<b>", [{"name": "lagging", "lag": 2}]))
         self.assertEqual(self.admin.get("health"), [])
 
+    def test_lag_leaves_out_deleted_records(self):
+        self.admin.post("topic/create", name="trimmed")
+        self.cli("produce", "trimmed", stdin="a\nb\nc\n")
+        self.cli("group", "reset-offsets", "late", "--topic", "trimmed", "--to-earliest", "--execute")
+        self.addCleanup(self.cli, "group", "delete", "late")
+        self.admin.post("topic/empty", name="trimmed")
+        self.cli("produce", "trimmed", stdin="d\n")
+        (listed,) = (group for group in self.admin.get("groups") if group["name"] == "late")
+        (shown,) = self.admin.get("group", name="late")["partitions"]
+        (described,) = json.loads(self.cli("group", "describe", "late", "-o", "json").stdout)
+        self.assertEqual([listed["topics"][0]["lag"], shown["lag"], described["partitions"][0]["lag"]], [1, 1, 1])
+
+    def test_internal_topics_and_their_partitions_are_counted_apart(self):
+        self.admin.post("topic/create", name="counted", partitions=2)
+        self.admin.post("registry/change", path="/subjects/counted-value/versions", body=json.dumps({"schema": SCHEMA}))
+        topics, cluster = self.admin.get("topics")["topics"], self.admin.get("cluster")
+        for prefix in ("", "internal_"):
+            counts = [topic["partition_count"] for topic in topics if topic["is_internal"] == bool(prefix)]
+            self.assertEqual((cluster[f"{prefix}topics"], cluster[f"{prefix}partitions"]), (len(counts), sum(counts)))
+
     def test_read_only_console_without_logins_changes_nothing(self):
         settings = {"moldau.console.listener": console_api.ANY_PORT, "moldau.console.read.only": "true"}
         with integration.broker(**settings) as broker:

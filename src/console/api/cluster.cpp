@@ -18,25 +18,32 @@ struct ReplicaCounts {
     std::size_t leaders = 0;
 };
 
+struct TopicCounts {
+    std::size_t topics = 0;
+    std::size_t partitions = 0;
+};
+
 /// Writes the counts of the whole cluster, and returns those of each broker.
 std::map<NodeId, ReplicaCounts> write_partition_counts(Json& json, const cli::ClusterInfo& cluster) {
     std::map<NodeId, ReplicaCounts> counts;
-    std::size_t topics = 0;
-    std::size_t partitions = 0;
+    TopicCounts own;
+    TopicCounts internal;
     std::size_t offline = 0;
     std::size_t under_replicated = 0;
     for (const auto& [name, topic] : cluster.topics) {
-        topics += is_internal(cluster, name) ? 0 : 1;
+        TopicCounts& kind = is_internal(cluster, name) ? internal : own;
+        ++kind.topics;
+        kind.partitions += topic.partitions.size();
         for (const auto& [index, partition] : topic.partitions) {
             const cli::ReplicationState state = cli::replication_state(cluster, {}, {name, index}, partition);
-            ++partitions;
             offline += state.is_unavailable ? 1 : 0;
             under_replicated += state.is_under_replicated && !state.is_unavailable ? 1 : 0;
             ++counts[partition.leader].leaders;
             for (const NodeId replica : partition.replicas) ++counts[replica].replicas;
         }
     }
-    json.field("topics", topics).field("partitions", partitions);
+    json.field("topics", own.topics).field("partitions", own.partitions);
+    json.field("internal_topics", internal.topics).field("internal_partitions", internal.partitions);
     json.field("offline", offline).field("under_replicated", under_replicated);
     return counts;
 }

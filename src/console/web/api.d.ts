@@ -27,6 +27,8 @@ interface Cluster {
   id: string;
   topics: number;
   partitions: number;
+  internal_topics: number;
+  internal_partitions: number;
   offline: number;
   under_replicated: number;
   is_limited: boolean;

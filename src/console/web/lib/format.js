@@ -60,6 +60,24 @@ export function duration(ms) {
   return `${Number((ms / size).toFixed(1))} ${unit}`;
 }
 
+/** @type {[suffix: string, units: Record<string, number>][]} */
+const settingUnits = [
+  ['.ms', { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000 }],
+  ['.bytes', { B: 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40, PiB: 2 ** 50 }],
+];
+
+/**
+ * Returns a setting's value with its unit applied, as in "7d" or "1.5 GiB". Other values stay as they are.
+ * @param {string} name
+ * @param {string} text
+ */
+export function settingValue(name, text) {
+  const [, amount, unit = ''] = /^\s*(\d+(?:\.\d+)?)\s*([A-Za-z]+)\s*$/.exec(text) ?? [];
+  const factor = settingUnits.find(([suffix]) => name.endsWith(suffix))?.[1][unit];
+  const value = Math.round(Number(amount) * Number(factor));
+  return Number.isSafeInteger(value) ? String(value) : text;
+}
+
 /**
  * Returns an error's message as a sentence.
  * @param {unknown} error

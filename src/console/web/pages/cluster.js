@@ -63,13 +63,22 @@ function health(signal) {
   });
 }
 
+/**
+ * @param {number} own
+ * @param {number} internal
+ */
+function withInternal(own, internal) {
+  return [count(own), internal > 0 && h('span', { class: 'muted small nowrap' }, ` + ${count(internal)} internal`)];
+}
+
 /** @param {Cluster} cluster */
-function summary({ brokers, topics, partitions, offline, under_replicated: underReplicated }) {
+function summary(cluster) {
+  const { brokers, offline, under_replicated: underReplicated } = cluster;
   const running = brokers.filter((broker) => !broker.is_fenced).length;
   return stats(
     ['Brokers running', `${running} of ${brokers.length}`, running < brokers.length ? 'warn' : ''],
-    ['Topics', count(topics)],
-    ['Partitions', count(partitions)],
+    ['Topics', withInternal(cluster.topics, cluster.internal_topics)],
+    ['Partitions', withInternal(cluster.partitions, cluster.internal_partitions)],
     ['Under-replicated', count(underReplicated), underReplicated ? 'warn' : ''],
     ['Offline', count(offline), offline ? 'bad' : '']);
 }

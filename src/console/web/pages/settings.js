@@ -3,7 +3,7 @@
 import { get, post } from '../lib/api.js';
 import { confirmDialog, openDialog, toast } from '../lib/dialogs.js';
 import { fill, h } from '../lib/dom.js';
-import { bytes, duration } from '../lib/format.js';
+import { bytes, duration, settingValue } from '../lib/format.js';
 import { live } from '../lib/live.js';
 import { parameter, setParameters } from '../lib/location.js';
 import { Table, textColumn } from '../lib/table.js';
@@ -50,10 +50,11 @@ export function settingsCard(signal, kind, name) {
   const edit = (setting) => {
     const value = input('value', { value: setting.value ?? '', type: setting.is_sensitive ? 'password' : 'text', class: 'mono' });
     const inUnits = h('output');
-    const showUnits = () => fill(inUnits, readable(setting.name, value.value, 1).replace(/^./, '= $&'));
+    const plain = () => settingValue(setting.name, value.value);
+    const showUnits = () => fill(inUnits, (plain() === value.value ? readable(setting.name, plain(), 1) : plain()).replace(/^./, '= $&'));
     value.addEventListener('input', showUnits);
     showUnits();
-    openDialog({ title: setting.name, body: [field('Value', value, setting.help), inUnits], confirm: 'Save', submit: () => change(setting.name, value.value) });
+    openDialog({ title: setting.name, body: [field('Value', value, setting.help), inUnits], confirm: 'Save', submit: () => change(setting.name, plain()) });
   };
   /** @param {Setting} setting */
   const remove = (setting) => confirmDialog({

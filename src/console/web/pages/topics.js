@@ -3,7 +3,7 @@
 import { get, getWithSizes, post } from '../lib/api.js';
 import { openDialog, parsePairs, toast } from '../lib/dialogs.js';
 import { h } from '../lib/dom.js';
-import { bytes, count, sum } from '../lib/format.js';
+import { bytes, count, settingValue, sum } from '../lib/format.js';
 import { live } from '../lib/live.js';
 import { go, parameter, setParameters } from '../lib/location.js';
 import { numberColumn, Table, textColumn } from '../lib/table.js';
@@ -31,12 +31,12 @@ function createTopic() {
       field('Name', name, 'Letters, digits, dots, hyphens and underscores.'),
       h('div', { class: 'fields' }, field('Partitions', partitions), field('Replicas', replicas)),
       h('div', { class: 'fields' }, field('Cleanup', policy), field('Retention', retention)),
-      field('Other settings', others, 'One name=value on each line.'),
+      field('Other settings', others, 'One name=value on each line. Times and sizes may have a unit: 7d, 1GiB.'),
     ],
     confirm: 'Create',
     async submit() {
       const chosen = Object.entries({ 'cleanup.policy': policy.value, 'retention.ms': retention.value }).filter(([, value]) => value);
-      const configs = [...new Map([...chosen, ...parsePairs(others.value)])].map(([key, value]) => ({ key, value }));
+      const configs = [...new Map([...chosen, ...parsePairs(others.value)])].map(([key, value]) => ({ key, value: settingValue(key, value) }));
       await post('topic/create', { name: name.value, partitions: partitions.value || null, replicas: replicas.value || null, configs });
       toast(`Created topic ${name.value}.`);
       go(['topics', name.value]);
