@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 92> security_config_table{{
+const std::array<ConfigDef, 94> security_config_table{{
     {"allow.everyone.if.no.acl.found", boolean, "false", any, medium, read_only, works,
      "Whether a resource without any ACL is open to everybody.", internal},
     {"authorizer.class.name", string, "", any, low, read_only, works,
@@ -22,6 +22,8 @@ const std::array<ConfigDef, 92> security_config_table{{
      "File for the audit log of logins, denials and changes. Empty: none."},
     {"moldau.console.security", string, "", any, medium, read_only, works,
      "Listener whose TLS and users the web console shares. Empty: the best secured one."},
+    {"moldau.http.allowed.hosts", list, "", any, medium, read_only, works,
+     "Further names under which console, registry and metrics serve browsers without TLS or login; * is any."},
     {"moldau.http.security", string, "", any, medium, read_only, works,
      "Listener whose TLS and users the HTTP listener shares. Empty: plain HTTP without a login."},
     {"moldau.jaas.file", string, "", any, medium, read_only, works,
@@ -32,6 +34,8 @@ const std::array<ConfigDef, 92> security_config_table{{
      "Whether OAUTHBEARER accepts unsigned tokens, by which anybody logs in under any name."},
     {"moldau.registry.security", string, "", any, medium, read_only, works,
      "Listener whose TLS and users the schema registry shares. Empty: the best secured one."},
+    {"moldau.ssl.reload.handshake", boolean, "true", any, low, read_only, works,
+     "Whether new stores of a listener between nodes must pass a trial handshake with the former ones."},
     {"moldau.ssl.reload.interval.ms", integer, "5000", at_least(100), low, read_only, works,
      "Pause between checks for changed key stores and trust stores."},
     {"principal.builder.class", class_name,

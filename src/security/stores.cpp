@@ -18,10 +18,17 @@ struct StoreReading {
     const std::string& store_password;
     const std::string* key_password;  ///< null: keys are skipped
     Store store{};
+    std::vector<Key> keys{};
 
     /// As in Java, a key in a trust store makes its own certificate trusted, but not the issuers that come with it.
     bool is_trust_store() const { return key_password == nullptr; }
-    bool wants_key() const { return key_password != nullptr && !store.key; }
+    bool wants_key() const { return key_password != nullptr; }
+    /// Skips an unreadable key after the first one, because it may be for another program with another password.
+    Result<> add_key(Result<Key> key) {
+        if (!key && keys.empty()) return std::unexpected(std::move(key).error());
+        if (key && *key) keys.push_back(std::move(*key));
+        return {};
+    }
     Result<> add_certificate(X509* certificate) {
         if (certificate == nullptr) return fail(Errc::invalid, "a certificate is damaged");
         store.certificates.emplace_back(certificate);
@@ -33,13 +40,16 @@ std::unexpected<Error> wrong_key_password() {
     return fail(Errc::invalid, "the key's password is wrong or missing; see ssl.key.password");
 }
 
+Result<Key> open_jks_key(const JksEntry& entry, const std::string& password) {
+    MOLDAU_TRY(der, recover_jks_key(entry.protected_key, password));
+    return Key(d2i_PrivateKey_bio(reader_of(der).get(), nullptr));
+}
+
 Result<> read_jks(std::string_view content, StoreReading& reading) {
     MOLDAU_TRY(entries, parse_jks(content, reading.store_password));
     for (const JksEntry& entry : entries) {
-        if (!entry.protected_key.empty() && reading.wants_key()) {
-            MOLDAU_TRY(der, recover_jks_key(entry.protected_key, *reading.key_password));
-            reading.store.key.reset(d2i_PrivateKey_bio(reader_of(der).get(), nullptr));
-        }
+        if (!entry.protected_key.empty() && reading.wants_key())
+            MOLDAU_CHECK(reading.add_key(open_jks_key(entry, *reading.key_password)));
         for (const std::string& der : entry.certificates) {
             MOLDAU_CHECK(reading.add_certificate(d2i_X509_bio(reader_of(der).get(), nullptr)));
             if (reading.is_trust_store()) break;
@@ -99,17 +109,15 @@ Result<> read_bag(const PKCS12_SAFEBAG* bag, StoreReading& reading) {
     const int type = PKCS12_SAFEBAG_get_nid(bag);
     if (type == NID_certBag) return reading.add_certificate(PKCS12_SAFEBAG_get1_cert(bag));
     if (!reading.wants_key()) return {};
-    if (type == NID_keyBag) reading.store.key.reset(EVP_PKCS82PKEY(PKCS12_SAFEBAG_get0_p8inf(bag)));
+    if (type == NID_keyBag) return reading.add_key(Key(EVP_PKCS82PKEY(PKCS12_SAFEBAG_get0_p8inf(bag))));
     if (type != NID_pkcs8ShroudedKeyBag) return {};
     // keytool ignores a separate password for keys of a PKCS12 file.
     for (const std::string* password : {reading.key_password, &reading.store_password}) {
         const Owned<PKCS8_PRIV_KEY_INFO, PKCS8_PRIV_KEY_INFO_free> info(
             PKCS12_decrypt_skey(bag, password->c_str(), -1));
-        if (!info) continue;
-        reading.store.key.reset(EVP_PKCS82PKEY(info.get()));
-        return {};
+        if (info) return reading.add_key(Key(EVP_PKCS82PKEY(info.get())));
     }
-    return wrong_key_password();
+    return reading.add_key(wrong_key_password());
 }
 
 Result<> read_pkcs12(PKCS12* file, StoreReading& reading) {
@@ -160,6 +168,12 @@ int give_password(char* buffer, int size, int /*is_writing*/, void* password) {
     return static_cast<int>(text.copy(buffer, static_cast<std::size_t>(size)));
 }
 
+Result<Key> open_pem_key(const std::string& block, std::string password) {
+    Key key(PEM_read_bio_PrivateKey(reader_of(block).get(), nullptr, give_password, &password));
+    if (key) return key;
+    return block.contains("ENCRYPTED") ? wrong_key_password() : fail(Errc::invalid, "the private key is damaged");
+}
+
 Result<> read_pem(std::string_view text, StoreReading& reading) {
     constexpr std::string_view begin = "-----BEGIN ";
     constexpr std::string_view dashes = "-----";
@@ -177,9 +191,7 @@ Result<> read_pem(std::string_view text, StoreReading& reading) {
             MOLDAU_CHECK(reading.add_certificate(
                 PEM_read_bio_X509_AUX(reader_of(block).get(), nullptr, give_password, &password)));
         } else if (label.ends_with("PRIVATE KEY") && reading.wants_key()) {
-            reading.store.key.reset(PEM_read_bio_PrivateKey(reader_of(block).get(), nullptr, give_password, &password));
-            if (!reading.store.key && block.contains("ENCRYPTED")) return wrong_key_password();
-            if (!reading.store.key) return fail(Errc::invalid, "the private key is damaged");
+            MOLDAU_CHECK(reading.add_key(open_pem_key(block, password)));
         }
     }
     return {};
@@ -195,44 +207,68 @@ Result<> read_any_format(std::string_view content, StoreReading& reading) {
     return read_pem(*text, reading);
 }
 
-Result<Store> read_store(std::string_view content, StoreReading reading) {
+Result<> read_store(std::string_view content, StoreReading& reading) {
     const Result<> read = read_any_format(content, reading);
     ERR_clear_error();
     MOLDAU_CHECK(read);
     if (reading.store.certificates.empty()) return fail(Errc::invalid, "it holds no certificate");
-    return std::move(reading.store);
+    return {};
 }
 
-/// Returns the certificate of `key` and its issuers. A renewed certificate may be in the store beside the old one.
-std::vector<Certificate> chain_of(EVP_PKEY* key, std::vector<Certificate> all) {
-    std::ranges::sort(all, std::greater(), [](const Certificate& each) { return expiry_of(each.get()); });
-    std::vector<Certificate> chain;
-    while (true) {
-        const auto next = std::ranges::find_if(all, [&](const Certificate& each) {
-            if (chain.empty()) return X509_check_private_key(each.get(), key) == 1;
-            return X509_cmp(each.get(), chain.back().get()) != 0 &&
-                   X509_check_issued(each.get(), chain.back().get()) == X509_V_OK;
-        });
-        ERR_clear_error();
-        if (next == all.end()) return chain;
-        chain.push_back(std::move(*next));
-        all.erase(next);
-    }
+/// Returns the matching certificate that expires last, or null. A renewed one may be in a store beside the old one.
+template <class Matches>
+X509* find_latest(const std::vector<Certificate>& all, Matches matches) {
+    X509* latest = nullptr;
+    for (const Certificate& each : all)
+        if (matches(each.get()) && (latest == nullptr || expiry_of(each.get()) > expiry_of(latest)))
+            latest = each.get();
+    ERR_clear_error();
+    return latest;
+}
+
+Certificate shared_copy(X509* certificate) {
+    X509_up_ref(certificate);
+    return Certificate(certificate);
 }
 
 }  // namespace
 
+std::vector<Certificate> with_issuers(X509* certificate, const std::vector<Certificate>& candidates) {
+    std::vector<Certificate> chain;
+    while (certificate != nullptr) {
+        chain.push_back(shared_copy(certificate));
+        certificate = find_latest(candidates, [&](X509* each) {
+            const auto is_same = [each](const Certificate& known) { return X509_cmp(known.get(), each) == 0; };
+            return std::ranges::none_of(chain, is_same) && X509_check_issued(each, chain.back().get()) == X509_V_OK;
+        });
+    }
+    return chain;
+}
+
+Result<std::vector<Store>> read_all_keys(std::string_view content, const std::string& store_password,
+                                         const std::string& key_password) {
+    StoreReading reading{store_password, key_password.empty() ? &store_password : &key_password};
+    MOLDAU_CHECK(read_store(content, reading));
+    if (reading.keys.empty()) return fail(Errc::invalid, "it holds no private key");
+    const std::vector<Certificate>& all = reading.store.certificates;
+    std::vector<Store> stores;
+    for (Key& key : reading.keys)
+        if (X509* own = find_latest(all, [&key](X509* each) { return X509_check_private_key(each, key.get()) == 1; }))
+            stores.push_back({std::move(key), with_issuers(own, all)});
+    if (stores.empty()) return fail(Errc::invalid, "no certificate belongs to the private key");
+    return stores;
+}
+
 Result<Store> read_key_store(std::string_view content, const std::string& store_password,
                              const std::string& key_password) {
-    MOLDAU_TRY(store, read_store(content, {store_password, key_password.empty() ? &store_password : &key_password}));
-    if (!store.key) return fail(Errc::invalid, "it holds no private key");
-    store.certificates = chain_of(store.key.get(), std::move(store.certificates));
-    if (store.certificates.empty()) return fail(Errc::invalid, "no certificate belongs to the private key");
-    return store;
+    MOLDAU_TRY(stores, read_all_keys(content, store_password, key_password));
+    return std::move(stores.front());
 }
 
 Result<Store> read_trust_store(std::string_view content, const std::string& password) {
-    return read_store(content, {password, nullptr});
+    StoreReading reading{password, nullptr};
+    MOLDAU_CHECK(read_store(content, reading));
+    return std::move(reading.store);
 }
 
 std::string to_pem(const X509* certificate) {

@@ -1,12 +1,14 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <openssl/x509v3.h>
 
-#include <moldau/base/utc.h>
 #include <moldau/security/crypto.h>
 #include <moldau/tls/context.h>
 
+#include "identities.h"
 #include "material.h"
+#include "renewal.h"
 #include "stream.h"
 
 namespace moldau::tls {
@@ -49,41 +51,22 @@ Result<> set_protocols_and_ciphers(SSL_CTX* context, const TlsSettings& settings
     return {};
 }
 
-Result<> use_key_store(SSL_CTX* context, const TlsSettings& settings, std::string_view content) {
-    MOLDAU_TRY(store, security::read_key_store(content, settings.key_store.password, settings.key_password));
-    bool is_used = SSL_CTX_use_certificate(context, store.certificates.front().get()) == 1 &&
-                   SSL_CTX_use_PrivateKey(context, store.key.get()) == 1;
-    for (std::size_t i = 1; i < store.certificates.size(); ++i)
-        is_used = is_used && SSL_CTX_add1_chain_cert(context, store.certificates[i].get()) == 1;
-    if (is_used) return {};
-    return fail(Errc::invalid, "OpenSSL rejects the certificate: " + security::take_openssl_error());
-}
-
-Result<> use_trust_store(SSL_CTX* context, const TlsSettings& settings, std::string_view content) {
-    MOLDAU_TRY(store, security::read_trust_store(content, settings.trust_store.password));
-    for (const security::Certificate& certificate : store.certificates)
-        X509_STORE_add_cert(SSL_CTX_get_cert_store(context), certificate.get());
-    return {};
-}
-
-/// ACLs name the subject, and peers check the host names.
-Result<> check_successor(const X509* before, const X509* after, const TlsSettings& settings, Timestamp now) {
-    if (before == nullptr || (after != nullptr && X509_cmp(before, after) == 0)) return {};
-    if (after == nullptr) return fail(Errc::invalid, "a key store cannot be removed while the node runs");
-    if (security::expiry_of(after) < now)
-        return fail(Errc::invalid, fmt::format("the certificate expired at {}", utc(security::expiry_of(after))));
-    if (!settings.allows_dn_changes && security::subject_of(before) != security::subject_of(after))
-        return fail(Errc::invalid,
-                    fmt::format("the certificate is for '{}' instead of '{}'; restart the node, or start "
-                                "it with ssl.allow.dn.changes=true",
-                                security::subject_of(after), security::subject_of(before)));
-    const std::vector<std::string> hosts = security::hosts_of(after);
-    for (const std::string& host : security::hosts_of(before))
-        if (!settings.allows_san_changes && std::ranges::count(hosts, host) == 0)
-            return fail(Errc::invalid, fmt::format("the certificate lacks the host {}; restart the node, or start it "
-                                                   "with ssl.allow.san.changes=true",
-                                                   host));
-    return {};
+/// Names the authorities in the request for a client's certificate, so that a client with several can choose.
+void name_authorities(SSL_CTX* context, const std::vector<security::Certificate>& trusted) {
+    // Java rejects handshake messages above 32 KiB. Without a list, a client sends any certificate.
+    constexpr int max_list_bytes = 30'000;
+    std::vector<const X509_NAME*> names;
+    int bytes = 0;
+    for (const security::Certificate& each : trusted) {
+        // Clients look for their issuers in the list, also those whose own certificate is trusted.
+        names.push_back(X509_check_ca(each.get()) != 0 ? X509_get_subject_name(each.get())
+                                                       : X509_get_issuer_name(each.get()));
+        bytes += 2 + i2d_X509_NAME(names.back(), nullptr);
+        if (bytes > max_list_bytes) return;
+    }
+    STACK_OF(X509_NAME)* list = sk_X509_NAME_new_null();
+    for (const X509_NAME* name : names) sk_X509_NAME_push(list, X509_NAME_dup(name));
+    SSL_CTX_set_client_CA_list(context, list);
 }
 
 }  // namespace
@@ -114,15 +97,20 @@ Result<bool> Context::reload(const TlsSettings& settings, const security::Host& 
     // As in Java, any certificate of the trust store ends a chain, not only a root.
     X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_PARTIAL_CHAIN);
     MOLDAU_CHECK(set_protocols_and_ciphers(context, settings));
-    if (settings.key_store.is_set()) MOLDAU_CHECK(about(settings.key_store, use_key_store(context, settings, keys)));
+    if (settings.key_store.is_set()) MOLDAU_CHECK(about(settings.key_store, use_key_store(*next, keys)));
+    std::vector<security::Certificate> authorities;
     if (settings.trust_store.is_set()) {
-        MOLDAU_CHECK(about(settings.trust_store, use_trust_store(context, settings, trusted)));
+        MOLDAU_TRY(store,
+                   about(settings.trust_store, security::read_trust_store(trusted, settings.trust_store.password)));
+        authorities = std::move(store.certificates);
+        for (const security::Certificate& each : authorities)
+            X509_STORE_add_cert(SSL_CTX_get_cert_store(context), each.get());
+        name_authorities(context, authorities);
     } else {
         SSL_CTX_set_default_verify_paths(context);
     }
-    if (before)
-        MOLDAU_CHECK(about(settings.key_store,
-                           check_successor(before->certificate(), next->certificate(), settings, host.wall_time())));
+    next->first_to_expire = find_first_to_expire(next->identities, authorities);
+    if (before) MOLDAU_CHECK(check_renewal(*before, *next, host.wall_time()));
     material_.with([&next](auto& current) { current = std::move(next); });
     return true;
 }
@@ -133,8 +121,12 @@ std::shared_ptr<const Material> Context::material() const {
 
 std::optional<OwnCertificate> Context::certificate() const {
     const std::shared_ptr<const Material> current = material();
-    if (current->certificate() == nullptr) return std::nullopt;
-    return OwnCertificate{security::subject_of(current->certificate()), security::expiry_of(current->certificate())};
+    if (current->identities.empty()) return std::nullopt;
+    const X509* expiring = current->first_to_expire.get();
+    return OwnCertificate{.subject = security::subject_of(current->identities.front().certificates.front().get()),
+                          .expires_at = security::expiry_of(expiring),
+                          .expiring_subject = security::subject_of(expiring),
+                          .lifetime_ms = security::lifetime_ms_of(expiring)};
 }
 
 std::unique_ptr<runtime::TlsStream> Context::as_server(runtime::Shard& shard, std::unique_ptr<runtime::Stream> stream) {

@@ -12,9 +12,15 @@ struct Material {
     security::TlsSettings settings;
     std::string digest;  ///< of the stores' contents
     security::Owned<SSL_CTX, SSL_CTX_free> context;
+    std::vector<security::Store> identities{};  ///< the keys with their chains; none for a client without a key store
+    security::Certificate first_to_expire{};    ///< in those chains, or among their issuers in the trust store
 
-    /// Null for a client without a key store.
-    const X509* certificate() const { return SSL_CTX_get0_certificate(context.get()); }
+    /// Returns a server's mode for SSL_set_verify().
+    int client_verification() const {
+        using enum security::ClientAuth;
+        if (settings.client_auth == none) return SSL_VERIFY_NONE;
+        return SSL_VERIFY_PEER | (settings.client_auth == required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0);
+    }
 };
 
 }  // namespace moldau::tls

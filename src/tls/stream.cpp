@@ -121,9 +121,7 @@ Result<> Stream::begin() {
     SSL_set_bio(ssl_.get(), bio, bio);
     const security::TlsSettings& settings = material_->settings;
     if (!server_name_) {
-        const int demand = settings.client_auth == security::ClientAuth::required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
-        if (settings.client_auth != security::ClientAuth::none)
-            SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER | demand, nullptr);
+        SSL_set_verify(ssl_.get(), material_->client_verification(), nullptr);
         SSL_set_accept_state(ssl_.get());
         return {};
     }

@@ -2,10 +2,13 @@
 """TLS on the listeners: stores as people save them, principals, failures that name their cause, and renewal."""
 
 import base64
+import json
 import os
 import pathlib
+import re
 import ssl
 import tempfile
+import time
 import unittest
 import urllib.error
 import urllib.request
@@ -146,6 +149,8 @@ class TlsTest(unittest.TestCase):
             )
 
         self.assertEqual(list_acls("/OU=staff/CN=Alice").returncode, 0)
+        self.assertEqual(list_acls("/OU=staff/CN=JÜRGEN").returncode, DENIED)
+        self.assertIn("User:jürgen at 127.0.0.1 is denied", broker.log_path.read_text())
         self.assertEqual(list_acls("/O=a, b/CN=Jürgen/emailAddress=j@x").returncode, DENIED)
         wait_for_log(broker, r"User:1.2.840.113549.1.9.1=#16036a4078,CN=Jürgen,O=a\, b at 127.0.0.1 is denied Describe")
         self.assertNotEqual(list_acls("/CN=unmapped").returncode, 0)
@@ -174,6 +179,85 @@ class TlsTest(unittest.TestCase):
         self.assertEqual(cli(broker, *change, *self.client()).returncode, 0)
         processes.wait_until(lambda: serves(moved), "the store that the metadata names")
         broker.stop()
+
+    def shown_by(self, port, *options):
+        """Returns what `openssl s_client` prints of a handshake."""
+        return openssl("s_client", "-connect", f"127.0.0.1:{port}", *options, stdin=b"").decode()
+
+    def test_certificate_of_a_new_authority_waits_for_the_trust_store(self):
+        trusted = self.directory / "trusted.pem"
+        trusted.write_bytes(self.authority.certificate.read_bytes())
+        broker = self.new_broker(**{"ssl.truststore.location": trusted}).start()
+        other = secured.Authority(self.directory, "other")
+        former, foreign = self.node.read_bytes(), other.issue("foreign", "/CN=node").read_bytes()
+
+        def is_served(content):
+            return ssl.get_server_certificate(("127.0.0.1", broker.port)).strip().encode() in content
+
+        self.node.write_bytes(foreign)
+        log = broker.log_path
+        processes.wait_until(lambda: re.search("has reloaded|keeps its former", log.read_text()), "the verdict")
+        self.assertTrue(is_served(former))
+        self.assertRegex(log.read_text(), "a trial handshake .* fails: .*moldau.ssl.reload.handshake=false")
+        self.node.write_bytes(former)
+        trusted.write_bytes(trusted.read_bytes() + other.certificate.read_bytes())
+        wait_for_log(broker, "has reloaded its stores")
+        self.node.write_bytes(foreign)
+        processes.wait_until(lambda: is_served(foreign), "the certificate of the new authority")
+        broker.stop()
+
+        trusted.write_bytes(other.certificate.read_bytes())
+        broker.start(**{"moldau.ssl.reload.handshake": "false"})
+        self.node.write_bytes(former)
+        processes.wait_until(lambda: is_served(former), "a certificate without a trial")
+
+    def test_expired_issuer_shows_in_log_metrics_and_health(self):
+        middle = secured.Authority(self.directory, "middle")
+        extension = ("-addext", "basicConstraints=critical,CA:TRUE")
+        request = openssl("req", "-new", "-key", self.directory / "middle.key", "-subj", "/CN=middle", *extension)
+        signer = ("-CA", self.authority.certificate, "-CAkey", self.directory / "ca.key", "-copy_extensions", "copy")
+        middle.certificate.write_bytes(openssl("x509", "-req", *signer, *secured.validity(-1), stdin=request))
+        store = middle.issue("outer", "/CN=node")
+        store.write_bytes(store.read_bytes() + middle.certificate.read_bytes())
+        broker = self.new_broker()
+        outer, metrics = processes.free_ports(2)
+        settings = {
+            key: f"{broker.configuration()[key]},OUTER://127.0.0.1:{outer}"
+            for key in ("listeners", "advertised.listeners")
+        }
+        settings["listener.security.protocol.map"] = "PLAINTEXT:SSL,OUTER:SSL,CONTROLLER:PLAINTEXT"
+        settings["listener.name.outer.ssl.keystore.location"] = store
+        settings["moldau.http.listener"] = f"127.0.0.1:{metrics}"
+        broker.start(**settings)
+
+        health = cli(broker, "cluster", "health", "-o", "json", *self.client())
+        self.assertEqual([each["kind"] for each in json.loads(health.stdout)["problems"]], ["certificate-expired"])
+        self.assertIn("'CN=middle' in the chain of listener OUTER of broker 1", health.stdout)
+        self.assertIn("'CN=middle' in the chain of listener OUTER expired", broker.log_path.read_text())
+        with urllib.request.urlopen(f"http://127.0.0.1:{metrics}/metrics", timeout=processes.DEADLINE_S) as page:
+            expiry = re.search(r'expiry_timestamp_seconds{listener="OUTER"} (\d+)', page.read().decode())[1]
+        self.assertLess(int(expiry), time.time())
+        # A short life is no problem by itself.
+        store.write_bytes(self.authority.issue("brief", "/CN=node", days=1).read_bytes())
+        wait_for_log(broker, "listener OUTER has reloaded")
+        self.assertEqual(cli(broker, "cluster", "health", *self.client()).returncode, 0)
+
+    def test_handshake_chooses_among_the_keys_of_a_store(self):
+        rsa_authority = secured.Authority(self.directory, "rsa-ca")
+        rsa_authority.NEW_KEY = ("-newkey", "rsa:2048", "-nodes")
+        self.node.write_bytes(self.node.read_bytes() + rsa_authority.issue("rsa").read_bytes())
+        broker = self.new_broker(**{"ssl.client.auth": "requested"}).start()
+        for algorithm, name in (("rsa_pss_rsae_sha256", "rsa"), ("ecdsa_secp256r1_sha256", "node")):
+            self.assertRegex(self.shown_by(broker.port, "-sigalgs", algorithm), f"subject=CN ?= ?{name}\n")
+
+    def test_client_finds_its_key_by_the_authorities_that_the_server_names(self):
+        broker = self.new_broker(**{"ssl.client.auth": "required"}).start()
+        good = self.authority.issue("good")
+        self.assertRegex(self.shown_by(broker.port, "-cert", good), "client certificate CA names\nCN ?= ?ca\n")
+        both = secured.Authority(self.directory, "other").issue("stranger")
+        both.write_bytes(both.read_bytes() + good.read_bytes())
+        done = cli(broker, "topic", "list", *self.client(**{"ssl.keystore.location": both}))
+        self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_settings_that_cannot_be_honoured_stop_the_start(self):
         for settings, message in (

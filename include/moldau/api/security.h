@@ -1,12 +1,15 @@
 #pragma once
 // The state of logins, ACLs and quotas that a node's services share. Owned by app; used by all shards.
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <moldau/api/audit_log.h>
 #include <moldau/runtime/workers.h>
+#include <moldau/security/expiring_certificate.h>
 #include <moldau/security/node_settings.h>
 
 namespace moldau::api {
@@ -22,6 +25,8 @@ struct Security {
     runtime::Workers* const workers;
     AuditLog audit;
     const std::unique_ptr<Quotas> quotas;
+    /// Set before the shards run, and called on any of them. May be null.
+    std::function<std::vector<security::ExpiringCertificate>()> expiring_certificates{};
 };
 
 struct HttpCaller {

@@ -33,6 +33,7 @@ struct TlsSettings {
     bool verifies_host = true;
     bool allows_dn_changes = false;
     bool allows_san_changes = false;
+    bool tries_handshake = false;  ///< before new stores replace the former ones
 
     bool operator==(const TlsSettings&) const = default;
 };

@@ -15,7 +15,10 @@ struct Material;
 
 struct OwnCertificate {
     std::string subject;
+    // Of the certificate that expires first, among this side's own and their issuers.
     Timestamp expires_at;
+    std::string expiring_subject;
+    std::int64_t lifetime_ms;
 };
 
 class Context final : public runtime::Tls {

@@ -55,6 +55,7 @@ class Search {
     std::vector<Problem> run() && {
         check_disks();
         problems_.insert(problems_.end(), state_.tail_problems.begin(), state_.tail_problems.end());
+        problems_.insert(problems_.end(), state_.certificate_problems.begin(), state_.certificate_problems.end());
         check_controllers();
         check_addresses();
         check_brokers();

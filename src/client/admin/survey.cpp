@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <moldau/client/admin/certificates.h>
 #include <moldau/client/admin/saved_tails.h>
 #include <moldau/client/admin/survey.h>
 #include <moldau/client/features.h>
@@ -59,6 +60,7 @@ Task<bool> probe_broker(std::unique_ptr<Session> session, NodeId broker, Cluster
         co_return false;
     }
     co_await add_tail_problems(*session, broker, state);
+    co_await add_certificate_problems(*session, broker, state);
     const auto disks = co_await fetch_unusable_disks(*session, broker);
     if (disks) {
         state.unusable_disks.insert(state.unusable_disks.end(), disks->begin(), disks->end());

@@ -39,6 +39,7 @@ struct ClusterState {
     std::vector<OpenTransaction> hanging_transactions{};
     std::map<std::string, std::string> failed_checks{};  ///< errors by subject, such as "the moves"
     std::vector<Problem> tail_problems{};
+    std::vector<Problem> certificate_problems{};
 };
 
 /// Returns causes before their effects: disks, controllers, brokers, partitions.

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include <moldau/api/security.h>
 #include <moldau/base/number.h>
 #include <moldau/metadata/configs.h>
 #include <moldau/metadata/topic_name.h>
@@ -108,6 +109,16 @@ void tell(const DescribedConfig& config, const DescribeConfigsRequest& request, 
     }
 }
 
+void add_expiring_certificates(const Security& security, Told& result) {
+    if (!security.expiring_certificates) return;
+    for (const security::ExpiringCertificate& certificate : security.expiring_certificates()) {
+        auto& entry = result.configs.emplace_back();
+        entry.name = protocol::Text::borrow(security::expiring_certificates_key);
+        entry.value = protocol::Text(certificate.to_text());
+        entry.read_only = true;
+    }
+}
+
 /// What a result takes in an answer, roughly.
 std::size_t size_of(const Told& result) {
     constexpr std::size_t around_strings = 16;
@@ -147,6 +158,9 @@ Answer<DescribeConfigsResponse> describe_configs(Call& call, DescribeConfigsRequ
         result.configs.reserve(keys ? 0 : described.configs.size());
         for (const DescribedConfig& config : described.configs)
             if (!keys || keys->contains(config.name)) tell(config, request, result);
+        if (keys && keys->contains(security::expiring_certificates_key) && described.error == ErrorCode::none &&
+            static_cast<metadata::ResourceType>(resource.resource_type) == metadata::ResourceType::broker)
+            add_expiring_certificates(*call.shell.security, result);
         room.take(size_of(result));
     }
     co_return response;
