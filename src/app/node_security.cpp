@@ -6,6 +6,8 @@
 #include <moldau/posix/private_files.h>
 #include <moldau/posix/workers.h>
 
+#include "service_security.h"
+
 namespace moldau::app {
 namespace {
 
@@ -37,18 +39,6 @@ security::TlsSettings without_certificate(security::TlsSettings settings) {
     return settings;
 }
 
-/// Prefers logins to TLS alone, so that a service is no way around them. Among secured listeners it prefers those for
-/// clients. Among the others it prefers the one between brokers, whose addresses this node is sure to reach.
-std::string best_secured_listener(const BrokerOptions& options, const security::NodeSettings& settings) {
-    const auto rank = [&](const ListenerOptions& listener) {
-        const security::ListenerSecurity* secured = settings.find(listener.name);
-        const bool is_between_brokers = listener.name == options.node.inter_broker_listener;
-        return std::tuple(!listener.controller, secured != nullptr && has_sasl(secured->protocol),
-                          secured != nullptr && has_tls(secured->protocol), is_between_brokers == (secured == nullptr));
-    };
-    return std::ranges::max_element(options.listeners.all, {}, rank)->name;
-}
-
 }  // namespace
 
 Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options) {
@@ -78,6 +68,7 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
             if (const auto* listener = settings.find(endpoint.name))
                 endpoint.security_protocol = static_cast<std::int16_t>(listener->protocol);
     self->services_ = std::make_unique<api::Security>(std::move(settings), node.file, self->workers_.get());
+    self->services_->expiring_certificates = std::bind_front(&NodeSecurity::expiring_certificates, self.get());
     node.broker_credentials = self->credentials_for(node.inter_broker_listener);
     node.controller_credentials = self->credentials_for(node.controller_listener);
 
@@ -95,9 +86,8 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
 }
 
 Result<> NodeSecurity::secure_services(BrokerOptions& options) {
-    for (ServiceOptions* service : {&options.registry, &options.console})
-        if (service->listener && service->security.empty())
-            service->security = best_secured_listener(options, services_->settings);
+    choose_service_listeners(options, services_->settings);
+    host_names_ = own_host_names(options);
     const std::string& name = options.console.security;
     const auto listener = listeners_.find(name);
     if (listener == listeners_.end()) return {};
@@ -117,6 +107,10 @@ std::shared_ptr<runtime::Tls> NodeSecurity::tls_of(const std::string& listener) 
     return found == listeners_.end() ? nullptr : found->second.context;
 }
 
+http::BrowserHosts NodeSecurity::browser_hosts_of(const std::string& listener) const {
+    return services_->settings.find(listener) == nullptr ? http::BrowserHosts(host_names_) : std::nullopt;
+}
+
 net::Credentials NodeSecurity::credentials_for(const std::string& listener) const {
     const security::ListenerSecurity* settings = services_->settings.find(listener);
     return {
@@ -125,7 +119,7 @@ net::Credentials NodeSecurity::credentials_for(const std::string& listener) cons
 
 monitor::MonitorSecurity NodeSecurity::for_monitor(api::ApiServices& services) const {
     const std::string& listener = services_->settings.http_listener;
-    monitor::MonitorSecurity result{.tls = tls_of(listener)};
+    monitor::MonitorSecurity result{.tls = tls_of(listener), .browser_hosts = browser_hosts_of(listener)};
     if (!listener.empty())
         result.metrics_guard = [&services](http::Caller caller) { return http_status(services, std::move(caller)); };
     result.certificate_expiries = [this] {
@@ -135,6 +129,20 @@ monitor::MonitorSecurity NodeSecurity::for_monitor(api::ApiServices& services) c
         return expiries;
     };
     return result;
+}
+
+std::vector<security::ExpiringCertificate> NodeSecurity::expiring_certificates() const {
+    // Programs commonly renew with a third of the lifetime left, which may be hours. That must not count as a problem.
+    constexpr std::int64_t parts_of_lifetime = 6;
+    std::vector<security::ExpiringCertificate> expiring;
+    for (const auto& [name, listener] : listeners_) {
+        const auto certificate = listener.context->certificate();
+        if (certificate &&
+            certificate->expires_at - host_.wall_time() <
+                std::clamp<std::int64_t>(certificate->lifetime_ms / parts_of_lifetime, 0, expiry_warning_ms))
+            expiring.push_back({name, certificate->expiring_subject, certificate->expires_at});
+    }
+    return expiring;
 }
 
 runtime::Task<void> NodeSecurity::run(const node::Node& node, runtime::Shard& shard, runtime::Gate::Hold /*hold*/,
@@ -188,8 +196,9 @@ void NodeSecurity::warn_of_expiry(const std::string& name, Listener& listener) c
     const auto certificate = listener.context->certificate();
     if (!certificate || certificate->expires_at - now > expiry_warning_ms || now - listener.warned_at < day_ms) return;
     listener.warned_at = now;
-    log::warn("the certificate of listener {} {} at {}; replace its key store, which needs no restart", name,
-              certificate->expires_at < now ? "expired" : "expires", utc(certificate->expires_at));
+    log::warn("the certificate '{}' in the chain of listener {} {} at {}; replace its store, which needs no restart",
+              certificate->expiring_subject, name, certificate->expires_at < now ? "expired" : "expires",
+              utc(certificate->expires_at));
 }
 
 void NodeSecurity::write_audit_log(bool is_last) {

@@ -25,6 +25,8 @@ class NodeSecurity {
     std::shared_ptr<runtime::Tls> tls_of(const std::string& listener) const;
     /// Returns the TLS by which the console verifies a listener, without the node's certificate. May be null.
     std::shared_ptr<runtime::Tls> anonymous_tls_of(const std::string& listener) const;
+    /// Returns the names under which an HTTP listener with the security of `listener` serves browsers.
+    http::BrowserHosts browser_hosts_of(const std::string& listener) const;
     monitor::MonitorSecurity for_monitor(api::ApiServices& services) const;
 
     /// Applies the stores that are set in the metadata, also while run() is under way.
@@ -46,6 +48,8 @@ class NodeSecurity {
     NodeSecurity() = default;
     Result<> secure_services(BrokerOptions& options);
     net::Credentials credentials_for(const std::string& listener) const;
+    /// On any thread.
+    std::vector<security::ExpiringCertificate> expiring_certificates() const;
     /// Both wait for the disk.
     void reload(const Properties& properties);
     void write_audit_log(bool is_last);
@@ -54,6 +58,7 @@ class NodeSecurity {
     security::Host host_;
     std::unique_ptr<api::Security> services_;
     std::map<std::string, Listener> listeners_;  ///< those with TLS
+    std::vector<std::string> host_names_;
     std::unique_ptr<runtime::Workers> workers_;
     runtime::Duration reload_interval_{};
     bool is_refreshing_ = false;

@@ -111,7 +111,7 @@ Task<Result<>> Services::start(const Kind& kind, const ServiceOptions& options, 
     running.users.emplace(shard, first_, apis_, security_.for_services(), options.security);
     running.host.emplace(service::Host{shard, *transport_, options_.node.id, security_.tls_of(options.security),
                                        options_.max_service_connections, describe(options.security), *running.users,
-                                       security_.for_services().workers});
+                                       security_.for_services().workers, security_.browser_hosts_of(options.security)});
     running.thread.start();
     Result<Endpoint> bound = co_await runtime::call_on(first_, shard, [&] {
         running.service = make(*running.host);

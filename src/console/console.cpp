@@ -19,6 +19,7 @@ http::ServerOptions server_options(const service::Host& host) {
             .max_connections = host.max_connections,
             .max_body_bytes = max_request_bytes,
             .rejects_foreign_sites = true,
+            .browser_hosts = host.browser_hosts,
             .headers = {{"Content-Security-Policy",
                          "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; "
                          "require-trusted-types-for 'script'"},

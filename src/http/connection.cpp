@@ -159,9 +159,11 @@ Response Connection::reject(unsigned status, std::string message) const {
 std::expected<const Handler*, Response> Connection::route(RequestParser& parser) const {
     if (parser.rejection()) return std::unexpected(reject(parser.rejection()->status, parser.rejection()->message));
     Request& request = parser.request();
-    if (options_.rejects_foreign_sites)
-        if (auto problem = foreign_site_problem(request, site_.local_name))
+    if (options_.browser_hosts)
+        if (auto problem = foreign_host_problem(request, *options_.browser_hosts, site_.is_on_loopback))
             return std::unexpected(reject(403, std::move(*problem)));
+    if (options_.rejects_foreign_sites)
+        if (auto problem = foreign_origin_problem(request)) return std::unexpected(reject(403, std::move(*problem)));
     const Method method = request.method == Method::head ? Method::get : request.method;
     std::vector<std::string_view> allowed;
     for (const Route& route : site_.routes) {

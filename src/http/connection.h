@@ -25,8 +25,7 @@ struct Site {
     const ServerOptions options;
     std::vector<Route> routes{};
     Handler others{};
-    /// Set on a loopback address without TLS: the host as it was configured.
-    std::optional<std::string> local_name{};
+    bool is_on_loopback = false;
     std::size_t buffered_bytes = 0;  ///< of request bodies
 };
 

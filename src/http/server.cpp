@@ -6,7 +6,6 @@
 #include <moldau/runtime/async.h>
 
 #include "connection.h"
-#include "foreign_sites.h"
 
 namespace moldau::http {
 
@@ -54,8 +53,7 @@ void Server::serve_others(Handler handler) {
 Result<runtime::Endpoint> Server::listen(const runtime::Endpoint& endpoint) {
     MOLDAU_TRY(listener, state_->transport.listen(state_->shard, endpoint));
     state_->listener = std::move(listener);
-    if (!state_->site.options.tls && is_loopback(state_->listener->local().host))
-        state_->site.local_name = endpoint.host;
+    state_->site.is_on_loopback = is_loopback(state_->listener->local().host);
     runtime::spawn(state_->shard, State::accept_loop(state_, state_->gate.enter()));
     return state_->listener->local();
 }

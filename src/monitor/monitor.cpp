@@ -17,7 +17,7 @@ namespace {
 void add_certificate_metrics(Page& page, const std::map<std::string, Timestamp>& expiries) {
     if (expiries.empty()) return;
     static constexpr std::string_view name = "moldau_certificate_expiry_timestamp_seconds";
-    page.add(name, metrics::Type::gauge, "When the certificate of a listener expires.", expiries.size(),
+    page.add(name, metrics::Type::gauge, "When the first certificate in a listener's chain expires.", expiries.size(),
              [expiries](std::string& out, std::size_t at) {
                  const auto& [listener, time] = *std::next(expiries.begin(), static_cast<std::ptrdiff_t>(at));
                  metrics::write_sample(out, name, metrics::label("listener", listener), time.value() / 1000);
@@ -45,7 +45,10 @@ Monitor::Monitor(const runtime::World& world, runtime::Shard& control, node::Nod
       node_(node),
       started_at_(world.shard(0).clock().wall_time()),
       security_(std::move(security)),
-      server_(world.transport, world.shard(0), {.tls = security_.tls, .handler_timeout = std::chrono::seconds(10)}) {
+      server_(world.transport, world.shard(0),
+              {.tls = security_.tls,
+               .handler_timeout = std::chrono::seconds(10),
+               .browser_hosts = security_.browser_hosts}) {
     using http::Request;
     using http::Method::get;
     // Any answer shows that the first shard runs.

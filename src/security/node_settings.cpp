@@ -97,6 +97,7 @@ class SaslReader {
 
     Result<std::shared_ptr<ServerMechanism>> oauth(const Scope& scope) const {
         MOLDAU_TRY(keys, provider_request(scope, "sasl.oauthbearer.jwks.endpoint.url", entry_, host_));
+        keys.follows_redirects = true;
         TokenRules rules{
             .keys = std::move(keys),
             .refresh_ms = scope.number("sasl.oauthbearer.jwks.endpoint.refresh.ms"),
@@ -208,6 +209,7 @@ Result<NodeSettings> read_node_settings(const Properties& file, const std::strin
         std::string_view login_key;
         if (name == broker_listener) login_key = "sasl.mechanism.inter.broker.protocol";
         if (name == controller_listener) login_key = "sasl.mechanism.controller.protocol";
+        listener.is_between_nodes = !login_key.empty();
         MOLDAU_CHECK(within(read_listener(file, name, login_key, host, listener), "listener " + name));
     }
     return settings;
@@ -222,6 +224,8 @@ Result<TlsSettings> read_listener_tls(const Properties& properties, const std::s
     // As in Kafka, the setting without a prefix is for listeners without SASL.
     if (has_sasl(listener.protocol) && scope.key("ssl.client.auth") == "ssl.client.auth")
         tls.client_auth = ClientAuth::none;
+    // Other listeners may have certificates from an authority that only their clients trust.
+    tls.tries_handshake = listener.is_between_nodes && scope.flag("moldau.ssl.reload.handshake");
     return tls;
 }
 

@@ -110,6 +110,11 @@ class ConsoleTest(unittest.TestCase):
                     with self.admin.send(*request) as response:
                         self.assertLess(response.status, 500, (path, wrong))
 
+    def test_regular_expression_in_an_acl_gets_a_warning(self):
+        acl = {"resource": "Topic", "principal": "User:eve", "host": "*", "operation": "Read", "pattern": "prefixed"}
+        self.assertEqual(self.admin.post("acls/add", acls=[{**acl, "name": "logs-"}]), {"warnings": []})
+        self.assertIn("write 'logs-*'", self.admin.post("acls/add", acls=[{**acl, "name": "logs-."}])["warnings"][0])
+
     def test_brokers_enforce_the_rights_of_the_user(self):
         for name in ("shared", "private"):
             self.admin.post("topic/create", name=name)

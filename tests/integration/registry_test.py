@@ -120,7 +120,8 @@ class RegistryTest(Case):
             self.assertIn("1048576", rejected.message)
         nested = 'syntax = "proto3";' + "message A{" * 90_000 + "}" * 90_000
         self.assertEqual(self.rejection(self.registry.register, "s", nested, schemaType="PROTOBUF").code, 42201)
-        for method, headers in (("DELETE", {"Origin": "http://site.example"}), ("GET", {"Host": "site.example"})):
+        rebound = {"Host": "site.example", "Accept-Language": "en"}
+        for method, headers in (("DELETE", {"Origin": "http://site.example"}), ("GET", rebound)):
             self.assertEqual(self.rejection(self.registry.call, method, "/subjects/large", headers=headers).status, 403)
         self.assertEqual(self.registry.get("/subjects"), ["large"])
 

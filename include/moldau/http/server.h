@@ -5,7 +5,9 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include <moldau/http/message.h>
 #include <moldau/runtime/tls.h>
@@ -14,6 +16,12 @@ namespace moldau::http {
 
 /// Runs on the server's shard. The request lives until the response has been sent.
 using Handler = std::function<runtime::Task<Response>(const Request&)>;
+
+/// The names under which browsers are served, beside addresses and local names. "*.example.com" covers the names in a
+/// domain. `nullopt`: all names, for a server that TLS or a login protects.
+using BrowserHosts = std::optional<std::vector<std::string>>;
+
+bool is_loopback(std::string_view address);
 
 struct ServerOptions {
     std::shared_ptr<runtime::Tls> tls{};     ///< null: plain HTTP
@@ -25,9 +33,9 @@ struct ServerOptions {
     runtime::Duration request_timeout = std::chrono::seconds(10);
     runtime::Duration handler_timeout = std::chrono::minutes(2);  ///< the connection closes if a handler takes longer
     runtime::Duration idle_timeout = std::chrono::minutes(5);     ///< between requests
-    /// Protects against web pages of other sites. Rejects methods other than GET and HEAD with a foreign Origin, and on
-    /// a loopback address without TLS all requests with a foreign Host.
+    /// Protects against web pages of other sites. Rejects methods other than GET and HEAD with a foreign Origin.
     bool rejects_foreign_sites = false;
+    BrowserHosts browser_hosts{};
     Fields headers{};  ///< of every response
     /// Makes the responses with which the server itself rejects a request. Null: plain text.
     std::function<Response(unsigned status, std::string message)> make_rejection{};

@@ -20,6 +20,7 @@ std::string unready_reason(const node::Node& node, const runtime::Shard& shard, 
 
 struct MonitorSecurity {
     std::shared_ptr<runtime::Tls> tls{};
+    http::BrowserHosts browser_hosts{};
     /// Returns 200 to let a caller read /metrics, or else 401 or 403. The probes stay open.
     std::function<runtime::Task<unsigned>(http::Caller)> metrics_guard{};
     /// Returns when the certificate of each listener expires.

@@ -17,6 +17,7 @@ using metadata::SecurityProtocol;
 struct ListenerSecurity {
     SecurityProtocol protocol = SecurityProtocol::plaintext;
     bool is_served = true;  ///< false: this node only connects to it
+    bool is_between_nodes = false;
     NameRules certificate_rules{};
     std::map<std::string, std::shared_ptr<ServerMechanism>, std::less<>> mechanisms{};
     std::map<std::string, std::int64_t> max_session_ms{};  ///< by mechanism; 0: no limit

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <moldau/base/ids.h>
+#include <moldau/http/server.h>
 #include <moldau/runtime/tls.h>
 #include <moldau/runtime/workers.h>
 #include <moldau/service/users.h>
@@ -26,11 +27,12 @@ struct Host {
     runtime::Shard& shard;  ///< the service's own
     runtime::Transport& transport;
     NodeId node_id;
-    std::shared_ptr<runtime::Tls> tls;  ///< for the HTTP listener; null: plain HTTP
-    std::size_t max_connections;        ///< of the HTTP listener
-    KafkaListener listener;             ///< whose TLS settings and users the service shares
-    Users& users;                       ///< of `listener`; on `shard`
-    runtime::Workers* workers;          ///< for logins at brokers; may be null
+    std::shared_ptr<runtime::Tls> tls;   ///< for the HTTP listener; null: plain HTTP
+    std::size_t max_connections;         ///< of the HTTP listener
+    KafkaListener listener;              ///< whose TLS settings and users the service shares
+    Users& users;                        ///< of `listener`; on `shard`
+    runtime::Workers* workers;           ///< for logins at brokers; may be null
+    http::BrowserHosts browser_hosts{};  ///< for the HTTP listener
 };
 
 class Service {

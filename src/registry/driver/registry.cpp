@@ -33,6 +33,7 @@ class HttpRegistry final : public Registry {
                    .max_connections = host.max_connections,
                    .max_body_bytes = max_request_body_bytes,
                    .rejects_foreign_sites = true,
+                   .browser_hosts = host.browser_hosts,
                    .headers = {{"X-Content-Type-Options", "nosniff"}},
                    .make_rejection = rejection_of}) {
         server_.serve_others([this](const http::Request& request) { return serve_caller(request); });

@@ -24,8 +24,14 @@ TEST(HttpMessage, QueryAndCookiesAreDecoded) {
     EXPECT_EQ(percent_decoded("a%2f%C3%A4"), "a/ä");
 }
 
-bool passes(Method method, Fields headers, const std::optional<std::string>& local_name = std::nullopt) {
-    return !foreign_site_problem({.method = method, .headers = std::move(headers)}, local_name);
+bool passes(Method method, Fields headers) {
+    return !foreign_origin_problem({.method = method, .headers = std::move(headers)});
+}
+
+bool is_served(const char* host, Fields headers = {{"accept-language", "en"}}, bool is_on_loopback = false) {
+    headers.emplace_back("host", host);
+    const std::vector<std::string> names{"", "Mine.example:80", "*.corp.example"};
+    return !foreign_host_problem({.headers = std::move(headers)}, names, is_on_loopback);
 }
 
 TEST(ForeignSites, ChangesNeedTheOwnOrigin) {
@@ -39,11 +45,29 @@ TEST(ForeignSites, ChangesNeedTheOwnOrigin) {
     EXPECT_FALSE(passes(Method::put, {{"host", "a:1"}, {"sec-fetch-site", "same-site"}}));
 }
 
-TEST(ForeignSites, LoopbackListenerAcceptsOnlyLocalHosts) {
-    for (const char* host : {"localhost", "LOCALHOST:80", "127.0.0.1:1", "[::1]:1", "app.localhost", "mine:1"})
-        EXPECT_TRUE(passes(Method::get, {{"host", host}}, "mine")) << host;
-    for (const char* host : {"site.example", "localhost.example:1", "127.0.0.1.example", "[", ""})
-        EXPECT_FALSE(passes(Method::get, {{"host", host}}, "mine")) << host;
+TEST(ForeignSites, BrowsersNeedAnAddressOrAKnownName) {
+    for (const char* host : {"localhost", "LOCALHOST:80", "10.0.0.1:1", "[::1]:1", "app.localhost", "kafka:1",
+                             "a.svc.cluster.local", "host.docker.internal", "mine.example:1", "a.b.corp.example"})
+        EXPECT_TRUE(is_served(host)) << host;
+    for (const char* host : {"site.example", "localhost.example:1", "127.0.0.1.example", "example.", "acorp.example",
+                             "mine.example.net", "[", ""})
+        EXPECT_FALSE(is_served(host)) << host;
+}
+
+TEST(ForeignSites, NamesOfTheLocalNetworkDoNotReachLoopback) {
+    EXPECT_TRUE(is_served("app.localhost", {{"accept-language", "en"}}, true));
+    for (const char* host : {"kafka", "printer.local"})
+        EXPECT_FALSE(is_served(host, {{"accept-language", "en"}}, true)) << host;
+}
+
+TEST(ForeignSites, ProgramsAreServedUnderAnyName) {
+    EXPECT_TRUE(is_served("site.example", {}));
+    EXPECT_TRUE(is_served("site.example", {{"user-agent", "Mozilla/5.0 (Windows NT 10.0) PowerShell/7.4"}}));
+    EXPECT_TRUE(is_served("site.example", {{"accept-language", "*"}, {"sec-fetch-mode", "cors"}}));
+    EXPECT_FALSE(is_served("site.example", {{"accept-language", ""}, {"user-agent", "curl"}}));
+    EXPECT_FALSE(is_served("site.example", {{"user-agent", "Mozilla/5.0"}}));
+    EXPECT_FALSE(is_served("site.example", {{"origin", "http://site.example"}}));
+    EXPECT_FALSE(is_served("site.example", {{"sec-fetch-mode", "cors"}, {"sec-fetch-site", "same-origin"}}));
 }
 
 }  // namespace
