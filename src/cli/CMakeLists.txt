@@ -118,6 +118,7 @@ moldau_module(cli
     security/init.cpp
     security/quotas.cpp
     security/security_host.cpp
+    security/tokens.cpp
     security/users.cpp
     storage/format_levels.cpp
     storage/initial_voters.cpp

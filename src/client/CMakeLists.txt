@@ -1,7 +1,9 @@
 moldau_module(client
   SOURCES
+    admin/acl_patterns.cpp
     admin/acls.cpp
     admin/brokers.cpp
+    admin/certificates.cpp
     admin/cluster_layout.cpp
     admin/configs.cpp
     admin/delete_records.cpp

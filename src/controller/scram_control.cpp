@@ -38,6 +38,20 @@ ApiError check_scram_change(const metadata::Image& image, const Change& change, 
     return {};
 }
 
+/// Adds the removal of the delegation tokens of a user who loses the last credential. The user may know the secrets of
+/// those that were requested for others too.
+void remove_tokens_of_deleted_user(const metadata::Image& image, std::string_view user, std::int8_t removed_mechanism,
+                                   Records& records) {
+    for (const security::ScramMechanism each : security::scram_mechanisms) {
+        const auto mechanism = static_cast<std::int8_t>(each);
+        if (mechanism != removed_mechanism && metadata::find_scram_credential(image, user, mechanism)) return;
+    }
+    const std::string principal = fmt::format("User:{}", user);
+    for (const protocol::DelegationTokenRecord& token : metadata::all_tokens(image))
+        if (token.owner == principal || token.requester == principal)
+            records.push_back({protocol::RemoveDelegationTokenRecord{token.token_id.owned()}, 0});
+}
+
 }  // namespace
 
 Outcome<protocol::AlterUserScramCredentialsResponse> Controller::handle(
@@ -55,10 +69,13 @@ Outcome<protocol::AlterUserScramCredentialsResponse> Controller::handle(
         outcome.response.results.push_back({change.name.owned(), error.code, error_text(error)});
         return !error.is_error();
     };
-    for (const auto& change : request.deletions)
-        if (accept(change))
-            outcome.records.push_back(
-                {protocol::RemoveUserScramCredentialRecord{change.name.owned(), change.mechanism}, 0});
+    for (const auto& change : request.deletions) {
+        if (!accept(change)) continue;
+        // Tokens go first: if the controller fails in between, the user still exists and can be deleted again.
+        remove_tokens_of_deleted_user(image(), change.name, change.mechanism, outcome.records);
+        outcome.records.push_back(
+            {protocol::RemoveUserScramCredentialRecord{change.name.owned(), change.mechanism}, 0});
+    }
     for (const auto& change : request.upsertions) {
         if (!accept(change)) continue;
         const auto mechanism = static_cast<security::ScramMechanism>(change.mechanism);

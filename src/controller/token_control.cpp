@@ -77,7 +77,8 @@ Outcome<protocol::CreateDelegationTokenResponse> Controller::handle(
         response.error_code = protocol::ErrorCode::invalid_request;
     if (response.error_code != protocol::ErrorCode::none) return outcome;
 
-    const std::uint64_t high = context.random();
+    // Without the top bit the id cannot begin with a hyphen, which a command line would take for a flag.
+    const std::uint64_t high = context.random() >> 1;
     token.token_id = Uuid::from_halves(high, context.random()).to_string();
     token.owner = owner;
     token.requester = caller.principal;

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """ACLs and quotas on a node from `moldau security init`, managed by the command line."""
 
+import base64
 import json
 import re
 import ssl
@@ -14,7 +15,8 @@ from integration import SHARDS, processes
 import secured
 import wire
 
-NOT_FOUND, EXISTS, DENIED = 4, 5, 6
+USAGE, NOT_FOUND, EXISTS, DENIED = 2, 4, 5, 6
+CREATE_DELEGATION_TOKEN = 38
 
 
 class SecuredNodeTest(unittest.TestCase):
@@ -177,6 +179,69 @@ class SecuredNodeTest(unittest.TestCase):
         done = self.admin(f"user alter alice --write-config {self.cluster.admin}", check=False)
         self.assertEqual(done.returncode, EXISTS)
         self.admin(f"user alter alice --write-config {self.alice_file}")
+
+    def create_token(self, connection):
+        """Returns the id of a new delegation token, and the file of a client that logs in by it."""
+        response = connection.call(CREATE_DELEGATION_TOKEN, 1, wire.array([]) + struct.pack(">q", -1))
+        if error := struct.unpack_from(">h", response)[0]:
+            raise wire.Refused("CreateDelegationToken", error)
+        token_id, secret = response[-94:-72].decode(), base64.b64encode(response[-68:-4]).decode()
+        login = f'username="{token_id}" password="{secret}" tokenauth=true;'
+        file = self.cluster.directory / f"token-{token_id}"
+        file.write_text(f"{self.alice_file.read_text()}sasl.jaas.config={secured.SCRAM_MODULE} required {login}\n")
+        self.assertTrue(self.logs_in(file))
+        return token_id, file
+
+    def logs_in(self, file):
+        code = self.cluster.run("topic", "list", config=file, check=False).returncode
+        self.assertIn(code, (0, DENIED))
+        return code == 0
+
+    def test_tokens_end_with_their_user_but_not_with_a_password(self):
+        connection = self.connect()
+        _, file = self.create_token(connection)
+        for mechanism in ("SCRAM-SHA-256", "SCRAM-SHA-512"):
+            self.admin(f"user alter alice --mechanism {mechanism} --password-file /dev/stdin", stdin="new")
+        self.assertTrue(self.logs_in(file))
+        self.admin("user delete alice")
+        self.assertFalse(self.logs_in(file))
+        self.assertRaisesRegex(wire.Refused, "error 64$", self.create_token, connection)
+
+    def test_administrator_expires_any_token(self):
+        (first, first_file), (second, second_file) = (self.create_token(self.connect()) for _ in range(2))
+        bob = self.cluster.directory / "bob.properties"
+        self.admin(f"user create bob --write-config {bob}")
+        self.admin("acl grant bob --user-principal alice --operation DescribeTokens")
+        self.assertEqual(self.admin(f"token expire {first}", config=bob, check=False).returncode, DENIED)
+        self.admin("acl grant bob --cluster --operation Alter")
+        self.admin(f"token expire {first}", config=bob)
+        self.assertEqual([self.logs_in(first_file), self.logs_in(second_file)], [False, True])
+        listed = json.loads(self.admin("token list -o json").stdout)
+        self.assertEqual([(each["token"], each["owner"]) for each in listed], [(second, "User:alice")])
+        self.assertEqual(self.admin("token expire --owner bob", check=False).returncode, NOT_FOUND)
+        self.admin("token expire --owner alice")
+        self.assertFalse(self.logs_in(second_file))
+        self.assertRegex(self.cluster.log_path(1).read_text(), f"{first} for User:alice.* as User:bob")
+
+    def test_one_command_removes_the_acls_of_one_user(self):
+        self.admin("acl grant alice --consumer --topic logs-* --group readers --host 10.0.0.1")
+        self.admin("acl deny alice --cluster --operation Alter")
+        self.admin("acl grant * --topic orders --operation Read")
+        self.assertEqual(self.admin("acl revoke alice --all --topic orders", check=False).returncode, USAGE)
+        self.assertEqual(self.admin("acl revoke alice --all").stdout.count("Removed"), 4)
+        self.assertEqual([acl["principal"] for acl in json.loads(self.admin("acl list -o json").stdout)], ["User:*"])
+        self.assertEqual(self.admin("acl revoke alice --all", check=False).returncode, NOT_FOUND)
+
+    def test_regular_expression_in_an_acl_gets_a_warning(self):
+        for arguments, warning in (
+            ("bob --topic logs-.*", "If you meant the expression, remove this ACL and write 'logs-*'"),
+            (r"bob --group ^app\.a.+$", "write 'app.a*'"),
+            ("bob --topic a|b", "Add an ACL for each name"),
+            ("app-* --topic orders", "principals have no prefixes"),
+        ):
+            self.assertIn(warning, self.admin(f"acl deny {arguments} --operation Read").stderr)
+        self.assertEqual(self.admin("acl deny * --topic logs.a-* --group * --operation Read").stderr, "")
+        self.assertEqual(self.admin("acl revoke bob --topic logs-.* --denials").stderr, "")
 
     def test_mutations_and_connections_are_limited(self):
         self.admin("acl grant alice --topic * --operation Create")

@@ -545,6 +545,9 @@ class ConsoleTest(unittest.TestCase):
         page.wait(
             lambda: len([acl for acl in shop.json("acl", "list") if acl["principal"] == "User:carol"]) == 5, "five ACLs"
         )
+        page.click("Add ACLs")
+        page.submit("Add", {"Principal": "eve", "Permission": "Deny", "Name": "logs-.*", "Read": True})
+        page.see("remove this ACL and write 'logs-*'")
         page.open("topics/page-views/acls")
         page.see_row(f"User:{MARKUP}", "Write", "page- Prefix")
         page.inspect("topic-acls")

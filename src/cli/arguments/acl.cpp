@@ -80,6 +80,12 @@ class AclFlags {
         return result;
     }
 
+    AclClear clearing() const {
+        if (!resources().empty() || names_operations() || host_ != "*")
+            throw_wrong_value("--all", "it removes every ACL of the principal; name no resource, operation or host");
+        return {full_principal(principal_)};
+    }
+
     bool names_operations() const { return !operations_.empty() || is_producer_ || is_consumer_; }
     /// Lets acls() return one for each resource, with the operation Any.
     void take_any_operation() { takes_any_ = true; }
@@ -166,13 +172,19 @@ void define_acls(CLI::App& root, Plan& plan) {
         [](AclFlags& flags) { return AclChange{flags.acls(AclPermission::deny)}; });
 
     auto removes_denials = std::make_shared<bool>(false);
-    add("revoke", "Remove grants: the named operations, or all on the resources",
-        "Examples:\n  moldau acl revoke alice --topic orders\n  moldau acl revoke bob --topic logs-audit --denials",
-        [removes_denials](AclFlags& flags) {
+    auto removes_all = std::make_shared<bool>(false);
+    CLI::App* revoke = add(
+        "revoke", "Remove grants: the named operations, or all on the resources",
+        "Examples:\n  moldau acl revoke alice --topic orders\n  moldau acl revoke bob --topic logs-audit --denials\n"
+        "  moldau acl revoke carl --all",
+        [removes_denials, removes_all](AclFlags& flags) -> SecurityCommand {
+            if (*removes_all) return flags.clearing();
             if (!flags.names_operations()) flags.take_any_operation();
             return AclChange{flags.acls(*removes_denials ? AclPermission::deny : AclPermission::allow), true};
-        })
-        ->add_flag("--denials", *removes_denials, "Remove what 'acl deny' has added instead");
+        });
+    auto* denials = revoke->add_flag("--denials", *removes_denials, "Remove what 'acl deny' has added instead");
+    revoke->add_flag("--all", *removes_all, "Remove every ACL that names the principal, denials too")
+        ->excludes(denials);
     add("explain", "Tell whether a principal is allowed operations, and why",
         "The exit code is 6 if one of them is denied.\n\nExamples:\n  moldau acl explain alice --producer --topic "
         "orders",

@@ -1,4 +1,4 @@
-// The commands user, quota and security.
+// The commands user, token, quota and security.
 
 #include <cmath>
 
@@ -148,6 +148,35 @@ void define_security_init(CLI::App& security, Plan& plan) {
     command.callback([asked, &plan] { plan.command = *asked; });
 }
 
+CLI::Option* add_token_owner(CLI::App& command, std::string& owner, const std::string& help) {
+    return command.add_option("--owner", owner, help)->type_name("NAME")->transform([](std::string name) {
+        return without_carriage_return(name.starts_with("User:") ? name : "User:" + name);
+    });
+}
+
+void define_tokens(CLI::App& root, Plan& plan) {
+    CLI::App& token = *root.add_subcommand("token", "List and expire delegation tokens");
+    token.require_subcommand(1);
+
+    auto listing = std::make_shared<TokenList>();
+    CLI::App& list = *token.add_subcommand("list", "List the tokens that you may describe, without their secrets");
+    add_token_owner(list, listing->owner, "Only those of this user");
+    add_connect_options(list, plan);
+    list.footer("Examples:\n  moldau token list --owner alice");
+    list.callback([listing, &plan] { plan.command = SecurityCommand(*listing); });
+
+    auto asked = std::make_shared<TokenExpire>();
+    CLI::App& expire = *token.add_subcommand("expire", "End tokens now");
+    auto* ids = expire.add_option("TOKEN", asked->ids, "The ids of the tokens");
+    add_token_owner(expire, asked->owner, "All tokens of this user")->excludes(ids);
+    add_connect_options(expire, plan, false);
+    expire.footer("The tokens of others need Alter on the cluster.\n\nExamples:\n  moldau token expire --owner alice");
+    expire.callback([asked, &plan] {
+        if (asked->ids.empty() && asked->owner.empty()) throw CLI::RequiredError("TOKEN or --owner");
+        plan.command = SecurityCommand(*asked);
+    });
+}
+
 }  // namespace
 
 void define_users(CLI::App& root, Plan& plan) {
@@ -162,11 +191,15 @@ void define_users(CLI::App& root, Plan& plan) {
     list.callback([&plan] { plan.command = SecurityCommand(UserList{}); });
 
     auto asked = std::make_shared<UserDelete>();
-    CLI::App& removal = *user.add_subcommand("delete", "Delete a user's passwords");
+    CLI::App& removal = *user.add_subcommand("delete", "Delete a user's passwords and delegation tokens");
     add_user_name(removal, asked->name);
     add_connect_options(removal, plan, false);
-    removal.footer("Open connections go on, so revoke the user's ACLs too.\n\nExamples:\n  moldau user delete alice");
+    removal.footer(
+        "Open connections go on, so revoke the user's ACLs too.\n\nExamples:\n  moldau user delete alice\n"
+        "  moldau acl revoke alice --all");
     removal.callback([asked, &plan] { plan.command = SecurityCommand(*asked); });
+
+    define_tokens(root, plan);
 }
 
 void define_quotas(CLI::App& root, Plan& plan) {

@@ -1,6 +1,7 @@
 #include <ranges>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/acl_patterns.h>
 #include <moldau/client/admin/acls.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/acl_index.h>
@@ -87,6 +88,18 @@ CommandTask run_command(const Context& context, const AclChange& asked) {
     const AclChanges changes = co_await std::move(change);
     for (const Acl& acl : changes.done)
         context.print(visible(fmt::format("{}: {}\n", asked.is_removal ? "Removed" : "Added", acl.to_string())));
+    if (!asked.is_removal)
+        for (const std::string& warning : pattern_warnings(changes.done)) context.note("moldau: warning: {}", warning);
+    co_return changes.failure ? context.report(*changes.failure) : ExitCode::ok;
+}
+
+CommandTask run_command(const Context& context, const AclClear& asked) {
+    std::vector<AclFilter> filters(1);
+    filters.front().principal = asked.principal;
+    AclChanges changes = co_await remove_acls(context.session, filters);
+    for (const Acl& acl : changes.done) context.print(visible(fmt::format("Removed: {}\n", acl.to_string())));
+    if (changes.failure && changes.failure->code == ExitCode::not_found)
+        changes.failure->message = fmt::format("no ACL names {}; 'moldau acl list' shows all", asked.principal);
     co_return changes.failure ? context.report(*changes.failure) : ExitCode::ok;
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-// The commands user, acl, quota and security.
+// The commands user, token, acl, quota and security.
 
 #include <moldau/net/credentials.h>
 #include <moldau/security/client_settings.h>
@@ -37,8 +37,11 @@ std::string client_file(const std::vector<runtime::Endpoint>& bootstrap, metadat
 CommandTask run_command(const Context& context, const UserList& asked);
 CommandTask run_command(const Context& context, const UserSet& asked);
 CommandTask run_command(const Context& context, const UserDelete& asked);
+CommandTask run_command(const Context& context, const TokenList& asked);
+CommandTask run_command(const Context& context, const TokenExpire& asked);
 CommandTask run_command(const Context& context, const AclList& asked);
 CommandTask run_command(const Context& context, const AclChange& asked);
+CommandTask run_command(const Context& context, const AclClear& asked);
 CommandTask run_command(const Context& context, const AclExplain& asked);
 CommandTask run_command(const Context& context, const QuotaList& asked);
 CommandTask run_command(const Context& context, const QuotaChange& asked);

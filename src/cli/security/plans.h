@@ -1,5 +1,5 @@
 #pragma once
-// The parsed arguments of the commands user, acl, quota and security.
+// The parsed arguments of the commands user, token, acl, quota and security.
 
 #include <map>
 #include <optional>
@@ -28,6 +28,15 @@ struct UserDelete {
     std::string name;
 };
 
+struct TokenList {
+    std::string owner;  ///< a principal; empty: all
+};
+
+struct TokenExpire {
+    std::vector<std::string> ids;  ///< none: all of `owner`
+    std::string owner;
+};
+
 struct AclList {
     std::vector<metadata::AclFilter> filters;  ///< an ACL must match one
 };
@@ -35,6 +44,11 @@ struct AclList {
 struct AclChange {
     std::vector<metadata::Acl> acls;
     bool is_removal = false;
+};
+
+/// Removes all ACLs that name the principal.
+struct AclClear {
+    std::string principal;
 };
 
 struct AclExplain {
@@ -55,8 +69,8 @@ struct QuotaChange {
 
 struct SecurityCheck {};
 
-using SecurityCommand =
-    std::variant<UserList, UserSet, UserDelete, AclList, AclChange, AclExplain, QuotaList, QuotaChange, SecurityCheck>;
+using SecurityCommand = std::variant<UserList, UserSet, UserDelete, TokenList, TokenExpire, AclList, AclChange,
+                                     AclClear, AclExplain, QuotaList, QuotaChange, SecurityCheck>;
 
 struct SecurityInit {
     std::string directory;

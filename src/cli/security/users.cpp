@@ -86,8 +86,8 @@ CommandTask run_command(const Context& context, const UserSet& asked) {
 CommandTask run_command(const Context& context, const UserDelete& asked) {
     if (const Outcome<> removed = co_await delete_user(context.session, asked.name); !removed)
         co_return context.report(removed.error());
-    context.print(visible(
-        fmt::format("Deleted user '{}'. ACLs for this name stay; 'moldau acl list' shows them.\n", asked.name)));
+    context.print(visible(fmt::format(
+        "Deleted user '{0}'. ACLs for this name stay; 'moldau acl revoke {0} --all' removes them.\n", asked.name)));
     co_return ExitCode::ok;
 }
 

@@ -51,12 +51,14 @@ runtime::Task<Outcome<Users>> fetch_users(Session& session, std::optional<std::s
 
 runtime::Task<Outcome<>> set_password(Session& session, std::string name, Password password, UserCredentials present) {
     for (const ScramMechanism mechanism : security::scram_mechanisms) {
-        const bool is_wanted =
-            password.mechanisms.empty() || std::ranges::count(password.mechanisms, name_of(mechanism)) > 0;
-        // The old password must not live on in the other mechanism.
-        if (!is_wanted && !present.contains(mechanism)) continue;
-        CLI_CO_CHECK(co_await change_credential(session, name, mechanism, is_wanted ? &password : nullptr));
+        if (!password.mechanisms.empty() && std::ranges::count(password.mechanisms, name_of(mechanism)) == 0) continue;
+        CLI_CO_CHECK(co_await change_credential(session, name, mechanism, &password));
+        present.erase(mechanism);
     }
+    // The old password must not live on in the other mechanism. It goes last, because a user without any credential
+    // counts as deleted and loses the delegation tokens.
+    for (const auto& [mechanism, iterations] : present)
+        CLI_CO_CHECK(co_await change_credential(session, name, mechanism, nullptr));
     co_return Outcome<>();
 }
 

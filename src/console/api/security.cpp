@@ -1,6 +1,7 @@
 // Users of SCRAM, and ACLs.
 
 #include <moldau/base/ip_address.h>
+#include <moldau/client/admin/acl_patterns.h>
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/users.h>
 
@@ -120,7 +121,12 @@ Reply get_acls(Call& call) {
 Reply add_acls(Call& call) {
     CLI_CO_TRY(acls, acls_of(call.input));
     for (const Acl& acl : acls) CLI_CO_CHECK(check_can_match(acl));
-    co_return response_of(co_await cli::add_acls(call.session, acls));
+    const cli::AclChanges changes = co_await cli::add_acls(call.session, acls);
+    if (changes.failure) co_return std::unexpected(*changes.failure);
+    Json json;
+    json.begin_object().key("warnings").begin_array();
+    for (const std::string& warning : cli::pattern_warnings(acls)) json.value(warning);
+    co_return json_response(json.end_array().end_object());
 }
 
 Reply delete_acls(Call& call) {

@@ -4,9 +4,11 @@
 #include <moldau/base/utc.h>
 #include <moldau/metadata/security_records.h>
 #include <moldau/protocol/messages/describe_delegation_token.h>
+#include <moldau/security/crypto.h>
 
 #include "../../api_entry.h"
 #include "../../change_log.h"
+#include "../../security/login.h"
 #include "../controller_call.h"
 #include "security_apis.h"
 
@@ -15,12 +17,22 @@ namespace {
 
 using protocol::ErrorCode;
 
-/// A token must not lead to further tokens, or it would never expire.
+/// A token must not lead to further tokens, or it would never expire. Nor must the open connection of a deleted
+/// user.
 ErrorCode check_token_access(const Call& call) {
-    if (call.peer().has_token_login || call.peer().principal == metadata::anonymous_principal)
+    if (call.peer().has_token_login || call.peer().principal == metadata::anonymous_principal ||
+        is_of_deleted_user(call.shell, call.peer()))
         return ErrorCode::delegation_token_request_not_allowed;
     return call.shell.security->settings.token_secret.empty() ? ErrorCode::delegation_token_auth_disabled
                                                               : ErrorCode::none;
+}
+
+std::optional<protocol::DelegationTokenRecord> find_token_by_hmac(const Call& call, ByteView hmac) {
+    for (const auto& [id, bytes] : call.image().delegation_tokens)
+        if (security::is_same_secret(security::token_hmac(call.shell.security->settings.token_secret, id),
+                                     text_of(hmac)))
+            return metadata::find_token(call.image(), id);
+    return std::nullopt;
 }
 
 template <class Request>
@@ -28,20 +40,32 @@ runtime::Task<net::Response> change_token(Call& call, Request& request) {
     constexpr bool is_creation = std::is_same_v<Request, protocol::CreateDelegationTokenRequest>;
     if (const ErrorCode error = check_token_access(call); error != ErrorCode::none)
         co_return refuse(call.request, {error, ""});
-    const controller::TokenCaller caller{call.peer().principal, call.shard().clock().wall_time()};
+    std::string subject;  // for the log
+    controller::TokenCaller caller{call.peer().principal, call.shard().clock().wall_time()};
     if constexpr (is_creation) {
         const std::string owner = controller::token_owner(request, caller.principal);
         if (owner != caller.principal && !call.allows(Operation::create_tokens, ResourceType::user, owner))
             co_return refuse(call.request, {ErrorCode::delegation_token_authorization_failed, ""});
+    } else if (const auto token = find_token_by_hmac(call, request.hmac)) {
+        subject = fmt::format("{} for {}", token->token_id, token->owner);
+        // The right to delete users includes expiring any token in its owner's name. A later end would be a renewal.
+        if constexpr (std::is_same_v<Request, protocol::ExpireDelegationTokenRequest>)
+            if (!metadata::has_part_in(*token, caller.principal) &&
+                (request.expiry_time_period_ms < 0 ||
+                 request.expiry_time_period_ms <= token->expiration_timestamp - caller.now) &&
+                call.allows(Operation::alter, ResourceType::cluster, cluster_resource))
+                caller.principal = token->owner.str();
     }
     auto answer = co_await decide(call, request, node::ActiveController::default_patience, caller);
     if (!answer) co_return refuse(call.request, {error_of(answer.error()), ""});
+    // The user may have been deleted just before the token was created. Then nobody must learn the token's secret.
+    if (is_creation && is_of_deleted_user(call.shell, call.peer()))
+        co_return refuse(call.request, {ErrorCode::delegation_token_request_not_allowed, ""});
     if (answer->error_code == ErrorCode::none) {
-        std::string change = fmt::format("valid until {}", utc(answer->expiry_timestamp_ms));
         if constexpr (is_creation)
-            change = fmt::format("{} for {}:{}, {}", answer->token_id, answer->principal_type, answer->principal_name,
-                                 change);
-        log_changes(call, is_creation ? "delegation token created" : "delegation token changed", {change});
+            subject = fmt::format("{} for {}:{}", answer->token_id, answer->principal_type, answer->principal_name);
+        log_changes(call, is_creation ? "delegation token created" : "delegation token changed",
+                    {fmt::format("{}, valid until {}", subject, utc(answer->expiry_timestamp_ms))});
     }
     co_return encode_response(call.request, *answer);
 }

@@ -3,7 +3,7 @@
 import { get, post } from '../lib/api.js';
 import { confirmDialog, openDialog, toast } from '../lib/dialogs.js';
 import { fill, h } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
+import { plural, sentence } from '../lib/format.js';
 import { live } from '../lib/live.js';
 import { Table, textColumn } from '../lib/table.js';
 import { action, badge, card, checkbox, emptyState, field, input, page, reveal, select } from '../lib/widgets.js';
@@ -76,8 +76,9 @@ function addAcls(topic, onDone) {
       };
       const acls = [...operations.querySelectorAll('input')].filter((box) => box.checked).map((box) => ({ ...common, operation: box.value }));
       if (acls.length === 0) throw new Error('choose at least one operation');
-      await post('acls/add', { acls });
+      const { warnings } = await post('acls/add', { acls });
       toast(`Added ${plural(acls.length, 'ACL')}.`);
+      for (const warning of warnings) toast(sentence(warning), 'bad');
       onDone();
     },
   });
