@@ -6,6 +6,9 @@ MOLDAU_ROUNDS sets the number of kills.
 
 import os
 import re
+import socket
+import ssl
+import struct
 import time
 import unittest
 import unittest.mock
@@ -16,10 +19,12 @@ import rig
 import moldau_broker
 import processes
 import secured
+import wire
 from cluster import Cluster
 
 ROUNDS = int(os.environ.get("MOLDAU_ROUNDS", "3"))
 DENIED = 6
+DESCRIBE_ACLS = 29
 
 
 def start_load(cluster, **settings):
@@ -72,6 +77,45 @@ class SecurityTest(rig.FaultTest):
             written = load.finish()
             print(rig.describe_pauses("after kill -9", [rig.longest_pause_s(written, *kill) for kill in kills]))
             self.check_records(written)
+
+    def test_restarted_controller_does_not_apply_its_old_acls(self):
+        cluster = secured.InitCluster(3, rig.SHORT_SESSIONS)
+        properties = cluster.files / "node3/server.properties"
+        port = int(re.search(r"CONTROLLER://127.0.0.1:(\d+)", properties.read_text())[1])
+        login = re.search(r"(?m)^listener.name.controller.plain.sasl.jaas.config=.*(?=;)", properties.read_text())[0]
+        with properties.open("a") as file:
+            file.write(f"process.roles=controller\nlisteners=CONTROLLER://127.0.0.1:{port}\n")
+            file.write(f'advertised.listeners=CONTROLLER://127.0.0.1:{port}\n{login} user_alice="a";\n')
+        context = ssl.create_default_context(cafile=cluster.files / "ca.pem")
+
+        def is_listening():
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", port)) == 0
+
+        def may_list_acls():
+            with wire.Connection(port) as connection:
+                connection.socket = context.wrap_socket(connection.socket, server_hostname="localhost")
+                secured.log_in_plainly(connection, "alice", "a")
+                any_acl = struct.pack(">bhbhhbb", 1, -1, 1, -1, -1, 1, 1)
+                return struct.unpack_from(">ih", connection.call(DESCRIBE_ACLS, 1, any_acl))[1] == 0
+
+        with cluster:
+            cluster.run("acl", "grant", "alice", "--cluster", "--operation", "Describe")
+            processes.wait_until(may_list_acls, "the grant")
+            # After this restart it is a follower, which remembers its leader and so has no election to wait for.
+            cluster.servers[3].stop()
+            cluster.run("acl", "grant", "bob", "--cluster", "--operation", "Describe")
+            cluster.start(3)
+            cluster.servers[3].wait_for_line(moldau_broker.START_LINE)
+            self.assertTrue(may_list_acls())
+            cluster.servers[3].stop()
+            cluster.run("acl", "revoke", "alice", "--cluster")
+            for node_id in (1, 2):
+                cluster.servers[node_id].kill()
+            cluster.start(3)
+            processes.wait_until(is_listening, "the controller's listener")
+            self.assertFalse(may_list_acls())
+            self.assertEqual(cluster.servers[3].stop(), 0)
 
     def check_forwarding(self, cluster, alice):
         """Each broker lets the controller see the client's principal."""

@@ -143,6 +143,14 @@ Task<metadata::Image> Control::read_image() {
     });
 }
 
+Task<bool> Control::has_replayed_registration() {
+    return runtime::call_on(first_, shard_, [this] {
+        has_told_ = false;
+        const metadata::ControllerRegistration* self = builder_.stable_image().controllers.find(options_.id);
+        return is_registration_rejected_ || (self != nullptr && self->incarnation_id == incarnation_);
+    });
+}
+
 Task<bool> Control::depends_on_others() {
     return runtime::call_on(first_, shard_, [this] {
         const raft::VoterSet& voters = raft_->core().voters();
@@ -326,10 +334,14 @@ void Control::on_failure(const Error& error) {
 }
 
 Task<void> Control::register_controller(ActiveController& active, runtime::Gate::Hold hold) {
-    const Uuid incarnation = shard_.random().uuid();
+    incarnation_ = shard_.random().uuid();
     while (!closing_ && !failure_) {
-        const auto request = controller_registration(options_, incarnation);
+        const auto request = controller_registration(options_, *incarnation_);
         const auto registered = co_await active.ask(shard_, request, registration_interval);
+        if (registered && registered->error_code != protocol::ErrorCode::none) {
+            is_registration_rejected_ = true;
+            tell_of_change();
+        }
         if (registered) break;  // an old metadata.version refuses registrations, and needs none
         if (!closing_ && !failure_) co_await changed_.wait(runtime::after(shard_.now(), registration_interval));
     }

@@ -67,6 +67,9 @@ class Control final : public MetadataListener {
     runtime::Task<metadata::Image> read_image();
     /// Returns whether this node knows another voter or a bootstrap server from which a leader may come.
     runtime::Task<bool> depends_on_others();
+    /// Returns whether this controller has replayed its own registration, and so all that was committed before its
+    /// start. Also true if the registration was rejected, as by an old metadata.version.
+    runtime::Task<bool> has_replayed_registration();
     runtime::Task<Update> take_update();
     /// Lets another voter lead, if there are others. This node goes on to follow the log.
     runtime::Task<void> resign();
@@ -147,6 +150,8 @@ class Control final : public MetadataListener {
     std::unique_ptr<RaftDriver> raft_;
     std::unique_ptr<ControllerDriver> controller_;
     BrokerWatch watch_;
+    std::optional<Uuid> incarnation_;  ///< of this controller, once it registers
+    bool is_registration_rejected_ = false;
     metadata::ImageBuilder builder_;
     /// What the log will lead to, until that is committed: a start that is refused has written nothing.
     std::optional<metadata::ImageBuilder> rehearsal_;

@@ -87,6 +87,8 @@ class Node::Life final {
     runtime::Task<Result<>> register_broker();
     /// Completes when the committed metadata shows this registration, and so all that came before it.
     runtime::Task<Result<>> catch_up();
+    /// The same for a node that is only a controller, if it enforces ACLs.
+    runtime::Task<Result<>> catch_up_with_acls();
     /// Lets other brokers lead the partitions that this one cannot open.
     runtime::Task<Result<>> give_up_unreadable();
     bool is_shown_as_serving() const;

@@ -66,6 +66,8 @@ Task<Result<>> Node::Life::join() {
         if (auto registered = co_await register_broker(); !registered)
             co_return std::unexpected(not_started(registered.error()));
         if (auto caught_up = co_await catch_up(); !caught_up) co_return caught_up;
+    } else if (auto caught_up = co_await catch_up_with_acls(); !caught_up) {
+        co_return caught_up;
     }
     runtime::spawn(shard_, publisher_->run(tasks_.enter()));
     if (options_.is_broker) {
@@ -142,6 +144,21 @@ Task<Result<>> Node::Life::catch_up() {
         const metadata::Image image = co_await control_.read_image();
         const metadata::BrokerRegistration* self = image.find_broker(options_.id);
         if (self != nullptr && self->epoch == lifecycle_->epoch()) co_return Result<>{};
+        while (publisher_->commits() == commits) {
+            if (auto going_on = check_going_on(); !going_on) co_return going_on;
+            co_await changed_.wait();
+        }
+    }
+}
+
+// Until the first view is published only super users pass. An earlier view would apply the ACLs as of the last stop.
+Task<Result<>> Node::Life::catch_up_with_acls() {
+    const auto authorizer = options_.file.find("authorizer.class.name");
+    if (authorizer == options_.file.end() || authorizer->second.empty()) co_return Result<>{};
+    log::info("only super users pass until this controller has caught up with the metadata");
+    while (true) {
+        const std::uint64_t commits = publisher_->commits();
+        if (co_await control_.has_replayed_registration()) co_return Result<>{};
         while (publisher_->commits() == commits) {
             if (auto going_on = check_going_on(); !going_on) co_return going_on;
             co_await changed_.wait();
