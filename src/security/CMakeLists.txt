@@ -9,6 +9,7 @@ moldau_module(security
     jks.cpp
     jwt.cpp
     kerberos.cpp
+    letter_case.cpp
     name_rules.cpp
     node_settings.cpp
     oauth_client.cpp

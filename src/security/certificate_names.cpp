@@ -61,6 +61,12 @@ std::string print_attribute(const X509_NAME_ENTRY* entry) {
     return fmt::format("{}=#{:02x}", keyword != nullptr ? keyword : number.data(), fmt::join(bytes_of(der), ""));
 }
 
+Timestamp to_timestamp(const ASN1_TIME* encoded) {
+    std::tm time{};
+    if (ASN1_TIME_to_tm(encoded, &time) != 1) return Timestamp(0);
+    return Timestamp(std::int64_t{::timegm(&time)} * 1000);
+}
+
 }  // namespace
 
 std::string subject_of(const X509* certificate) {
@@ -79,9 +85,11 @@ std::string subject_of(const X509* certificate) {
 }
 
 Timestamp expiry_of(const X509* certificate) {
-    std::tm time{};
-    if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &time) != 1) return Timestamp(0);
-    return Timestamp(std::int64_t{::timegm(&time)} * 1000);
+    return to_timestamp(X509_get0_notAfter(certificate));
+}
+
+std::int64_t lifetime_ms_of(const X509* certificate) {
+    return expiry_of(certificate) - to_timestamp(X509_get0_notBefore(certificate));
 }
 
 std::vector<std::string> hosts_of(const X509* certificate) {

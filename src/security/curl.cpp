@@ -8,6 +8,8 @@
 namespace moldau::security {
 namespace {
 
+constexpr long max_redirects = 20;
+
 struct Curl {
     SharedLibrary library{"libcurl.so.4", "libcurl4"};
     MOLDAU_IMPORT(create, curl_easy_init);
@@ -65,6 +67,12 @@ Result<HttpResponse> exchange_with_curl(const HttpRequest& request) {
     if (!request.form.empty()) set(CURLOPT_POSTFIELDS, request.form.c_str());
     if (!request.json.empty()) set(CURLOPT_POSTFIELDS, request.json.c_str());
     if (!request.method.empty()) set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
+    // libcurl before 7.85 lacks the option, and then follows none.
+    if (request.follows_redirects &&
+        set(CURLOPT_REDIR_PROTOCOLS_STR, request.url.starts_with("https:") ? "https" : "http,https") == CURLE_OK) {
+        set(CURLOPT_FOLLOWLOCATION, 1L);
+        set(CURLOPT_MAXREDIRS, max_redirects);
+    }
     std::string identity = request.identity;
     curl_blob identity_blob{identity.data(), identity.size(), CURL_BLOB_COPY};
     if (!identity.empty()) {

@@ -59,6 +59,11 @@ Key import_key(const boost::json::value& key) {
         return build_key("RSA", builder);
     }
     const std::string curve(string_member(key, "crv").value_or(""));
+    if (string_member(key, "kty") == "OKP" && (curve == "Ed25519" || curve == "Ed448")) {
+        const std::string point = binary_member(key, "x");
+        OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size());
+        return build_key(curve.c_str(), builder);
+    }
     if (string_member(key, "kty") != "EC" || (curve != "P-256" && curve != "P-384" && curve != "P-521")) return nullptr;
     const std::string point = '\x04' + binary_member(key, "x") + binary_member(key, "y");
     OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve.c_str(), 0);
@@ -78,15 +83,20 @@ std::string ecdsa_as_der(std::string_view signature) {
     return der;
 }
 
+bool suits_algorithm(const EVP_PKEY* key, std::string_view algorithm) {
+    if (algorithm == "EdDSA") return EVP_PKEY_is_a(key, "ED25519") == 1 || EVP_PKEY_is_a(key, "ED448") == 1;
+    return EVP_PKEY_is_a(key, algorithm.starts_with("ES") ? "EC" : "RSA") == 1;
+}
+
 bool is_signed_by(const Jwt& token, EVP_PKEY* key) {
+    if (!suits_algorithm(key, token.algorithm)) return false;
     const bool is_ecdsa = token.algorithm.starts_with("ES");
-    if (EVP_PKEY_is_a(key, is_ecdsa ? "EC" : "RSA") != 1) return false;
     const std::string digest = "SHA" + token.algorithm.substr(2);
     const std::string signature = is_ecdsa ? ecdsa_as_der(token.signature) : token.signature;
     const Owned<EVP_MD_CTX, EVP_MD_CTX_free> context(EVP_MD_CTX_new());
     EVP_PKEY_CTX* options = nullptr;
-    bool is_valid =
-        EVP_DigestVerifyInit_ex(context.get(), &options, digest.c_str(), nullptr, nullptr, key, nullptr) == 1;
+    const char* digest_name = token.algorithm == "EdDSA" ? nullptr : digest.c_str();  // EdDSA has its own
+    bool is_valid = EVP_DigestVerifyInit_ex(context.get(), &options, digest_name, nullptr, nullptr, key, nullptr) == 1;
     if (is_valid && token.algorithm.starts_with("PS"))
         is_valid = EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) > 0 &&
                    EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_DIGEST) > 0;
@@ -97,6 +107,7 @@ bool is_signed_by(const Jwt& token, EVP_PKEY* key) {
 }
 
 bool is_accepted_algorithm(std::string_view name) {
+    if (name == "EdDSA") return true;
     return name.size() == 5 && (name.starts_with("RS") || name.starts_with("PS") || name.starts_with("ES")) &&
            (name.ends_with("256") || name.ends_with("384") || name.ends_with("512"));
 }
@@ -139,14 +150,16 @@ Result<KeySet> parse_key_set(std::string_view json) {
     KeySet keys;
     for (const boost::json::value& entry : list->get_array())
         if (Key key = import_key(entry)) keys.emplace(string_member(entry, "kid").value_or(""), std::move(key));
-    if (keys.empty()) return fail(Errc::invalid, "it has no key for signatures by ECDSA, or by RSA with 2048 bits");
+    if (keys.empty())
+        return fail(Errc::invalid, "it has no key for signatures by ECDSA or EdDSA, or by RSA with 2048 bits");
     return keys;
 }
 
 Result<> verify_signature(const Jwt& token, const KeySet& keys) {
     if (!is_accepted_algorithm(token.algorithm))
-        return fail(Errc::invalid, fmt::format("the token's algorithm is '{:.20}'; only RS, PS and ES signatures count",
-                                               token.algorithm));
+        return fail(Errc::invalid,
+                    fmt::format("the token's algorithm is '{:.20}'; only RS, PS, ES and EdDSA signatures count",
+                                token.algorithm));
     const auto [first, end] =
         token.key_id.empty() ? std::pair(keys.begin(), keys.end()) : keys.equal_range(token.key_id);
     if (first == end)

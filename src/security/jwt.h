@@ -31,10 +31,10 @@ Result<Jwt> parse_jwt(std::string_view token);
 /// By key id, which may be empty.
 using KeySet = std::multimap<std::string, Key>;
 
-/// Skips keys that are not for RSA or ECDSA signatures. Fails if none is left.
+/// Skips keys that are not for RSA, ECDSA or EdDSA signatures. Fails if none is left.
 Result<KeySet> parse_key_set(std::string_view json);
 
-/// Accepts only the RS, PS and ES algorithms. Errc::not_found if the set lacks the token's key.
+/// Accepts only the RS, PS, ES and EdDSA algorithms. Errc::not_found if the set lacks the token's key.
 Result<> verify_signature(const Jwt& token, const KeySet& keys);
 
 }  // namespace moldau::security

@@ -1,11 +1,12 @@
 #include <algorithm>
-#include <cctype>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
 
 #include <moldau/base/number.h>
 #include <moldau/security/name_rules.h>
+
+#include "letter_case.h"
 
 namespace moldau::security {
 
@@ -57,12 +58,8 @@ std::optional<std::string> apply_rule(const NameRule& rule, std::string name) {
     if (rule.match && !RE2::FullMatch(name, *rule.match)) return std::nullopt;
     if (rule.replace && rule.replaces_all) RE2::GlobalReplace(&name, *rule.replace, rule.rewrite);
     if (rule.replace && !rule.replaces_all) RE2::Replace(&name, *rule.replace, rule.rewrite);
-    for (char& character : name) {
-        const auto byte = static_cast<unsigned char>(character);
-        if (rule.letter_case == "L") character = static_cast<char>(std::tolower(byte));
-        if (rule.letter_case == "U") character = static_cast<char>(std::toupper(byte));
-    }
-    return name;
+    if (rule.letter_case.empty()) return name;
+    return with_letter_case(name, rule.letter_case == "L" ? LetterCase::lower : LetterCase::upper);
 }
 
 /// Replaces $0 by the realm, and $1 and $2 by the components.

@@ -2,6 +2,8 @@
 
 #include <moldau/base/log.h>
 #include <moldau/base/utc.h>
+#include <moldau/config/config_def.h>
+#include <moldau/config/listeners.h>
 #include <moldau/runtime/guarded.h>
 #include <moldau/security/oauth.h>
 
@@ -81,6 +83,18 @@ bool has_audience(const Jwt& token, const std::vector<std::string>& audiences) {
            (claim->is_array() ? std::ranges::any_of(claim->get_array(), is_expected) : is_expected(*claim));
 }
 
+/// The scheme may be in any case, and more than one blank may follow it.
+std::optional<std::string_view> find_bearer_token(const std::vector<std::string_view>& fields) {
+    constexpr std::string_view key = "auth=";
+    for (const std::string_view field : fields) {
+        if (!field.starts_with(key)) continue;
+        const auto words = split_fields(field.substr(key.size()), ' ', 2);
+        if (words.size() == 2 && metadata::upper_case(std::string(words[0])) == "BEARER")
+            return metadata::trimmed(words[1]);
+    }
+    return std::nullopt;
+}
+
 class OauthServer final : public ServerMechanism {
  public:
     OauthServer(TokenRules rules, Host host) : rules_(std::move(rules)), host_(std::move(host)) {}
@@ -96,20 +110,17 @@ class OauthServer final : public ServerMechanism {
 
         Result<ServerStep> evaluate(std::string_view message) override {
             if (failure_) return std::unexpected(*failure_);
-            constexpr std::string_view scheme = "auth=Bearer ";
             const auto fields = split_fields(message, '\x01', 64);
             const auto header = split_fields(fields[0], ',', 3);
-            const auto field =
-                std::ranges::find_if(fields, [&](std::string_view each) { return each.starts_with(scheme); });
-            if (header.size() != 3 || header[0] != "n" || field == fields.end())
+            const auto token = find_bearer_token(fields);
+            if (header.size() != 3 || header[0] != "n" || !token)
                 return fail(Errc::invalid, "the message does not follow RFC 7628");
-            Result<Identity> identity = server_.identify(field->substr(scheme.size()));
+            Result<Identity> identity = server_.identify(*token, user_);
             if (!identity) {
                 // The client acknowledges this challenge, and the login fails then.
                 failure_ = std::move(identity).error();
                 return ServerStep{R"({"status":"invalid_token"})"};
             }
-            user_ = identity->principal.substr(identity->principal.find(':') + 1);
             if (!header[1].empty() && header[1] != "a=" + user_)
                 return fail(Errc::invalid, "the client asks to act as another user; leave the authorization id empty");
             return ServerStep{.challenge = {}, .identity = std::move(*identity)};
@@ -120,8 +131,11 @@ class OauthServer final : public ServerMechanism {
         std::optional<Error> failure_;
     };
 
-    Result<Identity> identify(std::string_view text) {
+    /// Sets `claimed_user` also if the token is rejected.
+    Result<Identity> identify(std::string_view text, std::string& claimed_user) {
         MOLDAU_TRY(token, parse_jwt(text));
+        const std::string subject = token.text(rules_.subject_claim);
+        claimed_user = subject.substr(0, max_user_name_bytes);
         if (!rules_.keys.url.empty()) {
             MOLDAU_CHECK(keys_.verify(token));
         } else if (token.algorithm != "none") {
@@ -129,7 +143,6 @@ class OauthServer final : public ServerMechanism {
         }
         const std::int64_t now_ms = host_.wall_time().value();
         const auto expiry_ms = token.time_ms("exp");
-        const std::string subject = token.text(rules_.subject_claim);
         if (!expiry_ms || !token.time_ms("iat") || subject.empty() || subject.size() > max_user_name_bytes)
             return fail(Errc::invalid, fmt::format("the token needs the claims exp, iat and {}", rules_.subject_claim));
         if (*expiry_ms + rules_.skew_ms <= now_ms)

@@ -2,11 +2,13 @@
 """Logins by PLAIN, SCRAM and OAUTHBEARER: who gets in, what precedes a login, and when a session ends."""
 
 import contextlib
+import http.server
 import json
 import pathlib
 import socket
 import struct
 import tempfile
+import threading
 import time
 import unittest
 
@@ -248,6 +250,54 @@ class SaslTest(unittest.TestCase):
         provider.close()
         self.assertTrue(is_accepted(rotated))
         broker.stop()
+
+    def start_with_provider(self, provider, **settings):
+        self.addCleanup(provider.close)
+        mechanisms = {"sasl.enabled.mechanisms": "PLAIN,OAUTHBEARER"}
+        return self.new_broker(**{**mechanisms, **provider.broker_settings(), **settings}).start()
+
+    def test_key_set_is_fetched_through_a_redirect(self):
+        provider = secured.Provider(self.directory)
+
+        class Redirect(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.send_response(302)
+                self.send_header("Location", f"{provider.url}/keys")
+                self.end_headers()
+
+            def log_message(self, *_):
+                pass
+
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Redirect))
+        threading.Thread(target=server.handle_request, daemon=True).start()
+        url = f"http://127.0.0.1:{server.server_port}/moved"
+        self.start_with_provider(provider, **{"sasl.oauthbearer.jwks.endpoint.url": url})
+        secured.log_in_by_token(self.connect(), provider.token())
+
+    def test_scheme_of_a_token_may_be_in_lower_case(self):
+        provider = secured.Provider(self.directory)
+        self.start_with_provider(provider)
+        connection = self.connect()
+        secured.shake_hands(connection, "OAUTHBEARER")
+        secured.authenticate(connection, f"n,,\x01auth=bearer {provider.token()}\x01\x01".encode())
+        self.assertTrue(self.is_served(connection))
+
+    def test_eddsa_tokens_are_verified(self):
+        provider, tokens = secured.Provider(self.directory), []
+        claims, message = provider.token().split(".")[1], self.directory / "message"
+        for curve in ("Ed25519", "Ed448"):
+            key = self.directory / curve
+            secured.openssl("genpkey", "-algorithm", curve, "-out", key)
+            point = secured.openssl("pkey", "-in", key, "-pubout", "-outform", "DER")[12:]
+            provider.keys.append({"kid": curve, "kty": "OKP", "crv": curve, "x": secured.url_base64(point)})
+            message.write_text(secured.url_base64(json.dumps({"alg": "EdDSA", "kid": curve}).encode()) + "." + claims)
+            signature = secured.openssl("pkeyutl", "-sign", "-rawin", "-inkey", key, "-in", message)
+            tokens.append(f"{message.read_text()}.{secured.url_base64(signature)}")
+        broker = self.start_with_provider(provider)
+        for token in tokens:
+            secured.log_in_by_token(self.connect(), token)
+            self.refusal(secured.log_in_by_token, token.replace(claims, provider.token(sub="admin").split(".")[1]))
+        wait_for_log(broker, "the login of 'admin' by OAUTHBEARER has failed: the token's signature is wrong")
 
 
 if __name__ == "__main__":

@@ -25,6 +25,7 @@ struct HttpRequest {
     std::string json{};      ///< the body, instead of `form`
     std::string identity{};  ///< a client's key and certificates in PEM; may be empty
     std::size_t max_response_bytes = max_security_file_bytes;
+    bool follows_redirects = false;  ///< but never from HTTPS to HTTP
 };
 
 struct HttpResponse {
@@ -32,7 +33,7 @@ struct HttpResponse {
     std::string body;
 };
 
-/// Returns the response with any status, by libcurl. Follows no redirects.
+/// Returns the response with any status, by libcurl.
 Result<HttpResponse> exchange_with_curl(const HttpRequest& request);
 /// Returns the body of a successful response, by libcurl. Errc::invalid for the statuses 400, 401 and 403.
 Result<std::string> fetch_with_curl(const HttpRequest& request);

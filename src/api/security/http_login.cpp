@@ -24,24 +24,27 @@ Result<Identity> converse(security::ClientMechanism& client, security::ServerMec
     }
 }
 
-Result<Identity> check_bearer(security::ServerMechanism& server, std::string_view token) {
+Result<Identity> check_bearer(security::ServerMechanism& server, std::string_view token, std::string& claimed_user) {
     const auto check = server.begin({});
     MOLDAU_TRY(step, check->evaluate(security::bearer_message(token)));
+    claimed_user = check->user();
     if (step.identity) return std::move(*step.identity);
     return std::unexpected(check->evaluate("\x01").error());
 }
 
-/// Sets `mechanism` to the last one that was tried.
+/// Sets `mechanism` to the last one that was tried, and `claimed_user` to the name in the header.
 Result<Identity> check_authorization(const security::ListenerSecurity& listener, std::string_view header,
-                                     const security::ScramLookup& lookup, std::string& mechanism) {
+                                     const security::ScramLookup& lookup, std::string& mechanism,
+                                     std::string& claimed_user) {
     const std::string scheme = metadata::upper_case(std::string(header.substr(0, header.find(' '))));
     const std::string_view value = metadata::trimmed(header.substr(scheme.size()));
     const std::string pair = scheme == "BASIC" ? decode_base64(value).value_or("") : "";
     const std::size_t colon = pair.find(':');
+    if (colon != std::string::npos) claimed_user = pair.substr(0, std::min(colon, security::max_user_name_bytes));
     Result<Identity> identity = fail(Errc::invalid, "no mechanism of the listener takes its Authorization header");
     for (const auto& [name, server] : listener.mechanisms) {
         mechanism = name;
-        if (name == "OAUTHBEARER" && scheme == "BEARER") return check_bearer(*server, value);
+        if (name == "OAUTHBEARER" && scheme == "BEARER") return check_bearer(*server, value, claimed_user);
         const auto scram = security::parse_scram_mechanism(name);
         if (colon == std::string::npos || (!scram && name != "PLAIN")) continue;
         const std::string user = pair.substr(0, colon);
@@ -67,13 +70,14 @@ runtime::Task<std::expected<HttpIdentity, HttpVerdict>> identify_http_caller(She
         // The listener opens before the node has read its users.
         if (caller.authorization.empty() || shell.node.view(shell.shard).image->metadata_version() == 0)
             co_return std::unexpected(HttpVerdict::unknown_caller);
+        std::string claimed_user;
         auto check = [&settings = *shell.security->settings.find(peer.listener), header = caller.authorization,
-                      lookup = scram_lookup(shell),
-                      &mechanism] { return check_authorization(settings, header, lookup, mechanism); };
+                      lookup = scram_lookup(shell), &mechanism,
+                      &claimed_user] { return check_authorization(settings, header, lookup, mechanism, claimed_user); };
         const Result<Identity> identity =
             co_await runtime::run_on_worker(shell.security->workers, shell.shard, std::move(check));
         if (identity) peer.principal = identity->principal;
-        report_login(shell, peer, "HTTP", "", identity ? nullptr : &identity.error());
+        report_login(shell, peer, "HTTP", identity ? "" : claimed_user, identity ? nullptr : &identity.error());
         if (!identity) {
             if (shell.notices.http_login_failed.is_due(shell.shard.now()))
                 log::info("the login of {} at the HTTP listener has failed: {}", peer.address.host,

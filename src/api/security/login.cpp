@@ -212,6 +212,16 @@ void serve_login(Shell& shell, net::Request request, runtime::Handler<net::Respo
                                         protocol::find_api(request.api_key)->name, name_of(login.listener.protocol))));
 }
 
+bool is_of_deleted_user(const Shell& shell, const net::Peer& peer) {
+    if (!peer.login || peer.has_token_login) return false;
+    if (!security::parse_scram_mechanism(static_cast<const LoginState&>(*peer.login).mechanism)) return false;
+    const auto image = shell.node.login_image(shell.shard);
+    const std::string user = peer.principal.substr(peer.principal.find(':') + 1);
+    return std::ranges::none_of(security::scram_mechanisms, [&](security::ScramMechanism mechanism) {
+        return metadata::find_scram_credential(*image, user, static_cast<std::int8_t>(mechanism)).has_value();
+    });
+}
+
 security::ScramLookup scram_lookup(const Shell& shell) {
     using security::ScramAccount;
     return [image = shell.node.login_image(shell.shard), &secret = shell.security->settings.token_secret,

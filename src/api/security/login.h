@@ -15,6 +15,9 @@ bool passes_login(Shell& shell, const net::Request& request);
 /// Serves a request that does not pass.
 void serve_login(Shell& shell, net::Request request, runtime::Handler<net::Response> done);
 
+/// Returns whether the peer has logged in with a SCRAM credential of a user who has none any more.
+bool is_of_deleted_user(const Shell& shell, const net::Peer& peer);
+
 /// Finds users and tokens in the metadata as the shard has it now.
 security::ScramLookup scram_lookup(const Shell& shell);
 

@@ -38,6 +38,15 @@ TEST(NameRules, FirstRuleThatMatchesTheWholeSubjectWins) {
     EXPECT_FALSE(map_certificate_name(*rules, "CN=bob"));
 }
 
+TEST(NameRules, CaseChangesBeyondAsciiAsInJava) {
+    const auto rules = parse_certificate_rules("RULE:CN=(.*)/$1/L,RULE:O=(.*)/$1/U");
+    ASSERT_TRUE(rules) << rules.error().message;
+    EXPECT_EQ(map_certificate_name(*rules, "CN=JÜRGEN ИВАН ΟΔΥΣΣΕΥΣ İ 😀").value_or(""),
+              "jürgen иван οδυσσευς i\u0307 😀");
+    EXPECT_EQ(map_certificate_name(*rules, "O=größe").value_or(""), "GRÖSSE");
+    EXPECT_EQ(map_certificate_name(*rules, "CN=\uFEFFAdmin").value_or(""), "\uFEFFadmin");
+}
+
 TEST(NameRules, KerberosDefaultCoversOnlyTheDefaultRealm) {
     const auto rules = parse_kerberos_rules({"RULE:[1:$1@$0](.*@FAR)s/@.*///L", "RULE:[2:$1/$2](x/.*)", "DEFAULT"});
     ASSERT_TRUE(rules) << rules.error().message;

@@ -1,0 +1,46 @@
+#include "letter_case.h"
+
+#include <algorithm>
+#include <clocale>
+#include <cwctype>
+
+#include <moldau/base/text_encoding.h>
+
+namespace moldau::security {
+namespace {
+
+bool ends_a_word(std::u16string_view text, std::size_t at, locale_t locale) {
+    const auto is_letter = [&](std::size_t index) {
+        return index < text.size() && ::iswalpha_l(text[index], locale) != 0;
+    };
+    return at > 0 && is_letter(at - 1) && !is_letter(at + 1);
+}
+
+}  // namespace
+
+std::optional<std::string> with_letter_case(std::string_view name, LetterCase wanted) {
+    static auto* const unicode = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+    static auto* const ascii = ::newlocale(LC_CTYPE_MASK, "C", nullptr);
+    auto* const locale = std::ranges::all_of(name, [](unsigned char c) { return c < 0x80; }) ? ascii : unicode;
+    // The prefix keeps a name's first character from being taken for a byte order mark, or for a sign of UTF-16.
+    constexpr std::string_view prefix = "  ";
+    const auto text = decode_text(std::string(prefix).append(name), Charset::utf_8);
+    if (!text || locale == nullptr) return std::nullopt;
+
+    std::u16string changed;
+    for (std::size_t at = prefix.size(); at < text->size(); ++at) {
+        const char16_t letter = (*text)[at];
+        if (wanted == LetterCase::upper) {
+            changed += letter == u'ß' ? u"SS" : std::u16string(1, static_cast<char16_t>(::towupper_l(letter, locale)));
+        } else if (letter == u'İ') {
+            changed += u"i\u0307";
+        } else if (letter == u'Σ' && ends_a_word(*text, at, locale)) {
+            changed += u'ς';
+        } else {
+            changed += static_cast<char16_t>(::towlower_l(letter, locale));
+        }
+    }
+    return to_utf8(changed);
+}
+
+}  // namespace moldau::security
