@@ -370,7 +370,7 @@ class Partition {
     /// The log's rules for producers, and those for the first batch of a transaction.
     storage::ProducerCheck check_producer(const protocol::BatchView& batch, const AppendRequest& request) const;
     /// Whether `batch` is ahead of one that its producer is about to send again.
-    bool comes_early(const protocol::BatchView& batch) const;
+    bool comes_early(const protocol::BatchView& batch);
     /// Returns `outcome` after on_refusal().
     AppendOutcome refuse_for_now(ByteView records, AppendOutcome outcome);
     AppendOutcome refuse_producer(storage::ProducerVerdict verdict, const protocol::BatchView& batch,

@@ -18,17 +18,24 @@ class SequenceGaps {
     /// A gap that outlasts these times is real.
     static constexpr runtime::Duration after_election = std::chrono::seconds(10);
     static constexpr runtime::Duration after_refusal = std::chrono::seconds(30);
+    /// Short, because a producer whose state has expired rightly continues with any sequence.
+    static constexpr runtime::Duration of_unknown_producer = std::chrono::seconds(1);
     static constexpr std::size_t max_producers = 10'000;
 
     /// This replica begins to lead. The last leader, or this broker a moment ago, may have refused any batch.
-    void on_election(runtime::TimePoint now) { all_until_ = runtime::after(now, after_election); }
+    void on_election(Offset log_end, runtime::TimePoint now);
     /// A batch of `producer` got a retriable error.
     void on_refusal(ProducerId producer, runtime::TimePoint now);
 
-    bool is_expected(ProducerId producer, runtime::TimePoint now) const;
+    /// Returns whether a gap that `producer` shows now is expected. `last_offset`: of its last batch in the log, or
+    /// no_offset. A quiet producer meets the former leader late, so its time begins with its first gap.
+    bool admit(ProducerId producer, Offset last_offset, runtime::TimePoint now);
     void remove_expired(runtime::TimePoint now);
 
  private:
+    void make_room(runtime::TimePoint now);
+
+    Offset epoch_start_ = no_offset;  ///< no_offset: there was no election
     runtime::TimePoint all_until_ = runtime::TimePoint::min();
     std::map<ProducerId, runtime::TimePoint> until_;
 };

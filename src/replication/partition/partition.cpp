@@ -110,7 +110,7 @@ void Partition::lead(const Assignment& assignment) {
     log_->assign_epoch(stamped_epoch_, log_->log_end());
     followers_.lead(assignment, log_->log_end(), tools_.shard.now());
     core_.become_leader(epoch, log_->log_end(), log_->durable_end(), replicated_end());
-    if (!followers_.is_alone() || tools_.brokers->size() > 1) gaps_.on_election(tools_.shard.now());
+    if (!followers_.is_alone() || tools_.brokers->size() > 1) gaps_.on_election(log_->log_end(), tools_.shard.now());
     leading_ = true;
     is_cut_off_ = false;
     followed_epoch_ = no_leader_epoch;

@@ -62,7 +62,7 @@ AppendOutcome Partition::refuse_for_now(ByteView records, AppendOutcome outcome)
     return outcome;
 }
 
-bool Partition::comes_early(const BatchView& batch) const {
+bool Partition::comes_early(const BatchView& batch) {
     if (!batch.has_producer_id() || batch.base_sequence() <= 0) return false;
     const ProducerEntry* known = log_->producers().find(batch.producer_id());
     if (known != nullptr && known->epoch > batch.producer_epoch()) return false;
@@ -71,7 +71,9 @@ bool Partition::comes_early(const BatchView& batch) const {
     // Sequences wrap around at 2^31. The nearer half counts as ahead.
     constexpr std::int64_t sequences = std::int64_t{1} << 31;
     const std::int64_t distance = (std::int64_t{batch.base_sequence()} - expected + sequences) % sequences;
-    return distance > 0 && distance < sequences / 2 && gaps_.is_expected(batch.producer_id(), tools_.shard.now());
+    if (distance == 0 || distance >= sequences / 2) return false;
+    return gaps_.admit(batch.producer_id(), continues ? known->batches().back().last_offset : no_offset,
+                       tools_.shard.now());
 }
 
 AppendOutcome Partition::append_marker(const TransactionEnd& end) {

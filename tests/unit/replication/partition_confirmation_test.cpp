@@ -146,6 +146,22 @@ TEST_F(PartitionConfirmationTest, GapAfterAnElectionIsRetriableForAWhile) {
     EXPECT_EQ(append(1), ErrorCode::none);
 }
 
+TEST_F(PartitionConfirmationTest, QuietProducerGetsItsTimeLongAfterTheElection) {
+    EXPECT_EQ(append(0), ErrorCode::none);
+    partition->lead({.leader_epoch = LeaderEpoch(4), .leader = self, .replicas = {self, second}, .isr = {self, second}});
+    pass(1h);
+    EXPECT_EQ(append(2), ErrorCode::not_enough_replicas);
+    pass(SequenceGaps::after_election);
+    EXPECT_EQ(append(2), ErrorCode::out_of_order_sequence_number);
+}
+
+TEST_F(PartitionConfirmationTest, ForgottenProducerContinuesAfterAMoment) {
+    pass(1h);
+    EXPECT_EQ(append(7), ErrorCode::not_enough_replicas);
+    pass(SequenceGaps::of_unknown_producer);
+    EXPECT_EQ(append(7), ErrorCode::none);
+}
+
 TEST_F(PartitionConfirmationTest, GapAfterARefusalIsRetriableForAWhile) {
     pass(SequenceGaps::after_election);
     lead({self});
