@@ -7,11 +7,11 @@ import tempfile
 import time
 
 import rig
-from log_directories_test import Ext4Disk
 
 # isort: split
 import moldau_broker
 import soak
+from ext4_disk import Ext4Disk
 
 FAILOVER_LIMIT_S = soak.speed_limit_s(10)
 
@@ -38,7 +38,7 @@ class HungDiskTest(rig.FaultTest):
             def is_replaced():
                 return node.id not in rig.cluster_state.ask_metadata(witness.address).brokers
 
-            subprocess.run(["fsfreeze", "--freeze", disk.mount], check=True)
+            disk.freeze()
             try:
                 begin = time.monotonic()
                 rig.processes.wait_until(is_replaced, "other leaders", FAILOVER_LIMIT_S)
@@ -47,7 +47,7 @@ class HungDiskTest(rig.FaultTest):
                 words = ("cluster", "health", "--bootstrap", f"{witness.host}:{witness.port}")
                 self.assertIn("a disk that hangs", moldau_broker.run(*words, check=False).stdout)
             finally:
-                subprocess.run(["fsfreeze", "--unfreeze", disk.mount], check=True)
+                disk.thaw()
             node.wait_for_log("work again")
             cluster.wait_until_complete()
             producer.wait_for_progress()

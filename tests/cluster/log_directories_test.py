@@ -1,12 +1,9 @@
 #!/usr/bin/env python3
 """Brokers with two log directories, under load: replicas move between them, and one disk fails and is replaced."""
 
-import fcntl
 import json
-import os
 import pathlib
 import shutil
-import struct
 import subprocess
 import tempfile
 
@@ -14,38 +11,9 @@ import rig
 
 # isort: split
 import moldau_broker
+from ext4_disk import Ext4Disk
 
-EXT4_IOC_SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
 NAMES = [f"{rig.TOPIC}-{index}" for index in range(rig.PARTITIONS)]
-
-
-class Ext4Disk:
-    """A file system in a file, which can fail as a device does: all calls end with EIO."""
-
-    def __init__(self, directory):
-        self.image, self.mount = directory / "image", directory / "mount"
-        self.mount.mkdir()
-
-    def insert_new(self):
-        self.image.unlink(missing_ok=True)
-        with self.image.open("wb") as file:
-            file.truncate(512 << 20)
-        for command in (["mkfs.ext4", "-q", self.image], ["mount", "-o", "loop", self.image, self.mount]):
-            subprocess.run(command, check=True, capture_output=True)
-
-    def fail(self):
-        # The call would shut down whichever file system holds the path.
-        if not os.path.ismount(self.mount):
-            raise RuntimeError(f"{self.mount} is not mounted")
-        descriptor = os.open(self.mount, os.O_RDONLY)
-        try:
-            fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
-        finally:
-            os.close(descriptor)
-
-    def remove(self):
-        if os.path.ismount(self.mount):
-            subprocess.run(["umount", "-l", self.mount], check=True)
 
 
 def move(cluster, node, partitions, directory, *flags):

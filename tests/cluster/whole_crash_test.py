@@ -28,6 +28,20 @@ class WholeCrashTest(rig.FaultTest):
 
         self.run_faults(crash)
 
+    def test_new_controller_probes_the_absent_broker(self):
+        # Only the probe can end so long a session within the test.
+        with rig.Cluster(overrides={"broker.session.timeout.ms": 600_000}) as cluster:
+            cluster.create_topic(rig.TOPIC, rig.PARTITIONS)
+            for node in cluster.nodes:
+                node.kill()
+            for node in cluster.nodes[:2]:
+                node.start()
+
+            def is_fenced():
+                return [view.brokers for view in cluster.views().values()] == [{1, 2}, {1, 2}]
+
+            rig.processes.wait_until(is_fenced, "the absent broker to be fenced")
+
 
 if __name__ == "__main__":
     rig.main()
