@@ -108,7 +108,7 @@ Answer<protocol::MetadataResponse> metadata(Call& call, protocol::MetadataReques
 Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOffsetsRequest& request);
 Answer<protocol::OffsetForLeaderEpochResponse> offset_for_leader_epoch(Call& call,
                                                                        protocol::OffsetForLeaderEpochRequest& request);
-Answer<protocol::FindCoordinatorResponse> find_coordinator(Call& call, protocol::FindCoordinatorRequest& request);
+Answer<net::Response> find_coordinator(Call& call, protocol::FindCoordinatorRequest& request);
 Answer<protocol::InitProducerIdResponse> init_producer_id(Call& call, protocol::InitProducerIdRequest& request);
 Answer<protocol::AddPartitionsToTxnResponse> add_partitions_to_txn(Call& call,
                                                                    protocol::AddPartitionsToTxnRequest& request);

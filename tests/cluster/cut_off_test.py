@@ -92,6 +92,9 @@ class CutOffTest(rig.FaultTest):
         processes.wait_until(lambda: try_append(victim, acks=1) == rig.NOT_LEADER_OR_FOLLOWER, "acks=1 to be rejected")
         self.assertEqual(find_coordinator(victim), (COORDINATOR_NOT_AVAILABLE, -1))
         with connect(victim) as connection:
+            connection.call(wire.FIND_COORDINATOR, 0, wire.text(GROUP))
+            self.assertEqual(connection.socket.recv(1), b"", "librdkafka asks elsewhere only if the connection ends")
+        with connect(victim) as connection:
             self.assertEqual(cluster_state.ask_latest_offsets(connection, TOPIC, 1), {})
         view = cluster_state.ask_metadata(victim.address, [TOPIC])
         self.assertEqual(view.brokers, {node.id for node in others}, "clients are sent to the other brokers")

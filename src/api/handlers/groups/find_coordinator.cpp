@@ -2,6 +2,7 @@
 // they are kept in is created when it is first asked for.
 
 #include <algorithm>
+#include <chrono>
 
 #include <moldau/base/log.h>
 #include <moldau/base/number.h>
@@ -28,12 +29,20 @@ constexpr std::int16_t first_version_with_types = 1;
 constexpr std::int16_t first_version_with_shares = 6;
 /// A key may take a byte in the request and takes many in the answer. Clients ask again for what they were not told.
 constexpr std::size_t max_answered_keys = 100'000;
+/// librdkafka's transactional producer gives up after three quick refusals and then hangs until a connection changes its
+/// state. So a request waits this long for an election, and a broker that is cut off ends the connection.
+constexpr runtime::Duration election_timeout = std::chrono::seconds(3);
+constexpr runtime::Duration election_poll_interval = std::chrono::milliseconds(50);
 
-void refuse(Coordinator& told, ErrorCode error, protocol::Text message = {}) {
+enum class Obstacle : std::uint8_t { none, no_leader, cut_off };
+
+/// Returns Obstacle::none, because waiting does not help.
+Obstacle refuse(Coordinator& told, ErrorCode error, protocol::Text message = {}) {
     told.node_id = no_node;
     told.port = -1;
     told.error_code = error;
     told.error_message = std::move(message);
+    return Obstacle::none;
 }
 
 std::string_view topic_of(std::int8_t type) {
@@ -53,7 +62,7 @@ std::optional<std::string> normalize_share_key(std::string_view key) {
 }
 
 /// `missing_topic`: why the internal topic could not be created, if it was tried.
-void tell_coordinator(const Call& call, std::int8_t type, std::string_view key, std::string_view missing_topic,
+Obstacle tell_coordinator(const Call& call, std::int8_t type, std::string_view key, std::string_view missing_topic,
                       Coordinator& told) {
     const metadata::Image& image = call.image();
     const metadata::TopicPtr topic = image.find_topic(topic_of(type));
@@ -62,18 +71,24 @@ void tell_coordinator(const Call& call, std::int8_t type, std::string_view key, 
     const auto partitions = static_cast<std::int32_t>(topic->partitions.size());
     const PartitionIndex index = coordinator::partition_of(key, partitions);
     const metadata::Partition* partition = topic->partitions.find(index);
-    if (partition != nullptr && call.shell.node.has_lost(call.shard(), topic->id, *partition, index))
-        return refuse(told, ErrorCode::coordinator_not_available, "This broker is cut off or stalled; ask another one.");
+    if (partition != nullptr && call.shell.node.has_lost(call.shard(), topic->id, *partition, index)) {
+        refuse(told, ErrorCode::coordinator_not_available, "This broker is cut off or stalled; ask another one.");
+        return Obstacle::cut_off;
+    }
     const auto brokers = node::brokers_at(image, call.peer().listener, node::Fenced::left_out);
     const auto leader = std::ranges::find_if(
         brokers, [&](const auto& broker) { return partition != nullptr && broker.id == partition->leader; });
-    if (leader == brokers.end()) return refuse(told, ErrorCode::coordinator_not_available);
+    if (leader == brokers.end()) {
+        refuse(told, ErrorCode::coordinator_not_available);
+        return Obstacle::no_leader;
+    }
     told.node_id = leader->id;
     told.host = protocol::Text(std::string(leader->host));
     told.port = leader->port;
+    return Obstacle::none;
 }
 
-void tell(const Call& call, std::int8_t type, std::string_view key, std::string_view missing_topic, Coordinator& told) {
+Obstacle tell(const Call& call, std::int8_t type, std::string_view key, std::string_view missing_topic, Coordinator& told) {
     switch (type) {
         case group_type:
             if (!call.allows(Operation::describe, ResourceType::group, key))
@@ -108,9 +123,21 @@ bool is_wanted(const Call& call, std::int8_t type, const std::vector<std::string
            });
 }
 
+/// Moves the only result to the fields of the old versions.
+void unbatch(FindCoordinatorResponse& response) {
+    Coordinator& only = response.coordinators.front();
+    response.error_code = only.error_code;
+    response.error_message = std::move(only.error_message);
+    if (only.error_code == ErrorCode::none) response.error_message = "NONE";
+    response.node_id = only.node_id;
+    response.host = std::move(only.host);
+    response.port = only.port;
+    response.coordinators.clear();
+}
+
 }  // namespace
 
-Answer<FindCoordinatorResponse> find_coordinator(Call& call, protocol::FindCoordinatorRequest& request) {
+Answer<net::Response> find_coordinator(Call& call, protocol::FindCoordinatorRequest& request) {
     FindCoordinatorResponse response;
     const std::int8_t type = call.version() >= first_version_with_types ? request.key_type : group_type;
     const bool batched = call.version() >= first_batched_version;
@@ -123,22 +150,26 @@ Answer<FindCoordinatorResponse> find_coordinator(Call& call, protocol::FindCoord
     std::optional<std::string> missing_topic;
     if (is_wanted(call, type, keys))
         missing_topic = co_await create_internal_topic(call, topic_of(type));
-    for (const std::string_view key : keys) {
-        if (response.coordinators.size() == max_answered_keys) break;
-        auto& told = response.coordinators.emplace_back();
-        told.key = protocol::Text::borrow(key);
-        tell(call, type, key, missing_topic.value_or(""), told);
+    Obstacle obstacle = Obstacle::none;
+    while (true) {
+        for (const std::string_view key : keys) {
+            if (response.coordinators.size() == max_answered_keys) break;
+            auto& told = response.coordinators.emplace_back();
+            told.key = protocol::Text::borrow(key);
+            obstacle = tell(call, type, key, missing_topic.value_or(""), told);
+        }
+        if (keys.size() != 1) obstacle = Obstacle::none;  // the other keys must not suffer
+        if (obstacle != Obstacle::no_leader || call.shard().now() - call.began_at >= election_timeout) break;
+        response.coordinators.clear();
+        co_await runtime::sleep_until(call.shard(), call.shard().now() + election_poll_interval);
     }
-    if (batched) co_return response;
-    Coordinator& only = response.coordinators.front();
-    response.error_code = only.error_code;
-    response.error_message = std::move(only.error_message);
-    if (only.error_code == ErrorCode::none) response.error_message = "NONE";
-    response.node_id = only.node_id;
-    response.host = std::move(only.host);
-    response.port = only.port;
-    response.coordinators.clear();
-    co_return response;
+    if (!batched) unbatch(response);
+    net::Response frame = encode_response(call.request, response);
+    if (obstacle == Obstacle::cut_off) {
+        frame.close = true;
+        frame.close_reason = "this broker is cut off or stalled, and the client must ask another one";
+    }
+    co_return frame;
 }
 
 }  // namespace moldau::api
