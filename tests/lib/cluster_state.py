@@ -152,7 +152,7 @@ def ask_offsets(connection, topic, count, timestamp):
 
 
 def ask_stable_offsets(connection, group, topic, count):
-    """Returns {partition: committed offset}, without errors and without offsets that a transaction is about to change."""
+    """Returns {partition: committed offset}, without errors and offsets that a transaction is about to change."""
     indexes = wire.compact_array([struct.pack(">i", index) for index in range(count)])
     topics = wire.compact_array([wire.compact_text(topic) + indexes + NO_TAGS])
     body = NO_TAGS + wire.compact_text(group) + topics + struct.pack("?", True) + NO_TAGS

@@ -1,8 +1,8 @@
 #pragma once
 // Knows when a gap in a producer's sequence is expected: an earlier batch was refused, and the producer will send it
-// again. Such a gap gets a retriable error. OUT_OF_ORDER_SEQUENCE_NUMBER would make librdkafka take a new epoch and send
-// stored records again, and accepting the batch of an unknown producer would lose the refused one.
-// Pure; owned by the partition, on its shard.
+// again. Such a gap gets a retriable error. OUT_OF_ORDER_SEQUENCE_NUMBER would make librdkafka take a new epoch and
+// send stored records again, and accepting the batch of an unknown producer would lose the refused one. Pure; owned by
+// the partition, on its shard.
 
 #include <chrono>
 #include <cstddef>

@@ -42,7 +42,7 @@ class DiskActivity {
     }
 
  private:
-    std::atomic<unsigned> round_ = 0;                     ///< in which new calls are counted
+    std::atomic<unsigned> round_ = 0;                      ///< in which new calls are counted
     std::array<std::atomic<std::uint32_t>, 2> pending_{};  ///< by round
     std::atomic<bool> has_synced_ = false;
 };

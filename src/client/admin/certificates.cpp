@@ -43,7 +43,8 @@ runtime::Task<void> add_certificate_problems(Session& session, NodeId broker, Cl
             if (entry.value && entry.name.view() == security::expiring_certificates_key)
                 if (const auto certificate = security::ExpiringCertificate::parse(entry.value->view()))
                     state.certificate_problems.push_back(certificate_problem(broker, *certificate, now));
-    std::ranges::sort(state.certificate_problems, {}, [](const Problem& each) { return std::tie(each.nodes, each.message); });
+    std::ranges::sort(state.certificate_problems, {},
+                      [](const Problem& each) { return std::tie(each.nodes, each.message); });
 }
 
 }  // namespace moldau::cli

@@ -210,9 +210,10 @@ class Search {
         std::erase_if(running, [this](NodeId id) { return !follows_metadata(id); });
         const std::string hint = running.empty()
                                      ? ""
-                                     : fmt::format(" Still in contact with them: {}. That points to a start, or to a "
-                                                   "disk that hangs or is full.",
-                                                   named("broker", running));
+                                     : fmt::format(
+                                           " Still in contact with them: {}. That points to a start, or to a "
+                                           "disk that hangs or is full.",
+                                           named("broker", running));
         if (!fenced.empty())
             problems_.push_back(
                 {.kind = "broker-fenced",

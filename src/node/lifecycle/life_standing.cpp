@@ -22,7 +22,8 @@ std::shared_ptr<StallWatch> Node::Life::make_stall_watch() {
 
 void Node::Life::begin_watching() {
     runtime::spawn(shard_, watch_standing(tasks_.enter()));
-    stall_reporter_ = std::make_unique<StallReporter>(world_.transport, control_shard_, control_, *stalls_, options_.id);
+    stall_reporter_ =
+        std::make_unique<StallReporter>(world_.transport, control_shard_, control_, *stalls_, options_.id);
     control_shard_.post([this, epoch = lifecycle_->epoch()] { stall_reporter_->start(epoch); });
 }
 

@@ -11,7 +11,8 @@ namespace moldau::node {
 
 class StallReporter {
  public:
-    StallReporter(runtime::Transport& transport, runtime::Shard& shard, Control& control, StallWatch& watch, NodeId self);
+    StallReporter(runtime::Transport& transport, runtime::Shard& shard, Control& control, StallWatch& watch,
+                  NodeId self);
 
     /// Requires: on the control thread.
     void start(BrokerEpoch epoch) { runtime::spawn(shard_, run(epoch, tasks_.enter())); }

@@ -6,12 +6,12 @@
 #include <chrono>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <string>
 #include <vector>
 
 #include <moldau/runtime/disk_activity.h>
+#include <moldau/runtime/guarded.h>
 #include <moldau/runtime/world.h>
 
 namespace moldau::node {
@@ -43,17 +43,23 @@ class StallWatch : public std::enable_shared_from_this<StallWatch> {
         runtime::Duration stalled_for{};
     };
 
+    struct State {
+        std::vector<Directory> directories;
+        std::vector<Probe> probes;
+        runtime::TimePoint checked_at;
+        std::string reason;
+    };
+
+    void measure(State& state, runtime::TimePoint now);
     void send(Probe& probe);
-    std::string find_reason() const;
+    std::string find_reason(const State& state) const;
 
     const runtime::Duration timeout_;
     const std::function<void(runtime::Shard&)> on_probe_;
     std::atomic<bool> is_stalled_ = false;
-    mutable std::mutex mutex_;  // guards all below
-    std::vector<Directory> directories_;
-    std::vector<Probe> probes_;
-    runtime::TimePoint checked_at_{};
-    std::string reason_;
+    runtime::Guarded<State> state_;
+};
+std::string reason_;
 };
 
 }  // namespace moldau::node

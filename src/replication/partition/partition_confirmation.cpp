@@ -22,7 +22,7 @@ void Partition::request_confirmation(runtime::TimePoint since) {
 runtime::Task<bool> Partition::wait_for_followers(runtime::TimePoint since, runtime::TimePoint deadline) {
     while (leading_ && !is_cut_off() && !followers_.have_confirmed(since))
         if (!co_await followers_changed_.wait(deadline)) break;
-    co_return leading_ && followers_.have_confirmed(since);
+    co_return followers_.have_confirmed(since) && leading_;
 }
 
 runtime::Task<protocol::ErrorCode> Partition::confirm_leadership(Confirmation wanted) {

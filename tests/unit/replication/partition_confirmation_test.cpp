@@ -148,7 +148,8 @@ TEST_F(PartitionConfirmationTest, GapAfterAnElectionIsRetriableForAWhile) {
 
 TEST_F(PartitionConfirmationTest, QuietProducerGetsItsTimeLongAfterTheElection) {
     EXPECT_EQ(append(0), ErrorCode::none);
-    partition->lead({.leader_epoch = LeaderEpoch(4), .leader = self, .replicas = {self, second}, .isr = {self, second}});
+    partition->lead(
+        {.leader_epoch = LeaderEpoch(4), .leader = self, .replicas = {self, second}, .isr = {self, second}});
     pass(1h);
     EXPECT_EQ(append(2), ErrorCode::not_enough_replicas);
     pass(SequenceGaps::after_election);
