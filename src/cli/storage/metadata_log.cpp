@@ -140,15 +140,17 @@ Result<metadata::Image> read_bootstrap(runtime::Disk& disk, const std::string& d
 
 Result<StoredMetadata> read_stored_metadata(runtime::Disk& disk, const std::string& directory) {
     const std::string log = runtime::join_path(directory, fmt::format("{}-0", raft::metadata_topic_name));
-    MOLDAU_TRY(bootstrap, read_bootstrap(disk, directory, log));
+    const Result<metadata::Image> bootstrap = read_bootstrap(disk, directory, log);
     StoredMetadata stored;
-    stored.formatted_with = bootstrap.metadata_version();
-    stored.image = std::move(bootstrap);
+    if (bootstrap) stored.formatted_with = bootstrap->metadata_version();
     MOLDAU_TRY(has_directory, disk.exists(log));
     Reader reader(disk, log);
     if (has_directory) MOLDAU_CHECK(reader.read());
     stored.has_run = reader.has_log();
-    if (stored.has_run && reader.image().metadata_version() != 0) stored.image = reader.image();
+    // A start reads the bootstrap records only while the log has none.
+    const bool needs_bootstrap = !stored.has_run || reader.image().metadata_version() == 0;
+    if (needs_bootstrap && !bootstrap) return std::unexpected(bootstrap.error());
+    stored.image = needs_bootstrap ? *bootstrap : reader.image();
     stored.voters = reader.voters();
     stored.snapshot_end = reader.snapshot_end();
     stored.intact_end = reader.end();
