@@ -260,7 +260,8 @@ Task<void> Node::Life::keep_alive(runtime::Gate::Hold hold) {
         is_awaited_ = false;
         if (stopping_ || failure_) break;
         // Nothing can be committed here. The controller fences a silent broker if others can lead in its place.
-        const bool is_silent = has_hung_disk();
+        // A broker that asks for its fencing is replaced sooner.
+        const bool is_silent = has_hung_disk() && !steps_aside(shard_);
         if (is_silent && !was_silent)
             log::error("{}: the disk has not finished a write for {} s; this broker sends no heartbeats until it does",
                        options_.metadata_dir,
