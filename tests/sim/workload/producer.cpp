@@ -217,7 +217,8 @@ class Producer {
         if (is_too_large && error == ErrorCode::record_list_too_large)
             session_.judge("produce", error, life, {error});
         else if (plan_.idempotent && !plan_.is_like_librdkafka)  // that the front does not get it is seen to below
-            session_.judge("produce", error, life, {ErrorCode::out_of_order_sequence_number});
+            session_.judge("produce", error, life,
+                           {ErrorCode::out_of_order_sequence_number, ErrorCode::not_enough_replicas});
         else
             session_.judge("produce", error, life);
     }
@@ -230,7 +231,9 @@ class Producer {
         }
         if (lane.window.empty() || !lane.window.front()->answer) return true;
         const ErrorCode error = *lane.window.front()->answer;
-        const bool may_be_gone = error == ErrorCode::out_of_order_sequence_number ||
+        // A single broker gives this error only to a batch that is ahead of a refused one.
+        const bool is_taken_for_early = error == ErrorCode::not_enough_replicas && !session_.workload().is_cluster;
+        const bool may_be_gone = is_taken_for_early || error == ErrorCode::out_of_order_sequence_number ||
                                  error == ErrorCode::unknown_producer_id || error == ErrorCode::invalid_producer_epoch;
         if (plan_.idempotent && may_be_gone)
             session_.model().broken(fmt::format(

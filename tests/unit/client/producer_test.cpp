@@ -28,7 +28,8 @@ struct FakeLogs {
             if (error != ErrorCode::none) return error;
         }
         if (batch.has_producer_id()) {
-            std::int32_t& next = next_sequence[partition];
+            // As in Apache Kafka, an unknown producer may begin with any sequence.
+            std::int32_t& next = next_sequence.try_emplace(partition, batch.base_sequence()).first->second;
             if (batch.base_sequence() != next) return ErrorCode::out_of_order_sequence_number;
             next += batch.count();
         }
@@ -288,9 +289,19 @@ TEST_F(ProducerTest, HasNoMoreInFlightThanABrokerRemembers) {
     for (const std::string& text : numbers(30)) add(0, text);
     producer->dispatch();
     shard.advance(milliseconds(1));  // until the leader's versions are known
-    EXPECT_EQ(logs.requests, 5);
+    EXPECT_EQ(logs.requests, 1) << "the first batch goes alone";
+    shard.advance(milliseconds(1));
+    EXPECT_EQ(logs.requests, 1 + 5);
     cli::run(shard, producer->finish());
     EXPECT_EQ(logs.values[0], numbers(30));
+}
+
+TEST_F(ProducerTest, SecondBatchDoesNotPassARefusedFirstOne) {
+    make(single_records(ProducerId(1)));
+    logs.errors = {ErrorCode::not_enough_replicas};
+    for (const std::string& text : numbers(10)) add(0, text);
+    cli::run(shard, producer->finish());
+    EXPECT_EQ(logs.values[0], numbers(10));
 }
 
 TEST_F(ProducerTest, AbandonEndsAFlushThatWaitsForALeader) {
