@@ -59,7 +59,5 @@ class StallWatch : public std::enable_shared_from_this<StallWatch> {
     std::atomic<bool> is_stalled_ = false;
     runtime::Guarded<State> state_;
 };
-std::string reason_;
-};
 
 }  // namespace moldau::node
