@@ -23,7 +23,7 @@ def binary():
 def run(*arguments, timeout_s=processes.DEADLINE_S, stdin=None, check=True, executable=None):
     """`moldau <arguments>` to its end; returns the finished process with its output as text."""
     command = [executable or binary(), *arguments]
-    done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=timeout_s)
+    done = subprocess.run(command, input=stdin, capture_output=True, text=True, errors="replace", timeout=timeout_s)
     if check and done.returncode != 0:
         raise RuntimeError(f"moldau {' '.join(arguments)} ended with status {done.returncode}:\n{done.stdout}{done.stderr}")
     return done

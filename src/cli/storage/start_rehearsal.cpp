@@ -11,6 +11,7 @@
 #include <moldau/metadata/configs.h>
 #include <moldau/metadata/directories.h>
 #include <moldau/metadata/replica_placement.h>
+#include <moldau/raft/quorum_state.h>
 #include <moldau/raft/types.h>
 #include <moldau/storage/dry_run_disk.h>
 #include <moldau/storage/journal_replay.h>
@@ -63,6 +64,16 @@ class StartRehearsal {
         return {};
     }
 
+    Result<> check_election_file(const std::string& directory, std::string_view name,
+                                 Result<raft::ElectionState> (*decode)(std::string_view)) {
+        const std::string path = runtime::join_path(directory, name);
+        const Result<Bytes> content = runtime::read_whole(disk_, path);
+        if (!content && content.error().code != Errc::not_found) return std::unexpected(content.error());
+        if (!content || decode(text_of(*content))) return {};
+        return fail(Errc::corrupt,
+                    fmt::format("{} is damaged: remove the file, and the node recovers its election state", path));
+    }
+
     Result<> open_metadata_log(const storage::LogDirectory& directory) {
         storage::LogOptions options =
             directory.options_for({std::string(raft::metadata_topic_name), PartitionIndex(0)}, {}, Timestamp(0));
@@ -71,6 +82,8 @@ class StartRehearsal {
             return fail(Errc::corrupt, fmt::format("the node does not start while {} exists. See 'Conflicting "
                                                    "metadata' in docs/OPERATIONS.md for the repair",
                                                    conflict_path));
+        MOLDAU_CHECK(check_election_file(options.directory, raft::quorum_state_file_name, raft::decode_quorum_state));
+        MOLDAU_CHECK(check_election_file(options.directory, raft::vote_file_name, raft::decode_vote));
         // In both cases another controller supplies the log.
         const bool has_other_controllers = !node_.is_controller || node_.has_other_nodes;
         if (has_other_controllers && !disk_.exists(options.directory).value_or(true)) return {};
