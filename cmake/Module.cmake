@@ -1,11 +1,12 @@
-# moldau_module(<name> SOURCES … USES <modules and libraries> [ASIO] [COLD <regex>] [ALL_CHECKS])
+# moldau_module(<name> SOURCES … USES <modules and libraries> [ASIO | PRECOMPILED <header>] [COLD <regex>] [ALL_CHECKS])
 #
 # One static library a module. Headers for other modules are in include/moldau/<name>/, private ones in src/<name>/.
 # ASIO: compiled with the precompiled header that holds Boost.Asio; pure modules get the standard library's alone.
+# PRECOMPILED: compiled with src/pch/<header>.h, which holds Boost.Asio and headers of the project.
 # COLD: the sources whose paths match are optimised less, which almost halves their compile time. Records must not pass them.
 # ALL_CHECKS: the module handles raw bytes, and gets the checks for undefined behaviour that Sanitizers.cmake omits.
 function(moldau_module name)
-  cmake_parse_arguments(ARG "ASIO;ALL_CHECKS" "COLD" "SOURCES;USES" ${ARGN})
+  cmake_parse_arguments(ARG "ASIO;ALL_CHECKS" "COLD;PRECOMPILED" "SOURCES;USES" ${ARGN})
   set(hot ${ARG_SOURCES})
   set(cold "")
   if(DEFINED ARG_COLD)
@@ -23,21 +24,21 @@ function(moldau_module name)
     add_library(moldau_${name} STATIC ${ARG_SOURCES})
   endif()
   add_library(moldau::${name} ALIAS moldau_${name})
-  if(cold)
-    list(GET targets -1 cold_target)
-    moldau_cold(${cold_target})
-  endif()
 
   foreach(target IN LISTS targets)
     # With -I, a private header could shadow a system header of the same name.
     target_compile_options(${target} PRIVATE "-iquote${CMAKE_CURRENT_SOURCE_DIR}")
     target_link_libraries(${target} PUBLIC moldau_options ${ARG_USES})
-    moldau_precompiled(${target} ${ARG_ASIO})
+    moldau_precompiled(${target} ${ARG_ASIO} ${ARG_PRECOMPILED})
     set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
     if(ARG_ALL_CHECKS)
       target_compile_options(${target} PRIVATE ${MOLDAU_ALL_CHECKS})
     endif()
   endforeach()
+  if(cold)
+    list(GET targets -1 cold_target)
+    moldau_cold(${cold_target})
+  endif()
 
   # The sources of a directory compile as one unit. A new file then changes no other unit, and ccache keeps them.
   foreach(source IN LISTS ARG_SOURCES)
@@ -50,7 +51,17 @@ function(moldau_module name)
   endforeach()
 endfunction()
 
+# Call it after moldau_precompiled.
 function(moldau_cold target)
+  if(MOLDAU_SANITIZE STREQUAL "address")
+    target_compile_options(${target} PRIVATE -O0)
+    get_target_property(precompiled ${target} PRECOMPILE_HEADERS_REUSE_FROM)
+    if(precompiled)
+      # The compiler rejects a header that was precompiled with optimisation.
+      string(REPLACE moldau_pch moldau_cold_pch precompiled ${precompiled})
+      set_target_properties(${target} PROPERTIES PRECOMPILE_HEADERS_REUSE_FROM ${precompiled})
+    endif()
+  endif()
   target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:-O1;-g0;${MOLDAU_INLINE_LESS}>")
 endfunction()
 
@@ -61,11 +72,32 @@ list(TRANSFORM MOLDAU_HOT_OBJECTS REPLACE ".+" "$<TARGET_OBJECTS:moldau_\\0>")
 # Directories whose targets compile with other options name the precompiled headers for these.
 set(MOLDAU_PRECOMPILED moldau_pch)
 
-function(moldau_precompiled target asio)
-  if(asio)
-    target_link_libraries(${target} PUBLIC moldau_asio_options moldau_pch_asio)
-    target_precompile_headers(${target} REUSE_FROM ${MOLDAU_PRECOMPILED}_asio)
-  else()
-    target_precompile_headers(${target} REUSE_FROM ${MOLDAU_PRECOMPILED}_std)
+# moldau_precompile(<prefix> <header> [option …]): adds the target <prefix>_<header>, which precompiles src/pch/<header>.h.
+function(moldau_precompile prefix header)
+  set(target ${prefix}_${header})
+  add_library(${target} OBJECT EXCLUDE_FROM_ALL "${CMAKE_SOURCE_DIR}/src/pch/std.cpp")
+  target_compile_options(${target} PRIVATE ${ARGN})
+  target_link_libraries(${target} PRIVATE moldau_options fmt::fmt)
+  if(NOT header STREQUAL "std")
+    target_link_libraries(${target} PRIVATE moldau_asio_options)
   endif()
+  if(NOT header MATCHES "std|asio")
+    target_link_libraries(${target} PRIVATE moldau::protocol)
+  endif()
+  # Named by way of include/, because an absolute path would differ between checkouts (cmake/compile).
+  target_precompile_headers(${target} PRIVATE <../src/pch/${header}.h>)
+endfunction()
+
+# moldau_precompiled(<target> <whether it uses Asio> [header])
+function(moldau_precompiled target asio)
+  set(header std)
+  if(ARGN)
+    set(header ${ARGN})
+  elseif(asio)
+    set(header asio)
+  endif()
+  if(NOT header STREQUAL "std")
+    target_link_libraries(${target} PUBLIC moldau_asio_options moldau_pch_asio)
+  endif()
+  target_precompile_headers(${target} REUSE_FROM ${MOLDAU_PRECOMPILED}_${header})
 endfunction()

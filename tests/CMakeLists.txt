@@ -7,11 +7,10 @@ if(MOLDAU_SANITIZE)
   # Sanitizers cost the compiler most. These watch the code under test, and of its tests only the memory or the threads.
   set(MOLDAU_QUICK_TO_COMPILE -O0 -fno-sanitize=undefined)
 endif()
-foreach(header IN ITEMS std asio)
-  add_library(moldau_test_pch_${header} OBJECT ../src/pch/std.cpp)
-  target_link_libraries(moldau_test_pch_${header} PUBLIC moldau_options moldau_asio_options fmt::fmt GTest::gtest)
-  target_compile_options(moldau_test_pch_${header} PRIVATE ${MOLDAU_QUICK_TO_COMPILE})
-  target_precompile_headers(moldau_test_pch_${header} PRIVATE <../src/pch/${header}.h> <gtest/gtest.h>)
+foreach(header IN ITEMS std asio node client)
+  moldau_precompile(moldau_test_pch ${header} ${MOLDAU_QUICK_TO_COMPILE})
+  target_link_libraries(moldau_test_pch_${header} PRIVATE GTest::gtest)
+  target_precompile_headers(moldau_test_pch_${header} PRIVATE <gtest/gtest.h>)
 endforeach()
 
 # For the tests of a directory and those below it.

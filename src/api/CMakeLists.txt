@@ -85,4 +85,4 @@ moldau_module(api
     transactional_appends.cpp
   USES moldau::node moldau::telemetry
   COLD "^handlers/(admin|groups|security|share_groups|telemetry|transactions)/|^security/(audit_log|http_login|login)"
-  ASIO)
+  PRECOMPILED node)

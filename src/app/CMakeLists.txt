@@ -2,7 +2,7 @@ add_library(moldau_app STATIC broker.cpp broker_command.cpp broker_options.cpp h
   node_security.cpp node_users.cpp service_security.cpp services.cpp)
 target_include_directories(moldau_app PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(moldau_app PUBLIC moldau::api moldau::monitor moldau::posix moldau::net moldau::cli moldau::registry moldau::console spdlog::spdlog CLI11::CLI11)
-moldau_precompiled(moldau_app ASIO)
+moldau_precompiled(moldau_app ASIO node)
 moldau_cold(moldau_app)
 
 add_executable(moldau main.cpp $<TARGET_OBJECTS:moldau_posix> ${MOLDAU_HOT_OBJECTS})

@@ -132,4 +132,4 @@ moldau_module(cli
   USES moldau::client moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
     moldau::tls CLI11::CLI11
   COLD "^(arguments|cluster|commands|completion|container|groups|kafka_tools|migration|moves|redrive|schemas|security|storage|topics)/"
-  ASIO)
+  PRECOMPILED client)

@@ -52,4 +52,4 @@ moldau_module(client
     time_span.cpp
   USES moldau::protocol moldau::runtime moldau::net moldau::metadata moldau::raft moldau::storage moldau::schema
   COLD "^(admin|groups|schemas)/"
-  ASIO)
+  PRECOMPILED client)

@@ -45,4 +45,4 @@ moldau_module(console
     responses.cpp
   USES moldau::client moldau::http moldau::schema moldau::service moldau_re2
   COLD "^(api/|[a-z_]+\\.cpp)"
-  ASIO)
+  PRECOMPILED client)

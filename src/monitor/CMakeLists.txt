@@ -3,4 +3,4 @@ moldau_module(monitor
     page.cpp partition_metrics.cpp share_metrics.cpp
   USES moldau::http moldau::metrics moldau::node moldau::posix moldau::telemetry
   COLD .
-  ASIO)
+  PRECOMPILED node)

@@ -66,4 +66,4 @@ moldau_module(node
     view.cpp
   USES moldau::replication moldau::coordinator moldau::controller moldau::raft moldau::net
   COLD "^(controller|coordinators|lifecycle|partitions|quorum|shares)/"
-  ASIO)
+  PRECOMPILED node)

@@ -22,4 +22,4 @@ moldau_module(registry
     rest/unsupported.cpp
   USES moldau::client moldau::schema moldau::security moldau::service
   COLD .
-  ASIO)
+  PRECOMPILED client)

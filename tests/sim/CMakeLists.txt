@@ -40,7 +40,7 @@ moldau_precompiled(moldau_sim_scenarios ASIO)
 
 add_library(moldau_sim_broker STATIC broker/real_broker.cpp)
 target_link_libraries(moldau_sim_broker PUBLIC moldau_sim_scenarios moldau::api moldau::net moldau::node)
-moldau_precompiled(moldau_sim_broker ASIO)
+moldau_precompiled(moldau_sim_broker ASIO node)
 
 add_executable(moldau_sim main.cpp $<TARGET_OBJECTS:moldau_sim_world> ${MOLDAU_HOT_OBJECTS})
 target_link_libraries(moldau_sim PRIVATE moldau_sim_broker CLI11::CLI11)

@@ -1,4 +1,5 @@
-# moldau_unit_test(<module> SOURCES … USES … [ASIO] [THREADS]): one test binary a module, tests/unit/<module>/*_test.cpp.
+# moldau_unit_test(<module> SOURCES … USES … [ASIO | PRECOMPILED <header>] [THREADS])
+# One test binary a module, tests/unit/<module>/*_test.cpp.
 # THREADS: it runs more than one thread; the target `threads` builds all such, and what runs them bears that label.
 include(GoogleTest)
 moldau_compile_quickly()
@@ -6,11 +7,11 @@ moldau_compile_quickly()
 set(CMAKE_UNITY_BUILD ON)
 
 function(moldau_unit_test module)
-  cmake_parse_arguments(ARG "ASIO;THREADS" "" "SOURCES;USES" ${ARGN})
+  cmake_parse_arguments(ARG "ASIO;THREADS" "PRECOMPILED" "SOURCES;USES" ${ARGN})
   add_executable(${module}_test ${ARG_SOURCES})
   target_include_directories(${module}_test PRIVATE "${CMAKE_SOURCE_DIR}/src/${module}" "${CMAKE_SOURCE_DIR}/tests")
   target_link_libraries(${module}_test PRIVATE moldau_${module} ${ARG_USES} GTest::gtest_main)
-  moldau_precompiled(${module}_test ${ARG_ASIO})
+  moldau_precompiled(${module}_test ${ARG_ASIO} ${ARG_PRECOMPILED})
   set(label one_thread)
   if(ARG_THREADS)
     set(label threads)

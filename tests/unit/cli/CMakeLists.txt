@@ -29,5 +29,5 @@ moldau_unit_test(cli
     txn_commands_test.cpp
     values_test.cpp
   USES moldau::protocol
-  ASIO)
+  PRECOMPILED client)
 target_compile_definitions(cli_test PRIVATE SOURCE_DIRECTORY="${CMAKE_SOURCE_DIR}")

@@ -8,4 +8,4 @@ moldau_unit_test(client
     producer_test.cpp
     records_reader_test.cpp
     session_test.cpp
-  ASIO)
+  PRECOMPILED client)

@@ -1,1 +1,1 @@
-moldau_unit_test(monitor SOURCES in_sync_test.cpp page_test.cpp readiness_test.cpp ASIO)
+moldau_unit_test(monitor SOURCES in_sync_test.cpp page_test.cpp readiness_test.cpp PRECOMPILED node)

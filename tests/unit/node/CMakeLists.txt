@@ -19,5 +19,5 @@ moldau_unit_test(node
     remote_controller_test.cpp
     stall_watch_test.cpp
     view_test.cpp
-  ASIO)
+  PRECOMPILED node)
 target_compile_definitions(node_test PRIVATE GOLDEN_DIRECTORY="${CMAKE_SOURCE_DIR}/tests/golden/raft")
