@@ -3,4 +3,4 @@ name: moldau
 description: A cluster of Moldau, the Kafka-compatible event-streaming broker
 type: application
 version: 0.1.0
-appVersion: "0.2.0"
+appVersion: "0.3.0"
