@@ -64,6 +64,7 @@ void FlushScheduler::start_queued() {
 }
 
 void FlushScheduler::start(Log& log, Entry& entry) {
+    MOLDAU_ASSERT(!entry.running && !entry.queued);
     const bool checkpoint = std::exchange(entry.checkpoint_due, false) && log.needs_checkpoint();
     const bool frees_journal = (std::exchange(entry.must_sync, false) || entry.forgotten) && entry.pin;
     if (!checkpoint && !frees_journal && !log.needs_flush()) return end_upkeep(entry);
@@ -100,6 +101,7 @@ void FlushScheduler::finished(Log& log, FlushJob job, Result<FlushOutcome> outco
     const bool complete = outcome && outcome->complete;
     log.finish_flush(std::move(job), outcome);
     Entry& entry = entries_[&log];
+    MOLDAU_ASSERT(in_flight_ > 0);
     --in_flight_;
     if (!outcome) shard_.metrics().flush_failures.add();
     if (!log.failure()) unpin(log, entry);
@@ -110,6 +112,7 @@ void FlushScheduler::finished(Log& log, FlushJob job, Result<FlushOutcome> outco
 }
 
 void FlushScheduler::conclude(Log& log, Entry& entry, bool is_complete) {
+    MOLDAU_ASSERT(entry.running && !entry.queued);
     entry.running = false;
     shard_.metrics().flushes.record(shard_.now() - entry.begun_at);
     const bool again = std::exchange(entry.again, false);

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <openssl/x509v3.h>
 
+#include <moldau/base/assert.h>
 #include <moldau/base/ip_address.h>
 
 namespace moldau::tls {
@@ -113,6 +114,7 @@ int Stream::read_ciphertext(BIO* bio, MutableBytes into) {
 }
 
 Result<> Stream::begin() {
+    MOLDAU_ASSERT(!ssl_);
     ssl_.reset(SSL_new(material_->context.get()));
     BIO* bio = ssl_ ? BIO_new(transport()) : nullptr;
     if (bio == nullptr) return fail(Errc::io, "OpenSSL: " + security::take_openssl_error());
@@ -186,6 +188,7 @@ std::optional<std::string> Stream::peer_subject() const {
 }
 
 Result<std::size_t> Stream::try_read_some(MutableBytes into) {
+    MOLDAU_ASSERT(ssl_ || failure_);
     std::size_t total = 0;
     is_drained_ = false;
     may_hold_input_ = true;
@@ -216,6 +219,7 @@ void Stream::async_wait_readable(runtime::Handler<Result<>> handler) {
 }
 
 Result<std::size_t> Stream::encrypt(std::span<const ByteView> parts, std::size_t skipped) {
+    MOLDAU_ASSERT(ssl_ && output_.empty());
     // Small parts share a record, because each record costs bytes and time on both sides.
     std::array<std::uint8_t, record_bytes> joined;
     std::size_t joined_size = 0;
@@ -258,6 +262,7 @@ Result<std::size_t> Stream::try_write(std::span<const ByteView> parts) {
 
 Result<bool> Stream::flush() {
     if (output_.empty()) return true;
+    MOLDAU_ASSERT(output_sent_ < output_.size());
     const ByteView parts[] = {ByteView(output_).subspan(output_sent_)};
     MOLDAU_TRY(count, inner_->try_write(parts));
     output_sent_ += count;

@@ -2,6 +2,7 @@
 #include <iterator>
 #include <utility>
 
+#include <moldau/base/assert.h>
 #include <moldau/storage/journal.h>
 
 namespace moldau::storage {
@@ -33,6 +34,7 @@ void Journal::subscribe(runtime::Shard& home, OnSwitch on_switch) {
 }
 
 void Journal::submit(Bytes entries, runtime::Shard& home, Done done) {
+    MOLDAU_ASSERT(!entries.empty());
     const bool had_writer = shared_.with([&](Shared& shared) {
         shared.pending.push_back({std::move(entries), &home, std::move(done)});
         return std::exchange(shared.has_writer, true);
@@ -50,6 +52,7 @@ void Journal::write_pending() {
 
 std::vector<Journal::Submission> Journal::take_group() {
     return shared_.with([this](Shared& shared) {
+        MOLDAU_ASSERT(shared.has_writer);
         std::vector<Submission> group;
         std::uint64_t size = journal_file_header_bytes + journal_group_header_bytes;
         for (Submission& each : shared.pending) {
@@ -64,6 +67,7 @@ std::vector<Journal::Submission> Journal::take_group() {
 }
 
 Result<Journal::Pin> Journal::write_group(const std::vector<Submission>& group) {
+    MOLDAU_ASSERT(!group.empty() && !failure_);
     std::vector<ByteView> parts(1);  // the header comes first
     std::uint64_t size = journal_group_header_bytes;
     for (const Submission& each : group) {
@@ -74,6 +78,9 @@ Result<Journal::Pin> Journal::write_group(const std::vector<Submission>& group) 
     if (!room && !is_shortage(room.error())) return std::unexpected(room.error());
     if (!room || !current_) MOLDAU_CHECK(switch_file(size));
 
+    MOLDAU_ASSERT(current_ && *current_ == next_.generation);
+    MOLDAU_ASSERT(position_ >= journal_file_header_bytes);
+    MOLDAU_ASSERT(position_ + size <= files_[next_.generation % 2].size_bytes);
     const auto header = encode_journal_group_header(next_, std::span(parts).subspan(1));
     parts.front() = header;
     runtime::File& file = *files_[next_.generation % 2].handle;
@@ -85,6 +92,7 @@ Result<Journal::Pin> Journal::write_group(const std::vector<Submission>& group) 
 }
 
 Result<> Journal::grow(File& file, std::uint64_t size_bytes) {
+    MOLDAU_ASSERT(file.handle && file.size_bytes <= max_file_bytes());
     if (size_bytes <= file.size_bytes) return {};
     const std::uint64_t step = std::clamp(file.size_bytes, smallest_growth_bytes, largest_growth_bytes);
     const std::uint64_t target = std::min(std::max(size_bytes, file.size_bytes + step), max_file_bytes());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <moldau/base/assert.h>
 #include <moldau/metrics/shard_metrics.h>
 #include <moldau/storage/flush_scheduler.h>
 
@@ -54,6 +55,7 @@ void FlushScheduler::submit_queued() {
     for (; next != journal_queue_.end() && submitted_bytes_ + entries.size() <= journal_->max_pending_bytes(); ++next) {
         Log& log = **next;
         Entry& entry = entries_[&log];
+        MOLDAU_ASSERT(entry.queued && !entry.running);
         const auto flush = may_journal(log, entry) ? log.begin_journal_flush(entries) : std::nullopt;
         if (!flush) {
             queue_.push_back(&log);
@@ -77,6 +79,7 @@ void FlushScheduler::submit_queued() {
 
 void FlushScheduler::on_journaled(const std::vector<JournaledLog>& logs, std::size_t size_bytes,
                                   const Result<Journal::Pin>& pin) {
+    MOLDAU_ASSERT(submitted_bytes_ >= size_bytes);
     submitted_bytes_ -= size_bytes;
     metrics::ShardMetrics& metrics = shard_.metrics();
     const Result<> outcome = pin ? Result<>() : std::unexpected(pin.error());
@@ -89,6 +92,8 @@ void FlushScheduler::on_journaled(const std::vector<JournaledLog>& logs, std::si
     for (const auto& [log, flush] : logs) {
         log->finish_journal_flush(flush, outcome);
         Entry& entry = entries_[log];
+        // The oldest pin stays, because it keeps all later entries of the log too.
+        MOLDAU_ASSERT(!pin || !entry.pin || *entry.pin <= **pin);
         if (!pin) entry.must_sync = entry.again = true;
         if (pin && !entry.pin) {
             entry.pin = *pin;
@@ -104,6 +109,7 @@ void FlushScheduler::on_journaled(const std::vector<JournaledLog>& logs, std::si
 void FlushScheduler::on_journal_switch(std::uint64_t generation) {
     for (const auto& [name, log] : pinning_) {
         Entry& entry = entries_[log];
+        MOLDAU_ASSERT(entry.pin);
         if (*entry.pin < generation) queue_upkeep(*log, entry);
     }
     start_queued();
@@ -127,6 +133,7 @@ void FlushScheduler::admit_upkeep() {
         Log& log = *upkeep_queue_.front();
         upkeep_queue_.pop_front();
         Entry& entry = entries_[&log];
+        MOLDAU_ASSERT(entry.upkeep == Upkeep::queued);
         entry.upkeep = Upkeep::admitted;
         ++admitted_upkeep_;
         entry.must_sync = true;

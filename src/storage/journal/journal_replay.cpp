@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 #include <moldau/storage/journal_replay.h>
 #include <moldau/storage/log_names.h>
@@ -85,6 +86,7 @@ Result<bool> has_run(const runtime::File& segment, const JournalRun& run) {
 /// Compares the runs of a log with its segments, and counts them in `summary`.
 Result<std::vector<ComparedRun>> compare_runs(runtime::Disk& disk, const LoadedJournal& journal, const MarkedLog& log,
                                               runtime::OpenMode mode, JournalSummary& summary) {
+    MOLDAU_ASSERT(log.token != JournalToken::none);
     std::vector<ComparedRun> compared;
     const auto runs = journal.runs.find(log.token);
     if (runs == journal.runs.end()) return compared;
@@ -117,6 +119,7 @@ Result<JournalSummary> compare_logs(runtime::Disk& disk, const LoadedJournal& jo
 
 /// Returns whether the log's segment reaches the end of an entry, of which `header` is all that may be intact.
 bool reaches_entry(runtime::Disk& disk, const MarkedLog& log, ByteView header) {
+    MOLDAU_ASSERT(header.size() >= JournalEntry::header_bytes);
     const Offset base(load_big_endian<std::int64_t>(&header[8]));
     if (base < Offset(0)) return false;
     const std::uint64_t end =
@@ -176,6 +179,7 @@ class RunWriter {
             if (!written && !is_present) return false;
             segment->write_back(run->position, run->size_bytes);
             if (!unsynced_.empty() && unsynced_.back() == segment) continue;
+            MOLDAU_ASSERT(unsynced_.size() <= segments_synced_together);
             if (unsynced_.size() == segments_synced_together) MOLDAU_CHECK(sync());
             unsynced_.push_back(segment);
         }
