@@ -1,0 +1,84 @@
+#!/usr/bin/env python3
+"""tidy.py <build directory> <file …>: runs clang-tidy on these sources and headers alone.
+
+Most of its time goes to the includes, so it reads together the sources that the build compiles as one unit. A unit that
+has passed is remembered by the content of all that it reads, in a cache that all checkouts share.
+"""
+
+import concurrent.futures
+import functools
+import hashlib
+import json
+import os
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "moldau" / "tidy"
+TIDY = "clang-tidy-22"
+
+Unit = dict[str, str]  # an entry of compile_commands.json
+
+
+def digest(content: bytes) -> str:
+    return hashlib.sha256(content.replace(bytes(ROOT), b"")).hexdigest()
+
+
+@functools.cache
+def file_digest(path: str) -> str:
+    return digest(pathlib.Path(path).read_bytes())
+
+
+def sources_of(unit: Unit) -> set[str]:
+    if "/Unity/" not in unit["file"]:
+        return {unit["file"]}
+    return set(map(os.path.normpath, re.findall(r'#include "(.+)"', pathlib.Path(unit["file"]).read_text())))
+
+
+def inputs_of(unit: Unit) -> set[str]:
+    """Returns all files that the compiler reads, also through the precompiled header."""
+    words = shlex.split(unit["command"])
+    words[words.index("-o") + 1] = "-"
+    words[words.index("-c")] = "-M"
+    rule = subprocess.check_output(words, cwd=unit["directory"], text=True)
+    paths = rule.replace("\\\n", " ").split()[1:]
+    return {os.path.normpath(pathlib.Path(unit["directory"], path)) for path in paths if not path.endswith(".pch")}
+
+
+def run_tidy(build: str, chosen: set[str], source: str) -> bool:
+    line_filter = json.dumps([{"name": os.path.relpath(path, ROOT)} for path in sorted(chosen)])
+    command = [TIDY, "--quiet", "-p", build, "--header-filter=.*", f"--line-filter={line_filter}", source]
+    return subprocess.run(command, check=False).returncode == 0
+
+
+def check_unit(build: str, chosen: set[str], settings: str, unit: Unit) -> bool:
+    inputs = sorted(f"{file_digest(path)} {path} {path in chosen}" for path in inputs_of(unit))
+    mark = CACHE / digest("\n".join([settings, unit["command"], *inputs]).encode())
+    if not mark.exists() and not run_tidy(build, chosen, unit["file"]):
+        return False
+    mark.touch()
+    return True
+
+
+def main() -> None:
+    build, *names = sys.argv[1:]
+    chosen = {str(ROOT / name) for name in names}
+    commands = json.loads(pathlib.Path(build, "compile_commands.json").read_text())
+    units = [unit for unit in commands if sources_of(unit) & chosen]
+    # For sources outside this build, such as fuzz targets, clang-tidy guesses the options.
+    others = {path for path in chosen if path.endswith(".cpp")}.difference(*map(sources_of, units))
+    configurations = subprocess.check_output(["git", "ls-files", "*.clang-tidy"], cwd=ROOT, text=True).split()
+    version = subprocess.check_output([TIDY, "--version"], text=True).splitlines()[0]
+    settings = version + "".join(file_digest(str(ROOT / name)) for name in [__file__, *configurations])
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as threads:
+        results = [threads.submit(check_unit, build, chosen, settings, unit) for unit in units]
+        results += [threads.submit(run_tidy, build, chosen, source) for source in sorted(others)]
+    sys.exit(0 if all(result.result() for result in results) else 1)
+
+
+if __name__ == "__main__":
+    main()
