@@ -72,7 +72,8 @@ def ratio(figure, reference):
 
 
 def markdown(rows):
-    lines = ["| work | Kafka | with fsync | Moldau | to Kafka | to Kafka with fsync | spread, Kafka | Moldau | CPU s/GB, Kafka | Moldau |",
+    lines = ["| work | Kafka | with fsync | Moldau | to Kafka | to Kafka with fsync | "
+             "spread, Kafka | spread, Moldau | CPU s/GB, Kafka | CPU s/GB, Moldau |",
              "|---|---|---|---|---|---|---|---|---|---|"]
     for name, unit, figures in rows:
         kafka, synced, ours = (figures.get(contestant) for contestant in ("kafka", "kafka-fsync", "moldau"))
