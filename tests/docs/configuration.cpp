@@ -112,8 +112,8 @@ std::string tables() {
     add_table(text, "Topic settings", topic_configs(), false);
     add_table(text, "Group settings", group_configs(), false);
     text +=
-        "\n## Settings without effect yet\n\nThey belong to features that Moldau does not have yet. It stores and "
-        "describes them, and [reports](#values-that-do-not-count) those that are set.\n";
+        "\n## Settings without effect yet\n\nMoldau lacks their feature, or its behaviour is fixed. It stores and "
+        "describes them, and [reports](#overridden-and-unused-values) those that are set.\n";
     add_without_effect(text, "Brokers", broker_configs(), Standing::later);
     add_without_effect(text, "Topics", topic_configs(), Standing::later);
     add_without_effect(text, "Groups", group_configs(), Standing::later);
