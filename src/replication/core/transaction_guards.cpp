@@ -30,6 +30,8 @@ ProducerVerdict TransactionGuards::check(const protocol::BatchView& batch, Verif
     if (found == entries_.end()) return is_required ? ProducerVerdict::invalid_txn_state : ProducerVerdict::ok;
     const Entry& entry = found->second;
     if (is_required && guard != entry.guard) return ProducerVerdict::invalid_txn_state;
+    // The log knows the next sequence. The lowest one may be that of an old request, which a cut link has delayed.
+    if (known != nullptr && known->count > 0 && known->epoch == batch.producer_epoch()) return ProducerVerdict::ok;
     // Since transaction version 2 each transaction has an epoch of its own, which begins at sequence 0.
     const bool must_be_first = entry.transaction_version >= 2 && (known == nullptr || known->count == 0);
     const bool in_order = batch.base_sequence() <= (must_be_first ? 0 : entry.lowest_sequence);

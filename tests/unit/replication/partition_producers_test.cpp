@@ -131,6 +131,15 @@ TEST_F(PartitionProducersTest, BatchThatOvertookAnEarlierOneIsRefused) {
     EXPECT_EQ(append({.sequence = 8}), ErrorCode::none);
 }
 
+TEST_F(PartitionProducersTest, LateCopyOfAnOldBatchDoesNotBlockTheNextTransaction) {
+    for (std::int32_t sequence = 0; sequence < 7; ++sequence)
+        ASSERT_EQ(append_verified({.sequence = sequence, .epoch = 3}), ErrorCode::none);
+    ASSERT_EQ(end(marker(3, version_one)), ErrorCode::none);
+    EXPECT_EQ(append_verified({.sequence = 0, .epoch = 3}), ErrorCode::out_of_order_sequence_number);
+    EXPECT_EQ(append_verified({.sequence = 8, .epoch = 3}), ErrorCode::out_of_order_sequence_number);
+    EXPECT_EQ(append_verified({.sequence = 7, .epoch = 3}), ErrorCode::none);
+}
+
 TEST_F(PartitionProducersTest, UnknownProducerBeginsAtZeroFromTransactionVersionTwoOn) {
     EXPECT_EQ(append_verified({.sequence = 7}, version_two), ErrorCode::out_of_order_sequence_number);
     EXPECT_EQ(append_verified({.sequence = 0}, version_two), ErrorCode::none);
