@@ -131,7 +131,9 @@ class Copier:
         name = f"{library}-copier-{member}"
         self._target = f"{library}-copy"
         self._records = []
-        self._producer = Producer(settings(bootstrap, transactional_id=name, transaction_timeout_ms=20_000, **PRODUCER))
+        # The end of an idle connection resumes a search for the group's coordinator (docs/GUARANTEES.md).
+        timeouts = {"transaction_timeout_ms": 20_000, "connections_max_idle_ms": 10_000}
+        self._producer = Producer(settings(bootstrap, transactional_id=name, **timeouts, **PRODUCER))
         self._retry(self._producer.init_transactions)
         group = {"group_id": f"{library}-copiers", "group_instance_id": name, "session_timeout_ms": 10_000}
         options = {"enable_auto_commit": False, "auto_offset_reset": "earliest", "fetch_min_bytes": 1 << 20}
@@ -159,7 +161,7 @@ class Copier:
             producer.begin_transaction()
             for each in self._records:
                 producer.produce(self._target, each.value(), each.key(), each.partition())
-            self._retry(producer.send_offsets_to_transaction, next_offsets(self._records), group)
+            self._retry(self._send_offsets, next_offsets(self._records), group)
             if random.random() < ABORTED_SHARE:
                 return False
             self._retry(producer.commit_transaction)
@@ -169,6 +171,19 @@ class Copier:
             say(f"note {failure}")
             return False
         return True
+
+    def _send_offsets(self, offsets, group, timeout_s):
+        """Reports a call that outlasts its own timeout, which no broker can be blamed for."""
+        name = threading.get_ident()
+        watch = threading.Timer(2 * timeout_s, say, [f"state {name} ignores-timeout"])
+        watch.daemon = True
+        watch.start()
+        try:
+            self._producer.send_offsets_to_transaction(offsets, group, timeout_s)
+        finally:
+            if not watch.is_alive():
+                say(f"state {name} returned")
+            watch.cancel()
 
     def _rewind(self):
         while True:

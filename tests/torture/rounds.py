@@ -153,11 +153,12 @@ class Rounds:
     def _is_cured_by_fresh_client(self, client, since_ms):
         """Replaces a stalled client, and reports whose fault the stall was. Only librdkafka is known to hang."""
         text = f"{client.name} for {STALL_S} s in {' '.join(client.lagging(since_ms))} ({client.describe()})"
+        is_known = client.shows_known_hang()
         client.dump_stacks()
         self._wait(lambda: False, POLL_S)
         client.replace()
         is_cured = self._wait(lambda: not client.lagging(since_ms), FRESH_CLIENT_S)
-        if is_cured and client.library == "librdkafka":
+        if is_cured and is_known:
             self._journal.say(f"the client's own hang: {text}")
             self._journal.count(f"own hangs of {client.name}")
         else:

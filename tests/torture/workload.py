@@ -3,6 +3,7 @@
 import collections
 import itertools
 import pathlib
+import re
 import signal
 import subprocess
 
@@ -52,7 +53,7 @@ class Client:
         run = next(self._runs)
         words = [*self._command, str(run)] if self.role == "produce" else self._command
         log_path = self._directory / f"{self.name}-{run}.log"
-        self._states, self._epoch = {}, 0
+        self._states, self._epoch, self._error = {}, 0, ""
         self.server = processes.Server(self.name, words, log_path, on_line=self._take_line, keeps_lines=False)
 
     def replace(self):
@@ -63,8 +64,9 @@ class Client:
         """Starts the client again if it has ended."""
         if (status := self.server.process.poll()) is None:
             return
-        text = f"{self.name} ended with status {status}: {self.server.tail(1)}"
-        if status == FENCED and self.role == "copy":
+        self.server.tail()  # waits for its last lines
+        text = f"{self.name} ended with status {status}: {self._error}"
+        if status == FENCED and self.role == "copy" and not re.search("OUT_OF_ORDER|OutOfOrder", self._error):
             self._journal.say(text)
             self._journal.count(f"restarts of {self.name} after a fatal error")
         else:
@@ -80,6 +82,10 @@ class Client:
     def dump_stacks(self):
         """Makes the client print its stacks into its log."""
         self.server.process.send_signal(signal.SIGQUIT)
+
+    def shows_known_hang(self):
+        """Returns whether its last state has the mark of one of librdkafka's own hangs."""
+        return bool(re.search(r"ignores-timeout|:at=-?\d+,leader=\d", " ".join(self._states.values())))
 
     def describe(self):
         return "; ".join([str(self.server.log_path), *self._states.values()])
@@ -100,6 +106,8 @@ class Client:
             self._epoch = int(rest)
         elif verb == "error" and self.role == "produce":
             self._journal.find("client failed", f"{self.name}: {rest}")
+        elif verb == "error":
+            self._error = rest
 
     def _take_record(self, verb, topic, index, offset, run, number, sent_ms):
         ledger = self._ledgers[topic, index]
