@@ -70,8 +70,8 @@ bool PartitionManager::holds(const PartitionKey& key, const metadata::Partition&
 }
 
 void PartitionManager::add_to_table(const PartitionKey& key, std::shared_ptr<Partition> partition) {
+    table_.set(key, partition);
     if (listener_.on_table_change) listener_.on_table_change(key, partition);
-    table_.set(key, std::move(partition));
 }
 
 void PartitionManager::remove_from_table(const PartitionKey& key) {

@@ -6,6 +6,7 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 #include <moldau/metadata/directories.h>
 #include <moldau/storage/new_partitions.h>
@@ -53,6 +54,8 @@ Result<std::vector<StoredReplica>> list_replicas(runtime::Disk& disk, const stor
 }  // namespace
 
 Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
+    has_several_ = co_await detect_several_directories(image);
+    if (!has_several_) co_return Result<>{};
     if (image.metadata_version() < metadata::metadata_version_with_directories)
         co_return fail(Errc::unsupported,
                        "several directories in log.dirs need metadata.version 3.7-IV2 or later: raise it with 'moldau "
@@ -110,18 +113,25 @@ Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
     co_return Result<>{};
 }
 
-bool ReplicaStore::has_lost_directory(const metadata::Image& image) const {
-    const NodeDirectory& only = members_[*only_home_].directory;
-    return !only.has_stale_replicas && std::ranges::any_of(changed_keys_, [&](const PartitionKey& key) {
-        const Uuid recorded = metadata::directory_of(*find_replica(image, key), self_);
-        return recorded != only.id() && !metadata::is_unnamed(recorded) && !metadata::is_given_up(recorded);
-    });
+std::size_t ReplicaStore::first_home() const {
+    const auto first = std::ranges::find_if(members_, [](const Member& each) { return each.directory.takes_replicas; });
+    MOLDAU_ASSERT(first != members_.end());
+    return static_cast<std::size_t>(first - members_.begin());
 }
 
-Task<bool> ReplicaStore::has_traces_of_moves(const metadata::Image& image) {
+Task<bool> ReplicaStore::detect_several_directories(const metadata::Image& image) {
+    const auto count =
+        std::ranges::count_if(members_, [](const Member& each) { return each.directory.takes_replicas; });
+    if (count != 1 || !unreadable_paths_.empty()) co_return true;
+    const NodeDirectory& only = members_[first_home()].directory;
+    const auto is_recorded_elsewhere = [&](const PartitionKey& key) {
+        return !metadata::may_be_recorded_in(metadata::directory_of(*find_replica(image, key), self_), only.id());
+    };
+    // After the loss of a volume, the metadata names the directory that this one replaces.
+    if (!only.has_stale_replicas && std::ranges::any_of(unplaced_, is_recorded_elsewhere)) co_return true;
     if (image.metadata_version() < metadata::metadata_version_with_directories) co_return false;
-    const storage::LogDirectory& only = *members_[*only_home_].directory.storage;
-    const auto entries = co_await runtime::run_blocking(world_.disk, shard_, [&only] { return only.partitions(); });
+    const auto entries =
+        co_await runtime::run_blocking(world_.disk, shard_, [&only] { return only.storage->partitions(); });
     // The survey reports a directory that cannot be listed.
     co_return !entries || std::ranges::any_of(*entries, [](const storage::PartitionDirectory& entry) {
         return entry.name.kind == PartitionDirectoryKind::future;
@@ -144,11 +154,14 @@ void ReplicaStore::track(const metadata::Delta& delta, const metadata::Image& af
             continue;
         }
         for (const PartitionIndex index : change.partitions) {
-            if (find_replica(after, {id, index}) == nullptr) {
-                forget({id, index});
-            } else if (!homes_.contains({id, index})) {
-                unplaced_.insert({id, index});
+            const PartitionKey key{id, index};
+            if (find_replica(after, key) == nullptr) {
+                forget(key);
+                continue;
             }
+            // The keys ascend, so that the hints save the searches.
+            changed_keys_.insert(changed_keys_.end(), key);
+            if (!homes_.contains(key)) unplaced_.insert(unplaced_.end(), key);
         }
     }
 }
@@ -193,19 +206,23 @@ Task<Result<ReplicaStore::Keys>> ReplicaStore::place(const metadata::Image& imag
         if (auto found = found_.extract(key)) replica.found_in = std::move(found.mapped());
         if (const auto preferred = preferred_.find(key); preferred != preferred_.end())
             replica.preferred = preferred->second;
-        const auto [action, directory] = place_replica(replica, states, !unreadable_paths_.empty());
-        const std::string name = storage::partition_directory_name({image.find_topic(key.first)->name, key.second});
+        // Without a choice of directories the controller need not be asked first (ADR 0014).
+        const auto [action, directory] = has_several_ ? place_replica(replica, states, !unreadable_paths_.empty())
+                                                      : metadata::ReplicaPlacement{Action::open, first_home()};
+        const auto name = [&] {
+            return storage::partition_directory_name({image.find_topic(key.first)->name, key.second});
+        };
         if (action == Action::conflict) {
             std::vector<std::string> paths;
             for (const std::size_t index : replica.found_in) paths.push_back(members_[index].directory.path());
             co_return fail(Errc::invalid, fmt::format("{} is in {}: move the copies that are out of date elsewhere",
-                                                      name, fmt::join(paths, " and in ")));
+                                                      name(), fmt::join(paths, " and in ")));
         }
         if (action == Action::wait && unreadable_paths_.empty() && !replica.has_successor)
             log::warn(
                 "{} has no leader, and was in a directory that is missing from log.dirs. If its records are lost "
                 "for good, 'moldau partition elect --unclean' goes on without them",
-                name);
+                name());
         if (action == Action::give_up) to_give_up.push_back(key);
         if (action != Action::open && action != Action::assign) continue;
         ++states[directory].replicas;
@@ -215,7 +232,7 @@ Task<Result<ReplicaStore::Keys>> ReplicaStore::place(const metadata::Image& imag
             continue;
         }
         if (!metadata::is_unnamed(replica.recorded))
-            log::warn("{} was in a log directory that is gone, and this broker is elected: it begins empty", name);
+            log::warn("{} was in a log directory that is gone, and this broker is elected: it begins empty", name());
         to_assign[directory].push_back(key);
     }
     // These are placed again when the metadata shows them as given up.
@@ -279,7 +296,7 @@ Task<void> ReplicaStore::report_directories(runtime::Gate::Hold hold) {
             const auto home = home_of(key);
             if (partition != nullptr && home &&
                 should_report_directory(*partition, self_, state_of(members_[*home]), table().find(key) != nullptr,
-                                        !only_home_))
+                                        has_several_))
                 misplaced[*home].push_back(key);
         }
         for (const auto& [home, keys] : misplaced) {

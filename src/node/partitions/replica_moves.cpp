@@ -74,7 +74,7 @@ ErrorCode ReplicaStore::request_move(const storage::TopicPartition& name, std::s
         return ErrorCode::invalid_replica_assignment;
     if (!is_replica) {
         // kafka-reassign-partitions asks before the replica arrives, and again until it is there.
-        if (!only_home_) preferred_[key] = target;
+        preferred_[key] = target;
         return ErrorCode::replica_not_available;
     }
     if (table().find(key) == nullptr) return ErrorCode::kafka_storage_error;

@@ -21,8 +21,6 @@ ReplicaStore::ReplicaStore(const runtime::World& world, NodeId self, NodeDirecto
       tasks_(shard_) {
     auto& open = directories.open;
     const auto for_replicas = static_cast<std::size_t>(std::ranges::count(open, true, &NodeDirectory::takes_replicas));
-    if (for_replicas == 1 && unreadable_paths_.empty())
-        only_home_ = std::ranges::find(open, true, &NodeDirectory::takes_replicas) - open.begin();
     const CleanerSettingsOf share_of_cleaner = [this, for_replicas] {
         CleanerSettings settings = ports_.cleaner_settings();
         settings.map_bytes /= for_replicas;
@@ -46,39 +44,44 @@ PartitionManager::Listener ReplicaStore::listener_of(std::size_t index) {
     listener.on_retry_due = ports_.on_retry_due;
     if (members_[index].directory.has_metadata_log) listener.on_checkpoint = ports_.on_checkpoint;
     listener.is_placed_here = [this, index](const PartitionKey& key) { return home_of(key) == index; };
-    listener.on_table_change = [this](const PartitionKey& key, const std::shared_ptr<replication::Partition>& open) {
-        if (only_home_) return;
-        if (open) {
-            table_.set(key, open);
-        } else {
-            table_.erase(key);
-        }
+    listener.on_table_change = [this, index](const PartitionKey& key, const auto& open) {
+        update_table(members_[index], key, open);
     };
     return listener;
 }
 
+void ReplicaStore::update_table(const Member& member, const PartitionKey& key,
+                                const std::shared_ptr<replication::Partition>& open) {
+    const bool has_all = std::ranges::all_of(
+        members_, [&member](const Member& each) { return &each == &member || each.manager->table().empty(); });
+    if (has_all) {
+        table_ = member.manager->table();  // copies share their nodes, which saves building a second tree
+    } else if (open) {
+        table_.set(key, open);
+    } else {
+        table_.erase(key);
+    }
+}
+
 Task<void> ReplicaStore::apply(const metadata::Delta& delta, const metadata::Image& after) {
     if (is_broken_) co_return;
-    for (const auto& [id, change] : delta.topics)
-        for (const PartitionIndex index : change.partitions)
-            if (find_replica(after, {id, index}) != nullptr) changed_keys_.insert({id, index});
-    if (!std::exchange(was_applied_, true) && only_home_) {
-        if (has_lost_directory(after) || co_await has_traces_of_moves(after)) only_home_.reset();
+    Keys to_open = co_await run_due_switch(after);
+    co_await abandon_failed();
+    track(delta, after);
+    const Result<Keys> placed = co_await place(after);
+    if (!placed) {
+        is_broken_ = true;
+        co_return ports_.on_failure(placed.error());
     }
+    changed_keys_.insert(to_open.begin(), to_open.end());
+    std::ranges::copy(*placed, std::back_inserter(to_open));
+    // The managers open only replicas that the delta names.
     std::optional<metadata::Delta> widened;
-    if (!only_home_) {
-        Keys reopened = co_await run_due_switch(after);
-        co_await abandon_failed();
-        track(delta, after);
-        const Result<Keys> placed = co_await place(after);
-        if (!placed) {
-            is_broken_ = true;
-            co_return ports_.on_failure(placed.error());
-        }
-        changed_keys_.insert(reopened.begin(), reopened.end());
-        std::ranges::copy(*placed, std::back_inserter(reopened));
-        if (!reopened.empty()) widened = delta;
-        for (const auto& [id, index] : reopened) widened->topics[id].partitions.insert(index);
+    for (const auto& [id, index] : to_open) {
+        const auto topic = delta.topics.find(id);
+        if (topic != delta.topics.end() && topic->second.partitions.contains(index)) continue;
+        if (!widened) widened = delta;
+        widened->topics[id].partitions.insert(index);
     }
     for (Member& member : members_)
         if (!member.is_abandoned) co_await member.manager->apply(widened ? *widened : delta, after);
@@ -95,6 +98,7 @@ bool ReplicaStore::retry_due() const {
 void ReplicaStore::retire() {
     for (Member& member : members_) member.manager->retire();
     if (changed_keys_.empty()) return;
+    if (unchecked_keys_.empty()) unchecked_keys_.swap(changed_keys_);
     unchecked_keys_.merge(std::exchange(changed_keys_, {}));
     changed_.notify_all();
 }
@@ -142,12 +146,7 @@ std::vector<Uuid> ReplicaStore::failed_directories() const {
     return ids;
 }
 
-const PartitionTable& ReplicaStore::table() const {
-    return only_home_ ? members_[*only_home_].manager->table() : table_;
-}
-
 std::optional<std::size_t> ReplicaStore::home_of(const PartitionKey& key) const {
-    if (only_home_) return only_home_;
     const auto found = homes_.find(key);
     return found == homes_.end() ? std::nullopt : std::optional(found->second);
 }
@@ -155,7 +154,7 @@ std::optional<std::size_t> ReplicaStore::home_of(const PartitionKey& key) const 
 void ReplicaStore::set_home(const PartitionKey& key, std::optional<std::size_t> home) {
     if (const auto former = homes_.extract(key)) --members_[former.mapped()].replicas;
     if (!home) return;
-    homes_.emplace(key, *home);
+    homes_.emplace_hint(homes_.end(), key, *home);
     ++members_[*home].replicas;
 }
 
@@ -180,7 +179,6 @@ bool ReplicaStore::is_taken(ProducerId id) const {
 }
 
 Task<Result<>> ReplicaStore::commit_log_starts(std::vector<std::shared_ptr<replication::Partition>> moved) {
-    if (only_home_) co_return co_await members_[*only_home_].manager->commit_log_starts(std::move(moved));
     std::map<std::size_t, std::vector<std::shared_ptr<replication::Partition>>> by_home;
     for (auto& partition : moved) {
         const PartitionKey key{*partition->log().topic_id(), partition->log().name().partition};

@@ -47,7 +47,7 @@ class ReplicaStore {
     runtime::Task<void> apply(const metadata::Delta& delta, const metadata::Image& after);
     bool retry_due() const;
     void retire();
-    const PartitionTable& table() const;
+    const PartitionTable& table() const { return table_; }
     std::vector<PartitionKey> unreadable() const;
     bool is_taken(ProducerId id) const;
     runtime::Task<Result<>> commit_log_starts(std::vector<std::shared_ptr<replication::Partition>> moved);
@@ -86,6 +86,8 @@ class ReplicaStore {
     };
 
     PartitionManager::Listener listener_of(std::size_t index);
+    void update_table(const Member& member, const PartitionKey& key,
+                      const std::shared_ptr<replication::Partition>& open);
     void on_offline();
     runtime::Task<void> abandon_failed();
     bool needs_abandoning(const Member& member) const;
@@ -95,12 +97,13 @@ class ReplicaStore {
     const metadata::Partition* find_replica(const metadata::Image& image, const PartitionKey& key) const;
 
     // Placement: replica_directories.cpp.
-    /// Finds the replicas that each directory has at the start.
+    /// Finds the replicas that each directory has at the start, if they can be in more than one.
     runtime::Task<Result<>> survey(const metadata::Image& image);
-    /// Returns whether the metadata places replicas in a directory beside the only one, which is no new volume.
-    bool has_lost_directory(const metadata::Image& image) const;
-    /// Returns whether the only directory has files of a move, which show that log.dirs had another entry.
-    runtime::Task<bool> has_traces_of_moves(const metadata::Image& image);
+    /// Returns whether log.dirs has several entries, or the metadata or the files of a move show that it had.
+    runtime::Task<bool> detect_several_directories(const metadata::Image& image);
+    /// Returns the index of the first directory that takes replicas.
+    std::size_t first_home() const;
+    /// Records which replicas have changed, arrived or left.
     void track(const metadata::Delta& delta, const metadata::Image& after);
     /// Gives the unplaced replicas a directory, and returns those that have one now.
     runtime::Task<Result<Keys>> place(const metadata::Image& image);
@@ -128,9 +131,9 @@ class ReplicaStore {
     const std::vector<std::string>& unreadable_paths_;
     const Ports ports_;
     std::vector<Member> members_;
-    /// Set if log.dirs has one entry, and had no other. Then all replicas are there, and nothing is placed or moved.
-    std::optional<std::size_t> only_home_;
-    PartitionTable table_;  ///< of all members, without `only_home_`
+    /// log.dirs has several entries, or had them. The survey finds that out, for the rules of placement and reporting.
+    bool has_several_ = false;
+    PartitionTable table_;  ///< of all members
     std::map<PartitionKey, std::size_t> homes_;
     std::map<PartitionKey, std::vector<std::size_t>> found_;  ///< by the survey, until they are placed
     std::map<PartitionKey, std::size_t> preferred_;           ///< for replicas that are yet to come
@@ -142,7 +145,6 @@ class ReplicaStore {
     std::map<PartitionKey, std::size_t> queued_moves_;  ///< to their targets; the running one among them
     Move* running_move_ = nullptr;
     bool is_switch_due_ = false;
-    bool was_applied_ = false;
     bool has_surveyed_ = false;
     bool is_broken_ = false;
     bool may_report_ = false;
