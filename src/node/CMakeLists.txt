@@ -23,17 +23,18 @@ moldau_module(node
     lifecycle/directory_format.cpp
     lifecycle/invariants.cpp
     lifecycle/life.cpp
-    lifecycle/life_directories.cpp
     lifecycle/life_membership.cpp
+    lifecycle/life_replicas.cpp
     lifecycle/life_settings.cpp
     lifecycle/life_standing.cpp
-    lifecycle/life_volume.cpp
     lifecycle/metadata_publisher.cpp
     lifecycle/node.cpp
     lifecycle/producer_id_allocator.cpp
     lifecycle/registrations.cpp
     lifecycle/stall_reporter.cpp
     lifecycle/stall_watch.cpp
+    lifecycle/volume_adoption.cpp
+    lifecycle/volumes.cpp
     partitions/log_cleaner.cpp
     partitions/partition_log_starts.cpp
     partitions/partition_manager.cpp

@@ -43,15 +43,12 @@ Node::Life::Life(const runtime::World& world, runtime::Shard& control_shard, con
 Node::Life::~Life() = default;
 
 Task<Result<>> Node::Life::start() {
-    if (auto opened = co_await open_directories(); !opened) co_return opened;
-    if (auto opened = co_await control_.open(*metadata_directory_, declarations_); !opened) co_return opened;
+    if (auto opened = co_await volumes_.open(); !opened) co_return opened;
+    if (auto opened = co_await control_.open(*volumes_.metadata_directory(), volumes_.declarations()); !opened)
+        co_return opened;
     // Not before: a directory that was left cleanly and is damaged since is no crash at the next start either. The
     // partitions' logs, which are opened later, are held to their recovery points.
-    const Result<> begun = co_await runtime::run_blocking(world_.disk, shard_, [this]() -> Result<> {
-        MOLDAU_CHECK(begin_writing());
-        return adopt_volume();
-    });
-    if (!begun) co_return begun;
+    if (auto begun = co_await volumes_.begin_writing(control_); !begun) co_return begun;
     controller_ = std::make_unique<ActiveController>(control_.controller(), world_.transport, shard_, options_.id,
                                                      control_.remote_nodes());
     isr_changes_ = std::make_unique<IsrChanges>(shard_, *controller_, options_.id, views_[shard_.index()],
@@ -62,7 +59,7 @@ Task<Result<>> Node::Life::start() {
         std::make_unique<BrokerLifecycle>(options_.id, runtime::duration_of_ms(broker_config().session_timeout_ms));
     set_throttle_rates(metadata::Image());
     make_tools();
-    partitions_ = std::make_unique<ReplicaStore>(world_, options_.id, directories_, upkeep_times(),
+    partitions_ = std::make_unique<ReplicaStore>(world_, options_.id, volumes_.directories(), upkeep_times(),
                                                  replication_settings(), store_ports());
     for (runtime::Shard* shard : world_.shards)
         for (auto* links : {&links_, &marker_links_})
@@ -90,7 +87,7 @@ Task<Result<>> Node::Life::start() {
 }
 
 void Node::Life::make_tools() {
-    auto& open = directories_.open;
+    auto& open = volumes_.directories().open;
     const auto sharers = static_cast<std::size_t>(std::ranges::count(open, true, &NodeDirectory::takes_replicas));
     const std::size_t files = std::max<std::size_t>(options_.max_open_files / world_.shards.size() / sharers, 1);
     const storage::FlushConfig flush{.checkpoint_delay = checkpoint_interval(), .max_journaled_logs = files / 2};
@@ -157,11 +154,8 @@ Task<bool> Node::Life::stop() {
     if (!control_.is_open()) co_return false;
     const Result<Offset> closed = co_await control_.close();
     if (!closed) log::error("the metadata log did not close cleanly: {}", closed.error().message);
-    co_return clean && closed && partitions_ && co_await close_directories(std::move(checkpoints), *closed);
-}
-
-void Node::Life::note_metadata_log(storage::Checkpoints& checkpoints, Offset committed) {
-    if (committed > Offset(0)) checkpoints.high_watermarks[metadata_partition()] = committed;
+    if (!clean || !closed || !partitions_ || partitions_->failure()) co_return false;
+    co_return co_await volumes_.close(std::move(checkpoints), *closed, lifecycle_->epoch());
 }
 
 std::optional<Error> Node::Life::failure() const {
@@ -174,8 +168,8 @@ void Node::Life::on_failure(const Error& error) {
     if (failure_) return;
     failure_ = error;
     // If a directory is the cause, it is offline already. Otherwise the metadata log has failed.
-    if (error.code == Errc::io && metadata_directory_ != nullptr && !(partitions_ && partitions_->failure()))
-        metadata_directory_->set_offline(error);
+    if (error.code == Errc::io && volumes_.metadata_directory() != nullptr && !(partitions_ && partitions_->failure()))
+        volumes_.metadata_directory()->set_offline(error);
     control_.deactivate();  // who waits for a change is told
     if (controller_) controller_->give_up();
     changed_.notify_all();
@@ -184,7 +178,7 @@ void Node::Life::on_failure(const Error& error) {
 
 void Node::Life::on_published(const Control::Update& update, const metadata::Image& before) {
     const metadata::Image& image = *update.image;
-    is_awaited_ |= !update.delta.configs.empty() && cordoned_directories(image) != cordoned_directories(before);
+    is_awaited_ |= !update.delta.configs.empty() && volumes_.cordoned_ids(image) != volumes_.cordoned_ids(before);
     // A broker that stops waits until all others know: they need not take their time.
     is_awaited_ |= std::ranges::any_of(update.delta.brokers, [&image](NodeId id) {
         const metadata::BrokerRegistration* broker = image.find_broker(id);

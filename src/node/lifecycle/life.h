@@ -17,13 +17,13 @@
 #include "controller/control.h"
 #include "coordinators/group_coordinators.h"
 #include "coordinators/transaction_coordinators.h"
-#include "directory_format.h"
 #include "metadata_publisher.h"
 #include "partitions/replica_store.h"
 #include "producer_id_allocator.h"
 #include "replication/isr_changes.h"
 #include "stall_reporter.h"
 #include "stall_watch.h"
+#include "volumes.h"
 
 namespace moldau::node {
 
@@ -48,7 +48,7 @@ class Node::Life final {
     ActiveController& controller() { return *controller_; }
     Control& control() { return control_; }
     ReplicaStore& partitions() { return *partitions_; }
-    const std::string& cluster_id() const { return cluster_id_; }
+    const std::string& cluster_id() const { return volumes_.cluster_id(); }
     std::vector<DirectoryReport> describe_directories() const;
     std::string obstacle() const;
     std::string stall() const { return stalls_->reason(); }
@@ -61,22 +61,13 @@ class Node::Life final {
     /// Until other brokers lead in place of this one, and then until its tasks have ended.
     static constexpr runtime::Duration stop_deadline = std::chrono::seconds(10);
 
-    // Directories: life_directories.cpp.
-    /// Formats the empty directories of a node without a configuration file. Waits for the disk.
-    Result<> format_directories(std::span<const DirectoryIdentity> identities);
-    runtime::Task<Result<>> open_directories();
-    /// Marks the directories as in use, and replays their journals. Waits for the disk.
-    Result<> begin_writing();
-    /// Notes a directory that the node starts without; returns `error` if it cannot.
-    Result<> skip_directory(const std::string& path, const Error& error);
     void make_tools();
-    /// Returns the epoch of the last registration if all directories were closed cleanly in it.
-    BrokerEpoch clean_broker_epoch() const;
-    /// Returns whether all directories that work are marked as clean now.
-    runtime::Task<bool> close_directories(std::vector<std::optional<storage::Checkpoints>> checkpoints,
-                                          Offset metadata_end);
+
+    // Replicas: life_replicas.cpp.
     runtime::Task<Result<>> assign_replicas(std::span<const PartitionKey> replicas, Uuid directory);
     ReplicaStore::Ports store_ports();
+    /// Takes the replicas of a lost or restored volume out of the in-sync and eligible sets.
+    runtime::Task<Result<>> give_up_stale_replicas();
 
     // Stalls and lost contact: life_standing.cpp.
     std::shared_ptr<StallWatch> make_stall_watch();
@@ -88,15 +79,6 @@ class Node::Life final {
     /// PartitionTools::confirm_session.
     runtime::Task<bool> confirm_session(runtime::TimePoint since, runtime::TimePoint deadline);
 
-    /// Whether the configuration names a controller beside this node.
-    bool has_other_controllers() const;
-    /// Reads the markers of the metadata log's directory. Waits for the disk.
-    Result<> inspect_volume();
-    /// Turns the operator's markers, or an empty directory, into durable state. Waits for the disk.
-    Result<> adopt_volume();
-    Result<> adopt_replicas(NodeDirectory& directory);
-    /// Takes the replicas of a lost or restored volume out of the in-sync and eligible sets.
-    runtime::Task<Result<>> give_up_stale_replicas();
     /// Errc::closed once the start was interrupted.
     Result<> check_going_on() const;
     runtime::Task<Result<>> find_controller();
@@ -120,8 +102,6 @@ class Node::Life final {
     /// The disk has been at one flush for longer than a session lasts.
     bool has_hung_disk() const;
     void on_failure(const Error& error);
-    /// Notes that the next start must find the metadata log's records before `committed`.
-    static void note_metadata_log(storage::Checkpoints& checkpoints, Offset committed);
     metadata::BrokerConfig broker_config() const;
     runtime::Duration heartbeat_interval() const;
     /// Of recovery points, too.
@@ -136,8 +116,6 @@ class Node::Life final {
     void set_throttle_rates(const metadata::Image& image);
     /// Applies changed settings that belong to no partition, and warns about values that do not count.
     void apply_settings(const metadata::Delta& delta, const metadata::Image& image);
-    /// Returns the ids of this broker's directories that cordoned.log.dirs names.
-    std::vector<Uuid> cordoned_directories(const metadata::Image& image) const;
 
     runtime::World world_;
     runtime::Shard& shard_;
@@ -146,11 +124,8 @@ class Node::Life final {
     std::vector<View>& views_;
     metadata::SettingWarnings setting_warnings_{options_.id, options_.file};
 
-    std::string cluster_id_;
     Uuid incarnation_;
-    NodeDirectories directories_;
-    storage::LogDirectory* metadata_directory_ = nullptr;  ///< among them
-    Control::Declarations declarations_;
+    Volumes volumes_{world_, options_};
     const std::shared_ptr<replication::Throttles> throttles_ = std::make_shared<replication::Throttles>();
     Control control_;
     std::unique_ptr<ActiveController> controller_;

@@ -51,7 +51,7 @@ void Node::Life::interrupt() {
 
 std::string Node::Life::obstacle() const {
     if (!controller_ || controller_->leader().id != no_node) return "";
-    if (!foreign_member_.empty() || !has_other_controllers()) return foreign_member_;
+    if (!foreign_member_.empty() || !has_other_controllers(options_)) return foreign_member_;
     return "no quorum: this node reaches no active controller";
 }
 
@@ -106,10 +106,9 @@ Task<Result<>> Node::Life::register_broker() {
     using Registration = BrokerLifecycle::Registration;
     for (bool is_first = true;; is_first = false) {
         if (auto going_on = check_going_on(); !going_on) co_return going_on;
-        protocol::BrokerRegistrationRequest request = broker_registration(options_, incarnation_, cluster_id_);
-        request.previous_broker_epoch = clean_broker_epoch();
-        for (const NodeDirectory& directory : directories_.open)
-            if (directory.takes_replicas) request.log_dirs.push_back(directory.id());
+        protocol::BrokerRegistrationRequest request = broker_registration(options_, incarnation_, cluster_id());
+        request.previous_broker_epoch = volumes_.clean_broker_epoch();
+        request.log_dirs = volumes_.replica_directory_ids();
         // The lock of the directory proves that no older incarnation lives.
         auto response = co_await controller_->ask(shard_, request, registration_patience, true);
         // The controller may not have loaded its ACLs yet.
@@ -218,7 +217,7 @@ protocol::BrokerHeartbeatRequest Node::Life::heartbeat() const {
     request.want_fence = request.want_fence || steps_aside(shard_);
     request.offline_log_dirs = partitions_->failed_directories();
     if (publisher_->published_end() > Offset(0))  // as Apache Kafka's brokers: once caught up
-        request.cordoned_log_dirs = cordoned_directories(*views_[shard_.index()].image);
+        request.cordoned_log_dirs = volumes_.cordoned_ids(*views_[shard_.index()].image);
     return request;
 }
 
@@ -284,10 +283,8 @@ Task<void> Node::Life::keep_alive(runtime::Gate::Hold hold) {
 }
 
 void Node::Life::watch_space() {
-    const auto full = std::ranges::find_if(directories_.open, [](const NodeDirectory& each) {
-        return each.takes_replicas && !each.storage->is_offline() && !each.storage->has_room(false, 0);
-    });
-    const bool is_full = full != directories_.open.end();
+    const NodeDirectory* full = volumes_.find_full();
+    const bool is_full = full != nullptr;
     if (!lifecycle_->on_disk_space(is_full, *views_[shard_.index()].image, shard_.now())) return;
     if (is_full) {
         log::error("{} is full: other brokers lead in place of this one until there is room", full->path());

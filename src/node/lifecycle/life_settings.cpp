@@ -4,7 +4,6 @@
 #include <chrono>
 
 #include <moldau/base/log.h>
-#include <moldau/config/directory_path.h>
 #include <moldau/config/supported.h>
 #include <moldau/metadata/topic_name.h>
 
@@ -67,24 +66,6 @@ void Node::Life::apply_settings(const metadata::Delta& delta, const metadata::Im
     if (delta.configs.empty()) return;
     set_throttle_rates(image);
     for (const std::string& warning : setting_warnings_.update(image, delta.configs)) log::warn("{}", warning);
-}
-
-std::vector<Uuid> Node::Life::cordoned_directories(const metadata::Image& image) const {
-    const metadata::ConfigView config(image, options_.id, options_.file);
-    const std::vector<std::string> cordoned = metadata::parse_list(*config.broker_value("cordoned.log.dirs"));
-    std::vector<Uuid> ids;
-    if (cordoned.empty()) return ids;
-    // The setting names directories as the file does, which may be by relative paths.
-    const std::vector<std::string> named = metadata::directory_settings(options_.file, options_.is_broker).log_dirs;
-    const std::vector<std::string> paths = options_.directories();
-    for (const NodeDirectory& directory : directories_.open) {
-        const auto index = static_cast<std::size_t>(std::ranges::find(paths, directory.path()) - paths.begin());
-        const auto is_named = [&](const std::string& path) {
-            return path == "*" || (index < named.size() && metadata::is_same_directory(path, named[index]));
-        };
-        if (directory.takes_replicas && std::ranges::any_of(cordoned, is_named)) ids.push_back(directory.id());
-    }
-    return ids;
 }
 
 metadata::BrokerConfig Node::Life::broker_config() const {

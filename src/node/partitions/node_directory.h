@@ -1,5 +1,5 @@
 #pragma once
-// An entry of log.dirs, or a separate metadata.log.dir, while the node has it open. Owned by the node.
+// An entry of log.dirs, or a separate metadata.log.dir, while the node has it open. Owned by Volumes.
 
 #include <memory>
 #include <string>

@@ -1,25 +1,19 @@
-// How a node opens and closes its directories.
+#include "volumes.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include <moldau/base/log.h>
 #include <moldau/config/config_def.h>
-
-#include "life.h"
-#include "registrations.h"
+#include <moldau/config/directory_path.h>
+#include <moldau/config/supported.h>
 
 namespace moldau::node {
 namespace {
 
 using runtime::Task;
-
-/// Apache Kafka's brokers send no more in one request.
-constexpr std::size_t max_assignments_per_request = 2000;
-constexpr runtime::Duration assignment_timeout = std::chrono::seconds(5);
 
 /// Checks that the directories belong to one node. Waits for the disk.
 Result<> check_together(runtime::Disk& disk, std::span<const NodeDirectory> directories,
@@ -48,7 +42,11 @@ Result<> check_together(runtime::Disk& disk, std::span<const NodeDirectory> dire
 
 }  // namespace
 
-Result<> Node::Life::format_directories(std::span<const DirectoryIdentity> identities) {
+void note_metadata_log(storage::Checkpoints& checkpoints, Offset committed) {
+    if (committed > Offset(0)) checkpoints.high_watermarks[metadata_partition()] = committed;
+}
+
+Result<> Volumes::format_directories(std::span<const DirectoryIdentity> identities) {
     runtime::Disk& disk = world_.disk;
     const std::vector<std::string> paths = options_.directories();
     std::string cluster_id = identities.front().cluster_id;
@@ -66,7 +64,7 @@ Result<> Node::Life::format_directories(std::span<const DirectoryIdentity> ident
     return {};
 }
 
-Task<Result<>> Node::Life::open_directories() {
+Task<Result<>> Volumes::open() {
     runtime::Disk& disk = world_.disk;
     const std::vector<std::string> paths = options_.directories();
     if (options_.format_if_empty) {
@@ -100,7 +98,7 @@ Task<Result<>> Node::Life::open_directories() {
     });
 }
 
-Result<> Node::Life::skip_directory(const std::string& path, const Error& error) {
+Result<> Volumes::skip_directory(const std::string& path, const Error& error) {
     const bool is_last = directories_.unreadable.size() + 1 >= options_.log_dirs.size();
     const bool is_of_disk = error.code == Errc::io || error.code == Errc::no_space;
     if (!is_of_disk || path == options_.metadata_dir || is_last) return std::unexpected(error);
@@ -109,7 +107,14 @@ Result<> Node::Life::skip_directory(const std::string& path, const Error& error)
     return {};
 }
 
-Result<> Node::Life::begin_writing() {
+Task<Result<>> Volumes::begin_writing(Control& control) {
+    co_return co_await runtime::run_blocking(world_.disk, shard_, [this, &control]() -> Result<> {
+        MOLDAU_CHECK(mark_in_use());
+        return adopt_volume(control);
+    });
+}
+
+Result<> Volumes::mark_in_use() {
     for (auto directory = directories_.open.begin(); directory != directories_.open.end();) {
         const Result<> begun = directory->storage->begin_writing();
         if (!begun) MOLDAU_CHECK(skip_directory(directory->path(), begun.error()));
@@ -118,7 +123,7 @@ Result<> Node::Life::begin_writing() {
     return {};
 }
 
-BrokerEpoch Node::Life::clean_broker_epoch() const {
+BrokerEpoch Volumes::clean_broker_epoch() const {
     std::optional<BrokerEpoch> common;
     // Apache Kafka writes no marker into a separate metadata.log.dir.
     for (const NodeDirectory& directory : directories_.open) {
@@ -129,9 +134,8 @@ BrokerEpoch Node::Life::clean_broker_epoch() const {
     return common.value_or(no_broker_epoch);
 }
 
-Task<bool> Node::Life::close_directories(std::vector<std::optional<storage::Checkpoints>> checkpoints,
-                                         Offset metadata_end) {
-    if (partitions_->failure()) co_return false;
+Task<bool> Volumes::close(std::vector<std::optional<storage::Checkpoints>> checkpoints, Offset metadata_end,
+                          BrokerEpoch epoch) {
     bool all_clean = true;
     for (std::size_t i = 0; i < checkpoints.size(); ++i) {
         const NodeDirectory& directory = directories_.open[i];
@@ -140,52 +144,44 @@ Task<bool> Node::Life::close_directories(std::vector<std::optional<storage::Chec
         all_clean = all_clean && offsets;
         if (!offsets) continue;
         if (directory.has_metadata_log) note_metadata_log(*offsets, metadata_end);
-        const Result<> marked = co_await runtime::run_blocking(world_.disk, shard_, [&, epoch = lifecycle_->epoch()] {
-            return directory.storage->close_cleanly(*offsets, epoch);
-        });
+        const Result<> marked = co_await runtime::run_blocking(
+            world_.disk, shard_, [&] { return directory.storage->close_cleanly(*offsets, epoch); });
         if (!marked) log::error("cannot mark the shutdown as clean: {}", marked.error().message);
         all_clean = all_clean && marked;
     }
     co_return all_clean;
 }
 
-std::vector<DirectoryReport> Node::Life::describe_directories() const {
-    if (partitions_) return partitions_->describe();
-    std::vector<DirectoryReport> reports;
-    for (std::string& path : options_.directories()) reports.push_back({.path = std::move(path)});
-    return reports;
+std::vector<Uuid> Volumes::replica_directory_ids() const {
+    std::vector<Uuid> ids;
+    for (const NodeDirectory& directory : directories_.open)
+        if (directory.takes_replicas) ids.push_back(directory.id());
+    return ids;
 }
 
-Task<Result<>> Node::Life::assign_replicas(std::span<const PartitionKey> replicas, Uuid directory) {
-    while (!replicas.empty()) {
-        const auto part = replicas.first(std::min(replicas.size(), max_assignments_per_request));
-        const auto request = assignment_of(part, directory, options_.id, lifecycle_->epoch());
-        const auto response = co_await controller_->ask(shard_, request, assignment_timeout);
-        if (!response) co_return std::unexpected(response.error());
-        if (const protocol::ErrorCode error = response->error_code; error != protocol::ErrorCode::none)
-            co_return fail(error == protocol::ErrorCode::unsupported_version ? Errc::unsupported : Errc::invalid,
-                           fmt::format("the controller responds with {}", error));
-        replicas = replicas.subspan(part.size());
+std::vector<Uuid> Volumes::cordoned_ids(const metadata::Image& image) const {
+    const metadata::ConfigView config(image, options_.id, options_.file);
+    const std::vector<std::string> cordoned = metadata::parse_list(*config.broker_value("cordoned.log.dirs"));
+    std::vector<Uuid> ids;
+    if (cordoned.empty()) return ids;
+    // The setting names directories as the file does, which may be by relative paths.
+    const std::vector<std::string> named = metadata::directory_settings(options_.file, options_.is_broker).log_dirs;
+    const std::vector<std::string> paths = options_.directories();
+    for (const NodeDirectory& directory : directories_.open) {
+        const auto index = static_cast<std::size_t>(std::ranges::find(paths, directory.path()) - paths.begin());
+        const auto is_named = [&](const std::string& path) {
+            return path == "*" || (index < named.size() && metadata::is_same_directory(path, named[index]));
+        };
+        if (directory.takes_replicas && std::ranges::any_of(cordoned, is_named)) ids.push_back(directory.id());
     }
-    co_return Result<>{};
+    return ids;
 }
 
-ReplicaStore::Ports Node::Life::store_ports() {
-    const auto move_rate = [this] {
-        const metadata::ConfigView config(*views_[shard_.index()].image, options_.id, options_.file);
-        return static_cast<std::uint64_t>(
-            metadata::parse_integer(*config.broker_value("replica.alter.log.dirs.io.max.bytes.per.second")));
-    };
-    return {.topic_settings = std::bind_front(&Life::topic_settings, this),
-            .cleaner_settings = [this] { return cleaner_settings(); },
-            .published = [this] { return views_[shard_.index()].image; },
-            .cordoned_directories = std::bind_front(&Life::cordoned_directories, this),
-            .move_rate = move_rate,
-            .assign = std::bind_front(&Life::assign_replicas, this),
-            .on_checkpoint = [this](auto& checkpoints) { note_metadata_log(checkpoints, publisher_->changed_end()); },
-            .on_retry_due = [this] { publisher_->on_retry_due(); },
-            .on_directory_failed = [this] { hurry_heartbeat(); },
-            .on_failure = [this](const Error& error) { on_failure(error); }};
+const NodeDirectory* Volumes::find_full() const {
+    const auto full = std::ranges::find_if(directories_.open, [](const NodeDirectory& each) {
+        return each.takes_replicas && !each.storage->is_offline() && !each.storage->has_room(false, 0);
+    });
+    return full == directories_.open.end() ? nullptr : &*full;
 }
 
 }  // namespace moldau::node
