@@ -64,6 +64,9 @@ class Node::Life final {
     void make_tools();
 
     // Replicas: life_replicas.cpp.
+    /// Sends AssignReplicasToDirs, in parts. Stops at the first response with an error code, and returns that code.
+    runtime::Task<Result<protocol::ErrorCode>> send_assignments(std::span<const PartitionKey> replicas, Uuid directory);
+    /// Does the same, but fails on an error code.
     runtime::Task<Result<>> assign_replicas(std::span<const PartitionKey> replicas, Uuid directory);
     ReplicaStore::Ports store_ports();
     /// Takes the replicas of a lost or restored volume out of the in-sync and eligible sets.

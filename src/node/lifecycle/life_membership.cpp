@@ -198,10 +198,9 @@ Task<Result<>> Node::Life::unfence() {
 Task<Result<>> Node::Life::give_up_unreadable() {
     const std::vector<PartitionKey> unreadable = partitions_->unreadable();
     if (unreadable.empty()) co_return Result<>{};
-    const auto request = assignment_of(unreadable, metadata::lost_directory, options_.id, lifecycle_->epoch());
     while (true) {
         if (auto going_on = check_going_on(); !going_on) co_return going_on;
-        const auto answer = co_await controller_->ask(shard_, request, registration_patience);
+        const auto answer = co_await send_assignments(unreadable, metadata::lost_directory);
         if (answer || is_shortage(answer.error())) co_return Result<>{};
         co_await changed_.wait(runtime::after(shard_.now(), unfence_interval));
     }
