@@ -35,14 +35,16 @@ moldau_module(node
     lifecycle/stall_watch.cpp
     lifecycle/volume_adoption.cpp
     lifecycle/volumes.cpp
+    partitions/checkpoint_writer.cpp
     partitions/log_cleaner.cpp
+    partitions/log_retention.cpp
+    partitions/log_truncator.cpp
     partitions/partition_log_starts.cpp
     partitions/partition_manager.cpp
     partitions/partition_opening.cpp
     partitions/partition_removal.cpp
     partitions/partition_replication.cpp
     partitions/partition_transfer.cpp
-    partitions/partition_truncation.cpp
     partitions/partition_upkeep.cpp
     partitions/replica_directories.cpp
     partitions/replica_moves.cpp

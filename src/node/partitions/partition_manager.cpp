@@ -24,8 +24,6 @@ constexpr std::size_t closed_at_stop = 8;
 /// Logs that are closed in one turn of a thread: most have nothing to write.
 constexpr std::size_t most_closed_in_a_batch = 32;
 
-using Partitions = std::vector<std::shared_ptr<Partition>>;
-
 /// On the shard of them all.
 Task<void> stop_serving(const Partitions& partitions) {
     for (const auto& partition : partitions) co_await partition->close(protocol::ErrorCode::not_leader_or_follower);
@@ -51,6 +49,9 @@ PartitionManager::PartitionManager(const runtime::World& world, NodeId self, sto
       listener_(std::move(listener)),
       changed_(shard_),
       tasks_(shard_),
+      checkpoints_(world, directory, tools, table_, listener_.on_checkpoint),
+      truncator_(world, directory, checkpoints_),
+      retention_(world, directory, checkpoints_, tasks_),
       cleaner_(world, shard_, directory, cleaner_ports()) {
     for (const auto& each : tools_)
         fetchers_.push_back(std::make_unique<ReplicaFetchers>(
@@ -200,6 +201,9 @@ std::vector<PartitionKey> PartitionManager::unreadable() const {
 
 Task<std::optional<storage::Checkpoints>> PartitionManager::close() {
     closing_ = true;
+    truncator_.stop();
+    retention_.stop();
+    checkpoints_.stop();
     changed_.notify_all();
     cleaner_.stop();
     // A clean start trusts every log: not one that could not be opened, or was not looked at.
@@ -208,7 +212,7 @@ Task<std::optional<storage::Checkpoints>> PartitionManager::close() {
     const bool clean = co_await tasks_.close() && was_applied_ && offline_.empty();
     std::vector<Partitions> batches;
     const std::size_t batch_size = std::clamp<std::size_t>(table_.size() / closed_at_stop, 1, most_closed_in_a_batch);
-    for (const Partitions& of_shard : by_shard(all_partitions()))
+    for (const Partitions& of_shard : group_by_shard(world_, partitions_in(table_)))
         for (std::size_t i = 0; i < of_shard.size(); ++i) {
             if (i % batch_size == 0) batches.emplace_back();
             batches.back().push_back(of_shard[i]);
@@ -216,7 +220,7 @@ Task<std::optional<storage::Checkpoints>> PartitionManager::close() {
     co_await at_once(shard_, closed_at_stop, std::move(batches),
                      [this](Partitions next) { return close_for_good(std::move(next)); });
     if (!clean || !all_closed_) co_return std::nullopt;
-    co_return *co_await collect_checkpoints(true);
+    co_return *co_await checkpoints_.collect(true);
 }
 
 Task<void> PartitionManager::close_for_good(std::vector<std::shared_ptr<Partition>> partitions) {

@@ -16,9 +16,11 @@
 #include <moldau/runtime/world.h>
 #include <moldau/storage/journal_replay.h>
 #include <moldau/storage/log_directory.h>
-#include <moldau/storage/saved_tail.h>
 
+#include "checkpoint_writer.h"
 #include "log_cleaner.h"
+#include "log_retention.h"
+#include "log_truncator.h"
 #include "replication/replica_fetchers.h"
 
 namespace moldau::node {
@@ -98,7 +100,9 @@ class PartitionManager {
 
     /// Truncates followers' logs, after saving the committed records that this removes. Returns the truncations that
     /// failed and should be retried. Called on `home`.
-    runtime::Task<std::vector<Truncation>> truncate(runtime::Shard& home, std::vector<Truncation> truncations);
+    runtime::Task<std::vector<Truncation>> truncate(runtime::Shard& home, std::vector<Truncation> truncations) {
+        return truncator_.truncate(home, std::move(truncations));
+    }
 
     /// Takes all partitions out of the table, because the directory has failed. They stop following at once, and
     /// retire() closes them. Their files stay. No apply() may follow.
@@ -165,15 +169,6 @@ class PartitionManager {
     runtime::Task<void> assign(std::vector<Change> changes);
     runtime::Task<void> tell_members(const metadata::Image& image);
 
-    // Truncation: partition_truncation.cpp.
-    struct TruncationJob;
-    runtime::Task<std::vector<Truncation>> run_truncations(std::vector<Truncation> truncations);
-    runtime::Task<void> save_tail(TruncationJob& job);
-    /// Returns the id of the saved tail.
-    runtime::Task<Result<std::string>> write_tail(TruncationJob& job, storage::TailWriter& writer);
-    /// Lowers the checkpoints for all queued truncations at once, then truncates the logs.
-    runtime::Task<void> truncate_queued();
-
     // Coming: partition_opening.cpp.
     struct Opening;
     using SettingsByTopic = std::map<std::string, TopicSettings>;
@@ -231,49 +226,16 @@ class PartitionManager {
 
     // Upkeep: partition_upkeep.cpp.
     runtime::Task<void> maintain(runtime::Gate::Hold hold);
-    /// The logs whose retention is due.
-    enum class Retained : std::uint8_t { all, compacted };
-    using Partitions = std::vector<std::shared_ptr<replication::Partition>>;
     /// Applies retention to all; returns the pause until the next time, `interval` unless something was short.
     runtime::Task<runtime::Duration> retain(Retained which, runtime::Duration interval);
-    /// Removes what retention and DeleteRecords let go of. A full disk has the spare file for the notes that come
-    /// first.
-    runtime::Task<Result<>> apply_retention(Partitions partitions, Retained which);
-    /// Returns what kept segments from being removed, if anything did: after a shortage the others were removed.
-    runtime::Task<Result<>> remove_expired(const std::vector<Partitions>& by_shard, Retained which);
     /// Takes followers that lag out of the in-sync replicas.
     runtime::Task<void> check_followers();
     /// Between two rounds of the cleaner.
     runtime::Duration cleaner_interval() const;
-    Partitions all_partitions() const;
-    /// Groups partitions by the shard that they live on.
-    std::vector<Partitions> by_shard(Partitions partitions) const;
     LogCleaner::Ports cleaner_ports();
-    runtime::Task<void> remove_files(std::vector<std::string> paths, runtime::Duration delay, runtime::Gate::Hold hold);
-    runtime::Task<Result<>> write_checkpoints();
-    runtime::Task<bool> give_up_spare_file();
-    /// Returns what has changed since the last call, or everything. On the shard of them all.
-    static storage::Checkpoints checkpoints_of(const Partitions& partitions, bool everything);
-    /// What has changed since the last call, or everything.
-    runtime::Task<std::shared_ptr<storage::Checkpoints>> collect_checkpoints(bool everything);
-    /// Checkpoints are written, and directories renamed, by one at a time.
-    runtime::Task<void> take_turn();
-    void end_turn();
 
     // Log starts: partition_log_starts.cpp.
     runtime::Task<std::vector<Offset>> save_follower_log_starts(Partitions followers);
-    /// Completes once the present log starts are on disk, for the partitions that are still in the table.
-    runtime::Task<Result<>> write_log_starts(Partitions partitions);
-    runtime::Task<void> flush_up_to(replication::Partition& partition, Offset end);
-    Offset durable_log_start(replication::Partition& partition) const;
-    bool is_in_table(replication::Partition& partition) const;
-
-    /// Calls `f` with the partition, on its shard.
-    template <class F>
-    auto on_shard(replication::Partition& partition, F f)
-        -> runtime::Task<std::invoke_result_t<F&, replication::Partition&>> {
-        return runtime::call_on(shard_, partition.shard(), [&partition, f]() mutable { return f(partition); });
-    }
 
     runtime::World world_;
     runtime::Shard& shard_;
@@ -294,23 +256,18 @@ class PartitionManager {
     std::map<storage::TopicPartition, Offline> offline_;
     using Aside = std::map<std::pair<TopicId, PartitionIndex>, std::string>;
     static Aside find_aside(runtime::Disk& disk, const std::vector<storage::PartitionDirectory>& there);
-    /// By DeleteRecords; retention looks at them next.
-    Partitions trimmed_;
     Aside aside_;  ///< directories that earlier lives have moved aside; an empty name: it was brought back
     bool tidied_up_ = false;
     std::set<TopicId> deleted_at_start_;  // by what the start replays of the metadata log; empty once that is applied
     std::set<ProducerId> taken_producer_ids_;
-    bool was_applied_ = false;                        ///< once, to the end
-    bool all_closed_ = true;                          ///< of those that were to be closed for good
-    std::vector<TruncationJob*> queued_truncations_;  ///< their owners wait for the turn
-    bool is_saving_tail_ = false;
-    bool turn_taken_ = false;
-    bool checkpoints_written_ = false;  ///< the last time
-    std::uint64_t collected_checkpoints_ = 0;
-    storage::OffsetsByPartition durable_log_starts_;  ///< as the checkpoint has them
+    bool was_applied_ = false;  ///< once, to the end
+    bool all_closed_ = true;    ///< of those that were to be closed for good
     Listener listener_;
-    runtime::Signal changed_;  ///< closing has begun, a turn has ended, or a directory was renamed
+    runtime::Signal changed_;  ///< closing has begun, a log was trimmed, or a directory was renamed
     runtime::Gate tasks_;
+    CheckpointWriter checkpoints_;
+    LogTruncator truncator_;
+    LogRetention retention_;
     LogCleaner cleaner_;
     bool closing_ = false;
 };

@@ -252,7 +252,7 @@ void PartitionManager::note_opened(const Opening& opening, const metadata::Image
     const auto& producers = (*opening.log)->producers().producers();
     for (auto each = producers.lower_bound(image.next_producer_id); each != producers.end(); ++each)
         taken_producer_ids_.insert(each->first);
-    durable_log_starts_[opening.options->name] = std::min(opening.options->log_start, (*opening.log)->log_start());
+    checkpoints_.on_opened(opening.options->name, std::min(opening.options->log_start, (*opening.log)->log_start()));
     const Wanted& wanted = opening.wanted;
     if (offline_.erase({wanted.topic, wanted.index}) > 0)
         log::info("partition {}-{} is back", wanted.topic, wanted.index);
@@ -321,10 +321,10 @@ Task<Result<bool>> PartitionManager::bring_back(const Wanted& wanted, std::strin
     if (aside == aside_.end()) co_return false;
     std::string& from = aside->second;
     if (from.empty()) co_return true;
-    co_await take_turn();
+    co_await checkpoints_.take_turn();
     const Result<bool> brought = co_await runtime::run_blocking(
         world_.disk, shard_, [&directory = directory_, &from, &path] { return directory.bring_back(from, path); });
-    end_turn();
+    checkpoints_.end_turn();
     if (brought && *brought) log::warn("the metadata knows {} again: it is back as {}", std::exchange(from, {}), path);
     co_return brought;
 }

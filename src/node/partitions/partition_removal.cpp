@@ -120,10 +120,11 @@ Task<void> PartitionManager::close_leaving(Leaving& leaving) {
     if (leaving.partition) {
         co_await cleaner_.release(*leaving.partition);  // its files are to have another name
         const PartitionKey key{leaving.topic_id, leaving.name.partition};
-        leaving.delete_delay = runtime::duration_of_ms(co_await on_shard(*leaving.partition, [this, key](Partition& there) {
+        const auto delay_ms = co_await on_shard(shard_, *leaving.partition, [this, key](Partition& there) {
             fetchers_[there.shard().index()]->drop(key);
             return there.log().config().file_delete_delay_ms;
-        }));
+        });
+        leaving.delete_delay = runtime::duration_of_ms(delay_ms);
         co_await close_one(*leaving.partition, protocol::ErrorCode::unknown_topic_or_partition);
         co_return;
     }
@@ -144,15 +145,12 @@ storage::Departure PartitionManager::departure(const TopicPartition& name, Parti
 
 Task<Result<>> PartitionManager::take_away(std::vector<storage::Departure> departures) {
     if (departures.empty()) co_return Result<>{};
-    co_await take_turn();
-    for (const storage::Departure& each : departures) {
-        directory_.forget_start(each.partition);
-        durable_log_starts_.erase(each.partition);
-    }
+    co_await checkpoints_.take_turn();
+    for (const storage::Departure& each : departures) checkpoints_.forget(each.partition);
     Result<> taken = co_await runtime::run_blocking(
         world_.disk, shard_,
         [&directory = directory_, leaving = std::move(departures)] { return directory.take_away(leaving); });
-    end_turn();
+    checkpoints_.end_turn();
     co_return taken;
 }
 

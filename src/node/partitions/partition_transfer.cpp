@@ -15,26 +15,28 @@ Task<std::optional<storage::Checkpoints>> PartitionManager::release(PartitionKey
                                                                     std::uint64_t truncations) {
     MOLDAU_ASSERT(table_.find(key) != nullptr);
     const std::shared_ptr<Partition> partition = *table_.find(key);
-    const bool has_stopped = co_await on_shard(*partition, [this, key, partition_epoch, truncations](Partition& open) {
-        if (open.log().truncations() != truncations || open.log().has_unsynced_truncation() ||
-            !open.stop_for_reopening(partition_epoch))
-            return false;
-        fetchers_[open.shard().index()]->drop(key);
-        return true;
-    });
+    const bool has_stopped =
+        co_await on_shard(shard_, *partition, [this, key, partition_epoch, truncations](Partition& open) {
+            if (open.log().truncations() != truncations || open.log().has_unsynced_truncation() ||
+                !open.stop_for_reopening(partition_epoch))
+                return false;
+            fetchers_[open.shard().index()]->drop(key);
+            return true;
+        });
     if (!has_stopped) co_return std::nullopt;
     remove_from_table(key);
     co_await close_one(*partition, protocol::ErrorCode::not_leader_or_follower);
-    co_return co_await on_shard(*partition, [&partition](Partition&) { return checkpoints_of({partition}, true); });
+    co_return co_await on_shard(shard_, *partition,
+                                [&partition](Partition&) { return checkpoints_of({partition}, true); });
 }
 
 Task<Result<>> PartitionManager::take_in(storage::TopicPartition name, std::string from, storage::Checkpoints offsets) {
     while (leaving_.contains(name)) co_await changed_.wait();
     const std::string to = runtime::join_path(directory_.path(), storage::partition_directory_name(name));
-    co_await take_turn();
+    co_await checkpoints_.take_turn();
     const Result<> taken =
         co_await runtime::run_blocking(world_.disk, shard_, [&] { return directory_.take_in(from, to, offsets); });
-    end_turn();
+    checkpoints_.end_turn();
     if (taken) {
         directory_.expect(name, std::move(offsets));
     } else {

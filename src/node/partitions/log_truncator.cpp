@@ -1,4 +1,4 @@
-// Truncation of followers' logs: save committed records, lower the checkpoints, truncate. No shard waits for a sync.
+#include "log_truncator.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -9,8 +9,6 @@
 #include <fmt/format.h>
 
 #include <moldau/base/log.h>
-
-#include "partition_manager.h"
 
 namespace moldau::node {
 namespace {
@@ -37,7 +35,7 @@ Result<TailPiece> read_tail_piece(storage::Log& log, Offset from) {
 
 }  // namespace
 
-struct PartitionManager::TruncationJob {
+struct LogTruncator::TruncationJob {
     Truncation request;
     replication::FollowerPosition before{};
     storage::TruncationPoint point{};
@@ -90,27 +88,27 @@ struct PartitionManager::TruncationJob {
     }
 };
 
-Task<std::vector<Truncation>> PartitionManager::truncate(runtime::Shard& home, std::vector<Truncation> truncations) {
+Task<std::vector<Truncation>> LogTruncator::truncate(runtime::Shard& home, std::vector<Truncation> truncations) {
     return runtime::run_on(home, shard_, [this, truncations = std::move(truncations)]() mutable {
         return run_truncations(std::move(truncations));
     });
 }
 
-Task<std::vector<Truncation>> PartitionManager::run_truncations(std::vector<Truncation> truncations) {
+Task<std::vector<Truncation>> LogTruncator::run_truncations(std::vector<Truncation> truncations) {
     std::vector<TruncationJob> jobs;
     jobs.reserve(truncations.size());
     for (Truncation& each : truncations) jobs.push_back({std::move(each)});
     for (TruncationJob& job : jobs) {
-        job.outcome = co_await on_shard(*job.request.partition, [&job](Partition&) { return job.plan(); });
+        job.outcome = co_await on_shard(shard_, *job.request.partition, [&job](Partition&) { return job.plan(); });
         if (job.outcome && job.removes_committed_records()) co_await save_tail(job);
         co_await runtime::yield(shard_);
     }
     for (TruncationJob& job : jobs)
         if (job.outcome) queued_truncations_.push_back(&job);
     // Within one turn: a checkpoint that was collected before must not be written between the two steps.
-    co_await take_turn();
+    co_await checkpoints_.take_turn();
     if (!queued_truncations_.empty()) co_await truncate_queued();
-    end_turn();
+    checkpoints_.end_turn();
     std::vector<Truncation> failed;
     bool has_warned = false;
     for (TruncationJob& job : jobs) {
@@ -123,20 +121,20 @@ Task<std::vector<Truncation>> PartitionManager::run_truncations(std::vector<Trun
     co_return failed;
 }
 
-Task<void> PartitionManager::save_tail(TruncationJob& job) {
-    while (is_saving_tail_) co_await changed_.wait();
+Task<void> LogTruncator::save_tail(TruncationJob& job) {
+    while (is_saving_tail_) co_await tail_saved_.wait();
     is_saving_tail_ = true;
     const storage::SavedTail tail{.partition = job.name(),
                                   .first = job.first_removed(),
                                   .end = job.before.next,
                                   .high_watermark = job.before.high_watermark,
                                   .saved_at = shard_.clock().wall_time()};
-    storage::TailWriter writer(world_.disk, directory_.path(), tail);
+    storage::TailWriter writer(disk_, directory_.path(), tail);
     const Result<std::string> id = co_await write_tail(job, writer);
     // If this fails too, the next tail or the next start replaces the file.
-    if (!id) co_await runtime::run_blocking(world_.disk, shard_, [&writer] { static_cast<void>(writer.abandon()); });
+    if (!id) co_await runtime::run_blocking(disk_, shard_, [&writer] { static_cast<void>(writer.abandon()); });
     is_saving_tail_ = false;
-    changed_.notify_all();
+    tail_saved_.notify_all();
 
     const std::string conflict =
         fmt::format("replica {}-{} has committed records that its leader lacks ({}; the high watermark here is {})",
@@ -149,7 +147,7 @@ Task<void> PartitionManager::save_tail(TruncationJob& job) {
     job.outcome = std::unexpected(id.error());
     if (id.error().code == Errc::closed) co_return;
     if (id.error().code == Errc::io) directory_.set_offline(id.error());
-    const bool is_new = co_await on_shard(*job.request.partition, [&job](Partition& partition) {
+    const bool is_new = co_await on_shard(shard_, *job.request.partition, [&job](Partition& partition) {
         return job.check_current() && partition.mark_tail_unsaved();
     });
     if (is_new)
@@ -157,7 +155,7 @@ Task<void> PartitionManager::save_tail(TruncationJob& job) {
                    tail.end - 1, id.error().message);
 }
 
-Task<Result<std::string>> PartitionManager::write_tail(TruncationJob& job, storage::TailWriter& writer) {
+Task<Result<std::string>> LogTruncator::write_tail(TruncationJob& job, storage::TailWriter& writer) {
     if (directory_.is_offline()) co_return std::unexpected(directory_.offline_reason());
     if (!directory_.has_room(false, job.point.removed_bytes))
         co_return fail(Errc::no_space, fmt::format("{} has no room for {} bytes; free space there", directory_.path(),
@@ -165,7 +163,7 @@ Task<Result<std::string>> PartitionManager::write_tail(TruncationJob& job, stora
     for (Offset next = job.first_removed(); next < job.before.next;) {
         if (closing_) co_return fail(Errc::closed, "the broker stops");
         const auto piece =
-            co_await on_shard(*job.request.partition, [&job, next](Partition& partition) -> Result<TailPiece> {
+            co_await on_shard(shard_, *job.request.partition, [&job, next](Partition& partition) -> Result<TailPiece> {
                 MOLDAU_CHECK(job.check_current());
                 return read_tail_piece(partition.log(), next);
             });
@@ -173,31 +171,25 @@ Task<Result<std::string>> PartitionManager::write_tail(TruncationJob& job, stora
         const storage::LogSlice& slice = piece->slice;
         if (!slice.file) break;
         directory_.note_appended(slice.size_bytes);
-        const Result<> copied = co_await runtime::run_blocking(world_.disk, shard_, [&writer, &slice] {
-            return writer.append(*slice.file, slice.position, slice.size_bytes);
-        });
+        const Result<> copied = co_await runtime::run_blocking(
+            disk_, shard_, [&writer, &slice] { return writer.append(*slice.file, slice.position, slice.size_bytes); });
         if (!copied) co_return std::unexpected(copied.error());
         next = piece->end;
     }
-    co_return co_await runtime::run_blocking(world_.disk, shard_, [&writer] { return writer.finish(); });
+    co_return co_await runtime::run_blocking(disk_, shard_, [&writer] { return writer.finish(); });
 }
 
-Task<void> PartitionManager::truncate_queued() {
+Task<void> LogTruncator::truncate_queued() {
     const std::vector<TruncationJob*> jobs = std::exchange(queued_truncations_, {});
     storage::Checkpoints limits;
     for (const TruncationJob* job : jobs) job->add_limits(limits);
-    const Result<> lowered = co_await runtime::run_blocking(
-        world_.disk, shard_, [this, &limits] { return directory_.lower_checkpoints(limits); });
-    checkpoints_written_ = false;  // the next checkpoint restores the entries of logs that are not truncated after all
-    for (const auto& [name, limit] : limits.log_starts)
-        if (const auto start = durable_log_starts_.find(name); start != durable_log_starts_.end())
-            start->second = std::min(start->second, limit);
+    const Result<> lowered = co_await checkpoints_.lower(limits);
     std::size_t truncated = 0;
     std::uint64_t unlogged_bytes = 0;
     for (TruncationJob* job : jobs) {
         job->outcome = lowered;
         if (!lowered) continue;
-        job->outcome = co_await on_shard(*job->request.partition, [job](Partition&) { return job->apply(); });
+        job->outcome = co_await on_shard(shard_, *job->request.partition, [job](Partition&) { return job->apply(); });
         co_await runtime::yield(shard_);
         if (!job->outcome || job->point.end == job->before.next) continue;
         if (++truncated <= max_logged_truncations) {
