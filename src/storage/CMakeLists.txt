@@ -47,6 +47,7 @@ moldau_module(storage
     segment.cpp
     slice_batches.cpp
     slice_check.cpp
+    snapshot_set.cpp
     spare_file.cpp
     time_index.cpp
     transaction_index.cpp

@@ -145,7 +145,7 @@ Result<> Log::append_to_active(std::span<const ByteView> batches, std::uint64_t 
         note_appended(StoredBatch(each).view(), position, now);
         position += each.size();
     }
-    bytes_since_snapshot_ += bytes;
+    snapshots_.on_appended(bytes);
     bytes_since_checkpoint_ += bytes;
     keep_journal_copy(batches, bytes);
     return {};
@@ -221,25 +221,10 @@ Result<> Log::roll_at(Offset base, Timestamp now) {
     }
     segments_.push_back(std::move(segment));
     recent_.fill({});
-    auto snapshot = write_snapshot_here();
+    auto snapshot = snapshots_.write(producers_, log_end_, directory_dirty_);
     // Without one the next start reads more.
     if (!snapshot && !is_shortage(snapshot.error())) return broken(std::move(snapshot).error());
     if (!snapshot) log::warn("{}: no producer snapshot at {}: {}", directory_, log_end_, snapshot.error().message);
-    return {};
-}
-
-std::string Log::snapshot_path(Offset end) const {
-    return path_of(offset_file_name(end, suffix::snapshot));
-}
-
-Result<> Log::write_snapshot_here() {
-    // One that is durable is not put at risk.
-    if (snapshots_.contains(log_end_)) return {};
-    producers_.set_end_offset(log_end_);
-    MOLDAU_CHECK(runtime::overwrite(disk_, snapshot_path(log_end_), producers_.encode_snapshot()));
-    snapshots_.insert(log_end_);
-    bytes_since_snapshot_ = 0;
-    directory_dirty_ = true;
     return {};
 }
 
@@ -293,7 +278,7 @@ Result<FlushJob> Log::begin_flush(FlushKind kind, JournalToken next_token) {
         segment.dirty = segment.index_dirty = segment.transactions_dirty = false;
     }
     if (job.kind == FlushKind::checkpoint) {
-        add_snapshot(job);
+        snapshots_.add_to(job, producers_, active().base());
         bytes_since_checkpoint_ = 0;
     }
     journal_copy_ = Bytes();
@@ -303,20 +288,6 @@ Result<FlushJob> Log::begin_flush(FlushKind kind, JournalToken next_token) {
     epochs_dirty_ = directory_dirty_ = false;
     flush_in_flight_ = true;
     return job;
-}
-
-// To encode many producers takes the shard's time: no more of it than for the bytes that were appended meanwhile. A
-// start reads what is behind the newest snapshot, which no checkpoint leaves before the active segment's first batch.
-void Log::add_snapshot(FlushJob& job) {
-    const bool has_one = !snapshots_.empty() && *snapshots_.rbegin() >= active().base();
-    if (!has_one || bytes_since_snapshot_ >= producers_.max_snapshot_bytes()) {
-        producers_.set_end_offset(log_end_);
-        // From now on a roll at the same end leaves it alone.
-        if (snapshots_.insert(log_end_).second) job.snapshot = {snapshot_path(log_end_), producers_.encode_snapshot()};
-        bytes_since_snapshot_ = 0;
-    }
-    job.newest_snapshot = *snapshots_.rbegin();
-    if (durable_snapshot_ < active().base()) job.snapshot_to_sync = snapshot_path(job.newest_snapshot);
 }
 
 void Log::finish_flush(FlushJob job, const Result<FlushOutcome>& outcome) {
@@ -333,7 +304,7 @@ void Log::finish_flush(FlushJob job, const Result<FlushOutcome>& outcome) {
         has_journal_entries_ = false;
     }
     const bool is_checkpoint = job.kind == FlushKind::checkpoint && outcome->complete && !outcome->checkpoint_refused;
-    if (job.snapshot && (!is_checkpoint || job.truncations != truncations_)) remove_snapshot(job.covers_to);
+    if (job.snapshot && (!is_checkpoint || job.truncations != truncations_)) snapshots_.remove(job.covers_to);
     if (job.truncations != truncations_) {
         // What it synced may have been cut since, and what came after needs another.
         for (const auto& segment : segments_) segment->dirty = true;
@@ -353,29 +324,12 @@ void Log::finish_flush(FlushJob job, const Result<FlushOutcome>& outcome) {
     if (!is_checkpoint) return;
     if (!active().dirty) active().cut_back = false;
     recovery_point_ = std::max(recovery_point_, job.covers_to);
-    if (!job.snapshot_to_sync.empty()) durable_snapshot_ = std::max(durable_snapshot_, job.newest_snapshot);
-    drop_old_snapshots(job.newest_snapshot);
+    if (!job.snapshot_to_sync.empty()) snapshots_.on_synced(job.newest_snapshot);
+    snapshots_.remove_superseded(job.newest_snapshot,
+                                 [this](Offset at) { return segments_[segment_index_of(at)]->base() == at; });
     const bool all_written = std::ranges::none_of(
         segments_, [](const auto& each) { return each->dirty || each->index_dirty || each->transactions_dirty; });
     settled_ = recovery_point_ == log_end_ && !epochs_dirty_ && !directory_dirty_ && all_written;
-}
-
-// Inside a segment only the newest snapshot stays, and the durable one; those at a segment's base serve truncation.
-void Log::drop_old_snapshots(Offset newest) {
-    for (auto each = snapshots_.begin(); each != snapshots_.end() && *each < newest;) {
-        if (*each == durable_snapshot_ || segments_[segment_index_of(*each)]->base() == *each) {
-            ++each;
-            continue;
-        }
-        remove_snapshot(*each++);
-    }
-}
-
-void Log::remove_snapshot(Offset end) {
-    snapshots_.erase(end);
-    auto removed = disk_.remove(snapshot_path(end));
-    if (!removed && removed.error().code != Errc::not_found)
-        log::warn("{}: a producer snapshot that is not needed stays: {}", directory_, removed.error().message);
 }
 
 Result<> Log::close() {

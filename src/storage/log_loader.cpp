@@ -49,10 +49,10 @@ Result<> LogLoader::load() {
     if (has_gap_ && !std::exchange(gaps_are_noted_, true))
         MOLDAU_CHECK(synced(runtime::write_atomically(log_.disk_, log_.path_of(gaps_file_name), {})));
     if (!options_.clean_shutdown) MOLDAU_CHECK(rewind_transaction_indexes());
-    const std::size_t snapshots = log_.snapshots_.size();
+    const std::size_t snapshots = log_.snapshots_.offsets().size();
     MOLDAU_CHECK(log_.rebuild_producers(options_.now, !options_.clean_shutdown, indexed_end_));
     // One of records that were lost would count again, came it back once the log is as long as it was.
-    removed_ = removed_ || log_.snapshots_.size() < snapshots;
+    removed_ = removed_ || log_.snapshots_.offsets().size() < snapshots;
     if (removed_) MOLDAU_CHECK(synced(log_.disk_.sync_directory(log_.directory_)));
     MOLDAU_CHECK(settle_transaction_indexes());
     log_.settled_ = is_new_ || (options_.clean_shutdown && is_untouched());
@@ -132,7 +132,7 @@ Result<> LogLoader::note_file(const runtime::DirectoryEntry& entry) {
     } else if (const auto aborted = offset_in_name(entry.name, suffix::txn_index)) {
         files_[*aborted].transaction_index_bytes = entry.size;
     } else if (const auto taken = offset_in_name(entry.name, suffix::snapshot)) {
-        log_.snapshots_.insert(*taken);
+        log_.snapshots_.on_found(*taken);
     } else if (entry.name == gaps_file_name) {
         gaps_are_noted_ = true;
     } else if (entry.name.ends_with(suffix::deleted) || entry.name.ends_with(suffix::cleaned) ||
@@ -318,10 +318,9 @@ Result<> LogLoader::start_at(Offset offset) {
     for (const auto& segment : log_.segments_) MOLDAU_CHECK(segment->remove());
     log_.segments_.clear();
     // The one at the new start tells of the producers of what retention has deleted.
-    const bool has_its_own = log_.snapshots_.erase(offset) > 0;
-    for (const Offset taken : log_.snapshots_) MOLDAU_CHECK(remove_file(offset_file_name(taken, suffix::snapshot)));
-    log_.snapshots_.clear();
-    if (has_its_own) log_.snapshots_.insert(offset);
+    for (const Offset taken : log_.snapshots_.offsets())
+        if (taken != offset) MOLDAU_CHECK(remove_file(offset_file_name(taken, suffix::snapshot)));
+    log_.snapshots_.keep_only(offset);
     auto segment = std::make_unique<Segment>(log_.disk_, log_.directory_, offset, options_.now);
     MOLDAU_CHECK(segment->create());
     log_.directory_dirty_ = true;

@@ -1,6 +1,5 @@
 // Rebuilding the producers' state from snapshots and batches.
 
-#include <moldau/base/log.h>
 #include <moldau/storage/log.h>
 #include <moldau/storage/log_names.h>
 
@@ -10,43 +9,13 @@ namespace moldau::storage {
 
 using protocol::BatchView;
 
-Result<> Log::remove_snapshots_after(Offset end) {
-    if (durable_snapshot_ > end) durable_snapshot_ = no_offset;
-    while (!snapshots_.empty() && *snapshots_.rbegin() > end) {
-        auto removed = disk_.remove(snapshot_path(*snapshots_.rbegin()));
-        if (!removed && removed.error().code != Errc::not_found) return removed;
-        snapshots_.erase(std::prev(snapshots_.end()));
-        directory_dirty_ = true;
-    }
-    return {};
-}
-
-Result<bool> Log::load_newest_snapshot() {
-    while (!snapshots_.empty()) {
-        const Offset newest = *snapshots_.rbegin();
-        if (newest < segments_.front()->base()) return false;  // records after it were deleted
-        const std::string path = snapshot_path(newest);
-        auto content = runtime::read_whole(disk_, path);
-        if (!content && content.error().code != Errc::not_found) return std::unexpected(std::move(content).error());
-        if (content) {
-            const auto decoded = producers_.decode_snapshot(*content, newest);
-            if (decoded) return true;
-            log::warn("{}: {}; an older one or the log itself serves", path, decoded.error().message);
-            MOLDAU_CHECK(disk_.remove(path));
-            directory_dirty_ = true;
-        }
-        snapshots_.erase(newest);
-    }
-    return false;
-}
-
 Result<> Log::rebuild_producers(Timestamp now, bool replay_without_snapshot, Offset indexed_end) {
     // The replay enters what the transaction indexes lack.
-    MOLDAU_CHECK(remove_snapshots_after(std::min(log_end_, indexed_end)));
+    MOLDAU_CHECK(snapshots_.remove_after(std::min(log_end_, indexed_end), directory_dirty_));
     // DeleteRecords moves the log's start past records whose producers may still send them again.
     producers_.clear(segments_.front()->base());
-    const bool had_snapshot = !snapshots_.empty();
-    MOLDAU_TRY(loaded, load_newest_snapshot());
+    const bool had_snapshot = !snapshots_.offsets().empty();
+    MOLDAU_TRY(loaded, snapshots_.load_newest(producers_, segments_.front()->base(), directory_dirty_));
     // Apache Kafka scans nothing either after a clean shutdown that left no snapshot.
     if (loaded || had_snapshot || replay_without_snapshot) MOLDAU_CHECK(replay_producers(producers_.end_offset()));
     producers_.set_end_offset(log_end_);

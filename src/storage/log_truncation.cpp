@@ -84,7 +84,8 @@ Result<> Log::remove_all_batches(Offset start, Timestamp now) {
     MOLDAU_CHECK(remove_segments_from(0));
     segments_.push_back(std::make_unique<Segment>(disk_, directory_, start, now));
     active().join(open_files_);
-    if (auto removed = remove_snapshots_after(no_offset); !removed) return broken(std::move(removed).error());
+    if (auto removed = snapshots_.remove_after(no_offset, directory_dirty_); !removed)
+        return broken(std::move(removed).error());
     if (auto made = active().create(); !made) return broken(std::move(made).error());
     log_start_ = log_end_ = durable_end_ = recovery_point_ = start;
     first_dirty_ = no_offset;
@@ -208,7 +209,7 @@ Result<std::optional<Expiry>> Log::find_expired(Timestamp now, Offset high_water
     if (failure_) return std::unexpected(*failure_);
     // Deleting the active segment would roll it, and the flush of a truncation syncs the active segment.
     if (truncation_unsynced_) high_watermark = std::min(high_watermark, log_end_ - 1);
-    const Offset surely_kept = recovery_point_ == log_end_ ? log_end_ : durable_snapshot_;
+    const Offset surely_kept = recovery_point_ == log_end_ ? log_end_ : snapshots_.durable();
     MOLDAU_TRY(expired, list_expired(now, std::min(high_watermark, surely_kept)));
     const std::size_t count = expired.count;
     if (count == 0 && checkpoint_refused_) {
@@ -222,10 +223,10 @@ Result<std::optional<Expiry>> Log::find_expired(Timestamp now, Offset high_water
     Expiry due{.new_start = std::max(log_start_, segments_[count]->base()),
                .directory = directory_,
                .reason = std::move(expired.reason)};
-    if (durable_snapshot_ >= due.new_start) return due;
-    MOLDAU_CHECK(write_snapshot_here());
+    if (snapshots_.durable() >= due.new_start) return due;
+    MOLDAU_CHECK(snapshots_.write(producers_, log_end_, directory_dirty_));
     due.snapshot_at = log_end_;
-    due.snapshot_path = snapshot_path(log_end_);
+    due.snapshot_path = snapshots_.path_of(log_end_);
     return due;
 }
 
@@ -237,7 +238,7 @@ Result<> Expiry::make_durable(runtime::Disk& disk) const {
 }
 
 void Log::let_go(const Expiry& expiry) {
-    durable_snapshot_ = std::max(durable_snapshot_, expiry.snapshot_at);
+    snapshots_.on_synced(expiry.snapshot_at);
     const Offset first = segments_.front()->base();
     const Offset end = std::min(expiry.new_start, log_end_);
     log::info("{}-{}: retention deletes the segments with the offsets {} to {}: {}", name_.topic, name_.partition,
@@ -258,7 +259,7 @@ Result<std::vector<std::string>> Log::delete_expired(std::size_t most_segments) 
             log::warn("{}: segment {} is not deleted yet: {}", directory_, segment.base(), renamed.error().message);
             break;
         }
-        if (snapshots_.contains(segment.base())) remove_snapshot(segment.base());
+        if (snapshots_.offsets().contains(segment.base())) snapshots_.remove(segment.base());
         segments_.erase(segments_.begin());
         directory_dirty_ = true;
     }

@@ -9,7 +9,6 @@
 #include <array>
 #include <memory>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -26,6 +25,7 @@
 #include <moldau/storage/log_config.h>
 #include <moldau/storage/producer_state.h>
 #include <moldau/storage/slice_check.h>
+#include <moldau/storage/snapshot_set.h>
 
 namespace moldau::storage {
 
@@ -277,11 +277,6 @@ class Log {
     Result<> append_to_active(std::span<const ByteView> batches, std::uint64_t bytes, Timestamp now);
     void note_appended(const protocol::BatchView& batch, std::uint64_t position, Timestamp now);
     Result<> roll_at(Offset base, Timestamp now);
-    Result<> write_snapshot_here();
-    std::string snapshot_path(Offset end) const;
-    void add_snapshot(FlushJob& job);
-    void drop_old_snapshots(Offset newest);
-    void remove_snapshot(Offset end);
     void write_back_if_due();
     void note_aborted(const CompletedTransaction& transaction);
 
@@ -305,10 +300,8 @@ class Log {
     // truncation
     /// `indexed_end`: before it each aborted transaction is in its segment's index.
     Result<> rebuild_producers(Timestamp now, bool replay_without_snapshot, Offset indexed_end);
-    Result<bool> load_newest_snapshot();
     Result<> replay_producers(Offset from);
     Result<> replay_segment(Segment& segment, Offset from);
-    Result<> remove_snapshots_after(Offset end);
     Result<> remove_segments_from(std::size_t index);
     Result<> remove_all_batches(Offset start, Timestamp now);
     Result<> remove_batches_from(std::size_t segment, std::uint64_t position, Offset end, Timestamp now);
@@ -347,9 +340,7 @@ class Log {
     LeaderEpochCache epochs_;
     bool epochs_dirty_ = false;  // differs from the file, or from what a flush in flight writes
     ProducerState producers_;
-    std::set<Offset> snapshots_;           // files that are there, or that a flush in flight writes
-    Offset durable_snapshot_ = no_offset;  // the last that is known to be
-    std::uint64_t bytes_since_snapshot_ = 0;
+    SnapshotSet snapshots_{disk_, directory_};
     std::uint64_t bytes_since_checkpoint_ = 0;
 
     JournalToken journal_token_ = JournalToken::none;  // of the marker; durable unless directory_dirty_
