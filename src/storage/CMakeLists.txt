@@ -43,6 +43,7 @@ moldau_module(storage
     producer_snapshot.cpp
     producer_state.cpp
     replica_copy.cpp
+    retention_scan.cpp
     saved_tail.cpp
     segment.cpp
     slice_batches.cpp

@@ -6,20 +6,13 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
-#include <moldau/base/utc.h>
 #include <moldau/storage/log.h>
 #include <moldau/storage/log_names.h>
 
+#include "retention_scan.h"
 #include "segment.h"
 
 namespace moldau::storage {
-namespace {
-
-/// The active segment is closed and removed, too, where all of its records were deleted and it is at least so large.
-/// Kafka leaves it, which may be segment.bytes for each partition of a topic that was emptied.
-constexpr std::uint64_t least_removed_active_bytes = 1 << 20;
-
-}  // namespace
 
 Result<TruncationPoint> Log::find_truncation_point(Offset offset) {
     if (failure_) return std::unexpected(*failure_);
@@ -168,40 +161,6 @@ bool Log::advance_log_start(Offset offset) {
     return true;
 }
 
-Result<Log::ExpiredSegments> Log::list_expired(Timestamp now, Offset high_watermark) {
-    const bool by_policy = config_.cleanup_delete;
-    const std::uint64_t size = size_bytes();
-    std::uint64_t excess = 0;
-    if (by_policy && config_.retention_bytes >= 0 && size > static_cast<std::uint64_t>(config_.retention_bytes))
-        excess = size - static_cast<std::uint64_t>(config_.retention_bytes);
-    ExpiredSegments expired;
-    for (; expired.count < segments_.size(); ++expired.count) {
-        Segment& segment = *segments_[expired.count];
-        const bool is_last = expired.count + 1 == segments_.size();
-        const Offset end = is_last ? log_end_ : segments_[expired.count + 1]->base();
-        if (end > high_watermark || (is_last && segment.size_bytes() == 0)) break;
-        std::string reason;
-        if (end <= log_start_ && (!is_last || segment.size_bytes() >= least_removed_active_bytes)) {
-            reason = fmt::format("all records are below the log start offset {}", log_start_);
-        } else if (by_policy && excess > 0 && segment.size_bytes() <= excess) {
-            reason = fmt::format("the log has {} bytes, more than retention.bytes={}", size, config_.retention_bytes);
-        } else if (by_policy && config_.retention_ms >= 0) {
-            MOLDAU_TRY(told, segment.retention_timestamp());
-            if (now - told <= config_.retention_ms) break;
-            MOLDAU_CHECK(segment.confirm_largest_timestamp(scratch_));
-            MOLDAU_TRY(newest, segment.retention_timestamp());
-            if (now - newest <= config_.retention_ms) break;
-            reason = fmt::format("the newest record is from {}, longer ago than retention.ms={}", utc(newest),
-                                 config_.retention_ms);
-        } else {
-            break;
-        }
-        expired.reason = std::move(reason);
-        excess -= std::min(excess, segment.size_bytes());
-    }
-    return expired;
-}
-
 // After a crash the log ends at the recovery point or behind it, and the producers of what is gone are those of a
 // durable snapshot: there must be one that tells of them all, or everything must be durable, so that one can be made
 // now.
@@ -210,10 +169,11 @@ Result<std::optional<Expiry>> Log::find_expired(Timestamp now, Offset high_water
     // Deleting the active segment would roll it, and the flush of a truncation syncs the active segment.
     if (truncation_unsynced_) high_watermark = std::min(high_watermark, log_end_ - 1);
     const Offset surely_kept = recovery_point_ == log_end_ ? log_end_ : snapshots_.durable();
-    MOLDAU_TRY(expired, list_expired(now, std::min(high_watermark, surely_kept)));
+    const RetentionScan scan(config_, segments_, log_start_, log_end_, scratch_);
+    MOLDAU_TRY(expired, scan.list_expired(now, std::min(high_watermark, surely_kept)));
     const std::size_t count = expired.count;
     if (count == 0 && checkpoint_refused_) {
-        MOLDAU_TRY(would_go, list_expired(now, high_watermark));
+        MOLDAU_TRY(would_go, scan.list_expired(now, high_watermark));
         if (would_go.count > 0)
             return fail(checkpoint_refused_->code, fmt::format("{}: no checkpoint, which must come first: {}",
                                                                directory_, checkpoint_refused_->message));

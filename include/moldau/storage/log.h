@@ -309,11 +309,6 @@ class Log {
     Result<> prepare_truncation_flush();
     Result<> write_epochs();
     Result<> make_truncation_durable();
-    struct ExpiredSegments {
-        std::size_t count = 0;  ///< from the front on
-        std::string reason{};   ///< of the last, which holds for those before it, too
-    };
-    Result<ExpiredSegments> list_expired(Timestamp now, Offset high_watermark);
     /// Segments behind `offset`, or that holds it, are replaced right now.
     Result<> check_not_replaced(Offset offset) const;
 
