@@ -61,6 +61,9 @@ class ShareStateMachine {
     /// Returns up to `most` share partitions, beginning after the key `after`.
     std::vector<ShareStatus> statuses(const std::optional<share::ShareKey>& after, std::size_t most) const;
 
+    /// Asserts that each state has its snapshot in the log, and no range before its start. For the simulator.
+    void check_invariants() const;
+
  private:
     struct Stored {
         std::int32_t snapshot_epoch = 0;

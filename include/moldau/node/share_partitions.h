@@ -43,6 +43,9 @@ class SharePartitions {
 
     const share::DeliveryCounters& counters() const { return tools_.counters; }
 
+    /// Part of Node::check_invariants().
+    void check_invariants() const;
+
  private:
     struct Leadership {
         std::shared_ptr<replication::Partition> partition;  ///< null unless it is led on this shard

@@ -37,6 +37,9 @@ class Shares {
     runtime::Guarded<share::Sessions>& sessions() { return sessions_; }
     const share::BrokerShareSettings& settings() const { return settings_; }
 
+    /// Part of Node::check_invariants().
+    void check_invariants() const;
+
  private:
     struct OfShard;
 

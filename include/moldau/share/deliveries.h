@@ -165,7 +165,7 @@ class Deliveries {
     /// Whether a new instance that is loaded from the taken changes would be the same.
     bool is_at_rest() const { return locks_.empty() && archiving_.empty() && !has_changes(); }
 
-    /// Asserts that ranges, indexes and sums agree. For tests.
+    /// Asserts that ranges, indexes and sums agree. For tests and the simulator.
     void check_invariants() const;
 
  private:

@@ -95,6 +95,9 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
     /// Releases the member's records, and calls `done` as acknowledge() does.
     void release(const MemberId& member, AckDone done);
 
+    /// Asserts that deliveries, writes and waiting acknowledgements agree. For the simulator. Requires: not dropped.
+    void check_invariants() const;
+
  private:
     enum class Phase : std::uint8_t { loading, failed, active, dropped };
 

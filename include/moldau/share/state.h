@@ -79,6 +79,8 @@ class StateRanges {
     /// Returns the ranges in ascending order. Equal neighbours are joined.
     std::vector<StateRange> list() const;
     bool empty() const { return by_first_.empty(); }
+    /// Asserts that the ranges are valid, disjoint and joined, and that none begins before `start`.
+    void check_invariants(Offset start) const;
 
  private:
     using Map = std::map<Offset, StateRange>;

@@ -17,7 +17,12 @@ void Control::check_invariants() const {
 }
 
 void Node::check_invariants() const {
-    life_->control().check_invariants();
+    life_->check_invariants();
+}
+
+void Node::Life::check_invariants() const {
+    control_.check_invariants();
+    if (shares_) shares_->check_invariants();
     const View& first = views_.front();  // each view has the partitions of all shards
     for (const auto& [key, partition] : first.partitions) partition->check_invariants();
     for (const auto& [index, driver] : first.groups)

@@ -56,6 +56,7 @@ class Node::Life final {
     std::size_t count_cut_off() const;
     std::optional<Error> failure() const;
     void on_failure(std::move_only_function<void(Error)> notify) { notify_failure_ = std::move(notify); }
+    void check_invariants() const;
 
  private:
     /// Until other brokers lead in place of this one, and then until its tasks have ended.

@@ -65,4 +65,8 @@ void SharePartitions::stop() {
     on_view(false);
 }
 
+void SharePartitions::check_invariants() const {
+    for (const auto& [key, partition] : table_) partition->check_invariants();
+}
+
 }  // namespace moldau::node

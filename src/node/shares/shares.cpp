@@ -139,4 +139,10 @@ Task<void> Shares::stop() {
         co_await runtime::run_on(shard_, *shard, [this, shard] { return shards_[shard->index()]->stop(); });
 }
 
+void Shares::check_invariants() const {
+    for (const auto& shard : shards_) shard->partitions.check_invariants();
+    for (const auto& [index, driver] : coordinators_->table())
+        if (const auto* machine = driver->active_machine()) machine->check_invariants();
+}
+
 }  // namespace moldau::node

@@ -63,6 +63,17 @@ std::vector<StateRange> StateRanges::list() const {
     return ranges;
 }
 
+void StateRanges::check_invariants(Offset start) const {
+    const StateRange* previous = nullptr;
+    for (const auto& [first, range] : by_first_) {
+        MOLDAU_ASSERT(range.is_valid() && first == range.first);
+        MOLDAU_ASSERT(first >= (previous == nullptr ? start : previous->end));
+        if (previous != nullptr && previous->end == first)
+            MOLDAU_ASSERT(previous->state != range.state || previous->count != range.count);
+        previous = &range;
+    }
+}
+
 std::int64_t lag_of(Offset start, std::int32_t finished, Offset high_watermark) {
     if (start < Offset(0) || finished < 0) return -1;
     return std::max<std::int64_t>(std::max<std::int64_t>(high_watermark - start, 0) - finished, 0);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <moldau/base/assert.h>
 #include <moldau/share/share_partition.h>
 
 #include "timeouts.h"
@@ -52,6 +53,16 @@ void SharePartition::set_settings(ShareSettings settings) {
     deliveries_->set_rules(settings_.rules);
     unreadable_from_ = no_offset;
     after_change();
+}
+
+void SharePartition::check_invariants() const {
+    MOLDAU_ASSERT(phase_ != Phase::dropped);
+    MOLDAU_ASSERT(phase_ != Phase::active || deliveries_.has_value());
+    if (deliveries_) deliveries_->check_invariants();
+    // At most one write is in flight.
+    MOLDAU_ASSERT(committed_writes_ <= begun_writes_ && begun_writes_ <= committed_writes_ + (is_writing_ ? 1 : 0));
+    for (const Confirmation& each : confirmations_)
+        MOLDAU_ASSERT(committed_writes_ < each.write && each.write <= begun_writes_ + 1);
 }
 
 // Acknowledgements

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/assert.h>
 #include <moldau/coordinator/share_state_machine.h>
 
 namespace moldau::coordinator {
@@ -127,6 +128,13 @@ std::vector<ShareStatus> ShareStateMachine::statuses(const std::optional<share::
          each != states_.end() && statuses.size() < most; ++each)
         statuses.push_back({each->first, each->second.start, each->second.finished});
     return statuses;
+}
+
+void ShareStateMachine::check_invariants() const {
+    for (const auto& [key, stored] : states_) {
+        MOLDAU_ASSERT(stored.snapshot_offset + stored.updates < log_end_);
+        stored.ranges.check_invariants(stored.start);
+    }
 }
 
 }  // namespace moldau::coordinator
