@@ -47,7 +47,7 @@ class ApiService final : public net::Service {
         if (request.peer->login && !passes_login(shell_, request))
             return serve_login(shell_, std::move(request), std::move(done));
         const ServedApi* api = find_served(request.api_key, controller);
-        if (shell_.telemetry == nullptr && is_telemetry_api(request.api_key)) api = nullptr;
+        if (is_disabled_telemetry_api(shell_.telemetry, request.api_key)) api = nullptr;
         if (api != nullptr && api->min_version <= request.api_version && request.api_version <= api->max_version) {
             if (controller || image().client_quotas.empty())
                 return api->serve(shell_, std::move(request), std::move(done));

@@ -30,6 +30,7 @@ struct ClientTelemetry {
 
 /// As in Apache Kafka they are served only if the metrics go somewhere: here to moldau.http.listener.
 std::vector<ServedApi> telemetry_apis();
-bool is_telemetry_api(std::int16_t api_key);
+/// Returns whether the API is one of them, and the broker has no `telemetry`.
+bool is_disabled_telemetry_api(const ClientTelemetry* telemetry, std::int16_t api_key);
 
 }  // namespace moldau::api

@@ -1,13 +1,14 @@
 #include "client_metrics.h"
 
-#include <chrono>
 #include <memory>
+
+#include <moldau/runtime/milliseconds.h>
 
 namespace moldau::monitor {
 
 void add_client_metrics(Page& page, telemetry::SeriesTable& series, runtime::TimePoint now) {
     using metrics::Type;
-    const auto now_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
+    const auto now_ms = runtime::to_ms(now);
     std::size_t count = 0;
     for (telemetry::Family& each : series.read(now_ms)) {
         const auto family = std::make_shared<telemetry::Family>(std::move(each));

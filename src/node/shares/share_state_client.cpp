@@ -3,6 +3,7 @@
 #include <iterator>
 
 #include <moldau/coordinator/driver.h>
+#include <moldau/coordinator/errors.h>
 #include <moldau/coordinator/group_machine.h>
 #include <moldau/coordinator/share_state_machine.h>
 #include <moldau/metadata/topic_name.h>
@@ -22,21 +23,9 @@ using share::StateResult;
 constexpr runtime::Duration state_call_timeout = std::chrono::seconds(8);
 constexpr std::size_t max_parallel_state_calls = 64;
 
-/// Returns the error that Apache Kafka reports if the coordinator's log has this one.
-ErrorCode as_coordinator_error(ErrorCode error) {
-    switch (error) {
-        case ErrorCode::not_enough_replicas:
-        case ErrorCode::request_timed_out:
-            return ErrorCode::coordinator_not_available;
-        case ErrorCode::not_leader_or_follower:
-        case ErrorCode::kafka_storage_error:
-            return ErrorCode::not_coordinator;
-        case ErrorCode::message_too_large:
-        case ErrorCode::record_list_too_large:
-            return ErrorCode::unknown_server_error;
-        default:
-            return error;
-    }
+/// Passes UNKNOWN_TOPIC_OR_PARTITION on, because callers of a share coordinator retry it.
+ErrorCode state_error(ErrorCode error) {
+    return error == ErrorCode::unknown_topic_or_partition ? error : coordinator::coordinator_error(error);
 }
 
 template <class Message>
@@ -98,7 +87,7 @@ Task<StateResult> ShareStateClient::call_here(const StateRequest& request) {
     if (found == nullptr) co_return StateResult{.error = ErrorCode::not_coordinator};
     const std::shared_ptr<ShareStateDriver> driver = *found;
     auto result = co_await driver->call<StateResult>(shard_, request, {});
-    if (!result) co_return StateResult{.error = as_coordinator_error(result.error())};
+    if (!result) co_return StateResult{.error = state_error(result.error())};
     co_return std::move(*result);
 }
 

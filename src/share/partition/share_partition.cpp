@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <moldau/base/assert.h>
+#include <moldau/runtime/milliseconds.h>
 #include <moldau/share/share_partition.h>
 
 #include "timeouts.h"
@@ -140,7 +141,7 @@ void SharePartition::wake(std::int64_t records) {
 // Time
 
 std::int64_t SharePartition::now_ms() const {
-    return std::chrono::duration_cast<std::chrono::milliseconds>(tools_.shard.now().time_since_epoch()).count();
+    return runtime::to_ms(tools_.shard.now());
 }
 
 // A timer that is too early stays, so that it is not set again for each request.

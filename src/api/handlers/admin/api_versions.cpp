@@ -58,7 +58,7 @@ Answer<protocol::ApiVersionsResponse> api_versions(Call& call, protocol::ApiVers
 
     protocol::ApiVersionsResponse response;
     for (const ServedApi& api : served_apis())
-        if (is_served_on(api, controller) && (call.shell.telemetry != nullptr || !is_telemetry_api(api.key)))
+        if (is_served_on(api, controller) && !is_disabled_telemetry_api(call.shell.telemetry, api.key))
             response.api_keys.push_back({api.key, api.advertised_minimum, api.max_version});
     add_features(call.shell.node.view(call.shard()), call.version(), response);
     if (!controller && peer.client_software_name == protocol::registry_software_name)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <moldau/coordinator/driver.h>
+#include <moldau/coordinator/errors.h>
 #include <moldau/coordinator/group_machine.h>
 #include <moldau/metadata/topic_name.h>
 
@@ -13,25 +14,7 @@
 
 namespace moldau::api {
 
-/// As Apache Kafka tells a client why a coordinator did not answer.
-inline protocol::ErrorCode coordinator_error(protocol::ErrorCode error) {
-    using protocol::ErrorCode;
-    switch (error) {
-        case ErrorCode::unknown_topic_or_partition:
-        case ErrorCode::not_enough_replicas:
-        case ErrorCode::request_timed_out:
-            return ErrorCode::coordinator_not_available;
-        case ErrorCode::not_leader_or_follower:
-        case ErrorCode::kafka_storage_error:
-            return ErrorCode::not_coordinator;
-        case ErrorCode::message_too_large:
-        case ErrorCode::record_list_too_large:
-        case ErrorCode::invalid_fetch_size:
-            return ErrorCode::unknown_server_error;
-        default:
-            return error;
-    }
-}
+using coordinator::coordinator_error;
 
 /// Null where this node does not coordinate the group.
 inline std::shared_ptr<node::GroupDriver> find_coordinator_of(const Call& call, std::string_view group_id) {

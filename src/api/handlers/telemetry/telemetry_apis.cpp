@@ -1,11 +1,10 @@
 // GetTelemetrySubscriptions and PushTelemetry, version 0: a client learns which of its metrics are wanted, and pushes
 // them. As in Apache Kafka neither needs a right.
 
-#include <chrono>
-
 #include <moldau/base/log.h>
 #include <moldau/protocol/messages/get_telemetry_subscriptions.h>
 #include <moldau/protocol/messages/push_telemetry.h>
+#include <moldau/runtime/milliseconds.h>
 
 #include "api_entry.h"
 #include "client_telemetry.h"
@@ -29,17 +28,13 @@ telemetry::Client client_of(const Call& call, const Uuid& instance) {
             .port = peer.address.port};
 }
 
-std::int64_t milliseconds_of(runtime::Shard& shard) {
-    return std::chrono::duration_cast<std::chrono::milliseconds>(shard.now().time_since_epoch()).count();
-}
-
 Answer<protocol::GetTelemetrySubscriptionsResponse> get_subscriptions(Call& call,
                                                                       GetTelemetrySubscriptionsRequest& request) {
     ClientTelemetry& state = *call.shell.telemetry;
     const telemetry::Client client = client_of(
         call, request.client_instance_id.is_zero() ? call.shard().random().uuid() : request.client_instance_id);
     const telemetry::Admission admission = co_await runtime::call_on(call.shard(), state.shard, [&] {
-        return state.instances.get(*call.shell.node.view(state.shard).image, client, milliseconds_of(state.shard));
+        return state.instances.get(*call.shell.node.view(state.shard).image, client, runtime::to_ms(state.shard.now()));
     });
     protocol::GetTelemetrySubscriptionsResponse response{.error_code = admission.error};
     if (admission.error != ErrorCode::none) co_return response;
@@ -62,7 +57,7 @@ runtime::Task<ErrorCode> take_push(const node::Node& node, ClientTelemetry& stat
     const telemetry::Push push{request.subscription_id, request.terminating, request.compression_type,
                                payload.size() > max_bytes};
     const telemetry::Admission admission =
-        state.instances.push(*node.view(state.shard).image, client, push, milliseconds_of(state.shard));
+        state.instances.push(*node.view(state.shard).image, client, push, runtime::to_ms(state.shard.now()));
     if (admission.error != ErrorCode::none) state.series.count_rejected_push();
     if (admission.error != ErrorCode::none || payload.empty()) co_return admission.error;
 
@@ -82,7 +77,7 @@ runtime::Task<ErrorCode> take_push(const node::Node& node, ClientTelemetry& stat
     }
     // Points above the limits are no error, because Java stops its telemetry after one.
     const std::uint64_t dropped_before = state.series.counters().dropped_points;
-    state.series.add(client.id, std::move(*points), milliseconds_of(state.shard),
+    state.series.add(client.id, std::move(*points), runtime::to_ms(state.shard.now()),
                      telemetry::lifetime_ms(admission.subscription));
     if (state.series.counters().dropped_points > dropped_before && state.dropped_points.is_due(state.shard.now()))
         log::warn("metrics of client {} exceed the limits and are dropped; subscribe to fewer metrics or clients",
@@ -104,7 +99,8 @@ std::vector<ServedApi> telemetry_apis() {
     return {api<GetTelemetrySubscriptionsRequest, get_subscriptions>(), api<PushTelemetryRequest, push_telemetry>()};
 }
 
-bool is_telemetry_api(std::int16_t api_key) {
+bool is_disabled_telemetry_api(const ClientTelemetry* telemetry, std::int16_t api_key) {
+    if (telemetry != nullptr) return false;
     return api_key == GetTelemetrySubscriptionsRequest::api_key || api_key == PushTelemetryRequest::api_key;
 }
 
