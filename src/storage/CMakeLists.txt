@@ -43,10 +43,12 @@ moldau_module(storage
     producer_snapshot.cpp
     producer_state.cpp
     replica_copy.cpp
+    retention_scan.cpp
     saved_tail.cpp
     segment.cpp
     slice_batches.cpp
     slice_check.cpp
+    snapshot_set.cpp
     spare_file.cpp
     time_index.cpp
     transaction_index.cpp

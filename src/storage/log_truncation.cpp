@@ -6,20 +6,13 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
-#include <moldau/base/utc.h>
 #include <moldau/storage/log.h>
 #include <moldau/storage/log_names.h>
 
+#include "retention_scan.h"
 #include "segment.h"
 
 namespace moldau::storage {
-namespace {
-
-/// The active segment is closed and removed, too, where all of its records were deleted and it is at least so large.
-/// Kafka leaves it, which may be segment.bytes for each partition of a topic that was emptied.
-constexpr std::uint64_t least_removed_active_bytes = 1 << 20;
-
-}  // namespace
 
 Result<TruncationPoint> Log::find_truncation_point(Offset offset) {
     if (failure_) return std::unexpected(*failure_);
@@ -84,7 +77,8 @@ Result<> Log::remove_all_batches(Offset start, Timestamp now) {
     MOLDAU_CHECK(remove_segments_from(0));
     segments_.push_back(std::make_unique<Segment>(disk_, directory_, start, now));
     active().join(open_files_);
-    if (auto removed = remove_snapshots_after(no_offset); !removed) return broken(std::move(removed).error());
+    if (auto removed = snapshots_.remove_after(no_offset, directory_dirty_); !removed)
+        return broken(std::move(removed).error());
     if (auto made = active().create(); !made) return broken(std::move(made).error());
     log_start_ = log_end_ = durable_end_ = recovery_point_ = start;
     first_dirty_ = no_offset;
@@ -167,40 +161,6 @@ bool Log::advance_log_start(Offset offset) {
     return true;
 }
 
-Result<Log::ExpiredSegments> Log::list_expired(Timestamp now, Offset high_watermark) {
-    const bool by_policy = config_.cleanup_delete;
-    const std::uint64_t size = size_bytes();
-    std::uint64_t excess = 0;
-    if (by_policy && config_.retention_bytes >= 0 && size > static_cast<std::uint64_t>(config_.retention_bytes))
-        excess = size - static_cast<std::uint64_t>(config_.retention_bytes);
-    ExpiredSegments expired;
-    for (; expired.count < segments_.size(); ++expired.count) {
-        Segment& segment = *segments_[expired.count];
-        const bool is_last = expired.count + 1 == segments_.size();
-        const Offset end = is_last ? log_end_ : segments_[expired.count + 1]->base();
-        if (end > high_watermark || (is_last && segment.size_bytes() == 0)) break;
-        std::string reason;
-        if (end <= log_start_ && (!is_last || segment.size_bytes() >= least_removed_active_bytes)) {
-            reason = fmt::format("all records are below the log start offset {}", log_start_);
-        } else if (by_policy && excess > 0 && segment.size_bytes() <= excess) {
-            reason = fmt::format("the log has {} bytes, more than retention.bytes={}", size, config_.retention_bytes);
-        } else if (by_policy && config_.retention_ms >= 0) {
-            MOLDAU_TRY(told, segment.retention_timestamp());
-            if (now - told <= config_.retention_ms) break;
-            MOLDAU_CHECK(segment.confirm_largest_timestamp(scratch_));
-            MOLDAU_TRY(newest, segment.retention_timestamp());
-            if (now - newest <= config_.retention_ms) break;
-            reason = fmt::format("the newest record is from {}, longer ago than retention.ms={}", utc(newest),
-                                 config_.retention_ms);
-        } else {
-            break;
-        }
-        expired.reason = std::move(reason);
-        excess -= std::min(excess, segment.size_bytes());
-    }
-    return expired;
-}
-
 // After a crash the log ends at the recovery point or behind it, and the producers of what is gone are those of a
 // durable snapshot: there must be one that tells of them all, or everything must be durable, so that one can be made
 // now.
@@ -208,11 +168,12 @@ Result<std::optional<Expiry>> Log::find_expired(Timestamp now, Offset high_water
     if (failure_) return std::unexpected(*failure_);
     // Deleting the active segment would roll it, and the flush of a truncation syncs the active segment.
     if (truncation_unsynced_) high_watermark = std::min(high_watermark, log_end_ - 1);
-    const Offset surely_kept = recovery_point_ == log_end_ ? log_end_ : durable_snapshot_;
-    MOLDAU_TRY(expired, list_expired(now, std::min(high_watermark, surely_kept)));
+    const Offset surely_kept = recovery_point_ == log_end_ ? log_end_ : snapshots_.durable();
+    const RetentionScan scan(config_, segments_, log_start_, log_end_, scratch_);
+    MOLDAU_TRY(expired, scan.list_expired(now, std::min(high_watermark, surely_kept)));
     const std::size_t count = expired.count;
     if (count == 0 && checkpoint_refused_) {
-        MOLDAU_TRY(would_go, list_expired(now, high_watermark));
+        MOLDAU_TRY(would_go, scan.list_expired(now, high_watermark));
         if (would_go.count > 0)
             return fail(checkpoint_refused_->code, fmt::format("{}: no checkpoint, which must come first: {}",
                                                                directory_, checkpoint_refused_->message));
@@ -222,10 +183,10 @@ Result<std::optional<Expiry>> Log::find_expired(Timestamp now, Offset high_water
     Expiry due{.new_start = std::max(log_start_, segments_[count]->base()),
                .directory = directory_,
                .reason = std::move(expired.reason)};
-    if (durable_snapshot_ >= due.new_start) return due;
-    MOLDAU_CHECK(write_snapshot_here());
+    if (snapshots_.durable() >= due.new_start) return due;
+    MOLDAU_CHECK(snapshots_.write(producers_, log_end_, directory_dirty_));
     due.snapshot_at = log_end_;
-    due.snapshot_path = snapshot_path(log_end_);
+    due.snapshot_path = snapshots_.path_of(log_end_);
     return due;
 }
 
@@ -237,7 +198,7 @@ Result<> Expiry::make_durable(runtime::Disk& disk) const {
 }
 
 void Log::let_go(const Expiry& expiry) {
-    durable_snapshot_ = std::max(durable_snapshot_, expiry.snapshot_at);
+    snapshots_.on_synced(expiry.snapshot_at);
     const Offset first = segments_.front()->base();
     const Offset end = std::min(expiry.new_start, log_end_);
     log::info("{}-{}: retention deletes the segments with the offsets {} to {}: {}", name_.topic, name_.partition,
@@ -258,7 +219,7 @@ Result<std::vector<std::string>> Log::delete_expired(std::size_t most_segments) 
             log::warn("{}: segment {} is not deleted yet: {}", directory_, segment.base(), renamed.error().message);
             break;
         }
-        if (snapshots_.contains(segment.base())) remove_snapshot(segment.base());
+        if (snapshots_.offsets().contains(segment.base())) snapshots_.remove(segment.base());
         segments_.erase(segments_.begin());
         directory_dirty_ = true;
     }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <moldau/base/assert.h>
+#include <moldau/runtime/milliseconds.h>
 #include <moldau/share/share_partition.h>
 
 #include "timeouts.h"
@@ -52,6 +54,16 @@ void SharePartition::set_settings(ShareSettings settings) {
     deliveries_->set_rules(settings_.rules);
     unreadable_from_ = no_offset;
     after_change();
+}
+
+void SharePartition::check_invariants() const {
+    MOLDAU_ASSERT(phase_ != Phase::dropped);
+    MOLDAU_ASSERT(phase_ != Phase::active || deliveries_.has_value());
+    if (deliveries_) deliveries_->check_invariants();
+    // At most one write is in flight.
+    MOLDAU_ASSERT(committed_writes_ <= begun_writes_ && begun_writes_ <= committed_writes_ + (is_writing_ ? 1 : 0));
+    for (const Confirmation& each : confirmations_)
+        MOLDAU_ASSERT(committed_writes_ < each.write && each.write <= begun_writes_ + 1);
 }
 
 // Acknowledgements
@@ -129,7 +141,7 @@ void SharePartition::wake(std::int64_t records) {
 // Time
 
 std::int64_t SharePartition::now_ms() const {
-    return std::chrono::duration_cast<std::chrono::milliseconds>(tools_.shard.now().time_since_epoch()).count();
+    return runtime::to_ms(tools_.shard.now());
 }
 
 // A timer that is too early stays, so that it is not set again for each request.
