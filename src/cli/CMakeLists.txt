@@ -24,59 +24,37 @@ moldau_module(cli
     arguments/transaction.cpp
     arguments/unexpected_argument.cpp
     arguments/values.cpp
+    cluster/cluster_add_controller.cpp
+    cluster/cluster_api_versions.cpp
+    cluster/cluster_describe.cpp
+    cluster/cluster_features.cpp
+    cluster/cluster_features_upgrade.cpp
+    cluster/cluster_health.cpp
+    cluster/cluster_id.cpp
+    cluster/cluster_quorum.cpp
+    cluster/cluster_remove_controller.cpp
+    cluster/cluster_unregister.cpp
+    cluster/config_alter.cpp
+    cluster/config_describe.cpp
     cluster/new_controller.cpp
-    commands/cluster_add_controller.cpp
-    commands/cluster_api_versions.cpp
-    commands/cluster_describe.cpp
-    commands/cluster_features.cpp
-    commands/cluster_features_upgrade.cpp
-    commands/cluster_health.cpp
-    commands/cluster_id.cpp
-    commands/cluster_quorum.cpp
-    commands/cluster_remove_controller.cpp
-    commands/cluster_unregister.cpp
-    commands/config_alter.cpp
-    commands/config_describe.cpp
-    commands/consume.cpp
-    commands/group_delete.cpp
-    commands/group_delete_offsets.cpp
-    commands/group_describe.cpp
-    commands/group_list.cpp
-    commands/group_reset.cpp
-    commands/input_pump.cpp
-    commands/log_dump.cpp
-    commands/moments.cpp
-    commands/perf.cpp
-    commands/produce.cpp
-    commands/storage_check.cpp
-    commands/storage_declare.cpp
-    commands/storage_format.cpp
-    commands/storage_info.cpp
-    commands/storage_random_uuid.cpp
-    commands/storage_tails.cpp
-    commands/topic_alter.cpp
-    commands/topic_create.cpp
-    commands/topic_delete.cpp
-    commands/topic_describe.cpp
-    commands/topic_list.cpp
-    commands/topic_offsets.cpp
-    commands/topic_sizes.cpp
-    commands/topic_trim.cpp
-    commands/txn_abort.cpp
-    commands/txn_describe.cpp
-    commands/txn_describe_producers.cpp
-    commands/txn_fence.cpp
-    commands/txn_find_hanging.cpp
-    commands/txn_list.cpp
+    cluster/perf.cpp
     completion/command_model.cpp
     completion/man_page.cpp
     completion/scripts.cpp
+    consume/consume.cpp
     consume/group_reader.cpp
     consume/printer.cpp
     consume/record_format.cpp
     consume/share_reader.cpp
     container/settings.cpp
     container/setup.cpp
+    groups/group_delete.cpp
+    groups/group_delete_offsets.cpp
+    groups/group_describe.cpp
+    groups/group_list.cpp
+    groups/group_redrive.cpp
+    groups/group_reset.cpp
+    groups/letters.cpp
     groups/offset_file.cpp
     groups/offset_json.cpp
     input/encoding.cpp
@@ -88,6 +66,7 @@ moldau_module(cli
     logs/dump_indexes.cpp
     logs/dump_log.cpp
     logs/dump_writer.cpp
+    logs/log_dump.cpp
     logs/record_decoder.cpp
     migration/check.cpp
     migration/findings.cpp
@@ -103,10 +82,10 @@ moldau_module(cli
     output/progress.cpp
     output/table.cpp
     posix_environment.cpp
+    produce/input_pump.cpp
     produce/lines.cpp
+    produce/produce.cpp
     produce/transactions.cpp
-    redrive/group_redrive.cpp
-    redrive/letters.cpp
     run.cpp
     schemas/commands.cpp
     schemas/connection.cpp
@@ -127,9 +106,30 @@ moldau_module(cli
     storage/node_properties.cpp
     storage/readiness.cpp
     storage/start_rehearsal.cpp
+    storage/storage_check.cpp
+    storage/storage_declare.cpp
+    storage/storage_format.cpp
+    storage/storage_info.cpp
+    storage/storage_random_uuid.cpp
+    storage/storage_tails.cpp
+    topics/moments.cpp
     topics/selection.cpp
+    topics/topic_alter.cpp
+    topics/topic_create.cpp
+    topics/topic_delete.cpp
+    topics/topic_describe.cpp
+    topics/topic_list.cpp
+    topics/topic_offsets.cpp
     topics/topic_pattern.cpp
+    topics/topic_sizes.cpp
+    topics/topic_trim.cpp
+    transactions/txn_abort.cpp
+    transactions/txn_describe.cpp
+    transactions/txn_describe_producers.cpp
+    transactions/txn_fence.cpp
+    transactions/txn_find_hanging.cpp
+    transactions/txn_list.cpp
   USES moldau::client moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
     moldau::tls CLI11::CLI11
-  COLD "^(arguments|cluster|commands|completion|container|groups|kafka_tools|migration|moves|redrive|schemas|security|storage|topics)/"
+  COLD "^(arguments|cluster|completion|container|groups|kafka_tools|migration|moves|schemas|security|storage|topics|transactions)/"
   PRECOMPILED client)

@@ -5,8 +5,8 @@
 
 #include "arguments/arguments.h"
 #include "cluster/new_controller.h"
-#include "commands/log_dump.h"
-#include "commands/storage.h"
+#include "logs/log_dump.h"
+#include "storage/storage.h"
 #include "kafka_tools/translation.h"
 #include "kafka_tools/waiting.h"
 #include "migration/commands.h"

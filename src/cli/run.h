@@ -1,7 +1,7 @@
 #pragma once
 // Executes plans; apart from the parser so that tests reach it with a Connector of their own.
 
-#include "commands/commands.h"
+#include "commands.h"
 
 namespace moldau::cli {
 

@@ -2,7 +2,7 @@
 #include <moldau/client/admin/brokers.h>
 #include <moldau/protocol/messages/add_raft_voter.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 

@@ -3,7 +3,7 @@
 #include <moldau/protocol/messages/api_versions.h>
 #include <moldau/runtime/endpoint_text.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <moldau/client/admin/quorum.h>
 #include <moldau/runtime/endpoint_text.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "output/table.h"
 
 namespace moldau::cli {

@@ -1,7 +1,7 @@
 #include <moldau/base/json.h>
 #include <moldau/client/features.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "output/table.h"
 
 namespace moldau::cli {

@@ -1,6 +1,6 @@
 #include <moldau/base/json.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 

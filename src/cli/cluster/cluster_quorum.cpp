@@ -1,6 +1,6 @@
 #include <moldau/client/admin/quorum.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "output/table.h"
 
 namespace moldau::cli {

@@ -4,7 +4,7 @@
 #include <moldau/protocol/messages/remove_raft_voter.h>
 #include <moldau/protocol/messages/unregister_controller.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 

@@ -3,7 +3,7 @@
 #include <moldau/base/json.h>
 #include <moldau/client/admin/brokers.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 

@@ -4,7 +4,7 @@
 #include <moldau/client/admin/configs.h>
 #include <moldau/config/config_def.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "kafka_tools/kafka_text.h"
 #include "output/table.h"
 

@@ -10,7 +10,7 @@
 #include <moldau/protocol/messages/create_topics.h>
 #include <moldau/protocol/messages/delete_topics.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "output/progress.h"
 
 namespace moldau::cli {

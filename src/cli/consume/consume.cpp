@@ -1,8 +1,8 @@
 #include <moldau/client/offsets.h>
 #include <moldau/client/outage.h>
 
-#include "commands/commands.h"
-#include "commands/moments.h"
+#include "../commands.h"
+#include "topics/moments.h"
 #include "consume/group_reader.h"
 #include "consume/printer.h"
 #include "consume/share_reader.h"

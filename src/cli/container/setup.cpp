@@ -4,7 +4,7 @@
 
 #include <moldau/posix/private_files.h>
 
-#include "commands/storage.h"
+#include "storage/storage.h"
 #include "container/settings.h"
 #include "security/commands.h"
 #include "storage/log_directories.h"

@@ -1,7 +1,7 @@
 #include <moldau/base/json.h>
 #include <moldau/client/group_client.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 

@@ -7,7 +7,7 @@
 #include <moldau/client/offsets.h>
 #include <moldau/runtime/endpoint_text.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "kafka_tools/kafka_text.h"
 #include "output/table.h"
 

@@ -9,9 +9,9 @@
 #include <moldau/client/offsets.h>
 #include <moldau/client/producer.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "output/table.h"
-#include "redrive/letters.h"
+#include "groups/letters.h"
 
 namespace moldau::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <moldau/client/group_client.h>
 #include <moldau/client/offsets.h>
 
-#include "commands/commands.h"
-#include "commands/moments.h"
+#include "../commands.h"
+#include "topics/moments.h"
 #include "groups/offset_file.h"
 #include "kafka_tools/kafka_text.h"
 #include "output/table.h"

@@ -1,4 +1,4 @@
-#include "redrive/letters.h"
+#include "groups/letters.h"
 
 #include <algorithm>
 

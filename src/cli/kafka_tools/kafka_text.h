@@ -8,7 +8,7 @@
 #include <moldau/client/admin/lag.h>
 #include <moldau/client/admin/reset.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 

@@ -1,4 +1,4 @@
-#include "commands/log_dump.h"
+#include "logs/log_dump.h"
 
 #include <moldau/client/failure.h>
 #include <moldau/raft/snapshot.h>

@@ -6,7 +6,7 @@
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/runtime/endpoint_text.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "migration/commands.h"
 #include "migration/findings.h"
 #include "storage/readiness.h"

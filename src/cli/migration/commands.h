@@ -1,7 +1,7 @@
 #pragma once
 // `moldau migrate`. Both commands only read.
 
-#include "commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 

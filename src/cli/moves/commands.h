@@ -1,7 +1,7 @@
 #pragma once
 // The commands that move replicas and leaders.
 
-#include "commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string_view>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "moves/plan_text.h"
 
 namespace moldau::cli {

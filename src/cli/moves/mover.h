@@ -4,7 +4,7 @@
 
 #include <moldau/client/admin/cluster_layout.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 

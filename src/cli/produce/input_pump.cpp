@@ -1,4 +1,4 @@
-#include "commands/input_pump.h"
+#include "produce/input_pump.h"
 
 #include <moldau/base/utf8.h>
 

@@ -9,7 +9,7 @@
 
 #include <moldau/client/partitioner.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "produce/lines.h"
 #include "produce/transactions.h"
 #include "schemas/record_encoder.h"

@@ -3,9 +3,9 @@
 #include <moldau/client/producer.h>
 #include <moldau/protocol/messages/init_producer_id.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "output/progress.h"
-#include "commands/input_pump.h"
+#include "produce/input_pump.h"
 #include "produce/transactions.h"
 
 namespace moldau::cli {

@@ -5,7 +5,7 @@
 #include <moldau/security/client_settings.h>
 #include <moldau/tls/context.h>
 
-#include "../commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 

@@ -4,7 +4,7 @@
 
 #include <moldau/base/log.h>
 
-#include "commands/storage.h"
+#include "storage/storage.h"
 #include "storage/readiness.h"
 
 namespace moldau::cli {

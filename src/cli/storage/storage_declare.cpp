@@ -3,7 +3,7 @@
 #include <moldau/storage/meta_properties.h>
 #include <moldau/storage/volume_markers.h>
 
-#include "commands/storage.h"
+#include "storage/storage.h"
 #include "output/table.h"
 #include "storage/node_properties.h"
 

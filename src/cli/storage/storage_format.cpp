@@ -3,7 +3,7 @@
 #include <moldau/posix/private_files.h>
 #include <moldau/raft/format.h>
 
-#include "commands/storage.h"
+#include "storage/storage.h"
 #include "security/commands.h"
 #include "storage/format_levels.h"
 #include "storage/initial_voters.h"

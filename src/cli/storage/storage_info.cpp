@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "commands/storage.h"
+#include "storage/storage.h"
 #include "storage/log_directories.h"
 #include "storage/node_properties.h"
 

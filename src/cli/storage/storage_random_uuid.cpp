@@ -1,4 +1,4 @@
-#include "commands/storage.h"
+#include "storage/storage.h"
 
 namespace moldau::cli {
 

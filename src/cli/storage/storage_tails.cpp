@@ -6,7 +6,7 @@
 #include <moldau/storage/log_names.h>
 #include <moldau/storage/saved_tail.h>
 
-#include "commands/storage.h"
+#include "storage/storage.h"
 #include "output/table.h"
 #include "storage/node_properties.h"
 

@@ -1,4 +1,4 @@
-#include "commands/moments.h"
+#include "topics/moments.h"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 
 #include <moldau/base/ids.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 

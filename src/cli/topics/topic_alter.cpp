@@ -2,7 +2,7 @@
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/topics.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "topics/selection.h"
 #include "topics/topic_pattern.h"
 

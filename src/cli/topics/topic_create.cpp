@@ -2,7 +2,7 @@
 #include <moldau/client/admin/topics.h>
 #include <moldau/protocol/messages/create_topics.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 
 namespace moldau::cli {
 

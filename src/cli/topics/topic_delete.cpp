@@ -4,7 +4,7 @@
 #include <moldau/base/json.h>
 #include <moldau/protocol/messages/delete_topics.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "topics/selection.h"
 
 namespace moldau::cli {

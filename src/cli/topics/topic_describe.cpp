@@ -2,7 +2,7 @@
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/replication.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "kafka_tools/kafka_text.h"
 #include "output/table.h"
 #include "topics/selection.h"

@@ -1,6 +1,6 @@
 #include <moldau/base/json.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "output/table.h"
 #include "topics/selection.h"
 

@@ -2,8 +2,8 @@
 #include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
 
-#include "commands/commands.h"
-#include "commands/moments.h"
+#include "../commands.h"
+#include "topics/moments.h"
 #include "output/table.h"
 #include "topics/selection.h"
 

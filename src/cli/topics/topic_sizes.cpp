@@ -1,7 +1,7 @@
 #include <moldau/base/json.h>
 #include <moldau/protocol/messages/describe_log_dirs.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "output/table.h"
 #include "topics/selection.h"
 

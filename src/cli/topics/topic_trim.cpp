@@ -4,8 +4,8 @@
 #include <moldau/client/offsets.h>
 #include <moldau/runtime/disk.h>
 
-#include "commands/commands.h"
-#include "commands/moments.h"
+#include "../commands.h"
+#include "topics/moments.h"
 #include "groups/offset_file.h"
 #include "output/table.h"
 #include "topics/selection.h"

@@ -2,7 +2,7 @@
 #include <moldau/client/admin/hanging.h>
 #include <moldau/client/admin/partition_producers.h>
 
-#include "commands/commands.h"
+#include "../commands.h"
 #include "topics/selection.h"
 
 namespace moldau::cli {

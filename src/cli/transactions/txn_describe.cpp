@@ -3,7 +3,7 @@
 #include <moldau/client/time_span.h>
 
 #include "arguments/times.h"
-#include "commands/commands.h"
+#include "../commands.h"
 #include "output/table.h"
 
 namespace moldau::cli {

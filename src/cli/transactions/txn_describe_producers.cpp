@@ -2,7 +2,7 @@
 #include <moldau/client/admin/partition_producers.h>
 
 #include "arguments/times.h"
-#include "commands/commands.h"
+#include "../commands.h"
 #include "output/table.h"
 #include "topics/selection.h"
 

@@ -5,7 +5,7 @@
 #include <moldau/client/time_span.h>
 
 #include "arguments/times.h"
-#include "commands/commands.h"
+#include "../commands.h"
 #include "output/table.h"
 #include "topics/selection.h"
 
