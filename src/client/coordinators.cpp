@@ -3,7 +3,7 @@
 #include <moldau/client/coordinators.h>
 #include <moldau/protocol/messages/find_coordinator.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using protocol::Text;
@@ -62,4 +62,4 @@ Task<Outcome<>> Coordinators::refresh_brokers() {
     co_return co_await session_.refresh(std::move(no_topics));
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

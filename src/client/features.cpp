@@ -2,7 +2,7 @@
 #include <moldau/client/features.h>
 #include <moldau/protocol/messages/api_versions.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 runtime::Task<Outcome<std::map<std::string, Feature>>> fetch_features(Session& session) {
     protocol::ApiVersionsRequest request;
@@ -19,4 +19,4 @@ runtime::Task<Outcome<std::map<std::string, Feature>>> fetch_features(Session& s
     co_return features;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -2,7 +2,7 @@
 
 #include <moldau/client/time_span.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 std::string time_span_text(std::int64_t ms) {
     if (ms < 0) return "-" + time_span_text(-ms);
@@ -24,4 +24,4 @@ std::string time_span_text(std::int64_t ms) {
     return text;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

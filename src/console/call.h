@@ -27,12 +27,12 @@ struct RegistryAccess {
 
 struct Call {
     Input input;
-    cli::Session& session;  ///< for this request alone; connects at its first use
+    client::Session& session;  ///< for this request alone; connects at its first use
     std::shared_ptr<Login> login;
     RegistryAccess registry;
     Feeds& feeds;
 };
 
-using Reply = runtime::Task<cli::Outcome<http::Response>>;
+using Reply = runtime::Task<client::Outcome<http::Response>>;
 
 }  // namespace moldau::console

@@ -99,21 +99,21 @@ class Console final : public service::Service {
         if (route.kind == Route::Kind::change && options_.is_read_only)
             co_return error_response(403, "this console is read-only, by moldau.console.read.only");
         const Input input = input_of(request);
-        if (const cli::Outcome<> checked = input.check(); !checked) co_return error_response(checked.error());
+        if (const client::Outcome<> checked = input.check(); !checked) co_return error_response(checked.error());
 
         // An idle session may have lost its connections. A read is repeated then, which would not be safe for a change.
         Login::Lease lease = route.kind == Route::Kind::change ? login->new_session() : login->reuse_session();
         const RegistryAccess registry{host_.shard, options_.registry, {login->principal, request.caller.address.host}};
         while (true) {
             Call call{input, *lease.session, login, registry, feeds_};
-            cli::Outcome<http::Response> response = co_await route.handler(call);
+            client::Outcome<http::Response> response = co_await route.handler(call);
             if (response) {
                 login->give_back(std::move(lease));
                 co_return std::move(*response);
             }
-            const cli::Failure& failure = response.error();
+            const client::Failure& failure = response.error();
             if (login->is_ended()) co_return error_response(401, "the login has ended");
-            if (!lease.is_reused || !failure.retriable || failure.code != cli::ExitCode::failed)
+            if (!lease.is_reused || !failure.retriable || failure.code != client::ExitCode::failed)
                 co_return error_response(failure);
             lease = login->new_session();
         }

@@ -120,9 +120,9 @@ Input Input::object(std::string_view name) {
     return {document_, found};
 }
 
-cli::Outcome<> Input::check() const {
+client::Outcome<> Input::check() const {
     if (document_->mistake.empty()) return {};
-    return cli::failed(cli::ExitCode::usage, document_->mistake);
+    return client::failed(client::ExitCode::usage, document_->mistake);
 }
 
 }  // namespace moldau::console

@@ -48,7 +48,7 @@ class Input {
     Input object(std::string_view name);
 
     /// Also reports the mistakes of the inputs that object() and objects() have returned.
-    cli::Outcome<> check() const;
+    client::Outcome<> check() const;
 
  private:
     struct Document;

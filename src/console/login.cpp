@@ -18,8 +18,8 @@ Login::Login(const service::Host& host, std::shared_ptr<security::ClientMechanis
       connector_(host.shard, host.transport,
                  {.tls = host.listener.tls, .login = std::move(mechanism), .workers = host.workers}) {}
 
-runtime::Task<Result<std::shared_ptr<cli::Connection>>> Login::connect(runtime::Endpoint endpoint,
-                                                                       runtime::TimePoint deadline) {
+runtime::Task<Result<std::shared_ptr<client::Connection>>> Login::connect(runtime::Endpoint endpoint,
+                                                                          runtime::TimePoint deadline) {
     const std::shared_ptr<Login> self = shared_from_this();
     if (is_ended_) co_return fail(Errc::invalid, "the login has ended");
     auto connection = co_await connector_.connect(std::move(endpoint), deadline);
@@ -31,7 +31,7 @@ runtime::Task<Result<std::shared_ptr<cli::Connection>>> Login::connect(runtime::
 }
 
 Login::Lease Login::new_session() {
-    return {std::make_unique<cli::Session>(shard_, *this, cli::SessionOptions{{bootstrap_}, broker_timeout}),
+    return {std::make_unique<client::Session>(shard_, *this, client::SessionOptions{{bootstrap_}, broker_timeout}),
             shard_.now()};
 }
 

@@ -12,11 +12,11 @@
 
 namespace moldau::console {
 
-class Login final : public cli::Connector, public std::enable_shared_from_this<Login> {
+class Login final : public client::Connector, public std::enable_shared_from_this<Login> {
  public:
     /// A session that one request has to itself. It must not outlive its login.
     struct Lease {
-        std::unique_ptr<cli::Session> session;
+        std::unique_ptr<client::Session> session;
         runtime::TimePoint created_at;
         bool is_reused = false;
     };
@@ -25,8 +25,8 @@ class Login final : public cli::Connector, public std::enable_shared_from_this<L
     Login(const service::Host& host, std::shared_ptr<security::ClientMechanism> mechanism);
 
     /// Ends the login if a broker rejects the credentials.
-    runtime::Task<Result<std::shared_ptr<cli::Connection>>> connect(runtime::Endpoint endpoint,
-                                                                    runtime::TimePoint deadline) override;
+    runtime::Task<Result<std::shared_ptr<client::Connection>>> connect(runtime::Endpoint endpoint,
+                                                                       runtime::TimePoint deadline) override;
 
     /// Returns a session that has no connections yet.
     Lease new_session();
@@ -48,8 +48,8 @@ class Login final : public cli::Connector, public std::enable_shared_from_this<L
     runtime::Shard& shard_;
     runtime::Endpoint bootstrap_;
     bool has_credentials_;
-    cli::NetConnector connector_;
-    std::vector<std::weak_ptr<cli::Connection>> connections_;
+    client::NetConnector connector_;
+    std::vector<std::weak_ptr<client::Connection>> connections_;
     std::vector<Lease> idle_;
     bool is_ended_ = false;
 };

@@ -48,7 +48,7 @@ std::shared_ptr<Login> Logins::find(const http::Request& request) {
     return entry.login->is_ended() ? nullptr : entry.login;
 }
 
-runtime::Task<cli::Outcome<std::shared_ptr<Login>>> Logins::authenticate(runtime::Endpoint browser, Secret secret) {
+runtime::Task<client::Outcome<std::shared_ptr<Login>>> Logins::authenticate(runtime::Endpoint browser, Secret secret) {
     // The node's own check names the principal and the mechanism, and audits a failure with the browser's address.
     const std::string authorization =
         secret.token ? "Bearer " + *secret.token : "Basic " + base64(bytes_of(secret.user + ":" + secret.password));
@@ -61,9 +61,9 @@ runtime::Task<cli::Outcome<std::shared_ptr<Login>>> Logins::authenticate(runtime
     const auto login = std::make_shared<Login>(host_, std::move(mechanism));
     login->principal = principal->name;
     Login::Lease lease = login->new_session();
-    const cli::Outcome<> opened = co_await lease.session->open();
+    const client::Outcome<> opened = co_await lease.session->open();
     if (login->is_ended()) co_return nullptr;
-    if (!opened) co_return cli::failed(cli::ExitCode::cannot_connect, opened.error().message);
+    if (!opened) co_return client::failed(client::ExitCode::cannot_connect, opened.error().message);
     login->give_back(std::move(lease));
     co_return login;
 }
@@ -71,7 +71,7 @@ runtime::Task<cli::Outcome<std::shared_ptr<Login>>> Logins::authenticate(runtime
 runtime::Task<http::Response> Logins::log_in(const http::Request& request, Input input) {
     Secret secret{.token = input.optional_text("token")};
     if (!secret.token) secret = {.user = input.text("user"), .password = input.text("password")};
-    if (const cli::Outcome<> checked = input.check(); !checked) co_return error_response(checked.error());
+    if (const client::Outcome<> checked = input.check(); !checked) co_return error_response(checked.error());
     if (!(secret.token ? accept_tokens() : accept_passwords()))
         co_return error_response(
             400, fmt::format("listener {} accepts no {}", host_.listener.name, secret.token ? "tokens" : "passwords"));
@@ -84,7 +84,7 @@ runtime::Task<http::Response> Logins::log_in(const http::Request& request, Input
     if (!*login)
         co_return error_response(401, secret.token ? "the token is not valid" : "the user or the password is wrong");
 
-    log::info("console: {} has logged in from {}", cli::visible((*login)->principal), request.caller.address.host);
+    log::info("console: {} has logged in from {}", client::visible((*login)->principal), request.caller.address.host);
     http::Response response = done_response();
     response.headers.emplace_back("Set-Cookie", cookie_header(add(std::move(*login))));
     co_return response;

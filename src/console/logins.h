@@ -44,7 +44,7 @@ class Logins {
     };
 
     /// Returns null if the secret is wrong.
-    runtime::Task<cli::Outcome<std::shared_ptr<Login>>> authenticate(runtime::Endpoint browser, Secret secret);
+    runtime::Task<client::Outcome<std::shared_ptr<Login>>> authenticate(runtime::Endpoint browser, Secret secret);
     /// Returns the cookie's value.
     std::string add(std::shared_ptr<Login> login);
     std::string key_of(const http::Request& request) const;

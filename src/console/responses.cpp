@@ -25,33 +25,33 @@ http::Response error_response(unsigned status, std::string_view message) {
     return response;
 }
 
-http::Response error_response(const cli::Failure& failure) {
+http::Response error_response(const client::Failure& failure) {
     return error_response(status_of(failure), message_of(failure));
 }
 
-unsigned status_of(const cli::Failure& failure) {
+unsigned status_of(const client::Failure& failure) {
     switch (failure.code) {
-        case cli::ExitCode::usage:
+        case client::ExitCode::usage:
             return 400;
-        case cli::ExitCode::denied:
+        case client::ExitCode::denied:
             return 403;
-        case cli::ExitCode::not_found:
+        case client::ExitCode::not_found:
             return 404;
-        case cli::ExitCode::exists:
+        case client::ExitCode::exists:
             return 409;
-        case cli::ExitCode::cannot_connect:
+        case client::ExitCode::cannot_connect:
             return 503;
-        case cli::ExitCode::timed_out:
+        case client::ExitCode::timed_out:
             return 504;
         default:
             return failure.retriable ? 503 : 422;
     }
 }
 
-std::string message_of(const cli::Failure& failure) {
+std::string message_of(const client::Failure& failure) {
     constexpr std::string_view separator = "; ";
     std::string_view message = failure.message;
-    if (failure.code == cli::ExitCode::usage) return failure.message;
+    if (failure.code == client::ExitCode::usage) return failure.message;
     for (std::size_t at = message.rfind(separator); at != std::string_view::npos; at = message.rfind(separator)) {
         if (!is_cli_advice(message.substr(at + separator.size()))) break;
         message = message.substr(0, at);
@@ -63,7 +63,7 @@ std::optional<std::string> offset_text(std::optional<Offset> offset) {
     return offset ? std::optional(std::to_string(offset->value())) : std::nullopt;
 }
 
-Json& write_partition(Json& json, const cli::TopicPartition& partition) {
+Json& write_partition(Json& json, const client::TopicPartition& partition) {
     return json.field("topic", partition.topic).field("partition", partition.partition);
 }
 

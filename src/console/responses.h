@@ -16,15 +16,15 @@ http::Response json_response(Json& json);
 /// Returns `{}`, for a change that has been made.
 http::Response done_response();
 http::Response error_response(unsigned status, std::string_view message);
-http::Response error_response(const cli::Failure& failure);
+http::Response error_response(const client::Failure& failure);
 
-unsigned status_of(const cli::Failure& failure);
+unsigned status_of(const client::Failure& failure);
 /// Returns the message without its advice on commands and flags, which is for users of the CLI.
-std::string message_of(const cli::Failure& failure);
+std::string message_of(const client::Failure& failure);
 
 std::optional<std::string> offset_text(std::optional<Offset> offset);
 /// Writes the fields `topic` and `partition`.
-Json& write_partition(Json& json, const cli::TopicPartition& partition);
+Json& write_partition(Json& json, const client::TopicPartition& partition);
 Json& write_nodes(Json& json, std::string_view name, const std::vector<NodeId>& nodes);
 
 }  // namespace moldau::console

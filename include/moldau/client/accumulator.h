@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 
+#include <moldau/client/namespaces.h>
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/runtime/time.h>
 

@@ -6,6 +6,7 @@
 
 #include <moldau/base/bytes.h>
 #include <moldau/base/result.h>
+#include <moldau/client/namespaces.h>
 #include <moldau/net/client.h>
 #include <moldau/runtime/shard.h>
 #include <moldau/runtime/transport.h>

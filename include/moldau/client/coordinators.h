@@ -12,7 +12,7 @@
 #include <moldau/client/session.h>
 #include <moldau/protocol/error_code.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 /// As FindCoordinator numbers them.
 enum class CoordinatorKind : std::int8_t { group = 0, transaction = 1 };
@@ -88,4 +88,4 @@ class Coordinators {
     std::map<std::string, NodeId> nodes_;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 
+#include <moldau/client/namespaces.h>
+
 namespace moldau::cli {
 
 /// Part of the documented interface.

@@ -6,7 +6,7 @@
 
 #include <moldau/client/session.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct Feature {
     std::int16_t min = 0;
@@ -16,4 +16,4 @@ struct Feature {
 
 runtime::Task<Outcome<std::map<std::string, Feature>>> fetch_features(Session& session);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

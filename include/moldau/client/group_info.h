@@ -12,7 +12,7 @@
 #include <moldau/protocol/messages/describe_groups.h>
 #include <moldau/protocol/messages/streams_group_describe.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 /// What only members of groups of the consumer protocol have.
 struct ConsumerMember {
@@ -56,4 +56,4 @@ GroupInfo info_of(const protocol::ConsumerGroupDescribeResponse::DescribedGroup&
 /// A member reads the inputs of its active tasks. An input that is narrower than its subtopology lacks some of them.
 GroupInfo info_of(const protocol::StreamsGroupDescribeResponse::DescribedGroup& group);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include <moldau/client/namespaces.h>
 #include <moldau/runtime/shard.h>
 
 namespace moldau::cli {

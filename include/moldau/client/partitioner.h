@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <moldau/base/bytes.h>
+#include <moldau/client/namespaces.h>
 
 namespace moldau::cli {
 

@@ -11,6 +11,7 @@
 
 #include <moldau/base/ids.h>
 #include <moldau/base/result.h>
+#include <moldau/client/namespaces.h>
 #include <moldau/protocol/compression.h>
 #include <moldau/protocol/record.h>
 #include <moldau/protocol/record_batch.h>

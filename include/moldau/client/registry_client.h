@@ -9,7 +9,7 @@
 #include <moldau/client/failure.h>
 #include <moldau/schema/schema.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct RegistryResponse {
     int status = 0;
@@ -78,4 +78,4 @@ class RegistryClient {
     RegistryTransport transport_;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -7,7 +7,7 @@
 #include <moldau/client/registry_client.h>
 #include <moldau/protocol/record.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 enum class RecordPart { key, value };
 
@@ -46,4 +46,4 @@ class SchemaDecoder {
     std::set<std::string> causes_;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

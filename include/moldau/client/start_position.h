@@ -2,7 +2,9 @@
 
 #include <cstdint>
 
-namespace moldau::cli {
+#include <moldau/client/namespaces.h>
+
+namespace moldau::client {
 
 /// Where a consumer begins in each partition.
 struct StartPosition {
@@ -12,4 +14,4 @@ struct StartPosition {
     friend bool operator==(const StartPosition&, const StartPosition&) = default;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

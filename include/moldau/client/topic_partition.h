@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/ids.h>
+#include <moldau/client/namespaces.h>
 
 namespace moldau::cli {
 

@@ -9,7 +9,7 @@
 #include <moldau/client/accumulator.h>
 #include <moldau/client/coordinators.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 class TransactionalId {
  public:
@@ -45,4 +45,4 @@ class TransactionalId {
     ProducerIdentity producer_;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -4,7 +4,7 @@
 
 #include <moldau/client/admin/acl_patterns.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 /// `written`: as on the command line, where a star at the end makes a prefix.
@@ -55,4 +55,4 @@ std::set<std::string> pattern_warnings(const std::vector<metadata::Acl>& acls) {
     return warnings;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -8,7 +8,7 @@
 #include <moldau/protocol/messages/delete_acls.h>
 #include <moldau/protocol/messages/describe_acls.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using metadata::Acl;
 using metadata::AclFilter;
@@ -100,4 +100,4 @@ AclFilter exact_filter(const Acl& acl) {
     return {acl.resource, acl.pattern, acl.name, acl.principal, acl.host, acl.operation, acl.permission};
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -2,7 +2,7 @@
 #include <moldau/protocol/messages/describe_cluster.h>
 #include <moldau/protocol/messages/unregister_broker.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 Outcome<> require_broker(const Session& session) {
     if (!session.is_at_controller()) return {};
@@ -61,4 +61,4 @@ runtime::Task<Outcome<>> connect_to_active_controller(Session& session) {
     co_return co_await session.prefer(std::move(endpoints));
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

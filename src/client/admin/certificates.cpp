@@ -9,7 +9,7 @@
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/security/expiring_certificate.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 Problem certificate_problem(NodeId broker, const security::ExpiringCertificate& certificate, Timestamp now) {
@@ -47,4 +47,4 @@ runtime::Task<void> add_certificate_problems(Session& session, NodeId broker, Cl
                       [](const Problem& each) { return std::tie(each.nodes, each.message); });
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

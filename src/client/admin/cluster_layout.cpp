@@ -4,7 +4,7 @@
 #include <moldau/client/admin/cluster_layout.h>
 #include <moldau/protocol/messages/list_partition_reassignments.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using runtime::Task;
@@ -134,4 +134,4 @@ Task<Outcome<std::map<TopicPartition, std::int64_t>>> fetch_missing_bytes(Sessio
     co_return missing;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -3,7 +3,7 @@
 #include <moldau/client/admin/delete_records.h>
 #include <moldau/protocol/messages/delete_records.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using runtime::Task;
@@ -82,4 +82,4 @@ Task<Failures> delete_records(Session& session, PartitionOffsets new_starts, Out
     co_return final_failures;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -4,7 +4,7 @@
 #include <moldau/protocol/messages/describe_log_dirs.h>
 #include <moldau/storage/log_directory.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using storage::LogDirectory;
@@ -27,4 +27,4 @@ runtime::Task<Outcome<std::vector<UnusableDisk>>> fetch_unusable_disks(Session& 
     co_return disks;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -2,7 +2,7 @@
 #include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using runtime::Task;
@@ -98,4 +98,4 @@ Task<Outcome<PartitionErrors>> set_group_offsets(GroupClient& groups, std::strin
     co_return errors;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

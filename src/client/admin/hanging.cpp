@@ -1,6 +1,6 @@
 #include <moldau/client/admin/hanging.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 std::vector<OpenTransaction> old_transactions(const PartitionProducers& producers, Timestamp now,
                                               std::int64_t max_age_ms) {
@@ -24,4 +24,4 @@ std::vector<OpenTransaction> hanging_among(std::vector<OpenTransaction> open, co
     return open;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -2,7 +2,7 @@
 #include <moldau/protocol/messages/alter_partition_reassignments.h>
 #include <moldau/protocol/messages/elect_leaders.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using runtime::Task;
@@ -65,4 +65,4 @@ Task<Outcome<PartitionRefusals>> elect_leaders(Session& session, const TopicPart
     co_return refusals;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -4,7 +4,7 @@
 #include <moldau/protocol/messages/describe_producers.h>
 #include <moldau/protocol/messages/write_txn_markers.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using protocol::Text;
@@ -168,4 +168,4 @@ Task<Outcome<>> write_abort_marker(Session& session, TopicPartition partition, M
     co_return co_await ask_until_answered(session, {partition}, std::nullopt, outage, ask);
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -7,7 +7,7 @@
 #include <moldau/client/admin/problems.h>
 #include <moldau/runtime/endpoint_text.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 namespace {
 
@@ -374,4 +374,4 @@ std::vector<Problem> find_problems(const ClusterState& state) {
     return Search(state).run();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

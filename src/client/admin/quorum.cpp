@@ -5,7 +5,7 @@
 #include <moldau/client/admin/quorum.h>
 #include <moldau/protocol/messages/describe_quorum.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::DescribeQuorumResponse;
 
@@ -140,4 +140,4 @@ void write(Json& json, const Quorum& quorum) {
     json.end_array().end_object();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -5,7 +5,7 @@
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/protocol/messages/list_partition_reassignments.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using protocol::Text;
@@ -94,4 +94,4 @@ ReplicationState replication_state(const ClusterInfo& cluster, const Replication
             .is_at_min_isr = partition.isr.size() == wanted};
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

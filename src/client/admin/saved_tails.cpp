@@ -9,7 +9,7 @@
 #include <moldau/protocol/messages/describe_log_dirs.h>
 #include <moldau/storage/saved_tail.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 namespace {
 
@@ -58,4 +58,4 @@ runtime::Task<void> add_tail_problems(Session& session, NodeId broker, ClusterSt
                       [](const Problem& problem) { return std::tie(problem.nodes, problem.kind); });
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

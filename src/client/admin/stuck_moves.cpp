@@ -4,7 +4,7 @@
 #include <moldau/client/admin/stuck_moves.h>
 #include <moldau/protocol/messages/list_partition_reassignments.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using runtime::Task;
 
@@ -64,4 +64,4 @@ Task<Outcome<StuckMoves>> find_stuck_moves(Session& session, runtime::Duration w
     co_return stuck;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -9,7 +9,7 @@
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/runtime/all.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using runtime::Task;
 
@@ -189,4 +189,4 @@ Task<Outcome<ClusterState>> survey_cluster(const Session& origin) {
     co_return state;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -9,7 +9,7 @@
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/protocol/messages/incremental_alter_configs.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using protocol::Text;
@@ -131,4 +131,4 @@ Task<Outcome<bool>> remove_throttles(Session& session, const Moves& ended) {
     co_return !released.empty();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -5,7 +5,7 @@
 #include <moldau/client/admin/topics.h>
 #include <moldau/protocol/messages/create_partitions.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 runtime::Task<void> wait_until_known(Session& session, std::vector<std::string> names) {
     runtime::Shard& shard = session.shard();
@@ -37,4 +37,4 @@ runtime::Task<Outcome<>> add_partitions(Session& session, std::string name, std:
     co_return Outcome<>();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -8,7 +8,7 @@
 #include <moldau/protocol/messages/describe_transactions.h>
 #include <moldau/protocol/messages/init_producer_id.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using protocol::Text;
@@ -117,4 +117,4 @@ Task<Outcome<>> TransactionClient::fence(std::string id) {
     co_return Outcome<>();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

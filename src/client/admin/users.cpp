@@ -7,7 +7,7 @@
 #include <moldau/protocol/messages/describe_user_scram_credentials.h>
 #include <moldau/security/crypto.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using security::ScramMechanism;
 
@@ -74,4 +74,4 @@ Failure no_such_user(const std::string& name) {
     return {ExitCode::not_found, fmt::format("there is no user '{}'; 'moldau user list' shows those of SCRAM", name)};
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -4,7 +4,7 @@
 
 #include <moldau/client/admin/planner.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 Result<> check_target(const Layout& layout, const Move& move, NodeId id) {
@@ -50,4 +50,4 @@ Result<> check_moves(const Layout& layout, const Moves& moves) {
     return {};
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

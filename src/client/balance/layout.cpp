@@ -2,7 +2,7 @@
 
 #include <moldau/client/admin/layout.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 const LayoutPartition* Layout::find(const TopicPartition& name) const {
     const auto found = std::ranges::lower_bound(partitions, name, {}, &LayoutPartition::name);
@@ -27,4 +27,4 @@ Moves with_running(Moves planned, const Moves& running) {
     return planned;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

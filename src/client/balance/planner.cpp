@@ -9,7 +9,7 @@
 
 #include <moldau/client/admin/planner.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 /// Differences in bytes between two brokers up to this size, or this share of the mean, are not worth a move.
@@ -382,4 +382,4 @@ Result<Moves> plan_moves(const Layout& layout, const PlanGoals& goals) {
     return Planner(layout, goals).plan();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

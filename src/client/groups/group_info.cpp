@@ -5,7 +5,7 @@
 #include <moldau/client/consumer_protocol.h>
 #include <moldau/client/group_info.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 namespace {
 
@@ -131,4 +131,4 @@ GroupInfo info_of(const StreamsGroup::DescribedGroup& group) {
     return info;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

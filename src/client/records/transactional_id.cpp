@@ -9,7 +9,7 @@
 #include <moldau/protocol/messages/end_txn.h>
 #include <moldau/protocol/messages/init_producer_id.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using protocol::Text;
@@ -95,4 +95,4 @@ Task<Outcome<>> TransactionalId::end(bool commit) {
     co_return Outcome<>();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

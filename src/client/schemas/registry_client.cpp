@@ -5,7 +5,7 @@
 #include <moldau/client/registry_client.h>
 #include <moldau/schema/context.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 std::string url_escaped(std::string_view text) {
@@ -221,4 +221,4 @@ Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema, Parse
     return std::move(*result);
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

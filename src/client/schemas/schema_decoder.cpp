@@ -1,6 +1,6 @@
 #include <moldau/client/schema_decoder.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 constexpr std::size_t max_cached_schemas = 10'000;
@@ -61,4 +61,4 @@ std::optional<DecodedData> SchemaDecoder::decode(const protocol::RecordView& rec
     return std::nullopt;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

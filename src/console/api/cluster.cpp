@@ -24,7 +24,7 @@ struct TopicCounts {
 };
 
 /// Writes the counts of the whole cluster, and returns those of each broker.
-std::map<NodeId, ReplicaCounts> write_partition_counts(Json& json, const cli::ClusterInfo& cluster) {
+std::map<NodeId, ReplicaCounts> write_partition_counts(Json& json, const client::ClusterInfo& cluster) {
     std::map<NodeId, ReplicaCounts> counts;
     TopicCounts own;
     TopicCounts internal;
@@ -35,7 +35,7 @@ std::map<NodeId, ReplicaCounts> write_partition_counts(Json& json, const cli::Cl
         ++kind.topics;
         kind.partitions += topic.partitions.size();
         for (const auto& [index, partition] : topic.partitions) {
-            const cli::ReplicationState state = cli::replication_state(cluster, {}, {name, index}, partition);
+            const client::ReplicationState state = client::replication_state(cluster, {}, {name, index}, partition);
             offline += state.is_unavailable ? 1 : 0;
             under_replicated += state.is_under_replicated && !state.is_unavailable ? 1 : 0;
             ++counts[partition.leader].leaders;
@@ -69,18 +69,18 @@ void write_directories(Json& json, const protocol::DescribeLogDirsResponse& resp
 }  // namespace
 
 Reply get_cluster(Call& call) {
-    cli::Session& session = call.session;
+    client::Session& session = call.session;
     // Each denial is audited, so a page that has met one does not ask again.
     bool may_describe = !call.input.flag("is_limited");
-    CLI_CO_TRY(brokers, co_await cli::fetch_brokers(session));
+    CLI_CO_TRY(brokers, co_await client::fetch_brokers(session));
     CLI_CO_CHECK(co_await session.refresh(std::nullopt));
     Json json;
     json.begin_object().field("id", brokers.cluster_id);
     auto counts = write_partition_counts(json, session.cluster());
     if (may_describe) {
-        const cli::Outcome<cli::Quorum> quorum = co_await cli::fetch_quorum(session);
-        may_describe = quorum || quorum.error().code != cli::ExitCode::denied;
-        if (quorum) cli::write(json.key("quorum"), *quorum);
+        const client::Outcome<client::Quorum> quorum = co_await client::fetch_quorum(session);
+        may_describe = quorum || quorum.error().code != client::ExitCode::denied;
+        if (quorum) client::write(json.key("quorum"), *quorum);
         if (!quorum && may_describe) json.field("quorum_error", message_of(quorum.error()));
     }
     json.field("is_limited", !may_describe).key("brokers").begin_array();
@@ -93,7 +93,7 @@ Reply get_cluster(Call& call) {
             .field("replicas", counts[id].replicas)
             .field("leaders", counts[id].leaders);
         if (may_describe && !broker.is_fenced)
-            if (const auto directories = co_await cli::describe_log_directories(session, id, nullptr))
+            if (const auto directories = co_await client::describe_log_directories(session, id, nullptr))
                 write_directories(json, directories->message);
         json.end_object();
     }
@@ -102,13 +102,13 @@ Reply get_cluster(Call& call) {
 
 Reply get_health(Call& call) {
     // A survey would report each denial as a problem of the cluster.
-    if (const auto quorum = co_await cli::fetch_quorum(call.session);
-        !quorum && quorum.error().code == cli::ExitCode::denied)
+    if (const auto quorum = co_await client::fetch_quorum(call.session);
+        !quorum && quorum.error().code == client::ExitCode::denied)
         co_return std::unexpected(quorum.error());
-    CLI_CO_TRY(state, co_await cli::survey_cluster(call.session));
+    CLI_CO_TRY(state, co_await client::survey_cluster(call.session));
     Json json;
     json.begin_array();
-    for (const cli::Problem& problem : cli::find_problems(state)) {
+    for (const client::Problem& problem : client::find_problems(state)) {
         json.begin_object().field("kind", problem.kind).field("message", problem.message);
         json.field("remedy", problem.remedy).field("partition_count", problem.partitions.size());
         write_nodes(json, "nodes", problem.nodes).key("partitions").begin_array();

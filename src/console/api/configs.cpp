@@ -9,8 +9,8 @@
 namespace moldau::console {
 namespace {
 
-cli::ConfigEntity entity_of(Input& input) {
-    using Kind = cli::ConfigEntity::Kind;
+client::ConfigEntity entity_of(Input& input) {
+    using Kind = client::ConfigEntity::Kind;
     constexpr Kind kinds[] = {Kind::topic, Kind::broker, Kind::group};
     const Kind kind = kinds[input.choice("kind", {"topic", "broker", "group"})];
     return {kind, kind == Kind::broker ? std::to_string(input.index("name")) : input.text("name")};
@@ -19,13 +19,13 @@ cli::ConfigEntity entity_of(Input& input) {
 }  // namespace
 
 Reply get_configs(Call& call) {
-    const cli::ConfigEntity entity = entity_of(call.input);
+    const client::ConfigEntity entity = entity_of(call.input);
     CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(entries, co_await cli::fetch_configs(call.session, entity, {}));
+    CLI_CO_TRY(entries, co_await client::fetch_configs(call.session, entity, {}));
     const auto table = metadata::config_table(static_cast<metadata::ResourceType>(entity.kind));
     Json json;
     json.begin_array();
-    for (const cli::ConfigEntry& entry : entries) {
+    for (const client::ConfigEntry& entry : entries) {
         const auto def = std::ranges::find(table, std::string_view(entry.name), &metadata::ConfigDef::name);
         json.begin_object()
             .field("name", entry.name)
@@ -41,15 +41,15 @@ Reply get_configs(Call& call) {
 
 /// Without a value, the setting returns to its default.
 Reply change_config(Call& call) {
-    const cli::ConfigEntity entity = entity_of(call.input);
+    const client::ConfigEntity entity = entity_of(call.input);
     const std::string key = call.input.text("key");
     const std::optional<std::string> value = call.input.optional_text("value");
     CLI_CO_CHECK(call.input.check());
-    cli::KeyValues added;
+    client::KeyValues added;
     std::vector<std::string> removed;
     if (value) added.emplace_back(key, *value);
     if (!value) removed.push_back(key);
-    CLI_CO_CHECK(co_await cli::change_configs(call.session, entity, added, removed, false));
+    CLI_CO_CHECK(co_await client::change_configs(call.session, entity, added, removed, false));
     co_return done_response();
 }
 

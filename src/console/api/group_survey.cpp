@@ -38,34 +38,34 @@ std::vector<GroupBatch> batches_of(const GroupSummaries& groups) {
 
 class GroupSurvey {
  public:
-    GroupSurvey(cli::Session& session, GroupSummaries& groups) : session_(session), groups_(groups) {}
+    GroupSurvey(client::Session& session, GroupSummaries& groups) : session_(session), groups_(groups) {}
 
-    runtime::Task<cli::Outcome<>> run() {
+    runtime::Task<client::Outcome<>> run() {
         for (const GroupBatch& batch : batches_of(groups_)) {
             CLI_CO_CHECK(co_await count_members(batch));
             auto progress = batch.type == "share" ? add_share_lags(batch) : add_offsets(batch);
             CLI_CO_CHECK(co_await std::move(progress));
         }
-        cli::TopicPartitionSet partitions;
+        client::TopicPartitionSet partitions;
         for (const Progress& each : progress_) partitions.insert(each.row.partition);
-        if (partitions.empty()) co_return cli::Outcome<>();
+        if (partitions.empty()) co_return client::Outcome<>();
         // Asking for the topics by name would be audited as a denial for each that the user may not see.
         CLI_CO_CHECK(co_await session_.refresh(std::nullopt));
-        const cli::PartitionOffsets ends = co_await read_offsets(session_, partitions, cli::latest_offset);
-        const cli::PartitionOffsets starts = co_await read_offsets(session_, partitions, cli::earliest_offset);
+        const client::PartitionOffsets ends = co_await read_offsets(session_, partitions, client::latest_offset);
+        const client::PartitionOffsets starts = co_await read_offsets(session_, partitions, client::earliest_offset);
         for (auto& [row, group] : progress_) {
             row.log_end = value_at(ends, row.partition);
             row.log_start = value_at(starts, row.partition);
             const std::optional<std::int64_t> lag = row.lag();
             if (lag) add_lag(group->lags[row.partition.topic], *lag);
-            group->is_lag_partial |= !lag && cli::is_there(session_, row.partition);
+            group->is_lag_partial |= !lag && client::is_there(session_, row.partition);
         }
-        co_return cli::Outcome<>();
+        co_return client::Outcome<>();
     }
 
  private:
     struct Progress {
-        cli::LagRow row;
+        client::LagRow row;
         GroupSummary* group;
     };
 
@@ -73,7 +73,7 @@ class GroupSurvey {
         sum = sum.value_or(0) + static_cast<double>(std::max<std::int64_t>(lag, 0));
     }
 
-    cli::LagRow& add_row(GroupSummary* group, cli::TopicPartition partition) {
+    client::LagRow& add_row(GroupSummary* group, client::TopicPartition partition) {
         progress_.push_back({{std::move(partition), std::nullopt, std::nullopt}, group});
         return progress_.back().row;
     }
@@ -86,14 +86,14 @@ class GroupSurvey {
     }
 
     template <class Request>
-    runtime::Task<cli::Outcome<>> describe(Request request, NodeId coordinator) {
+    runtime::Task<client::Outcome<>> describe(Request request, NodeId coordinator) {
         CLI_CO_TRY(answer, co_await session_.call(request, {.node = coordinator}));
         for (const auto& entry : answer->groups)
             if (GroupSummary* summary = summary_of(entry)) summary->members = entry.members.size();
-        co_return cli::Outcome<>();
+        co_return client::Outcome<>();
     }
 
-    runtime::Task<cli::Outcome<>> count_members(const GroupBatch& batch) {
+    runtime::Task<client::Outcome<>> count_members(const GroupBatch& batch) {
         using namespace protocol;
         const NodeId node = batch.coordinator;
         if (batch.type == "consumer") return describe(ConsumerGroupDescribeRequest{.group_ids = batch.ids}, node);
@@ -102,10 +102,10 @@ class GroupSurvey {
         return describe(DescribeGroupsRequest{.groups = batch.ids}, node);
     }
 
-    runtime::Task<cli::Outcome<>> add_offsets(const GroupBatch& batch) {
+    runtime::Task<client::Outcome<>> add_offsets(const GroupBatch& batch) {
         protocol::OffsetFetchRequest request;
         for (const protocol::Text& id : batch.ids) request.groups.push_back({.group_id = id, .topics = std::nullopt});
-        const cli::CallOptions batched_with_names{.node = batch.coordinator, .max_version = 9, .min_version = 8};
+        const client::CallOptions batched_with_names{.node = batch.coordinator, .max_version = 9, .min_version = 8};
         CLI_CO_TRY(answer, co_await session_.call(request, batched_with_names));
         for (const auto& entry : answer->groups) {
             GroupSummary* summary = summary_of(entry);
@@ -118,10 +118,10 @@ class GroupSurvey {
                             each.committed_offset;
             }
         }
-        co_return cli::Outcome<>();
+        co_return client::Outcome<>();
     }
 
-    runtime::Task<cli::Outcome<>> add_share_lags(const GroupBatch& batch) {
+    runtime::Task<client::Outcome<>> add_share_lags(const GroupBatch& batch) {
         protocol::DescribeShareGroupOffsetsRequest request;
         for (const protocol::Text& id : batch.ids) request.groups.push_back({.group_id = id, .topics = std::nullopt});
         CLI_CO_TRY(answer, co_await session_.call(request, {.node = batch.coordinator}));
@@ -135,21 +135,21 @@ class GroupSurvey {
                         add_row(summary, {topic.topic_name.str(), each.partition_index.value()}).share_lag = each.lag;
             }
         }
-        co_return cli::Outcome<>();
+        co_return client::Outcome<>();
     }
 
-    cli::Session& session_;
+    client::Session& session_;
     GroupSummaries& groups_;
     std::vector<Progress> progress_;
 };
 
 }  // namespace
 
-runtime::Task<cli::Outcome<GroupSummaries>> survey_groups(cli::Session& session) {
-    cli::GroupClient client(session, {});
+runtime::Task<client::Outcome<GroupSummaries>> survey_groups(client::Session& session) {
+    client::GroupClient client(session, {});
     CLI_CO_TRY(listed, co_await client.list({}, {}));
     GroupSummaries groups;
-    for (const cli::ListedGroup& group : listed) groups[group.id].listed = group;
+    for (const client::ListedGroup& group : listed) groups[group.id].listed = group;
     GroupSurvey survey(session, groups);
     CLI_CO_CHECK(co_await survey.run());
     co_return groups;

@@ -10,7 +10,7 @@
 namespace moldau::console {
 
 struct GroupSummary {
-    cli::ListedGroup listed;
+    client::ListedGroup listed;
     std::optional<std::size_t> members{};  ///< `nullopt` if the user may not describe the group
     /// By topic. `nullopt` if no partition of the topic has both an offset and an end.
     std::map<std::string, std::optional<double>> lags{};
@@ -20,6 +20,6 @@ struct GroupSummary {
 /// By id.
 using GroupSummaries = std::map<std::string, GroupSummary>;
 
-runtime::Task<cli::Outcome<GroupSummaries>> survey_groups(cli::Session& session);
+runtime::Task<client::Outcome<GroupSummaries>> survey_groups(client::Session& session);
 
 }  // namespace moldau::console

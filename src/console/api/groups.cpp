@@ -17,12 +17,12 @@ void write_texts(Json& json, std::string_view name, const std::vector<std::strin
     json.end_array();
 }
 
-void write_member(Json& json, const cli::MemberInfo& member) {
+void write_member(Json& json, const client::MemberInfo& member) {
     json.begin_object().field("id", member.id).field("instance", member.instance_id);
     json.field("client", member.client_id).field("host", member.host);
-    json.field("partition_count", member.partitions.size()).field("assignment", cli::to_text(member.partitions));
+    json.field("partition_count", member.partitions.size()).field("assignment", client::to_text(member.partitions));
     if (member.consumer && member.consumer->target != member.partitions)
-        json.field("target", cli::to_text(member.consumer->target));
+        json.field("target", client::to_text(member.consumer->target));
     if (member.streams) {
         write_texts(json, "active_tasks", member.streams->active_tasks);
         write_texts(json, "standby_tasks", member.streams->standby_tasks);
@@ -30,8 +30,8 @@ void write_member(Json& json, const cli::MemberInfo& member) {
     json.end_object();
 }
 
-cli::ResetTarget reset_target_of(Input& input) {
-    using Kind = cli::ResetTarget::Kind;
+client::ResetTarget reset_target_of(Input& input) {
+    using Kind = client::ResetTarget::Kind;
     constexpr Kind kinds[] = {Kind::earliest, Kind::latest, Kind::offset, Kind::time, Kind::shift};
     const Kind kind = kinds[input.choice("to", {"earliest", "latest", "offset", "time", "shift"})];
     if (kind == Kind::earliest || kind == Kind::latest) return {kind};
@@ -39,25 +39,24 @@ cli::ResetTarget reset_target_of(Input& input) {
 }
 
 /// Returns the partitions of `topic`, or else those of `offsets` that still exist.
-runtime::Task<cli::Outcome<cli::TopicPartitionSet>> find_reset_partitions(cli::Session& session,
-                                                                          std::optional<std::string> topic,
-                                                                          const cli::PartitionOffsets& offsets) {
+runtime::Task<client::Outcome<client::TopicPartitionSet>> find_reset_partitions(
+    client::Session& session, std::optional<std::string> topic, const client::PartitionOffsets& offsets) {
     if (topic) co_return co_await fetch_partitions(session, topic);
-    cli::TopicPartitionSet partitions;
+    client::TopicPartitionSet partitions;
     for (const auto& [partition, offset] : offsets) partitions.insert(partition);
-    CLI_CO_CHECK(co_await cli::refresh_topics_of(session, partitions));
-    std::erase_if(partitions, [&session](const auto& partition) { return !cli::is_there(session, partition); });
+    CLI_CO_CHECK(co_await client::refresh_topics_of(session, partitions));
+    std::erase_if(partitions, [&session](const auto& partition) { return !client::is_there(session, partition); });
     co_return partitions;
 }
 
-cli::Outcome<http::Response> response_of(const cli::PartitionErrors& errors) {
+client::Outcome<http::Response> response_of(const client::PartitionErrors& errors) {
     const auto is_failed = [](const auto& each) { return each.second != protocol::ErrorCode::none; };
     const auto first = std::ranges::find_if(errors, is_failed);
     if (first == errors.end()) return done_response();
     const std::string subject =
         fmt::format("{} of {} partitions are unchanged, among them {}", std::ranges::count_if(errors, is_failed),
                     errors.size(), to_text(first->first));
-    return std::unexpected(cli::failure_of(first->second, subject));
+    return std::unexpected(client::failure_of(first->second, subject));
 }
 
 }  // namespace
@@ -81,23 +80,23 @@ Reply get_groups(Call& call) {
 Reply get_group(Call& call) {
     const std::string name = call.input.text("name");
     CLI_CO_CHECK(call.input.check());
-    cli::GroupClient groups(call.session, {});
+    client::GroupClient groups(call.session, {});
     CLI_CO_TRY(group, co_await groups.describe(name));
-    if (group.type == "streams") CLI_CO_CHECK(co_await cli::drop_absent_partitions(call.session, group));
-    CLI_CO_TRY(rows, co_await cli::fetch_lag_rows(call.session, groups, group, cli::IfOffline::skip));
+    if (group.type == "streams") CLI_CO_CHECK(co_await client::drop_absent_partitions(call.session, group));
+    CLI_CO_TRY(rows, co_await client::fetch_lag_rows(call.session, groups, group, client::IfOffline::skip));
     Json json;
     json.begin_object().field("name", group.id).field("type", group.type).field("state", group.state);
     json.field("protocol_type", group.protocol_type).field("assignor", group.protocol).field("epoch", group.epoch);
     json.field("coordinator", group.coordinator.value())
         .field("time", call.session.shard().clock().wall_time().value());
     json.key("members").begin_array();
-    for (const cli::MemberInfo& member : group.members) write_member(json, member);
+    for (const client::MemberInfo& member : group.members) write_member(json, member);
     json.end_array().key("partitions").begin_array();
     // A partition of a share group has a row for each of its members.
     for (auto row = rows.begin(); row != rows.end();) {
         write_partition(json.begin_object(), row->partition).field("lag", row->lag());
         json.field("committed", offset_text(row->committed)).field("end", offset_text(row->log_end));
-        json.field("is_offline", !row->log_end && cli::is_there(call.session, row->partition));
+        json.field("is_offline", !row->log_end && client::is_there(call.session, row->partition));
         json.key("clients").begin_array();
         for (const auto first = row; row != rows.end() && row->partition == first->partition; ++row)
             if (row->member != nullptr) json.value(row->member->client_id);
@@ -110,25 +109,26 @@ Reply plan_group_reset(Call& call) {
     const std::string name = call.input.text("name");
     const std::optional<std::string> topic = call.input.optional_text("topic");
     const std::vector<std::int32_t> indexes = call.input.indexes("partitions");
-    const cli::ResetTarget target = reset_target_of(call.input);
+    const client::ResetTarget target = reset_target_of(call.input);
     CLI_CO_CHECK(call.input.check());
-    cli::GroupClient groups(call.session, {});
+    client::GroupClient groups(call.session, {});
     CLI_CO_TRY(group, co_await groups.describe(name));
-    CLI_CO_TRY(offsets, co_await cli::fetch_group_offsets(groups, name, group.type == "share"));
+    CLI_CO_TRY(offsets, co_await client::fetch_group_offsets(groups, name, group.type == "share"));
     CLI_CO_TRY(partitions, co_await find_reset_partitions(call.session, topic, offsets));
     if (topic && !indexes.empty()) {
         const std::size_t count = std::exchange(partitions, {}).size();
         for (const std::int32_t index : indexes) {
-            if (!cli::is_there(call.session, {*topic, index})) co_return cli::no_such_partition(*topic, index, count);
+            if (!client::is_there(call.session, {*topic, index}))
+                co_return client::no_such_partition(*topic, index, count);
             partitions.insert({*topic, index});
         }
     }
     const auto time =
-        target.kind == cli::ResetTarget::Kind::time ? std::optional(Timestamp(target.value)) : std::nullopt;
-    CLI_CO_TRY(inputs, co_await cli::fetch_reset_inputs(call.session, partitions, offsets, time, groups.outage()));
-    if (target.kind == cli::ResetTarget::Kind::shift)
-        std::erase_if(inputs, [](const cli::ResetInput& input) { return !input.committed; });
-    CLI_CO_TRY(steps, cli::plan_reset(target, inputs));
+        target.kind == client::ResetTarget::Kind::time ? std::optional(Timestamp(target.value)) : std::nullopt;
+    CLI_CO_TRY(inputs, co_await client::fetch_reset_inputs(call.session, partitions, offsets, time, groups.outage()));
+    if (target.kind == client::ResetTarget::Kind::shift)
+        std::erase_if(inputs, [](const client::ResetInput& input) { return !input.committed; });
+    CLI_CO_TRY(steps, client::plan_reset(target, inputs));
     Json json;
     json.begin_object().field("members", group.members.size()).key("steps").begin_array();
     for (std::size_t i = 0; i < steps.size(); ++i) {
@@ -142,22 +142,23 @@ Reply plan_group_reset(Call& call) {
 /// Takes the steps of a plan, so that the result is the one that the user has seen.
 Reply reset_group(Call& call) {
     const std::string name = call.input.text("name");
-    cli::PartitionOffsets offsets;
+    client::PartitionOffsets offsets;
     for (Input& step : call.input.objects("steps"))
         offsets[{step.text("topic"), step.index("partition")}] = Offset(step.integer("offset", 0, Input::max_int64));
     CLI_CO_CHECK(call.input.check());
-    cli::GroupClient groups(call.session, {});
+    client::GroupClient groups(call.session, {});
     CLI_CO_TRY(group, co_await groups.describe(name));
     if (!group.members.empty())
-        co_return cli::failed(cli::ExitCode::failed, fmt::format("group '{}' has members; stop them first", name));
-    CLI_CO_TRY(errors, co_await cli::set_group_offsets(groups, name, group.type == "share", std::move(offsets)));
+        co_return client::failed(client::ExitCode::failed,
+                                 fmt::format("group '{}' has members; stop them first", name));
+    CLI_CO_TRY(errors, co_await client::set_group_offsets(groups, name, group.type == "share", std::move(offsets)));
     co_return response_of(errors);
 }
 
 Reply delete_group(Call& call) {
     const std::string name = call.input.text("name");
     CLI_CO_CHECK(call.input.check());
-    cli::GroupClient groups(call.session, {});
+    client::GroupClient groups(call.session, {});
     CLI_CO_CHECK(co_await groups.remove(name));
     co_return done_response();
 }
@@ -166,16 +167,16 @@ Reply delete_group_offsets(Call& call) {
     const std::string name = call.input.text("name");
     const std::string topic = call.input.text("topic");
     CLI_CO_CHECK(call.input.check());
-    cli::GroupClient groups(call.session, {});
+    client::GroupClient groups(call.session, {});
     CLI_CO_TRY(group, co_await groups.describe(name));
     const bool is_share_group = group.type == "share";
-    CLI_CO_TRY(offsets, co_await cli::fetch_group_offsets(groups, name, is_share_group));
-    cli::TopicPartitionSet partitions;
+    CLI_CO_TRY(offsets, co_await client::fetch_group_offsets(groups, name, is_share_group));
+    client::TopicPartitionSet partitions;
     for (const auto& [partition, offset] : offsets)
         if (partition.topic == topic) partitions.insert(partition);
     if (partitions.empty())
-        co_return cli::failed(cli::ExitCode::not_found,
-                              fmt::format("group '{}' has no offsets of topic '{}'", name, topic));
+        co_return client::failed(client::ExitCode::not_found,
+                                 fmt::format("group '{}' has no offsets of topic '{}'", name, topic));
     auto deletion =
         is_share_group ? groups.delete_share_offsets(name, partitions) : groups.delete_offsets(name, partitions);
     CLI_CO_TRY(errors, co_await std::move(deletion));

@@ -7,9 +7,9 @@
 
 namespace moldau::console {
 
-runtime::Task<cli::Outcome<cli::TopicPartitionSet>> fetch_partitions(cli::Session& session,
-                                                                     std::optional<std::string> topic) {
-    cli::TopicPartitionSet partitions;
+runtime::Task<client::Outcome<client::TopicPartitionSet>> fetch_partitions(client::Session& session,
+                                                                           std::optional<std::string> topic) {
+    client::TopicPartitionSet partitions;
     if (topic) {
         CLI_CO_TRY(indexes, co_await find_partitions(session, *topic, std::nullopt));
         for (const std::int32_t index : indexes) partitions.insert({*topic, index});
@@ -21,27 +21,27 @@ runtime::Task<cli::Outcome<cli::TopicPartitionSet>> fetch_partitions(cli::Sessio
     co_return partitions;
 }
 
-runtime::Task<cli::PartitionOffsets> read_offsets(cli::Session& session, cli::TopicPartitionSet partitions,
-                                                  Timestamp time) {
-    std::erase_if(partitions, [&session](const cli::TopicPartition& each) {
+runtime::Task<client::PartitionOffsets> read_offsets(client::Session& session, client::TopicPartitionSet partitions,
+                                                     Timestamp time) {
+    std::erase_if(partitions, [&session](const client::TopicPartition& each) {
         return !session.cluster().brokers.contains(session.leader_of(each.topic, each.partition));
     });
-    cli::Outage outage(session.shard());
-    auto offsets = co_await cli::list_offsets(session, std::move(partitions), time, false, outage);
-    co_return std::move(offsets).value_or(cli::PartitionOffsets());
+    client::Outage outage(session.shard());
+    auto offsets = co_await client::list_offsets(session, std::move(partitions), time, false, outage);
+    co_return std::move(offsets).value_or(client::PartitionOffsets());
 }
 
-runtime::Task<std::optional<PartitionSizes>> read_sizes(cli::Session& session,
-                                                        const cli::TopicPartitionSet& partitions) {
-    std::map<NodeId, cli::TopicPartitionSet> by_leader;
-    for (const cli::TopicPartition& each : partitions) {
+runtime::Task<std::optional<PartitionSizes>> read_sizes(client::Session& session,
+                                                        const client::TopicPartitionSet& partitions) {
+    std::map<NodeId, client::TopicPartitionSet> by_leader;
+    for (const client::TopicPartition& each : partitions) {
         const NodeId leader = session.leader_of(each.topic, each.partition);
         if (session.cluster().brokers.contains(leader)) by_leader[leader].insert(by_leader[leader].end(), each);
     }
     PartitionSizes sizes;
     for (const auto& [leader, led] : by_leader) {
-        auto storage = co_await cli::fetch_storage(session, leader, &led);
-        if (!storage && storage.error().code == cli::ExitCode::denied) co_return std::nullopt;
+        auto storage = co_await client::fetch_storage(session, leader, &led);
+        if (!storage && storage.error().code == client::ExitCode::denied) co_return std::nullopt;
         if (storage) sizes.merge(storage->sizes);
     }
     co_return sizes;

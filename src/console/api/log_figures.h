@@ -11,23 +11,23 @@
 namespace moldau::console {
 
 /// Returns whether the cluster or its schema registry keeps the topic for itself. Requires: `cluster` has it.
-inline bool is_internal(const cli::ClusterInfo& cluster, const std::string& topic) {
+inline bool is_internal(const client::ClusterInfo& cluster, const std::string& topic) {
     return cluster.topics.at(topic).internal || topic == "_schemas";
 }
 
 /// Fetches the metadata of one topic, or of all. Returns the partitions.
-runtime::Task<cli::Outcome<cli::TopicPartitionSet>> fetch_partitions(cli::Session& session,
-                                                                     std::optional<std::string> topic);
+runtime::Task<client::Outcome<client::TopicPartitionSet>> fetch_partitions(client::Session& session,
+                                                                           std::optional<std::string> topic);
 
 /// Leaves out the partitions that have no leader, or that the session does not know.
-runtime::Task<cli::PartitionOffsets> read_offsets(cli::Session& session, cli::TopicPartitionSet partitions,
-                                                  Timestamp time);
+runtime::Task<client::PartitionOffsets> read_offsets(client::Session& session, client::TopicPartitionSet partitions,
+                                                     Timestamp time);
 
-using PartitionSizes = std::map<cli::TopicPartition, std::int64_t>;
+using PartitionSizes = std::map<client::TopicPartition, std::int64_t>;
 
 /// Returns the sizes at the leaders; `nullopt` if the user may not describe the cluster.
-runtime::Task<std::optional<PartitionSizes>> read_sizes(cli::Session& session,
-                                                        const cli::TopicPartitionSet& partitions);
+runtime::Task<std::optional<PartitionSizes>> read_sizes(client::Session& session,
+                                                        const client::TopicPartitionSet& partitions);
 
 template <class Map>
 std::optional<typename Map::mapped_type> value_at(const Map& map, const typename Map::key_type& key) {

@@ -13,15 +13,15 @@
 namespace moldau::console {
 namespace {
 
-using MoveTargets = std::map<cli::TopicPartition, cli::BrokerIds>;
+using MoveTargets = std::map<client::TopicPartition, client::BrokerIds>;
 
-Json& write_move(Json& json, const cli::TopicPartition& partition, const cli::Move& move) {
+Json& write_move(Json& json, const client::TopicPartition& partition, const client::Move& move) {
     write_nodes(write_nodes(write_partition(json, partition), "from", move.from), "to", move.to);
     return json.field("bytes", move.size_bytes * static_cast<std::int64_t>(move.added().size()));
 }
 
-cli::BrokerIds brokers_of(Input& input, std::string_view name) {
-    cli::BrokerIds brokers;
+client::BrokerIds brokers_of(Input& input, std::string_view name) {
+    client::BrokerIds brokers;
     for (const std::int32_t id : input.indexes(name)) brokers.emplace_back(id);
     return brokers;
 }
@@ -33,41 +33,42 @@ MoveTargets move_targets_of(Input& input) {
     return targets;
 }
 
-cli::Outcome<cli::Moves> checked_moves(const cli::Layout& layout, const MoveTargets& targets) {
-    cli::Moves moves;
+client::Outcome<client::Moves> checked_moves(const client::Layout& layout, const MoveTargets& targets) {
+    client::Moves moves;
     for (const auto& [name, replicas] : targets) {
-        const cli::LayoutPartition* partition = layout.find(name);
-        if (partition == nullptr) return cli::failed(cli::ExitCode::not_found, "there is no " + to_text(name));
-        if (replicas.empty()) return cli::failed(cli::ExitCode::usage, to_text(name) + " needs at least one replica");
+        const client::LayoutPartition* partition = layout.find(name);
+        if (partition == nullptr) return client::failed(client::ExitCode::not_found, "there is no " + to_text(name));
+        if (replicas.empty())
+            return client::failed(client::ExitCode::usage, to_text(name) + " needs at least one replica");
         if (replicas != partition->replicas) moves[name] = {partition->replicas, replicas, partition->size_bytes};
     }
-    if (const Result<> checked = cli::check_moves(layout, moves); !checked)
-        return cli::failed(cli::ExitCode::failed, checked.error().message);
+    if (const Result<> checked = client::check_moves(layout, moves); !checked)
+        return client::failed(client::ExitCode::failed, checked.error().message);
     return moves;
 }
 
-cli::Outcome<cli::Moves> planned_moves(const cli::Layout& layout, const cli::PlanGoals& goals) {
+client::Outcome<client::Moves> planned_moves(const client::Layout& layout, const client::PlanGoals& goals) {
     for (const auto& [id, broker] : layout.brokers)
-        if (goals.evens_replicas && broker.state == cli::LayoutBroker::State::stopped)
-            return cli::failed(cli::ExitCode::failed, fmt::format("broker {} does not run; start it first", id));
-    Result<cli::Moves> moves = cli::plan_moves(layout, goals);
-    if (!moves) return cli::failed(cli::ExitCode::failed, moves.error().message);
+        if (goals.evens_replicas && broker.state == client::LayoutBroker::State::stopped)
+            return client::failed(client::ExitCode::failed, fmt::format("broker {} does not run; start it first", id));
+    Result<client::Moves> moves = client::plan_moves(layout, goals);
+    if (!moves) return client::failed(client::ExitCode::failed, moves.error().message);
     return std::move(*moves);
 }
 
 /// Writes each broker's replicas and leaders before and after the moves.
-void write_effects(Json& json, const cli::Layout& layout, const cli::Moves& moves) {
+void write_effects(Json& json, const client::Layout& layout, const client::Moves& moves) {
     struct Load {
         std::size_t replicas = 0;
         std::size_t leaders = 0;
     };
     std::map<NodeId, Load> before;
     std::map<NodeId, Load> after;
-    const auto count = [](std::map<NodeId, Load>& loads, const cli::BrokerIds& replicas) {
+    const auto count = [](std::map<NodeId, Load>& loads, const client::BrokerIds& replicas) {
         for (const NodeId id : replicas) ++loads[id].replicas;
         if (!replicas.empty()) ++loads[replicas.front()].leaders;
     };
-    for (const cli::LayoutPartition& partition : layout.partitions) {
+    for (const client::LayoutPartition& partition : layout.partitions) {
         const auto move = moves.find(partition.name);
         count(before, partition.replicas);
         count(after, move == moves.end() ? partition.replicas : move->second.to);
@@ -81,15 +82,15 @@ void write_effects(Json& json, const cli::Layout& layout, const cli::Moves& move
     json.end_array();
 }
 
-cli::Outcome<http::Response> response_of(const cli::PartitionRefusals& refusals, protocol::ErrorCode harmless) {
+client::Outcome<http::Response> response_of(const client::PartitionRefusals& refusals, protocol::ErrorCode harmless) {
     for (const auto& [name, refusal] : refusals)
         if (refusal.error != harmless) return std::unexpected(refusal.failure);
     return done_response();
 }
 
 /// Returns the partitions that are led by another broker than their first replica, although that is in sync.
-cli::TopicPartitionSet misled_partitions(const cli::ClusterInfo& cluster) {
-    cli::TopicPartitionSet misled;
+client::TopicPartitionSet misled_partitions(const client::ClusterInfo& cluster) {
+    client::TopicPartitionSet misled;
     for (const auto& [name, topic] : cluster.topics)
         for (const auto& [index, info] : topic.partitions)
             if (!info.replicas.empty() && info.leader != info.replicas.front() &&
@@ -99,12 +100,12 @@ cli::TopicPartitionSet misled_partitions(const cli::ClusterInfo& cluster) {
 }
 
 /// Requires: the session knows the brokers.
-runtime::Task<std::optional<std::string>> read_throttle(cli::Session& session) {
+runtime::Task<std::optional<std::string>> read_throttle(client::Session& session) {
     if (session.cluster().brokers.empty()) co_return std::nullopt;
-    const cli::ConfigEntity broker{cli::ConfigEntity::Kind::broker,
-                                   fmt::to_string(session.cluster().brokers.begin()->first)};
+    const client::ConfigEntity broker{client::ConfigEntity::Kind::broker,
+                                      fmt::to_string(session.cluster().brokers.begin()->first)};
     const std::vector<std::string> keys{"leader.replication.throttled.rate"};
-    const auto entries = co_await cli::fetch_configs(session, broker, keys);
+    const auto entries = co_await client::fetch_configs(session, broker, keys);
     co_return entries && !entries->empty() && entries->front().source == "broker" ? entries->front().value
                                                                                   : std::nullopt;
 }
@@ -112,14 +113,14 @@ runtime::Task<std::optional<std::string>> read_throttle(cli::Session& session) {
 }  // namespace
 
 Reply get_moves(Call& call) {
-    cli::Session& session = call.session;
-    CLI_CO_TRY(running, co_await cli::fetch_running_moves(session));
-    CLI_CO_TRY(missing, co_await cli::fetch_missing_bytes(session, running));
+    client::Session& session = call.session;
+    CLI_CO_TRY(running, co_await client::fetch_running_moves(session));
+    CLI_CO_TRY(missing, co_await client::fetch_missing_bytes(session, running));
     CLI_CO_CHECK(co_await session.refresh(std::nullopt));
-    cli::TopicPartitionSet moving;
+    client::TopicPartitionSet moving;
     for (const auto& [name, move] : running) moving.insert(name);
     PartitionSizes sizes = (co_await read_sizes(session, moving)).value_or(PartitionSizes());
-    cli::TopicPartitionSet misled = misled_partitions(session.cluster());
+    client::TopicPartitionSet misled = misled_partitions(session.cluster());
     std::erase_if(misled, [&running](const auto& name) { return running.contains(name); });
     Json json;
     json.begin_object().field("misled", misled.size()).field("throttle", co_await read_throttle(session));
@@ -134,14 +135,14 @@ Reply get_moves(Call& call) {
 Reply plan_moves(Call& call) {
     enum Goal : std::uint8_t { balance, drain, replication, given };
     const auto goal = static_cast<Goal>(call.input.choice("goal", {"balance", "drain", "replication", "given"}));
-    cli::PlanGoals goals{.evens_replicas = goal == balance, .evens_leaders = goal == balance || goal == drain};
+    client::PlanGoals goals{.evens_replicas = goal == balance, .evens_leaders = goal == balance || goal == drain};
     if (goal == drain) goals.leaving.emplace(call.input.index("broker"));
     if (goal == replication)
         goals.replication_factors[call.input.text("topic")] =
             static_cast<std::size_t>(call.input.integer("replicas", 1, 32767));
     const MoveTargets targets = move_targets_of(call.input);
     CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(cluster, co_await cli::fetch_layout(call.session));
+    CLI_CO_TRY(cluster, co_await client::fetch_layout(call.session));
     CLI_CO_TRY(moves, goal == given ? checked_moves(cluster.layout, targets) : planned_moves(cluster.layout, goals));
     Json json;
     json.begin_object().key("moves").begin_array();
@@ -151,17 +152,17 @@ Reply plan_moves(Call& call) {
 }
 
 Reply start_moves(Call& call) {
-    cli::Session& session = call.session;
+    client::Session& session = call.session;
     const MoveTargets targets = move_targets_of(call.input);
     const auto throttle = call.input.optional_integer("throttle", 1, Input::max_int64);
     CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(cluster, co_await cli::fetch_layout(session));
+    CLI_CO_TRY(cluster, co_await client::fetch_layout(session));
     CLI_CO_TRY(planned, checked_moves(cluster.layout, targets));
-    const cli::Moves all = cli::with_running(planned, cluster.running);
-    if (throttle) CLI_CO_CHECK(co_await cli::throttle_moves(session, all, static_cast<std::size_t>(*throttle)));
-    const auto refusals = co_await cli::change_moves(session, planned, cli::MoveChange::start);
+    const client::Moves all = client::with_running(planned, cluster.running);
+    if (throttle) CLI_CO_CHECK(co_await client::throttle_moves(session, all, static_cast<std::size_t>(*throttle)));
+    const auto refusals = co_await client::change_moves(session, planned, client::MoveChange::start);
     if (refusals) co_return response_of(*refusals, protocol::ErrorCode::none);
-    if (throttle) static_cast<void>(co_await cli::remove_throttles(session, all));  // running moves keep theirs
+    if (throttle) static_cast<void>(co_await client::remove_throttles(session, all));  // running moves keep theirs
     co_return std::unexpected(refusals.error());
 }
 
@@ -169,19 +170,19 @@ Reply start_moves(Call& call) {
 Reply cancel_moves(Call& call) {
     const MoveTargets named = move_targets_of(call.input);
     CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(moves, co_await cli::fetch_running_moves(call.session));
+    CLI_CO_TRY(moves, co_await client::fetch_running_moves(call.session));
     if (!named.empty()) std::erase_if(moves, [&named](const auto& each) { return !named.contains(each.first); });
-    CLI_CO_TRY(refusals, co_await cli::change_moves(call.session, moves, cli::MoveChange::cancel));
-    CLI_CO_CHECK(co_await cli::remove_throttles(call.session, moves));
+    CLI_CO_TRY(refusals, co_await client::change_moves(call.session, moves, client::MoveChange::cancel));
+    CLI_CO_CHECK(co_await client::remove_throttles(call.session, moves));
     co_return response_of(refusals, protocol::ErrorCode::no_reassignment_in_progress);
 }
 
 /// Removes the throttles of moves that have ended, and elects the preferred leaders.
 Reply finish_moves(Call& call) {
-    CLI_CO_CHECK(co_await cli::remove_throttles(call.session, {}));
+    CLI_CO_CHECK(co_await client::remove_throttles(call.session, {}));
     CLI_CO_CHECK(co_await call.session.refresh(std::nullopt));
-    const cli::TopicPartitionSet misled = misled_partitions(call.session.cluster());
-    CLI_CO_TRY(refusals, co_await cli::elect_leaders(call.session, misled, cli::Election::preferred));
+    const client::TopicPartitionSet misled = misled_partitions(call.session.cluster());
+    CLI_CO_TRY(refusals, co_await client::elect_leaders(call.session, misled, client::Election::preferred));
     co_return response_of(refusals, protocol::ErrorCode::election_not_needed);
 }
 

@@ -46,7 +46,7 @@ runtime::Task<Result<Schemas::Registered>> load_by_id(Schemas& schemas, std::int
 
 /// Reads `{format, text, subject, id, message}`. A subject takes precedence over an id. Without a text, the result is
 /// null.
-runtime::Task<cli::Outcome<OptionalBytes>> encode_field(Call& call, Input field, std::string name) {
+runtime::Task<client::Outcome<OptionalBytes>> encode_field(Call& call, Input field, std::string name) {
     enum Format : std::uint8_t { as_text, as_hex, by_schema };
     const auto format = static_cast<Format>(field.choice("format", {"text", "hex", "schema"}));
     const OptionalBytes text = field.optional_text("text", std::string::npos);
@@ -57,7 +57,7 @@ runtime::Task<cli::Outcome<OptionalBytes>> encode_field(Call& call, Input field,
     if (!text || format == as_text) co_return text;
     if (format == as_hex) {
         if (OptionalBytes bytes = parse_hex(*text)) co_return bytes;
-        co_return cli::failed(cli::ExitCode::usage, fmt::format("the {} must be pairs of hex digits", name));
+        co_return client::failed(client::ExitCode::usage, fmt::format("the {} must be pairs of hex digits", name));
     }
     Schemas schemas(call.registry);
     auto loading = id ? load_by_id(schemas, static_cast<std::int32_t>(*id), call.input.text("topic"))
@@ -65,7 +65,8 @@ runtime::Task<cli::Outcome<OptionalBytes>> encode_field(Call& call, Input field,
     const auto found = co_await std::move(loading);
     Result<std::string> encoded =
         found ? found->schema->encode(found->id, *text, message) : std::unexpected(found.error());
-    if (!encoded) co_return cli::failed(cli::ExitCode::usage, fmt::format("the {}: {}", name, encoded.error().message));
+    if (!encoded)
+        co_return client::failed(client::ExitCode::usage, fmt::format("the {}: {}", name, encoded.error().message));
     co_return std::move(*encoded);
 }
 
@@ -78,13 +79,15 @@ Bytes batch_of(const NewRecord& record, Timestamp now) {
 }
 
 /// Does not try again, because the user can see whether the record has arrived, and a second try may duplicate it.
-Reply send_record(cli::Session& session, Destination destination, const NewRecord& record) {
+Reply send_record(client::Session& session, Destination destination, const NewRecord& record) {
     CLI_CO_TRY(indexes, co_await find_partitions(session, destination.topic, destination.partition));
-    cli::TopicPartition partition{destination.topic, indexes[session.shard().random().below(indexes.size())]};
+    client::TopicPartition partition{destination.topic, indexes[session.shard().random().below(indexes.size())]};
     if (record.key && !destination.partition)
-        partition.partition = cli::partition_of_key(bytes_of(*record.key), static_cast<std::int32_t>(indexes.size()));
+        partition.partition =
+            client::partition_of_key(bytes_of(*record.key), static_cast<std::int32_t>(indexes.size()));
     const NodeId leader = session.leader_of(partition.topic, partition.partition);
-    if (leader == no_node) co_return cli::failed(cli::ExitCode::cannot_connect, to_text(partition) + " has no leader");
+    if (leader == no_node)
+        co_return client::failed(client::ExitCode::cannot_connect, to_text(partition) + " has no leader");
 
     const Bytes batch = batch_of(record, session.shard().clock().wall_time());
     protocol::ProduceRequest request;
@@ -95,13 +98,13 @@ Reply send_record(cli::Session& session, Destination destination, const NewRecor
     auto& data = topic.partition_data.emplace_back();
     data.index = PartitionIndex(partition.partition);
     data.records = protocol::Records::borrow(batch);
-    const cli::CallOptions with_names{.node = leader, .max_version = 12};
+    const client::CallOptions with_names{.node = leader, .max_version = 12};
     CLI_CO_TRY(answer, co_await session.call(request, with_names));
     if (answer->responses.empty() || answer->responses.front().partition_responses.empty())
-        co_return cli::failed(cli::ExitCode::failed, "the broker's response names no partition");
+        co_return client::failed(client::ExitCode::failed, "the broker's response names no partition");
     const auto& result = answer->responses.front().partition_responses.front();
     if (result.error_code != protocol::ErrorCode::none)
-        co_return std::unexpected(cli::failure_of(result.error_code, to_text(partition), result.error_message));
+        co_return std::unexpected(client::failure_of(result.error_code, to_text(partition), result.error_message));
     Json json;
     write_partition(json.begin_object(), partition).field("offset", offset_text(result.base_offset));
     co_return json_response(json.end_object());

@@ -20,15 +20,15 @@ ViewOptions view_options_of(Input& input) {
         .topic = input.text("topic"), .key_decoder = decoder("key_decoder"), .value_decoder = decoder("value_decoder")};
 }
 
-cli::Outcome<FeedOptions> feed_options_of(Input& input) {
+client::Outcome<FeedOptions> feed_options_of(Input& input) {
     FeedOptions options{.topic = input.text("topic"),
                         .partition = input.optional_integer("partition", 0, Input::max_int32),
                         .read_committed = !input.flag("uncommitted"),
                         .view = view_options_of(input)};
     const auto kind = static_cast<FilterKind>(input.choice("filter_kind", {"text", "regex", "fields"}));
     auto filter = parse_filter(kind, input.optional_text("filter", max_filter_bytes).value_or(""));
-    if (const cli::Outcome<> checked = input.check(); !checked) return std::unexpected(checked.error());
-    if (!filter) return cli::failed(cli::ExitCode::usage, filter.error().message);
+    if (const client::Outcome<> checked = input.check(); !checked) return std::unexpected(checked.error());
+    if (!filter) return client::failed(client::ExitCode::usage, filter.error().message);
     options.view.filter = std::move(*filter);
     return options;
 }
@@ -44,7 +44,8 @@ Reply search_records(Call& call) {
     if (const auto time = input.optional_integer("time", 0, Input::max_int64 - 1)) search.time = Timestamp(*time);
     if (const auto cursor = input.optional_text("cursor", std::string::npos)) {
         search.cursor = parse_cursor(*cursor);
-        if (!search.cursor) co_return cli::failed(cli::ExitCode::usage, "'cursor' must be that of an earlier search");
+        if (!search.cursor)
+            co_return client::failed(client::ExitCode::usage, "'cursor' must be that of an earlier search");
     }
     CLI_CO_TRY(options, feed_options_of(input));
     co_return Feed::start(make_search(call, std::move(options), std::move(search)));

@@ -15,7 +15,7 @@ using metadata::Acl;
 using metadata::AclPattern;
 using metadata::AclPermission;
 
-cli::Outcome<std::vector<Acl>> acls_of(Input& input) {
+client::Outcome<std::vector<Acl>> acls_of(Input& input) {
     std::vector<Acl> acls;
     for (Input& entry : input.objects("acls")) {
         const std::size_t resource =
@@ -33,26 +33,27 @@ cli::Outcome<std::vector<Acl>> acls_of(Input& input) {
                 entry.choice("permission", {"Allow", "Deny"}) == 0 ? AclPermission::allow : AclPermission::deny,
         });
         if (acls.back().operation <= metadata::AclOperation::any)
-            return cli::failed(cli::ExitCode::usage, fmt::format("there is no operation '{}'", operation));
+            return client::failed(client::ExitCode::usage, fmt::format("there is no operation '{}'", operation));
     }
-    if (const cli::Outcome<> checked = input.check(); !checked) return std::unexpected(checked.error());
-    if (acls.empty()) return cli::failed(cli::ExitCode::usage, "'acls' must list at least one ACL");
+    if (const client::Outcome<> checked = input.check(); !checked) return std::unexpected(checked.error());
+    if (acls.empty()) return client::failed(client::ExitCode::usage, "'acls' must list at least one ACL");
     return acls;
 }
 
 /// Brokers store such ACLs too, and a denial would then look as if it applied.
-cli::Outcome<> check_can_match(const Acl& acl) {
+client::Outcome<> check_can_match(const Acl& acl) {
     if (acl.host != "*" && !IpRange::parse(acl.host))
-        return cli::failed(cli::ExitCode::usage,
-                           fmt::format("the host '{}' is no address or range; names do not match", acl.host));
+        return client::failed(client::ExitCode::usage,
+                              fmt::format("the host '{}' is no address or range; names do not match", acl.host));
     if (acl.resource == metadata::AclResource::topic && acl.name != "*" &&
         acl.name.find_first_of("*,[ ") != std::string::npos)
-        return cli::failed(cli::ExitCode::usage,
-                           fmt::format("no topic is called '{}'; name one topic, and use * only at the end", acl.name));
+        return client::failed(
+            client::ExitCode::usage,
+            fmt::format("no topic is called '{}'; name one topic, and use * only at the end", acl.name));
     return {};
 }
 
-cli::Outcome<http::Response> response_of(const cli::AclChanges& changes) {
+client::Outcome<http::Response> response_of(const client::AclChanges& changes) {
     if (changes.failure) return std::unexpected(*changes.failure);
     return done_response();
 }
@@ -60,7 +61,7 @@ cli::Outcome<http::Response> response_of(const cli::AclChanges& changes) {
 }  // namespace
 
 Reply get_users(Call& call) {
-    CLI_CO_TRY(users, co_await cli::fetch_users(call.session, std::nullopt));
+    CLI_CO_TRY(users, co_await client::fetch_users(call.session, std::nullopt));
     Json json;
     json.begin_array();
     for (const auto& [name, credentials] : users) {
@@ -73,26 +74,26 @@ Reply get_users(Call& call) {
 
 Reply set_user(Call& call) {
     const std::string name = call.input.text("name");
-    cli::Password password{call.input.text("password")};
+    client::Password password{call.input.text("password")};
     const bool is_new = call.input.flag("is_new");
     CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(users, co_await cli::fetch_users(call.session, name));
+    CLI_CO_TRY(users, co_await client::fetch_users(call.session, name));
     if (is_new && users.contains(name))
-        co_return cli::failed(cli::ExitCode::exists, fmt::format("user '{}' exists", name));
-    if (!is_new && !users.contains(name)) co_return std::unexpected(cli::no_such_user(name));
+        co_return client::failed(client::ExitCode::exists, fmt::format("user '{}' exists", name));
+    if (!is_new && !users.contains(name)) co_return std::unexpected(client::no_such_user(name));
     // A new password keeps the user's mechanisms, and is no weaker than the old one.
     for (const auto& [mechanism, iterations] : users[name]) {
         password.mechanisms.emplace_back(name_of(mechanism));
         password.iterations = std::max(password.iterations, iterations);
     }
-    CLI_CO_CHECK(co_await cli::set_password(call.session, name, password, users[name]));
+    CLI_CO_CHECK(co_await client::set_password(call.session, name, password, users[name]));
     co_return done_response();
 }
 
 Reply delete_user(Call& call) {
     const std::string name = call.input.text("name");
     CLI_CO_CHECK(call.input.check());
-    CLI_CO_CHECK(co_await cli::delete_user(call.session, name));
+    CLI_CO_CHECK(co_await client::delete_user(call.session, name));
     co_return done_response();
 }
 
@@ -102,7 +103,7 @@ Reply get_acls(Call& call) {
     if (const auto topic = call.input.optional_text("topic"))
         filters.front() = {.resource = metadata::AclResource::topic, .pattern = AclPattern::match, .name = topic};
     CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(acls, co_await cli::fetch_acls(call.session, filters));
+    CLI_CO_TRY(acls, co_await client::fetch_acls(call.session, filters));
     Json json;
     json.begin_array();
     for (const Acl& acl : acls)
@@ -121,19 +122,19 @@ Reply get_acls(Call& call) {
 Reply add_acls(Call& call) {
     CLI_CO_TRY(acls, acls_of(call.input));
     for (const Acl& acl : acls) CLI_CO_CHECK(check_can_match(acl));
-    const cli::AclChanges changes = co_await cli::add_acls(call.session, acls);
+    const client::AclChanges changes = co_await client::add_acls(call.session, acls);
     if (changes.failure) co_return std::unexpected(*changes.failure);
     Json json;
     json.begin_object().key("warnings").begin_array();
-    for (const std::string& warning : cli::pattern_warnings(acls)) json.value(warning);
+    for (const std::string& warning : client::pattern_warnings(acls)) json.value(warning);
     co_return json_response(json.end_array().end_object());
 }
 
 Reply delete_acls(Call& call) {
     CLI_CO_TRY(acls, acls_of(call.input));
     std::vector<metadata::AclFilter> filters;
-    for (const Acl& acl : acls) filters.push_back(cli::exact_filter(acl));
-    co_return response_of(co_await cli::remove_acls(call.session, filters));
+    for (const Acl& acl : acls) filters.push_back(client::exact_filter(acl));
+    co_return response_of(co_await client::remove_acls(call.session, filters));
 }
 
 }  // namespace moldau::console

@@ -4,7 +4,8 @@
 
 namespace moldau::console {
 
-runtime::Task<cli::Outcome<>> visit_record(Call& call, Viewer& viewer, std::function<void(const ViewedRecord&)> visit) {
+runtime::Task<client::Outcome<>> visit_record(Call& call, Viewer& viewer,
+                                              std::function<void(const ViewedRecord&)> visit) {
     const FetchOrder order{{call.input.text("topic"), call.input.index("partition")},
                            Offset(call.input.integer("offset", 0, Input::max_int64 - 1))};
     CLI_CO_CHECK(call.input.check());
@@ -16,11 +17,11 @@ runtime::Task<cli::Outcome<>> visit_record(Call& call, Viewer& viewer, std::func
         is_found = true;
         return false;
     };
-    for (const cli::FetchedPartition& partition : fetched.partitions)
+    for (const client::FetchedPartition& partition : fetched.partitions)
         CLI_CO_CHECK(co_await viewer.read(partition, order.from + 1, take));
-    if (is_found) co_return cli::Outcome<>();
-    co_return cli::failed(cli::ExitCode::not_found,
-                          fmt::format("{} has no record at offset {}", to_text(order.partition), order.from));
+    if (is_found) co_return client::Outcome<>();
+    co_return client::failed(client::ExitCode::not_found,
+                             fmt::format("{} has no record at offset {}", to_text(order.partition), order.from));
 }
 
 }  // namespace moldau::console

@@ -7,7 +7,8 @@
 namespace moldau::console {
 
 /// Fails with ExitCode::not_found if no record has that offset.
-runtime::Task<cli::Outcome<>> visit_record(Call& call, Viewer& viewer, std::function<void(const ViewedRecord&)> visit);
+runtime::Task<client::Outcome<>> visit_record(Call& call, Viewer& viewer,
+                                              std::function<void(const ViewedRecord&)> visit);
 
 /// Returns options that leave keys and values as they are.
 inline ViewOptions undecoded() {

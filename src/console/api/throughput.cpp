@@ -14,7 +14,7 @@ constexpr std::int64_t history_steps = 48;
 constexpr std::int64_t max_history_ms = 366 * std::int64_t{86'400'000};
 
 /// Wraps, so that the difference of two sums is right even if they overflow.
-std::uint64_t sum_of(const cli::PartitionOffsets& offsets) {
+std::uint64_t sum_of(const client::PartitionOffsets& offsets) {
     std::uint64_t sum = 0;
     for (const auto& [partition, offset] : offsets) sum += static_cast<std::uint64_t>(offset.value());
     return sum;
@@ -23,13 +23,13 @@ std::uint64_t sum_of(const cli::PartitionOffsets& offsets) {
 }  // namespace
 
 Reply get_totals(Call& call) {
-    cli::Session& session = call.session;
+    client::Session& session = call.session;
     const std::optional<std::string> topic = call.input.optional_text("topic");
     const bool wants_bytes = call.input.flag("with_bytes");
     CLI_CO_CHECK(call.input.check());
     CLI_CO_TRY(partitions, co_await fetch_partitions(session, topic));
     if (!topic) std::erase_if(partitions, [&](const auto& each) { return is_internal(session.cluster(), each.topic); });
-    const cli::PartitionOffsets ends = co_await read_offsets(session, partitions, cli::latest_offset);
+    const client::PartitionOffsets ends = co_await read_offsets(session, partitions, client::latest_offset);
     Json json;
     json.begin_object().field("time", session.shard().clock().wall_time().value());
     json.field("partitions", ends.size()).field("records", std::to_string(sum_of(ends)));
@@ -45,20 +45,20 @@ Reply get_totals(Call& call) {
 
 /// Returns the number of offsets in each step of the last `span_ms`.
 Reply get_history(Call& call) {
-    cli::Session& session = call.session;
+    client::Session& session = call.session;
     const std::string topic = call.input.text("topic");
     const std::int64_t step_ms = call.input.integer("span_ms", history_steps, max_history_ms) / history_steps;
     CLI_CO_CHECK(call.input.check());
     CLI_CO_TRY(partitions, co_await fetch_partitions(session, topic));
     const Timestamp now = session.shard().clock().wall_time();
-    cli::PartitionOffsets later = co_await read_offsets(session, partitions, cli::latest_offset);
+    client::PartitionOffsets later = co_await read_offsets(session, partitions, client::latest_offset);
     std::erase_if(partitions, [&later](const auto& each) { return !later.contains(each); });
-    cli::Outage outage(session.shard());
+    client::Outage outage(session.shard());
     Json json;
     json.begin_object().field("step_ms", step_ms).key("steps").begin_array();
     for (std::int64_t step = 1; step <= history_steps; ++step) {
         const Timestamp begin = now - step * step_ms;
-        CLI_CO_TRY(found, co_await cli::list_offsets(session, partitions, begin, false, outage));
+        CLI_CO_TRY(found, co_await client::list_offsets(session, partitions, begin, false, outage));
         const std::uint64_t sum = sum_of(later);
         for (const auto& [partition, offset] : found)
             if (offset != no_offset) later[partition] = std::min(later[partition], offset);

@@ -17,27 +17,27 @@ namespace {
 constexpr std::int32_t topic_request_timeout_ms = 8000;
 
 struct LogFigures {
-    cli::PartitionOffsets starts;
-    cli::PartitionOffsets ends;
+    client::PartitionOffsets starts;
+    client::PartitionOffsets ends;
     std::optional<PartitionSizes> sizes;
 
-    std::optional<std::int64_t> records_of(const cli::TopicPartition& partition) const {
+    std::optional<std::int64_t> records_of(const client::TopicPartition& partition) const {
         const auto start = value_at(starts, partition);
         const auto end = value_at(ends, partition);
         return start && end ? std::optional(std::max<std::int64_t>(*end - *start, 0)) : std::nullopt;
     }
-    std::optional<std::int64_t> bytes_of(const cli::TopicPartition& partition) const {
+    std::optional<std::int64_t> bytes_of(const client::TopicPartition& partition) const {
         return sizes ? value_at(*sizes, partition) : std::nullopt;
     }
 };
 
-runtime::Task<cli::Outcome<LogFigures>> read_logs(Call& call, std::optional<std::string> topic) {
+runtime::Task<client::Outcome<LogFigures>> read_logs(Call& call, std::optional<std::string> topic) {
     const bool wants_bytes = call.input.flag("with_bytes");
     CLI_CO_CHECK(call.input.check());
     CLI_CO_TRY(partitions, co_await fetch_partitions(call.session, topic));
     LogFigures logs;
-    logs.starts = co_await read_offsets(call.session, partitions, cli::earliest_offset);
-    if (!logs.starts.empty()) logs.ends = co_await read_offsets(call.session, partitions, cli::latest_offset);
+    logs.starts = co_await read_offsets(call.session, partitions, client::earliest_offset);
+    if (!logs.starts.empty()) logs.ends = co_await read_offsets(call.session, partitions, client::latest_offset);
     if (wants_bytes) logs.sizes = co_await read_sizes(call.session, partitions);
     co_return logs;
 }
@@ -46,16 +46,17 @@ void add_to(std::optional<double>& sum, std::optional<std::int64_t> amount) {
     if (amount) sum = sum.value_or(0) + static_cast<double>(*amount);
 }
 
-void write_topic_summary(Json& json, const cli::ClusterInfo& cluster, const std::string& name, const LogFigures& logs) {
-    const cli::TopicInfo& topic = cluster.topics.at(name);
+void write_topic_summary(Json& json, const client::ClusterInfo& cluster, const std::string& name,
+                         const LogFigures& logs) {
+    const client::TopicInfo& topic = cluster.topics.at(name);
     std::size_t replicas = 0;
     std::size_t offline = 0;
     std::size_t under_replicated = 0;
     std::optional<double> records;
     std::optional<double> bytes;
     for (const auto& [index, info] : topic.partitions) {
-        const cli::TopicPartition partition{name, index};
-        const cli::ReplicationState state = cli::replication_state(cluster, {}, partition, info);
+        const client::TopicPartition partition{name, index};
+        const client::ReplicationState state = client::replication_state(cluster, {}, partition, info);
         replicas = replicas == 0 ? info.replicas.size() : std::min(replicas, info.replicas.size());
         offline += state.is_unavailable ? 1 : 0;
         under_replicated += state.is_under_replicated && !state.is_unavailable ? 1 : 0;
@@ -71,12 +72,13 @@ void write_topic_summary(Json& json, const cli::ClusterInfo& cluster, const std:
 }
 
 /// Returns the partitions of a topic whose loss does not break the cluster.
-runtime::Task<cli::Outcome<cli::TopicPartitionSet>> fetch_user_topic(Call& call, std::string name) {
+runtime::Task<client::Outcome<client::TopicPartitionSet>> fetch_user_topic(Call& call, std::string name) {
     CLI_CO_CHECK(call.input.check());
     CLI_CO_TRY(partitions, co_await fetch_partitions(call.session, name));
     if (is_internal(call.session.cluster(), name))
-        co_return cli::failed(cli::ExitCode::failed,
-                              fmt::format("topic '{}' is internal; only the command line deletes its records", name));
+        co_return client::failed(
+            client::ExitCode::failed,
+            fmt::format("topic '{}' is internal; only the command line deletes its records", name));
     co_return partitions;
 }
 
@@ -96,16 +98,16 @@ Reply get_topics(Call& call) {
 Reply get_topic(Call& call) {
     const std::string name = call.input.text("name");
     CLI_CO_TRY(logs, co_await read_logs(call, name));
-    const cli::ClusterInfo& cluster = call.session.cluster();
+    const client::ClusterInfo& cluster = call.session.cluster();
     Json json;
     write_topic_summary(json.begin_object(), cluster, name, logs);
     json.field("id", cluster.topics.at(name).id.to_string()).field("has_bytes", logs.sizes.has_value());
     json.key("partitions").begin_array();
     for (const auto& [index, info] : cluster.topics.at(name).partitions) {
-        const cli::TopicPartition partition{name, index};
+        const client::TopicPartition partition{name, index};
         json.begin_object().field("partition", index).field("leader", info.leader.value());
         write_nodes(write_nodes(json, "replicas", info.replicas), "in_sync", info.isr)
-            .field("state", cli::replication_state(cluster, {}, partition, info).name())
+            .field("state", client::replication_state(cluster, {}, partition, info).name())
             .field("start", offset_text(value_at(logs.starts, partition)))
             .field("end", offset_text(value_at(logs.ends, partition)))
             .field("records", logs.records_of(partition))
@@ -135,8 +137,8 @@ Reply create_topic(Call& call) {
     for (const auto& result : answer->topics)
         if (result.error_code != protocol::ErrorCode::none)
             co_return std::unexpected(
-                cli::failure_of(result.error_code, fmt::format("topic '{}'", name), result.error_message));
-    co_await cli::wait_until_known(call.session, std::vector{name});
+                client::failure_of(result.error_code, fmt::format("topic '{}'", name), result.error_message));
+    co_await client::wait_until_known(call.session, std::vector{name});
     co_return done_response();
 }
 
@@ -144,18 +146,18 @@ Reply grow_topic(Call& call) {
     const std::string name = call.input.text("name");
     const std::int32_t count = call.input.index("partitions");
     CLI_CO_CHECK(call.input.check());
-    CLI_CO_CHECK(co_await cli::add_partitions(call.session, name, count, false));
+    CLI_CO_CHECK(co_await client::add_partitions(call.session, name, count, false));
     co_return done_response();
 }
 
 Reply empty_topic(Call& call) {
     CLI_CO_TRY(partitions, co_await fetch_user_topic(call, call.input.text("name")));
-    for (const cli::TopicPartition& each : partitions)
+    for (const client::TopicPartition& each : partitions)
         if (call.session.leader_of(each.topic, each.partition) == no_node)
-            co_return cli::failed(cli::ExitCode::failed, to_text(each) + " is offline, so nothing was deleted");
-    cli::Outage outage(call.session.shard());
-    CLI_CO_TRY(ends, co_await cli::list_offsets(call.session, partitions, cli::latest_offset, false, outage));
-    const auto failures = co_await cli::delete_records(call.session, std::move(ends), outage);
+            co_return client::failed(client::ExitCode::failed, to_text(each) + " is offline, so nothing was deleted");
+    client::Outage outage(call.session.shard());
+    CLI_CO_TRY(ends, co_await client::list_offsets(call.session, partitions, client::latest_offset, false, outage));
+    const auto failures = co_await client::delete_records(call.session, std::move(ends), outage);
     if (!failures.empty()) co_return std::unexpected(failures.begin()->second);
     co_return done_response();
 }
@@ -171,7 +173,7 @@ Reply delete_topic(Call& call) {
     for (const auto& result : answer->responses)
         if (result.error_code != protocol::ErrorCode::none)
             co_return std::unexpected(
-                cli::failure_of(result.error_code, fmt::format("topic '{}'", name), result.error_message));
+                client::failure_of(result.error_code, fmt::format("topic '{}'", name), result.error_message));
     co_return done_response();
 }
 

@@ -60,7 +60,7 @@ http::Response Feed::start(std::shared_ptr<Feed> feed) {
 }
 
 runtime::Task<void> Feed::run_to_end(std::shared_ptr<Feed> feed, runtime::Gate::Hold /*hold*/) {
-    const cli::Outcome<> outcome = co_await feed->run();
+    const client::Outcome<> outcome = co_await feed->run();
     if (outcome) {
         feed->lines_ += feed->progress_line("end");
     } else {

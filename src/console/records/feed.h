@@ -28,13 +28,13 @@ class Feed {
     static http::Response start(std::shared_ptr<Feed> feed);
 
  protected:
-    virtual runtime::Task<cli::Outcome<>> run() = 0;
+    virtual runtime::Task<client::Outcome<>> run() = 0;
     /// Writes fields about the progress, which the last line has too.
     virtual void write_progress(Json& json) const = 0;
     /// Makes run() end soon, because the browser has left.
     virtual void cancel() { session().close(); }
 
-    cli::Session& session() const { return *lease_.session; }
+    client::Session& session() const { return *lease_.session; }
     void count_read(std::size_t bytes);
 
     const std::shared_ptr<Login> login_;

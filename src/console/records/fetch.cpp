@@ -23,20 +23,21 @@ protocol::FetchRequest fetch_request_of(const FetchOrder& order) {
     return request;
 }
 
-runtime::Task<cli::Outcome<cli::Fetched>> ask_leader(cli::Session& session, const FetchOrder& order) {
+runtime::Task<client::Outcome<client::Fetched>> ask_leader(client::Session& session, const FetchOrder& order) {
     const NodeId leader = session.leader_of(order.partition.topic, order.partition.partition);
-    const std::string name = cli::to_text(order.partition);
-    if (leader == no_node) co_return std::unexpected(cli::failure_of(ErrorCode::leader_not_available, name));
+    const std::string name = client::to_text(order.partition);
+    if (leader == no_node) co_return std::unexpected(client::failure_of(ErrorCode::leader_not_available, name));
     const protocol::FetchRequest request = fetch_request_of(order);
     CLI_CO_TRY(answer, co_await session.call(request, {.node = leader, .max_version = last_fetch_version_with_names}));
-    if (answer->error_code != ErrorCode::none) co_return std::unexpected(cli::failure_of(answer->error_code, name));
-    cli::Fetched fetched{leader, std::move(answer), {}};
+    if (answer->error_code != ErrorCode::none) co_return std::unexpected(client::failure_of(answer->error_code, name));
+    client::Fetched fetched{leader, std::move(answer), {}};
     const auto& topics = fetched.answer->responses;
-    const cli::Failure throttled{cli::ExitCode::timed_out, name + ": a quota pauses this user", true};
+    const client::Failure throttled{client::ExitCode::timed_out, name + ": a quota pauses this user", true};
     if (topics.empty() || topics.front().partitions.empty()) co_return std::unexpected(throttled);
     const auto& partition = topics.front().partitions.front();
     if (partition.error_code == ErrorCode::offset_out_of_range) co_return fetched;
-    if (partition.error_code != ErrorCode::none) co_return std::unexpected(cli::failure_of(partition.error_code, name));
+    if (partition.error_code != ErrorCode::none)
+        co_return std::unexpected(client::failure_of(partition.error_code, name));
     if (partition.records.view().empty() && fetched.answer->throttle_time_ms > 0) co_return std::unexpected(throttled);
     fetched.partitions.push_back({order.partition.partition, order.from, partition.records.view(), {}});
     if (order.read_committed && partition.aborted_transactions)
@@ -47,29 +48,30 @@ runtime::Task<cli::Outcome<cli::Fetched>> ask_leader(cli::Session& session, cons
 
 }  // namespace
 
-runtime::Task<cli::Outcome<std::vector<std::int32_t>>> find_partitions(cli::Session& session, std::string topic,
-                                                                       std::optional<std::int32_t> only) {
+runtime::Task<client::Outcome<std::vector<std::int32_t>>> find_partitions(client::Session& session, std::string topic,
+                                                                          std::optional<std::int32_t> only) {
     CLI_CO_CHECK(co_await session.refresh(std::vector{topic}));
-    const cli::TopicInfo* info = session.topic(topic);
+    const client::TopicInfo* info = session.topic(topic);
     const ErrorCode error = info == nullptr ? ErrorCode::unknown_topic_or_partition : info->error;
-    if (error != ErrorCode::none) co_return std::unexpected(cli::failure_of(error, fmt::format("topic '{}'", topic)));
+    if (error != ErrorCode::none)
+        co_return std::unexpected(client::failure_of(error, fmt::format("topic '{}'", topic)));
     if (only && !info->partitions.contains(*only))
-        co_return cli::no_such_partition(topic, *only, info->partitions.size());
+        co_return client::no_such_partition(topic, *only, info->partitions.size());
     std::vector<std::int32_t> indexes;
     for (const auto& [index, partition] : info->partitions)
         if (!only || index == *only) indexes.push_back(index);
     co_return indexes;
 }
 
-runtime::Task<cli::Outcome<cli::Fetched>> fetch_once(cli::Session& session, FetchOrder order) {
+runtime::Task<client::Outcome<client::Fetched>> fetch_once(client::Session& session, FetchOrder order) {
     runtime::Shard& shard = session.shard();
     const runtime::TimePoint deadline = session.deadline();
     while (true) {
-        cli::Outcome<cli::Fetched> fetched = co_await ask_leader(session, order);
+        client::Outcome<client::Fetched> fetched = co_await ask_leader(session, order);
         if (fetched || !fetched.error().retriable || shard.now() >= deadline) co_return fetched;
         co_await runtime::sleep_until(shard, runtime::after(shard.now(), fetch_retry_delay));
         const auto known = co_await find_partitions(session, order.partition.topic, order.partition.partition);
-        if (!known && (!known.error().retriable || known.error().code == cli::ExitCode::not_found))
+        if (!known && (!known.error().retriable || known.error().code == client::ExitCode::not_found))
             co_return std::unexpected(known.error());
     }
 }

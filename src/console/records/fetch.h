@@ -6,11 +6,11 @@
 namespace moldau::console {
 
 /// Fetches the topic's metadata and returns the indexes of its partitions: all, or `only`.
-runtime::Task<cli::Outcome<std::vector<std::int32_t>>> find_partitions(cli::Session& session, std::string topic,
-                                                                       std::optional<std::int32_t> only);
+runtime::Task<client::Outcome<std::vector<std::int32_t>>> find_partitions(client::Session& session, std::string topic,
+                                                                          std::optional<std::int32_t> only);
 
 struct FetchOrder {
-    cli::TopicPartition partition;
+    client::TopicPartition partition;
     Offset from{0};
     std::int32_t max_bytes = 1;  ///< the first batch comes whole in any case
     bool read_committed = false;
@@ -18,6 +18,6 @@ struct FetchOrder {
 
 /// Returns one partition, which has no records if none follow `from`; or no partition if `from` is outside of the log.
 /// Follows a change of the leader, until the session's timeout. Requires: the session knows the topic.
-runtime::Task<cli::Outcome<cli::Fetched>> fetch_once(cli::Session& session, FetchOrder order);
+runtime::Task<client::Outcome<client::Fetched>> fetch_once(client::Session& session, FetchOrder order);
 
 }  // namespace moldau::console

@@ -11,7 +11,7 @@
 namespace moldau::console {
 namespace {
 
-using cli::Outcome;
+using client::Outcome;
 using runtime::Task;
 
 constexpr std::int64_t max_search_bytes = 256 << 20;
@@ -33,7 +33,7 @@ struct Extent {
 /// Measures the share of the batches that is in `range`. A fetch has whole batches, and cannot name an end.
 Extent extent_of(ByteView records, OffsetRange range) {
     Extent extent{range.begin};
-    protocol::StoredBatchIterator batches(records, cli::RecordsReader::default_max_batch_bytes);
+    protocol::StoredBatchIterator batches(records, client::RecordsReader::default_max_batch_bytes);
     for (protocol::BatchView batch; extent.end < range.end && batches.next(batch);) {
         extent.end = std::max(extent.end, batch.next_offset());
         const OffsetRange shared{std::max(range.begin, batch.base_offset()), std::min(range.end, batch.next_offset())};
@@ -67,15 +67,15 @@ class Search final : public Feed {
     }
 
     Task<Outcome<std::map<std::int32_t, Offset>>> offsets_at(const std::vector<std::int32_t>& indexes, Timestamp time) {
-        return cli::list_offsets(session(), topic_, indexes, time, read_committed_, outage_);
+        return client::list_offsets(session(), topic_, indexes, time, read_committed_, outage_);
     }
 
     Task<Outcome<std::map<std::int32_t, Offset>>> find_ends(const std::vector<std::int32_t>& indexes) {
         // In this order, only an open transaction can make the second end the lower one.
         CLI_CO_TRY(watermarks,
-                   co_await cli::list_offsets(session(), topic_, indexes, cli::latest_offset, false, outage_));
+                   co_await client::list_offsets(session(), topic_, indexes, client::latest_offset, false, outage_));
         if (!read_committed_) co_return watermarks;
-        CLI_CO_TRY(ends, co_await offsets_at(indexes, cli::latest_offset));
+        CLI_CO_TRY(ends, co_await offsets_at(indexes, client::latest_offset));
         for (const auto& [index, end] : ends) has_open_transaction_ |= end < watermarks[index];
         co_return ends;
     }
@@ -84,7 +84,7 @@ class Search final : public Feed {
         CLI_CO_TRY(indexes, co_await find_partitions(session(), topic_, partition_));
         if (options_.cursor) std::erase_if(indexes, [this](auto index) { return !options_.cursor->contains(index); });
         offline_ = std::erase_if(indexes, [this](auto index) { return session().leader_of(topic_, index) == no_node; });
-        CLI_CO_TRY(starts, co_await offsets_at(indexes, cli::earliest_offset));
+        CLI_CO_TRY(starts, co_await offsets_at(indexes, client::earliest_offset));
         CLI_CO_TRY(ends, co_await find_ends(indexes));
         const bool is_forward = options_.order == Order::oldest_first;
         std::map<std::int32_t, Offset> at_time;
@@ -112,7 +112,7 @@ class Search final : public Feed {
         FetchOrder order{{topic_, read.partition}, read.range.begin, read.max_bytes, read_committed_};
         CLI_CO_TRY(fetched, co_await fetch_once(session(), std::move(order)));
         if (fetched.partitions.empty()) co_return co_await skip_deleted(read);
-        const cli::FetchedPartition& partition = fetched.partitions.front();
+        const client::FetchedPartition& partition = fetched.partitions.front();
         const auto visit = [this](const ViewedRecord& record) {
             ++read_records_;
             scan_->see(record.time);
@@ -128,10 +128,10 @@ class Search final : public Feed {
 
     Task<Outcome<>> skip_deleted(Scan::Read read) {
         const std::vector indexes{read.partition};
-        CLI_CO_TRY(starts, co_await offsets_at(indexes, cli::earliest_offset));
+        CLI_CO_TRY(starts, co_await offsets_at(indexes, client::earliest_offset));
         if (starts[read.partition] <= read.range.begin)
-            co_return cli::failed(cli::ExitCode::failed,
-                                  fmt::format("partition {} has become shorter; search again", read.partition));
+            co_return client::failed(client::ExitCode::failed,
+                                     fmt::format("partition {} has become shorter; search again", read.partition));
         scan_->skip_to(starts[read.partition]);
         co_return Outcome<>();
     }
@@ -147,7 +147,7 @@ class Search final : public Feed {
     }
 
     SearchOptions options_;
-    cli::Outage outage_;
+    client::Outage outage_;
     std::optional<Scan> scan_;
     double offsets_ = 0;  // of all ranges at the start; the sum may exceed 64 bits
     std::size_t offline_ = 0;

@@ -19,23 +19,23 @@ class Tail final : public Feed {
     using Feed::Feed;
 
  private:
-    runtime::Task<cli::Outcome<>> run() override {
+    runtime::Task<client::Outcome<>> run() override {
         CLI_CO_TRY(indexes, co_await find_partitions(session(), topic_, partition_));
-        cli::Outage outage(session().shard());
-        CLI_CO_TRY(starts,
-                   co_await cli::list_offsets(session(), topic_, indexes, cli::latest_offset, read_committed_, outage));
-        const cli::ConsumerOptions options{.topic = topic_,
-                                           .read_committed = read_committed_,
-                                           .max_bytes = tail_fetch_bytes,
-                                           .max_partition_bytes = tail_fetch_bytes,
-                                           .answers_ahead = 1};
+        client::Outage outage(session().shard());
+        CLI_CO_TRY(starts, co_await client::list_offsets(session(), topic_, indexes, client::latest_offset,
+                                                         read_committed_, outage));
+        const client::ConsumerOptions options{.topic = topic_,
+                                              .read_committed = read_committed_,
+                                              .max_bytes = tail_fetch_bytes,
+                                              .max_partition_bytes = tail_fetch_bytes,
+                                              .answers_ahead = 1};
         consumer_.emplace(session(), options, starts, std::map<std::int32_t, Offset>());
-        const cli::Outcome<> followed = co_await follow();
+        const client::Outcome<> followed = co_await follow();
         co_await consumer_->finish();
         co_return followed;
     }
 
-    runtime::Task<cli::Outcome<>> follow() {
+    runtime::Task<client::Outcome<>> follow() {
         const auto visit = [this](const ViewedRecord& record) { return take(record); };
         while (!is_cancelled_) {
             if (session().shard().now() - sent_at_ > max_stall) {
@@ -44,12 +44,12 @@ class Tail final : public Feed {
             }
             CLI_CO_TRY(fetched, co_await consumer_->next());
             if (!fetched) break;
-            for (const cli::FetchedPartition& partition : fetched->partitions) {
+            for (const client::FetchedPartition& partition : fetched->partitions) {
                 count_read(partition.records.size());
                 CLI_CO_CHECK(co_await viewer_.read(partition, Offset(Input::max_int64), visit));
             }
         }
-        co_return cli::Outcome<>();
+        co_return client::Outcome<>();
     }
 
     bool take(const ViewedRecord& record) {
@@ -75,7 +75,7 @@ class Tail final : public Feed {
         Feed::cancel();
     }
 
-    std::optional<cli::Consumer> consumer_;
+    std::optional<client::Consumer> consumer_;
     std::size_t waiting_lines_ = 0;
     std::int64_t matches_ = 0;
     std::int64_t skipped_ = 0;

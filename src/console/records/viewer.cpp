@@ -29,7 +29,7 @@ Viewer::Viewer(ViewOptions options, RegistryAccess registry)
 std::optional<schema::SchemaId> Viewer::decode(Field& field, Decoder decoder, const protocol::RecordView& record,
                                                bool is_key) const {
     if (decoder != Decoder::automatic && decoder != Decoder::schema) return std::nullopt;
-    const auto framed = cli::framed_part(record, is_key ? cli::RecordPart::key : cli::RecordPart::value);
+    const auto framed = client::framed_part(record, is_key ? client::RecordPart::key : client::RecordPart::value);
     if (!framed) return std::nullopt;
     const Result<schema::SchemaPtr>* schema = schemas_.find(framed->id);
     if (schema == nullptr) return framed->id;
@@ -37,7 +37,7 @@ std::optional<schema::SchemaId> Viewer::decode(Field& field, Decoder decoder, co
     return std::nullopt;
 }
 
-runtime::Task<cli::Outcome<>> Viewer::read(const cli::FetchedPartition& fetched, Offset end, Visit visit) {
+runtime::Task<client::Outcome<>> Viewer::read(const client::FetchedPartition& fetched, Offset end, Visit visit) {
     Offset from = fetched.from;
     while (true) {
         std::optional<schema::SchemaId> missing;
@@ -51,9 +51,9 @@ runtime::Task<cli::Outcome<>> Viewer::read(const cli::FetchedPartition& fetched,
             return !missing && visit(record);
         };
         if (Result<> read = reader_.read(fetched.records, from, fetched.aborted, on_record); !read)
-            co_return cli::failed(cli::ExitCode::failed,
-                                  fmt::format("partition {}: {}", fetched.index, read.error().message));
-        if (!missing) co_return cli::Outcome<>();
+            co_return client::failed(client::ExitCode::failed,
+                                     fmt::format("partition {}: {}", fetched.index, read.error().message));
+        if (!missing) co_return client::Outcome<>();
         co_await schemas_.load(*missing, options_.topic);
     }
 }

@@ -36,7 +36,7 @@ class Viewer {
     /// Returns false to stop.
     using Visit = std::function<bool(const ViewedRecord& record)>;
     /// Visits the records before `end`. Looks up the schemas that they name.
-    runtime::Task<cli::Outcome<>> read(const cli::FetchedPartition& fetched, Offset end, Visit visit);
+    runtime::Task<client::Outcome<>> read(const client::FetchedPartition& fetched, Offset end, Visit visit);
 
     bool matches(const ViewedRecord& record) const;
     /// Returns `{"record": …}` with a line feed.
@@ -49,7 +49,7 @@ class Viewer {
 
     ViewOptions options_;
     Schemas schemas_;
-    cli::RecordsReader reader_;
+    client::RecordsReader reader_;
 };
 
 }  // namespace moldau::console

@@ -39,13 +39,13 @@ ErrorCode error_of(const protocol::FetchResponse& response) {
 
 }  // namespace
 
-std::unexpected<Problem> retry_after(const cli::Failure& failure) {
+std::unexpected<Problem> retry_after(const client::Failure& failure) {
     // The rest is advice for users of the command line.
     return problem(Code::no_leader, failure.message.substr(0, failure.message.find("; ")));
 }
 
 std::unexpected<Problem> retry_after(ErrorCode error) {
-    return problem(Code::no_leader, cli::reason_of(error));
+    return problem(Code::no_leader, client::reason_of(error));
 }
 
 KafkaTopic::KafkaTopic(runtime::Shard& shard, runtime::Transport& transport, Brokers brokers)
@@ -65,14 +65,14 @@ Task<Outcome<std::optional<KafkaTopic::Leader>>> KafkaTopic::find_leader() {
     if (leader_ && !is_leader_stale_) co_return leader_;
     const auto refreshed = co_await session_.refresh(std::vector<std::string>{schemas_topic});
     if (!refreshed) co_return retry_after(refreshed.error());
-    const cli::TopicInfo* topic = session_.topic(schemas_topic);
+    const client::TopicInfo* topic = session_.topic(schemas_topic);
     if (topic == nullptr) co_return retry_after(ErrorCode::unknown_server_error);
     if (topic->error == ErrorCode::unknown_topic_or_partition) co_return std::nullopt;
     if (topic->error != ErrorCode::none) co_return retry_after(topic->error);
     if (topic->partitions.size() != 1)
         co_return problem(Code::store_failed,
                           fmt::format("the topic has {} partitions, but must have one", topic->partitions.size()));
-    const cli::PartitionInfo& partition = topic->partitions.begin()->second;
+    const client::PartitionInfo& partition = topic->partitions.begin()->second;
     const bool is_outdated = leader_ && leader_->topic_id == topic->id && partition.leader_epoch < leader_->epoch;
     if (partition.leader == no_node || is_outdated) co_return retry_after(ErrorCode::leader_not_available);
     co_return Leader{topic->id, partition.leader, partition.leader_epoch, partition.replicas.size() > 1};

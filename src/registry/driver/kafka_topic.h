@@ -47,24 +47,24 @@ class KafkaTopic final : public Topic {
     runtime::Task<Outcome<>> connect_writer(NodeId leader);
 
     runtime::Shard& shard_;
-    cli::NetConnector connector_;
-    cli::Session session_;
+    client::NetConnector connector_;
+    client::Session session_;
     /// For the requests that may wait for a controller or a coordinator. They would hold up reads.
-    cli::Session admin_;
-    cli::RecordsReader reader_;
+    client::Session admin_;
+    client::RecordsReader reader_;
     bool is_closed_ = false;
 
     std::optional<Leader> leader_;  ///< that the last read came from
     bool is_leader_stale_ = true;
     LeaderEpoch last_batch_epoch_ = no_leader_epoch;
 
-    std::shared_ptr<cli::Connection> writer_;
+    std::shared_ptr<client::Connection> writer_;
     NodeId writer_node_ = no_node;
 };
 
 inline constexpr const char* schemas_topic = "_schemas";
 
-std::unexpected<Problem> retry_after(const cli::Failure& failure);
+std::unexpected<Problem> retry_after(const client::Failure& failure);
 std::unexpected<Problem> retry_after(protocol::ErrorCode error);
 
 }  // namespace moldau::registry

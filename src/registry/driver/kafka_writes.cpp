@@ -32,7 +32,7 @@ constexpr std::int16_t produce_with_topic_ids = 13;
 constexpr std::int16_t single_coordinator_version = 3;
 
 template <class Request>
-Task<Result<net::Reply<typename Request::Response>>> call_over(cli::Connection& connection, const Request& request,
+Task<Result<net::Reply<typename Request::Response>>> call_over(client::Connection& connection, const Request& request,
                                                                std::int16_t version, runtime::TimePoint deadline) {
     protocol::Writer writer;
     request.encode(writer, version);
@@ -57,7 +57,7 @@ Outcome<Appended> outcome_of(const protocol::ProduceResponse& response) {
     const ErrorCode error = partition.error_code;
     if (error == ErrorCode::none) return Appended::committed;
     if (error == protocol::unexpected_log_end) return Appended::conflict;
-    const cli::Failure failure = cli::failure_of(error, "Writing to _schemas", partition.error_message);
+    const client::Failure failure = client::failure_of(error, "Writing to _schemas", partition.error_message);
     if (error == ErrorCode::message_too_large)
         return problem(Code::too_large, failure.message + ". Raise max.message.bytes of the topic.");
     return problem(failure.retriable ? Code::no_leader : Code::store_failed, failure.message);
@@ -101,7 +101,7 @@ Task<Outcome<>> KafkaTopic::create() {
         if (*error == ErrorCode::invalid_replication_factor && replicas > 1) continue;
         if (*error == ErrorCode::none) log::info("schema registry: created _schemas with {} replicas", replicas);
         if (*error == ErrorCode::none || *error == ErrorCode::topic_already_exists) co_return Outcome<>();
-        const cli::Failure failure = cli::failure_of(*error, "Creating the topic _schemas");
+        const client::Failure failure = client::failure_of(*error, "Creating the topic _schemas");
         co_return problem(failure.retriable ? Code::no_leader : Code::store_failed, failure.message);
     }
 }
@@ -110,7 +110,7 @@ Task<Outcome<>> KafkaTopic::prepare_writes() {
     const auto refreshed = co_await admin_.refresh(std::vector<std::string>{schemas_topic, offsets_topic});
     if (!refreshed) co_return retry_after(refreshed.error());
     const auto is_missing = [this](const char* name) {
-        const cli::TopicInfo* topic = admin_.topic(name);
+        const client::TopicInfo* topic = admin_.topic(name);
         return topic != nullptr && topic->error == ErrorCode::unknown_topic_or_partition;
     };
     // Without that topic there are no groups, and asking for one would create it.

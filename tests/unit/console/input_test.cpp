@@ -29,10 +29,10 @@ TEST(Input, NameLongerThanKafkaAllowsIsRejected) {
 }
 
 TEST(Responses, AdviceForTheCommandLineIsLeftOut) {
-    EXPECT_EQ(message_of(cli::failure_of(protocol::ErrorCode::unknown_topic_or_partition, "topic 'a'")),
+    EXPECT_EQ(message_of(client::failure_of(protocol::ErrorCode::unknown_topic_or_partition, "topic 'a'")),
               "topic 'a': it does not exist (UNKNOWN_TOPIC_OR_PARTITION)");
     EXPECT_TRUE(
-        message_of(cli::failure_of(protocol::ErrorCode::non_empty_group, "g")).ends_with("stop its members first"));
+        message_of(client::failure_of(protocol::ErrorCode::non_empty_group, "g")).ends_with("stop its members first"));
 }
 
 }  // namespace

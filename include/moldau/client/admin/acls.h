@@ -8,7 +8,7 @@
 #include <moldau/client/session.h>
 #include <moldau/metadata/acl.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 /// A change may succeed in part.
 struct AclChanges {
@@ -27,4 +27,4 @@ runtime::Task<AclChanges> remove_acls(Session& session, std::vector<metadata::Ac
 /// Returns the filter that matches only `acl`.
 metadata::AclFilter exact_filter(const metadata::Acl& acl);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -7,7 +7,7 @@
 
 #include <moldau/client/session.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct RegisteredBroker {
     runtime::Endpoint endpoint;  ///< its listener for clients
@@ -41,4 +41,4 @@ runtime::Task<Outcome<RegisteredControllers>> fetch_controllers(Session& session
 /// forward requests as brokers do.
 runtime::Task<Outcome<>> connect_to_active_controller(Session& session);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -3,9 +3,9 @@
 
 #include <moldau/client/admin/problems.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 /// Requires: `session` leads to `broker`.
 runtime::Task<void> add_certificate_problems(Session& session, NodeId broker, ClusterState& state);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

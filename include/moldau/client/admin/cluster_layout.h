@@ -5,7 +5,7 @@
 #include <moldau/client/session.h>
 #include <moldau/protocol/messages/describe_log_dirs.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct ClusterLayout {
     Layout layout;
@@ -35,4 +35,4 @@ runtime::Task<Outcome<BrokerStorage>> fetch_storage(Session& session, NodeId bro
 runtime::Task<Outcome<std::map<TopicPartition, std::int64_t>>> fetch_missing_bytes(Session& session,
                                                                                    const Moves& running);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -7,7 +7,7 @@
 
 #include <moldau/client/session.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct UnusableDisk {
     std::string directory;
@@ -19,4 +19,4 @@ struct UnusableDisk {
 /// Returns the log directories that refuse the records of clients. Requires: `broker` is the bootstrap broker.
 runtime::Task<Outcome<std::vector<UnusableDisk>>> fetch_unusable_disks(Session& session, NodeId broker);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -7,7 +7,7 @@
 #include <moldau/client/admin/lag.h>
 #include <moldau/client/admin/reset.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 /// For a partition without a leader: wait for one, or leave the end out.
 enum class IfOffline : std::uint8_t { wait, skip };
@@ -35,4 +35,4 @@ runtime::Task<Outcome<std::vector<ResetInput>>> fetch_reset_inputs(Session& sess
 runtime::Task<Outcome<PartitionErrors>> set_group_offsets(GroupClient& groups, std::string group, bool is_share_group,
                                                           PartitionOffsets offsets);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -9,7 +9,7 @@
 #include <moldau/client/admin/partition_producers.h>
 #include <moldau/client/admin/transaction_client.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct OpenTransaction {
     TopicPartition partition;
@@ -30,4 +30,4 @@ const TransactionInfo* find_live(const KnownTransactions& known, ProducerId prod
 /// Returns those that no coordinator will end.
 std::vector<OpenTransaction> hanging_among(std::vector<OpenTransaction> open, const KnownTransactions& known);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -10,7 +10,7 @@
 #include <moldau/base/ids.h>
 #include <moldau/client/topic_partition.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using BrokerIds = std::vector<NodeId>;  ///< the first is the preferred leader
 
@@ -54,4 +54,4 @@ std::vector<std::string> topics_of(const Moves& moves);
 /// Returns the planned moves together with the running ones.
 Moves with_running(Moves planned, const Moves& running);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -4,7 +4,7 @@
 #include <moldau/client/admin/layout.h>
 #include <moldau/client/session.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct PartitionRefusal {
     protocol::ErrorCode error;
@@ -19,4 +19,4 @@ enum class Election : std::int8_t { preferred = 0, unclean = 1 };
 runtime::Task<Outcome<PartitionRefusals>> elect_leaders(Session& session, const TopicPartitionSet& partitions,
                                                         Election election);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

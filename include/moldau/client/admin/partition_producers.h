@@ -10,7 +10,7 @@
 #include <moldau/client/session.h>
 #include <moldau/client/topic_partition.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct PartitionProducer {
     ProducerId id;
@@ -39,4 +39,4 @@ struct MarkerOwner {
 runtime::Task<Outcome<>> write_abort_marker(Session& session, TopicPartition partition, MarkerOwner owner,
                                             Outage& outage);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

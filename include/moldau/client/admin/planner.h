@@ -9,7 +9,7 @@
 #include <moldau/base/result.h>
 #include <moldau/client/admin/layout.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct PlanGoals {
     std::set<NodeId> leaving{};                                ///< brokers that give up all their replicas
@@ -25,4 +25,4 @@ Result<Moves> plan_moves(const Layout& layout, const PlanGoals& goals);
 /// Checks that the cluster accepts the moves and can complete them. Errc::invalid names the first obstacle.
 Result<> check_moves(const Layout& layout, const Moves& moves);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -13,7 +13,7 @@
 #include <moldau/client/admin/replication.h>
 #include <moldau/client/admin/stuck_moves.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct Problem {
     std::string_view kind;  ///< for programs
@@ -45,4 +45,4 @@ struct ClusterState {
 /// Returns causes before their effects: disks, controllers, brokers, partitions.
 std::vector<Problem> find_problems(const ClusterState& state);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

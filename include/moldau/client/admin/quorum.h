@@ -10,7 +10,7 @@
 #include <moldau/client/session.h>
 #include <moldau/raft/types.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct QuorumReplica {
     NodeId node = no_node;
@@ -45,4 +45,4 @@ runtime::Task<Outcome<Quorum>> fetch_quorum(Session& session);
 
 void write(Json& json, const Quorum& quorum);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

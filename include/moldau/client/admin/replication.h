@@ -10,7 +10,7 @@
 #include <moldau/client/session.h>
 #include <moldau/client/topic_partition.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 /// What the replication of a partition is compared with.
 struct ReplicationTargets {
@@ -35,4 +35,4 @@ struct ReplicationState {
 ReplicationState replication_state(const ClusterInfo& cluster, const ReplicationTargets& targets,
                                    const TopicPartition& name, const PartitionInfo& partition);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

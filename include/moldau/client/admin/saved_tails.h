@@ -4,9 +4,9 @@
 #include <moldau/client/admin/problems.h>
 #include <moldau/client/session.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 /// Asks `broker`, the bootstrap broker of `session`, for saved and unsaved tails.
 runtime::Task<void> add_tail_problems(Session& session, NodeId broker, ClusterState& state);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

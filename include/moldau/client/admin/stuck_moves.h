@@ -6,7 +6,7 @@
 #include <moldau/client/session.h>
 #include <moldau/client/topic_partition.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 /// Partitions by the broker that should copy them.
 using StuckMoves = std::map<NodeId, TopicPartitionSet>;
@@ -15,4 +15,4 @@ using StuckMoves = std::map<NodeId, TopicPartitionSet>;
 /// because throttled partitions take turns. Completes as soon as every running broker has made progress.
 runtime::Task<Outcome<StuckMoves>> find_stuck_moves(Session& session, runtime::Duration watch_time);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

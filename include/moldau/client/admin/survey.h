@@ -3,10 +3,10 @@
 
 #include <moldau/client/admin/problems.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 /// Connects to the bootstrap addresses of `origin`, which may be those of brokers or controllers. Fails only if the
 /// node there cannot describe the cluster; failures of other nodes are part of the state.
 runtime::Task<Outcome<ClusterState>> survey_cluster(const Session& origin);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -4,7 +4,7 @@
 #include <moldau/client/admin/layout.h>
 #include <moldau/client/session.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 /// Requires: the session knows the brokers.
 runtime::Task<Outcome<>> throttle_moves(Session& session, const Moves& moves, std::size_t bytes_per_second);
@@ -14,4 +14,4 @@ runtime::Task<Outcome<>> throttle_moves(Session& session, const Moves& moves, st
 /// there was anything to remove.
 runtime::Task<Outcome<bool>> remove_throttles(Session& session, const Moves& ended);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

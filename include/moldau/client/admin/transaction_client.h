@@ -11,7 +11,7 @@
 #include <moldau/client/topic_partition.h>
 #include <moldau/protocol/messages/list_transactions.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct TransactionList {
     std::vector<std::string> states;            ///< none: all, as brokers name them
@@ -62,4 +62,4 @@ class TransactionClient {
     Coordinators coordinators_;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

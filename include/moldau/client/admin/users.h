@@ -9,7 +9,7 @@
 #include <moldau/client/session.h>
 #include <moldau/security/scram.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 /// Iterations by mechanism.
 using UserCredentials = std::map<security::ScramMechanism, std::int32_t>;
@@ -30,4 +30,4 @@ runtime::Task<Outcome<>> delete_user(Session& session, std::string name);
 
 Failure no_such_user(const std::string& name);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client
