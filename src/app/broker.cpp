@@ -15,7 +15,7 @@
 
 #include <moldau/api/api_service.h>
 #include <moldau/base/log.h>
-#include <moldau/client/exit_code.h>
+#include <moldau/cli/exit_code.h>
 #include <moldau/config/config_def.h>
 #include <moldau/monitor/monitor.h>
 #include <moldau/net/server.h>

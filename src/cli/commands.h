@@ -33,7 +33,7 @@ struct Context {
     /// Tells of a failure on standard error; returns its exit code.
     ExitCode report(const Failure& failure) const {
         note("moldau: {}", failure.message);
-        return failure.code;
+        return exit_code_of(failure.code);
     }
     /// Tells of what goes on by itself.
     std::function<void(const std::string&)> notices() const {

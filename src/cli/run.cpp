@@ -141,7 +141,7 @@ ExitCode execute(std::vector<std::string> arguments, Environment& environment, b
     const Outcome<ClientSecurity> security = prepare(plan, environment);
     if (!security) {
         environment.terminal().write_error(fmt::format("moldau: {}\n", visible(security.error().message)));
-        return security.error().code;
+        return exit_code_of(security.error().code);
     }
     if (const auto* asked = std::get_if<SchemaCommand>(&plan.command))
         return schema_command(environment, plan.connect, *security, *asked);

@@ -45,10 +45,10 @@ std::string_view advice(ErrorCode error) {
 
 }  // namespace
 
-ExitCode exit_code_of(ErrorCode error) {
+FailureKind failure_kind_of(ErrorCode error) {
     switch (error) {
         case ErrorCode::none:
-            return ExitCode::ok;
+            return FailureKind::none;
         case ErrorCode::unknown_topic_or_partition:
         case ErrorCode::unknown_topic_id:
         case ErrorCode::group_id_not_found:
@@ -56,22 +56,22 @@ ExitCode exit_code_of(ErrorCode error) {
         case ErrorCode::resource_not_found:
         case ErrorCode::broker_id_not_registered:
         case ErrorCode::voter_not_found:
-            return ExitCode::not_found;
+            return FailureKind::not_found;
         case ErrorCode::topic_already_exists:
         case ErrorCode::duplicate_resource:
         case ErrorCode::duplicate_voter:
-            return ExitCode::exists;
+            return FailureKind::exists;
         case ErrorCode::topic_authorization_failed:
         case ErrorCode::group_authorization_failed:
         case ErrorCode::cluster_authorization_failed:
         case ErrorCode::transactional_id_authorization_failed:
         case ErrorCode::sasl_authentication_failed:
         case ErrorCode::illegal_sasl_state:
-            return ExitCode::denied;
+            return FailureKind::denied;
         case ErrorCode::request_timed_out:
-            return ExitCode::timed_out;
+            return FailureKind::timed_out;
         default:
-            return ExitCode::failed;
+            return FailureKind::other;
     }
 }
 
@@ -86,22 +86,22 @@ std::string reason_of(ErrorCode error, const std::optional<protocol::Text>& mess
 }
 
 Failure failure_of(ErrorCode error, std::string_view what, const std::optional<protocol::Text>& message) {
-    return {exit_code_of(error), fmt::format("{}: {}", what, reason_of(error, message)), protocol::is_retriable(error)};
+    return {failure_kind_of(error), fmt::format("{}: {}", what, reason_of(error, message)), protocol::is_retriable(error)};
 }
 
 Failure failure_of(const Error& error) {
     switch (error.code) {
         case Errc::not_found:
-            return {ExitCode::not_found, error.message};
+            return {FailureKind::not_found, error.message};
         case Errc::exists:
-            return {ExitCode::exists, error.message};
+            return {FailureKind::exists, error.message};
         case Errc::timed_out:
-            return {ExitCode::timed_out, error.message, true};
+            return {FailureKind::timed_out, error.message, true};
         case Errc::closed:
         case Errc::io:
-            return {ExitCode::failed, error.message, true};
+            return {FailureKind::other, error.message, true};
         default:
-            return {ExitCode::failed, error.message};
+            return {FailureKind::other, error.message};
     }
 }
 
@@ -123,7 +123,7 @@ std::string visible(std::string_view message) {
 }
 
 std::unexpected<Failure> no_such_partition(std::string_view topic, std::int32_t index, std::size_t count) {
-    return failed(ExitCode::not_found,
+    return failed(FailureKind::not_found,
                   fmt::format("topic '{}' has no partition {}; it has {}", topic, index,
                               count == 1 ? "one: 0" : fmt::format("{}: 0 to {}", count, count - 1)));
 }

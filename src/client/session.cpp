@@ -34,12 +34,12 @@ TopicInfo topic_info(const protocol::MetadataResponse::MetadataResponseTopic& to
 }
 
 Failure closed_here() {
-    return {ExitCode::failed, "it was ended here"};
+    return {FailureKind::other, "it was ended here"};
 }
 
 /// Nobody knows what became of those before: not to be tried again as if nothing had happened.
 Failure unanswered_lost(const Error& why) {
-    return {ExitCode::failed, fmt::format("records that were sent with acks=0 may be lost: {}", why.message)};
+    return {FailureKind::other, fmt::format("records that were sent with acks=0 may be lost: {}", why.message)};
 }
 
 }  // namespace
@@ -102,10 +102,10 @@ Task<Outcome<std::shared_ptr<Session::Link>>> Session::make_link(std::optional<N
     } else if (const auto broker = cluster_.brokers.find(*node); broker != cluster_.brokers.end()) {
         candidates.push_back(broker->second.endpoint);
     } else {
-        co_return std::unexpected(Failure{ExitCode::failed, fmt::format("broker {} is not known", *node), true});
+        co_return std::unexpected(Failure{FailureKind::other, fmt::format("broker {} is not known", *node), true});
     }
 
-    Outcome<std::shared_ptr<Link>> link = failed(ExitCode::usage, "no broker is named: --bootstrap host:port");
+    Outcome<std::shared_ptr<Link>> link = failed(FailureKind::invalid, "no broker is named: --bootstrap host:port");
     for (const runtime::Endpoint& candidate : candidates) {
         if (closed_) co_return std::unexpected(closed_here());
         const bool is_last = &candidate == &candidates.back();
@@ -115,7 +115,7 @@ Task<Outcome<std::shared_ptr<Session::Link>>> Session::make_link(std::optional<N
         if (link) break;
     }
     const bool silent =
-        !link && (link.error().code == ExitCode::cannot_connect || link.error().code == ExitCode::timed_out);
+        !link && (link.error().code == FailureKind::unreachable || link.error().code == FailureKind::timed_out);
     if (silent && !pending.was_reached) {
         link.error().message +=
             node ? fmt::format(
@@ -135,9 +135,9 @@ Task<Outcome<std::shared_ptr<Session::Link>>> Session::connect(runtime::Endpoint
     Result<std::shared_ptr<Connection>> connection = co_await reach(endpoint, runtime::after(shard_.now(), timeout));
     if (closed_) co_return std::unexpected(closed_here());
     if (!connection && connection.error().code == Errc::invalid)
-        co_return failed(ExitCode::denied, connection.error().message);
+        co_return failed(FailureKind::denied, connection.error().message);
     if (!connection) {
-        co_return std::unexpected(Failure{ExitCode::cannot_connect, connection.error().message, true});
+        co_return std::unexpected(Failure{FailureKind::unreachable, connection.error().message, true});
     }
     auto link = std::make_shared<Link>();
     link->connection = std::move(*connection);
@@ -147,9 +147,9 @@ Task<Outcome<std::shared_ptr<Session::Link>>> Session::connect(runtime::Endpoint
     if (closed_) co_return std::unexpected(closed_here());
     if (negotiated) co_return link;
     const Failure& why = negotiated.error();
-    if (why.code == ExitCode::timed_out) co_return std::unexpected(why);
+    if (why.code == FailureKind::timed_out) co_return std::unexpected(why);
     co_return std::unexpected(
-        Failure{ExitCode::cannot_connect,
+        Failure{FailureKind::unreachable,
                 fmt::format("{} does not answer as a broker does: {}", to_text(endpoint), why.message), true});
 }
 
@@ -189,7 +189,7 @@ Task<Outcome<>> Session::negotiate(Link& link, TimePoint deadline) {
             link.versions.emplace(api.api_key, VersionRange{api.min_version, api.max_version});
         co_return Outcome<>();
     }
-    co_return failed(ExitCode::cannot_connect, "it refuses every version of ApiVersions");
+    co_return failed(FailureKind::unreachable, "it refuses every version of ApiVersions");
 }
 
 Outcome<std::int16_t> Session::choose_version(const Link& link, std::int16_t api_key,
@@ -197,7 +197,7 @@ Outcome<std::int16_t> Session::choose_version(const Link& link, std::int16_t api
     const protocol::ApiInfo* api = protocol::find_api(api_key);
     const auto offered = link.versions.find(api_key);
     if (offered == link.versions.end())
-        return failed(ExitCode::failed,
+        return failed(FailureKind::other,
                       fmt::format("{} is not offered there{}", api->name,
                                   api_key == protocol::MetadataRequest::api_key
                                       ? ": that is a controller's listener; --bootstrap must name a broker's"
@@ -205,7 +205,7 @@ Outcome<std::int16_t> Session::choose_version(const Link& link, std::int16_t api
     const std::int16_t highest = std::min({api->stable_version, options.max_version, offered->second.max});
     const std::int16_t lowest = std::max(api->min_version, options.min_version);
     if (highest < std::max(lowest, offered->second.min)) {
-        return failed(ExitCode::failed, fmt::format("the broker offers {} in versions {} to {}, and this command "
+        return failed(FailureKind::other, fmt::format("the broker offers {} in versions {} to {}, and this command "
                                                     "needs one from {} to {}",
                                                     api->name, offered->second.min, offered->second.max, lowest,
                                                     std::min(api->stable_version, options.max_version)));
@@ -255,7 +255,7 @@ Task<Outcome<>> Session::refresh(std::optional<std::vector<std::string>> topics)
     CallOptions first_try;
     if (has_others) first_try.timeout = std::min(options_.timeout, patience_with_one_of_several);
     auto asked = co_await call(request, first_try);
-    if (!asked && asked.error().code == ExitCode::timed_out && has_others) asked = co_await call(request);
+    if (!asked && asked.error().code == FailureKind::timed_out && has_others) asked = co_await call(request);
     CLI_CO_TRY(answer, std::move(asked));
     if (answer->error_code != ErrorCode::none) co_return std::unexpected(failure_of(answer->error_code, "metadata"));
 

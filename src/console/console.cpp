@@ -113,7 +113,7 @@ class Console final : public service::Service {
             }
             const client::Failure& failure = response.error();
             if (login->is_ended()) co_return error_response(401, "the login has ended");
-            if (!lease.is_reused || !failure.retriable || failure.code != client::ExitCode::failed)
+            if (!lease.is_reused || !failure.retriable || failure.code != client::FailureKind::other)
                 co_return error_response(failure);
             lease = login->new_session();
         }

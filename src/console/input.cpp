@@ -122,7 +122,7 @@ Input Input::object(std::string_view name) {
 
 client::Outcome<> Input::check() const {
     if (document_->mistake.empty()) return {};
-    return client::failed(client::ExitCode::usage, document_->mistake);
+    return client::failed(client::FailureKind::invalid, document_->mistake);
 }
 
 }  // namespace moldau::console

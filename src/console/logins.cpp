@@ -63,7 +63,7 @@ runtime::Task<client::Outcome<std::shared_ptr<Login>>> Logins::authenticate(runt
     Login::Lease lease = login->new_session();
     const client::Outcome<> opened = co_await lease.session->open();
     if (login->is_ended()) co_return nullptr;
-    if (!opened) co_return client::failed(client::ExitCode::cannot_connect, opened.error().message);
+    if (!opened) co_return client::failed(client::FailureKind::unreachable, opened.error().message);
     login->give_back(std::move(lease));
     co_return login;
 }

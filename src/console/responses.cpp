@@ -31,17 +31,17 @@ http::Response error_response(const client::Failure& failure) {
 
 unsigned status_of(const client::Failure& failure) {
     switch (failure.code) {
-        case client::ExitCode::usage:
+        case client::FailureKind::invalid:
             return 400;
-        case client::ExitCode::denied:
+        case client::FailureKind::denied:
             return 403;
-        case client::ExitCode::not_found:
+        case client::FailureKind::not_found:
             return 404;
-        case client::ExitCode::exists:
+        case client::FailureKind::exists:
             return 409;
-        case client::ExitCode::cannot_connect:
+        case client::FailureKind::unreachable:
             return 503;
-        case client::ExitCode::timed_out:
+        case client::FailureKind::timed_out:
             return 504;
         default:
             return failure.retriable ? 503 : 422;
@@ -51,7 +51,7 @@ unsigned status_of(const client::Failure& failure) {
 std::string message_of(const client::Failure& failure) {
     constexpr std::string_view separator = "; ";
     std::string_view message = failure.message;
-    if (failure.code == client::ExitCode::usage) return failure.message;
+    if (failure.code == client::FailureKind::invalid) return failure.message;
     for (std::size_t at = message.rfind(separator); at != std::string_view::npos; at = message.rfind(separator)) {
         if (!is_cli_advice(message.substr(at + separator.size()))) break;
         message = message.substr(0, at);

@@ -12,6 +12,9 @@ C_SYSTEM = re.compile(r"^(sys|netinet|arpa|linux)/|^(fcntl|unistd|poll|signal|pt
 CLOCKED = {"base", "runtime", "posix", "app", "client", "cli"}  # may include <thread>, <random>; none but posix reads a clock
 FORBIDDEN_STD = {"thread", "random", "mutex", "condition_variable", "future"}
 CLOCK_USE = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock|random_device)\b")
+# The client declares its oldest names in the namespace cli, so the include edges alone would allow these.
+CLI_NAME = re.compile(r"\bcli::|\busing namespace (moldau::)?cli\b|\bExitCode\b")
+WITHOUT_CLI_NAMES = {"console", "registry"}
 
 
 def edges():
@@ -45,6 +48,8 @@ def problems_of(path, table):
     for number, line in enumerate(path.read_text().splitlines(), 1):
         if CLOCK_USE.search(line) and module not in ("posix",):
             yield f"{number}: a clock or random device outside posix: {line.strip()}"
+        if module in WITHOUT_CLI_NAMES and CLI_NAME.search(line):
+            yield f"{number}: {module} may not name the CLI; use client:: and FailureKind: {line.strip()}"
         quoted = re.match(r'\s*#include\s*"([^"]+)"', line)
         if quoted and ".." in quoted.group(1).split("/") and module_of((path.parent / quoted.group(1)).resolve()) != module:
             yield f"{number}: leaves its module: {line.strip()}"

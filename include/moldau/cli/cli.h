@@ -11,7 +11,7 @@
 
 #include <moldau/base/bytes.h>
 #include <moldau/base/result.h>
-#include <moldau/client/exit_code.h>
+#include <moldau/cli/exit_code.h>
 #include <moldau/runtime/disk.h>
 #include <moldau/runtime/random.h>
 #include <moldau/runtime/shard.h>

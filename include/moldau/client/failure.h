@@ -1,5 +1,5 @@
 #pragma once
-// How a command fails: an exit code and a sentence for people that names what was wrong, the value, and what to do.
+// How an operation fails: a kind, and a sentence for people that names what was wrong, the value, and what to do.
 
 #include <expected>
 #include <optional>
@@ -7,14 +7,14 @@
 #include <string_view>
 
 #include <moldau/base/result.h>
-#include <moldau/client/exit_code.h>
+#include <moldau/client/failure_kind.h>
 #include <moldau/protocol/error_code.h>
 #include <moldau/protocol/text.h>
 
 namespace moldau::cli {
 
 struct Failure {
-    ExitCode code = ExitCode::failed;
+    FailureKind code = FailureKind::other;
     std::string message;
     bool retriable = false;  ///< the same request may succeed a little later
 };
@@ -22,11 +22,11 @@ struct Failure {
 template <class T = void>
 using Outcome = std::expected<T, Failure>;
 
-inline std::unexpected<Failure> failed(ExitCode code, std::string message) {
+inline std::unexpected<Failure> failed(FailureKind code, std::string message) {
     return std::unexpected(Failure{code, std::move(message)});
 }
 
-ExitCode exit_code_of(protocol::ErrorCode error);
+FailureKind failure_kind_of(protocol::ErrorCode error);
 
 /// The broker's answer about `what` ("topic 'orders'"): its own message where it sent one, else the code's.
 Failure failure_of(protocol::ErrorCode error, std::string_view what,
@@ -43,11 +43,6 @@ std::string visible(std::string_view message);
 
 /// A topic has at least one partition, and they are numbered from 0 on.
 std::unexpected<Failure> no_such_partition(std::string_view topic, std::int32_t index, std::size_t count);
-
-/// The more telling of two exit codes for commands that do several things: the first that is not ok.
-inline ExitCode first_failure(ExitCode a, ExitCode b) {
-    return a != ExitCode::ok ? a : b;
-}
 
 }  // namespace moldau::cli
 

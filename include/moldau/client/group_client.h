@@ -48,7 +48,7 @@ class GroupClient {
                                                           std::vector<std::string> types);
     /// The ids of those groups that have offsets. Kafka's tool for consumer groups leaves streams and share groups out.
     runtime::Task<Outcome<std::vector<std::string>>> consumer_groups(bool with_other_kinds);
-    /// ExitCode::not_found where there is no such group.
+    /// FailureKind::not_found where there is no such group.
     runtime::Task<Outcome<GroupInfo>> describe(std::string group);
     /// What the group has committed, nothing where there is no such group.
     runtime::Task<Outcome<PartitionOffsets>> committed(std::string group);

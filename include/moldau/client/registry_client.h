@@ -41,7 +41,7 @@ struct SchemaVersion {
 
 inline constexpr std::int32_t latest_version = -1;
 
-/// Failures have the registry's message: ExitCode::not_found for 404, ExitCode::denied for 401 and 403.
+/// Failures have the registry's message: FailureKind::not_found for 404, FailureKind::denied for 401 and 403.
 class RegistryClient {
  public:
     explicit RegistryClient(RegistryTransport transport) : transport_(std::move(transport)) {}
@@ -65,7 +65,7 @@ class RegistryClient {
     /// Makes new ids begin after `id`. Only Moldau's registry offers this.
     Outcome<> set_highest_id(std::int32_t id);
 
-    /// Fetches the references too. ExitCode::usage if this program cannot parse the schema.
+    /// Fetches the references too. FailureKind::invalid if this program cannot parse the schema.
     Outcome<schema::SchemaPtr> parse(const SchemaText& schema);
 
  private:

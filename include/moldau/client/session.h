@@ -86,7 +86,7 @@ class Session {
         return std::make_unique<Session>(shard_, connector_, std::move(options));
     }
 
-    /// Connects to the first bootstrap broker that answers. ExitCode::cannot_connect when none does.
+    /// Connects to the first bootstrap broker that answers. FailureKind::unreachable when none does.
     runtime::Task<Outcome<>> open();
     /// Opens the bootstrap connection again, trying `endpoints` before the addresses that the session already has.
     runtime::Task<Outcome<>> prefer(std::vector<runtime::Endpoint> endpoints);

@@ -23,7 +23,7 @@ class TransactionalId {
     runtime::Task<Outcome<>> begin();
     /// Adds partitions to the open transaction. Requires: adds_partitions().
     runtime::Task<Outcome<>> add_partitions(std::string topic, std::vector<std::int32_t> partitions);
-    /// Commits or aborts the open transaction. ExitCode::timed_out: nobody knows which it became.
+    /// Commits or aborts the open transaction. FailureKind::timed_out: nobody knows which it became.
     runtime::Task<Outcome<>> end(bool commit);
 
     const std::string& id() const { return id_; }

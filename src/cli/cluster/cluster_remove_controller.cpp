@@ -14,7 +14,7 @@ runtime::Task<Outcome<DirectoryId>> find_directory(Session& session, NodeId node
     CLI_CO_TRY(quorum, co_await fetch_quorum(session));
     const QuorumReplica* replica = quorum.find(node);
     if (replica == nullptr || !replica->is_voter())
-        co_return failed(ExitCode::not_found,
+        co_return failed(FailureKind::not_found,
                          fmt::format("node {} is not a voter; 'moldau cluster quorum' lists them", node));
     co_return replica->directory_id;
 }

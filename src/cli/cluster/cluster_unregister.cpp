@@ -30,7 +30,8 @@ CommandTask cluster_unregister(const Context& context, const UnregisterBroker& a
     if (!brokers) co_return context.report(brokers.error());
     const auto registered = brokers->by_id.find(asked.broker);
     if (registered != brokers->by_id.end() && !registered->second.is_fenced)
-        co_return context.report({ExitCode::failed, fmt::format("broker {} is running; stop it first", asked.broker)});
+        co_return context.report(
+            {FailureKind::other, fmt::format("broker {} is running; stop it first", asked.broker)});
     if (const Outcome<> done = co_await unregister_broker(context.session, asked.broker); !done)
         co_return context.report(done.error());
     Json json;

@@ -23,7 +23,7 @@ runtime::Task<void> check_dead_letter_topic(const Context& context, const std::s
     const ConfigEntity topic{ConfigEntity::Kind::topic, name};
     const std::vector<std::string> keys{"errors.deadletterqueue.group.enable"};
     const auto settings = co_await fetch_configs(context.session, topic, keys);
-    const bool is_missing = !settings && settings.error().code == ExitCode::not_found;
+    const bool is_missing = !settings && settings.error().code == FailureKind::not_found;
     if (is_missing || (settings && !settings->empty() && settings->front().value == "false"))
         context.note("moldau: dead letters are lost until topic '{}' {} {}=true{}", name,
                      is_missing ? "exists with" : "has", keys.front(), is_missing ? ", unless brokers create it" : "");

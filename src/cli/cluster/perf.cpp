@@ -90,7 +90,7 @@ class Measurement {
 
     Outcome<> check(const Producer& producer) const {
         if (producer.stopped()) return std::unexpected(producer.failure());
-        if (is_interrupted_) return failed(ExitCode::failed, "interrupted");
+        if (is_interrupted_) return failed(FailureKind::other, "interrupted");
         return {};
     }
 
@@ -145,7 +145,7 @@ class Measurement {
             for (const FetchedPartition& part : fetched->partitions)
                 records += end_of_batches(part.records, part.from) - part.from;
         }
-        co_return failed(ExitCode::failed, "interrupted");
+        co_return failed(FailureKind::other, "interrupted");
     }
 
     Task<Outcome<>> produce_singly() {

@@ -21,7 +21,7 @@ Task<Outcome<std::vector<std::int32_t>>> find_partitions(Session& session, const
         co_return std::unexpected(std::move(known).error());
     const TopicInfo* topic = session.topic(asked.topic);
     if (topic == nullptr || topic->error == ErrorCode::unknown_topic_or_partition)
-        co_return failed(ExitCode::not_found, fmt::format("topic '{}' does not exist; 'moldau topic list' shows what "
+        co_return failed(FailureKind::not_found, fmt::format("topic '{}' does not exist; 'moldau topic list' shows what "
                                                           "there is",
                                                           asked.topic));
     if (topic->error != ErrorCode::none)
@@ -88,7 +88,7 @@ CommandTask consume_alone(const Context& context, const Consume& asked, Printer&
     const Outcome<> printed = co_await printer.run(consumer);
     co_await consumer.finish();
     on_end(context, printer, {});
-    if (!printed && printed.error().code != ExitCode::ok) co_return context.report(printed.error());
+    if (!printed && printed.error().code != FailureKind::none) co_return context.report(printed.error());
     co_return ExitCode::ok;
 }
 
@@ -102,7 +102,7 @@ CommandTask consume_in_group(const Context& context, const Consume& asked, Print
     on_end(context, printer, [&reader] { reader.stop(); });
     const Outcome<> done = co_await reader.run();
     on_end(context, printer, {});
-    if (!done && done.error().code != ExitCode::ok) co_return context.report(done.error());
+    if (!done && done.error().code != FailureKind::none) co_return context.report(done.error());
     co_return ExitCode::ok;
 }
 
@@ -110,7 +110,7 @@ CommandTask consume_in_group(const Context& context, const Consume& asked, Print
 
 CommandTask consume(const Context& context, const Consume& asked) {
     Result<RecordFormat> format = format_of(asked);
-    if (!format) co_return context.report({ExitCode::usage, format.error().message});
+    if (!format) co_return context.report({FailureKind::invalid, format.error().message});
     std::optional<SchemaDecoder> decoder;
     if (asked.decode) {
         Outcome<RegistryClient> registry = connect_to_registry(*context.connect, context.security);

@@ -106,7 +106,7 @@ Task<Outcome<>> GroupReader::read(std::vector<std::int32_t> partitions) {
     co_await gate.close();
     const Outcome<> committed = co_await commit();
     co_await consumer.finish();
-    const bool is_read = printed || printed.error().code == ExitCode::ok;
+    const bool is_read = printed || printed.error().code == FailureKind::none;
     if (!is_read || committed) co_return printed;
     if (!printed || !membership_.must_rejoin() || stopping_) co_return committed;
     notify_(committed.error().message);

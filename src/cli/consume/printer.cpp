@@ -15,7 +15,7 @@ constexpr std::size_t write_at_bytes = std::size_t{1} << 20;
 Failure end_of(const Result<>& written) {
     Failure failure = failure_of(written.error());
     // Whoever read has seen enough, as `head` does.
-    if (written.error().code == Errc::closed) failure.code = ExitCode::ok;
+    if (written.error().code == Errc::closed) failure.code = FailureKind::none;
     return failure;
 }
 

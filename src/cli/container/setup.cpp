@@ -4,11 +4,11 @@
 
 #include <moldau/posix/private_files.h>
 
-#include "storage/storage.h"
 #include "container/settings.h"
 #include "security/commands.h"
 #include "storage/log_directories.h"
 #include "storage/node_properties.h"
+#include "storage/storage.h"
 
 namespace moldau::cli {
 namespace {
@@ -71,7 +71,7 @@ ExitCode container_setup(Environment& environment, const ContainerSetup& asked) 
     const Outcome<ExitCode> code = set_up(environment, asked);
     if (code) return *code;
     environment.terminal().write_error(fmt::format("moldau: {}\n", visible(code.error().message)));
-    return code.error().code;
+    return exit_code_of(code.error().code);
 }
 
 }  // namespace moldau::cli

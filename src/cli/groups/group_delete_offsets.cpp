@@ -20,7 +20,7 @@ Task<Outcome<TopicPartitionSet>> partitions_to_forget(GroupClient& groups, const
         for (const auto& [partition, offset] : committed)
             if (partition.topic == topic) partitions.insert(partition);
         if (partitions.size() == before)
-            co_return failed(ExitCode::not_found,
+            co_return failed(FailureKind::not_found,
                              fmt::format("group '{}' has no offsets of topic '{}'; 'moldau group describe' shows what "
                                          "it has",
                                          asked.group, topic));
@@ -34,14 +34,14 @@ Task<Outcome<PartitionErrors>> delete_of_share_group(GroupClient& groups, const 
     TopicPartitionSet partitions;
     for (const auto& [topic, indexes] : asked.topics) {
         if (!indexes.empty())
-            co_return failed(ExitCode::usage, fmt::format("'{}' is a share group, whose offsets are deleted by topic: "
+            co_return failed(FailureKind::invalid, fmt::format("'{}' is a share group, whose offsets are deleted by topic: "
                                                           "name '{}' without partitions",
                                                           asked.group, topic));
         const std::size_t before = partitions.size();
         for (const TopicPartition& partition : offsets.partitions)
             if (partition.topic == topic) partitions.insert(partition);
         if (partitions.size() == before)
-            co_return failed(ExitCode::not_found,
+            co_return failed(FailureKind::not_found,
                              fmt::format("share group '{}' has no offsets of topic '{}'", asked.group, topic));
     }
     co_return co_await groups.delete_share_offsets(asked.group, std::move(partitions));

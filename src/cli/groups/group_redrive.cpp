@@ -10,8 +10,8 @@
 #include <moldau/client/producer.h>
 
 #include "../commands.h"
-#include "output/table.h"
 #include "groups/letters.h"
+#include "output/table.h"
 
 namespace moldau::cli {
 namespace {
@@ -57,9 +57,9 @@ class Redrive {
             }
         }
         if (is_missing && counts_.empty() && done.empty())
-            co_return failed(ExitCode::not_found, fmt::format("there is no share group '{}', and topic '{}' has no "
-                                                              "letters of it",
-                                                              asked_.group, topic));
+            co_return failed(FailureKind::not_found, fmt::format("there is no share group '{}', and topic '{}' has no "
+                                                                 "letters of it",
+                                                                 asked_.group, topic));
         co_return Outcome<>();
     }
 
@@ -77,7 +77,7 @@ class Redrive {
         CLI_CO_TRY(settings, co_await fetch_configs(session_, group, keys));
         const std::string topic = settings.empty() ? "" : settings.front().value.value_or("");
         if (!topic.empty()) co_return topic;
-        co_return failed(ExitCode::not_found,
+        co_return failed(FailureKind::not_found,
                          fmt::format("group '{}' has no {}; name the topic with --from", asked_.group, keys.front()));
     }
 
@@ -92,10 +92,10 @@ class Redrive {
 
     Task<Outcome<>> send_back(const TopicPartition& source, PartitionLetters& letters) {
         const Outcome<std::int32_t> partitions = co_await count_partitions(source.topic);
-        if (!partitions && partitions.error().code != ExitCode::not_found)
+        if (!partitions && partitions.error().code != FailureKind::not_found)
             co_return std::unexpected(partitions.error());
         if (source.partition < 0 || source.partition >= partitions.value_or(0))
-            co_return failed(ExitCode::not_found,
+            co_return failed(FailureKind::not_found,
                              fmt::format("{} does not exist. Create it, or skip its letters with 'moldau group "
                                          "reset-offsets {}'",
                                          to_text(source), progress_group_));

@@ -41,7 +41,7 @@ Task<Outcome<std::vector<GroupPlan>>> find_groups(const Context& context, GroupC
         // Also those that were lost: a file of all groups brings them back.
         for (const auto& [id, offsets] : file)
             if (!id.empty()) ids.push_back(id);
-        if (ids.empty()) co_return failed(ExitCode::not_found, fmt::format("{} names no groups", asked.file));
+        if (ids.empty()) co_return failed(FailureKind::not_found, fmt::format("{} names no groups", asked.file));
     } else if (asked.all_groups) {
         CLI_CO_TRY(listed, co_await groups.consumer_groups(!context.is_kafka_tool()));
         ids = std::move(listed);
@@ -50,7 +50,7 @@ Task<Outcome<std::vector<GroupPlan>>> find_groups(const Context& context, GroupC
     for (std::string& id : ids) {
         PartitionOffsets offsets = offsets_of(file, id);
         if (has_file && offsets.empty())
-            co_return failed(ExitCode::not_found, fmt::format("{} holds no offsets of group '{}'", asked.file, id));
+            co_return failed(FailureKind::not_found, fmt::format("{} holds no offsets of group '{}'", asked.file, id));
         plans.push_back({std::move(id), std::move(offsets), {}});
     }
     co_return plans;
@@ -62,7 +62,7 @@ Task<Outcome<>> check_that_nobody_reads(const Context& context, GroupClient& gro
                                         const GroupReset& asked) {
     const std::string& id = plan.group;
     const auto group = co_await groups.describe(id);
-    if (!group && group.error().code == ExitCode::not_found) {
+    if (!group && group.error().code == FailureKind::not_found) {
         context.note("moldau: there is no group '{}' yet{}", id, asked.execute ? "; it is made" : "");
         co_return Outcome<>();
     }
@@ -71,7 +71,7 @@ Task<Outcome<>> check_that_nobody_reads(const Context& context, GroupClient& gro
     if (asked.export_csv && !asked.execute) co_return Outcome<>();
     if (group->members.empty() && (group->state == "Empty" || group->state == "Dead")) co_return Outcome<>();
     co_return failed(
-        ExitCode::failed,
+        FailureKind::other,
         fmt::format("group '{}' is {} with {} member{}; offsets can only be reset while nobody reads: stop "
                     "its members first ('moldau group describe {} --members' shows them)",
                     id, group->state, group->members.size(), group->members.size() == 1 ? "" : "s", id));
@@ -90,7 +90,7 @@ Task<Outcome<TopicPartitionSet>> partitions_to_reset(const Context& context, con
         for (const TopicPartition& partition : partitions) {
             if (is_there(session, partition)) continue;
             if (must_be_there)
-                co_return failed(ExitCode::not_found,
+                co_return failed(FailureKind::not_found,
                                  fmt::format("{} does not exist; {} names it", to_text(partition), asked.file));
             context.note("moldau: {} does not exist any more; its offset stays", to_text(partition));
         }
@@ -147,7 +147,7 @@ Task<Outcome<ExitCode>> reset_one(const Context& context, GroupClient& groups, c
     CLI_CO_CHECK(co_await check_that_nobody_reads(context, groups, plan, asked));
     CLI_CO_TRY(steps, co_await find_steps(context, groups, asked, plan, time));
     if (steps.empty() && !asked.all_groups)
-        co_return failed(ExitCode::not_found,
+        co_return failed(FailureKind::not_found,
                          fmt::format("group '{}' has no offsets; --topic names what it is to read", plan.group));
     for (const ResetStep& step : steps)
         if (!step.notice.empty()) context.note("moldau: {}", step.notice);

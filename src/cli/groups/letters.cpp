@@ -31,7 +31,7 @@ Task<Outcome<Offset>> fetch_once(Session& session, const TopicPartition& partiti
     if (leader == no_node) co_return std::unexpected(failure_of(ErrorCode::leader_not_available, to_text(partition)));
     CLI_CO_TRY(answer, co_await session.call(request, {.node = leader, .max_version = last_version_with_names}));
     if (answer->responses.empty() || answer->responses.front().partitions.empty())
-        co_return failed(ExitCode::failed, fmt::format("{}: the broker's response is empty", to_text(partition)));
+        co_return failed(FailureKind::other, fmt::format("{}: the broker's response is empty", to_text(partition)));
     const auto& result = answer->responses.front().partitions.front();
     if (result.error_code == ErrorCode::offset_out_of_range) co_return from;
     if (result.error_code != ErrorCode::none)
@@ -79,8 +79,8 @@ Task<Outcome<Letters>> read_letters(Session& session, TopicPartition partition, 
     };
     CLI_CO_TRY(next, co_await fetch_records(session, partition, from, letters_bytes, add));
     if (next == from)
-        co_return failed(ExitCode::failed, fmt::format("{} has no record at offset {} any more; repeat the command",
-                                                       to_text(partition), from));
+        co_return failed(FailureKind::other, fmt::format("{} has no record at offset {} any more; repeat the command",
+                                                         to_text(partition), from));
     letters.next = std::min(next, end);
     co_return letters;
 }

@@ -33,7 +33,7 @@ Task<Outcome<>> open_like_kafka_tool(Session& session, const Command& command) {
     const bool waits = !std::holds_alternative<ClusterApiVersions>(command);
     const runtime::TimePoint deadline = session.deadline();
     Outcome<> opened = co_await session.open();
-    while (waits && !opened && opened.error().code == ExitCode::cannot_connect && session.shard().now() < deadline) {
+    while (waits && !opened && opened.error().code == FailureKind::unreachable && session.shard().now() < deadline) {
         co_await pause_before_retry(session);
         opened = co_await session.open();
     }

@@ -46,7 +46,7 @@ ExitCode log_dump(Environment& environment, const LogDump& asked) {
         const auto files = files_of(disk, named);
         if (!files) {
             writer.problem(files.error().message);
-            code = first_failure(code, failure_of(files.error()).code);
+            code = first_failure(code, exit_code_of(failure_of(files.error()).code));
             continue;
         }
         for (const std::string& path : *files) {
@@ -55,7 +55,7 @@ ExitCode log_dump(Environment& environment, const LogDump& asked) {
             writer.end_file();
             if (dumped) continue;
             writer.problem(dumped.error().message);
-            code = first_failure(code, failure_of(dumped.error()).code);
+            code = first_failure(code, exit_code_of(failure_of(dumped.error()).code));
         }
     }
     writer.finish();

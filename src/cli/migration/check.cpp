@@ -86,7 +86,7 @@ std::string findings_json(const MigrationFindings& findings) {
 Outcome<> check_node_files(Environment& environment, MigrateCheck& asked) {
     for (const std::string& path : asked.configs) {
         const Outcome<NodeProperties> node = load_node_properties(environment, path);
-        if (!node && node.error().code == ExitCode::not_found) return std::unexpected(node.error());
+        if (!node && node.error().code == FailureKind::not_found) return std::unexpected(node.error());
         if (!node) {
             asked.obstacles.push_back(node.error().message);
             continue;

@@ -55,11 +55,11 @@ Task<Outcome<DirectoryPlan>> fetch_directory_plan(Session& session, const Direct
     if (target == directories.end()) {
         std::vector<std::string_view> paths;
         for (const auto& each : directories) paths.emplace_back(each.log_dir);
-        co_return failed(ExitCode::not_found, fmt::format("broker {} has no log directory {}; it has {}", asked.broker,
-                                                          asked.directory, fmt::join(paths, ", ")));
+        co_return failed(FailureKind::not_found, fmt::format("broker {} has no log directory {}; it has {}",
+                                                             asked.broker, asked.directory, fmt::join(paths, ", ")));
     }
     if (target->error_code != ErrorCode::none)
-        co_return failed(ExitCode::failed, fmt::format("{} of broker {} has failed", asked.directory, asked.broker));
+        co_return failed(FailureKind::other, fmt::format("{} of broker {} has failed", asked.directory, asked.broker));
     DirectoryPlan plan{.target = target->log_dir.str(), .free_bytes = target->usable_bytes};
     for (const auto& directory : directories) {
         for (const auto& topic : directory.topics) {
@@ -78,7 +78,7 @@ Task<Outcome<DirectoryPlan>> fetch_directory_plan(Session& session, const Direct
     }
     std::erase_if(plan.leaving, [&plan](const TopicPartition& name) { return plan.replicas.contains(name); });
     if (target->is_cordoned && !plan.replicas.empty())
-        co_return failed(ExitCode::failed,
+        co_return failed(FailureKind::other,
                          fmt::format("cordoned.log.dirs of broker {} names {}", asked.broker, plan.target));
     co_return plan;
 }
@@ -141,10 +141,10 @@ MoveTask run_move_command(const Context& context, const DirectoryMove& asked) {
     Session& session = context.session;
     CLI_CO_TRY(names, co_await find_partitions(session, asked.filters, InternalTopics::included));
     if (!session.cluster().brokers.contains(asked.broker))
-        co_return failed(ExitCode::not_found, fmt::format("broker {} does not run", asked.broker));
+        co_return failed(FailureKind::not_found, fmt::format("broker {} does not run", asked.broker));
     CLI_CO_TRY(plan, co_await fetch_directory_plan(session, asked, names));
     if (plan.free_bytes >= 0 && plan.missing_bytes() > plan.free_bytes)
-        co_return failed(ExitCode::failed,
+        co_return failed(FailureKind::other,
                          fmt::format("the replicas need {}, and {} has {} free", size_text(plan.missing_bytes()),
                                      plan.target, size_text(plan.free_bytes)));
     show_directory_plan(context, plan);
@@ -170,7 +170,7 @@ MoveTask run_move_command(const Context& context, const DirectoryMove& asked) {
     if (removed) print_result(context, "Removed the throttle.");
     if (!removed && asked.options.throttle_bytes) co_return removed;
     if (rest.replicas.empty()) co_return Outcome<>();
-    co_return failed(ExitCode::failed,
+    co_return failed(FailureKind::other,
                      fmt::format("{} replicas have not moved, among them {}; the log of broker {} has the reason",
                                  rest.replicas.size(), to_text(rest.replicas.begin()->first), asked.broker));
 }

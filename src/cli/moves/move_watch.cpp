@@ -40,10 +40,10 @@ class MoveWatch {
             const Outcome<bool> is_done = co_await poll(poll_moves);
             if (is_done && *is_done) co_return Outcome<>();
             if (is_done) deadline = context_.session.deadline();
-            if (!is_done && (shard_.now() >= deadline || is_done.error().code == ExitCode::denied))
+            if (!is_done && (shard_.now() >= deadline || is_done.error().code == FailureKind::denied))
                 co_return failed(is_done.error().code, fmt::format("{}. {}", is_done.error().message, continuation));
             if (!is_interrupted_) static_cast<void>(co_await interrupt_.wait(runtime::after(shard_.now(), interval)));
-            if (is_interrupted_) co_return failed(ExitCode::failed, fmt::format("interrupted. {}", continuation));
+            if (is_interrupted_) co_return failed(FailureKind::other, fmt::format("interrupted. {}", continuation));
         }
     }
 

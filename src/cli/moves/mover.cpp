@@ -115,8 +115,8 @@ Task<Outcome<>> finish_moves(const Context& context, const Moves& moves) {
     if (!moves.empty()) print_result(context, fmt::format("Moves completed: {}.", moves.size() - diverted.size()));
     if (was_throttled) print_result(context, "Removed the throttle.");
     if (diverted.empty()) co_return Outcome<>();
-    co_return failed(ExitCode::failed, fmt::format("{} moves were cancelled or changed meanwhile, among them {}",
-                                                   diverted.size(), to_text(*diverted.begin())));
+    co_return failed(FailureKind::other, fmt::format("{} moves were cancelled or changed meanwhile, among them {}",
+                                                     diverted.size(), to_text(*diverted.begin())));
 }
 
 }  // namespace moldau::cli

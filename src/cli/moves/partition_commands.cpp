@@ -77,11 +77,12 @@ MoveTask run_move_command(const Context& context, const PartitionMove& asked) {
     Moves moves;
     for (const auto& [name, replicas] : targets) {
         const LayoutPartition* partition = cluster.layout.find(name);
-        if (partition == nullptr) co_return failed(ExitCode::not_found, fmt::format("there is no {}", to_text(name)));
+        if (partition == nullptr)
+            co_return failed(FailureKind::not_found, fmt::format("there is no {}", to_text(name)));
         if (replicas != partition->replicas) moves[name] = {partition->replicas, replicas, partition->size_bytes};
     }
     if (const Result<> checked = check_moves(cluster.layout, moves); !checked)
-        co_return failed(ExitCode::failed, checked.error().message);
+        co_return failed(FailureKind::other, checked.error().message);
     show_plan(context, cluster, moves, asked.options);
     if (!asked.options.execute) co_return Outcome<>();
     co_return co_await execute_moves(context, cluster, moves, asked.options);

@@ -26,16 +26,17 @@ constexpr const char* min_insync_key = "min.insync.replicas";
 
 Outcome<Moves> make_plan(const Layout& layout, const PlanGoals& goals) {
     Result<Moves> moves = plan_moves(layout, goals);
-    if (!moves) return failed(ExitCode::failed, moves.error().message);
+    if (!moves) return failed(FailureKind::other, moves.error().message);
     return std::move(*moves);
 }
 
 Outcome<> check_that_all_run(const Layout& layout) {
     for (const auto& [id, broker] : layout.brokers)
         if (broker.state == LayoutBroker::State::stopped)
-            return failed(ExitCode::failed, fmt::format("broker {0} does not run. Start it, or remove it with 'moldau "
-                                                        "cluster decommission {0}'",
-                                                        id));
+            return failed(FailureKind::other,
+                          fmt::format("broker {0} does not run. Start it, or remove it with 'moldau "
+                                      "cluster decommission {0}'",
+                                      id));
     return {};
 }
 
@@ -153,11 +154,11 @@ MoveTask run_move_command(const Context& context, const ClusterDecommission& ask
     CLI_CO_TRY(cluster, co_await fetch_layout(context.session));
     for (const NodeId id : asked.brokers)
         if (!cluster.layout.brokers.contains(id) && !holds_replicas(cluster.layout, id))
-            co_return failed(ExitCode::not_found,
+            co_return failed(FailureKind::not_found,
                              fmt::format("there is no broker {}; 'moldau cluster describe' shows them", id));
     if (std::ranges::all_of(cluster.layout.brokers,
                             [&](const auto& each) { return goals.leaving.contains(each.first); }))
-        co_return failed(ExitCode::failed, "no broker would be left");
+        co_return failed(FailureKind::other, "no broker would be left");
     // Topics that are created meanwhile may get replicas on the brokers too, which takes another round.
     for (bool is_first = true;; is_first = false) {
         CLI_CO_TRY(moves, make_plan(cluster.layout, goals));

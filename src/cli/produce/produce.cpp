@@ -21,7 +21,7 @@ Task<Outcome<std::vector<std::int32_t>>> find_partitions(Session& session, const
         co_return std::unexpected(std::move(known).error());
     const TopicInfo* topic = session.topic(asked.topic);
     if (topic == nullptr || topic->error == ErrorCode::unknown_topic_or_partition)
-        co_return failed(ExitCode::not_found,
+        co_return failed(FailureKind::not_found,
                          fmt::format("topic '{0}' does not exist; 'moldau topic create {0}' makes it", asked.topic));
     if (topic->error != ErrorCode::none)
         co_return std::unexpected(failure_of(topic->error, fmt::format("topic '{}'", asked.topic)));
@@ -60,7 +60,7 @@ ExitCode report_end(const Context& context, const Producer& producer, const Inpu
     const std::int64_t lost = producer.added() - producer.acknowledged();
     if (lost > 0) {
         // What was refused is not there; what was sent and never answered may be.
-        const bool unknown = producer.stopped() && producer.failure().code == ExitCode::timed_out;
+        const bool unknown = producer.stopped() && producer.failure().code == FailureKind::timed_out;
         context.note("moldau: {} of {} records were not acknowledged{}", lost, producer.added(),
                      unknown ? "; they may be there all the same" : "");
     }

@@ -31,7 +31,7 @@ class SchemaCommands {
         std::erase_if(versions,
                       [&](const SchemaVersion& each) { return !is_overview && each.subject != asked.subject; });
         if (versions.empty() && !is_overview)
-            return failed(ExitCode::not_found,
+            return failed(FailureKind::not_found,
                           fmt::format("there is no subject '{}'; 'moldau schema list' shows all", asked.subject));
         Table table({{"SUBJECT"}, {"VERSION", Align::right}, {"ID", Align::right}, {"TYPE"}, {"REFERENCES"}});
         json_.begin_array();
@@ -83,7 +83,7 @@ class SchemaCommands {
         }
         json_.end_array().end_object();
         print(visible(text));
-        return reasons->empty() ? Outcome<>() : failed(ExitCode::failed, "");
+        return reasons->empty() ? Outcome<>() : failed(FailureKind::other, "");
     }
 
     Outcome<> operator()(const SchemaDelete& asked) {
@@ -110,14 +110,15 @@ class SchemaCommands {
     Outcome<> check_has_versions(const std::string& subject) {
         const Outcome<SchemaVersion> latest = registry_.get(subject, latest_version);
         if (latest) return {};
-        if (latest.error().code != ExitCode::not_found) return std::unexpected(latest.error());
-        return failed(ExitCode::not_found, fmt::format("subject '{}' has no versions to compare with; 'moldau schema "
-                                                       "list' shows all subjects, and --allow-new accepts a new one",
-                                                       subject));
+        if (latest.error().code != FailureKind::not_found) return std::unexpected(latest.error());
+        return failed(FailureKind::not_found,
+                      fmt::format("subject '{}' has no versions to compare with; 'moldau schema "
+                                  "list' shows all subjects, and --allow-new accepts a new one",
+                                  subject));
     }
 
     static std::unexpected<Failure> about(const SchemaFile& file, const Failure& failure) {
-        if (failure.code != ExitCode::failed) return std::unexpected(failure);
+        if (failure.code != FailureKind::other) return std::unexpected(failure);
         return failed(failure.code, fmt::format("{}: {}", file.name(), failure.message));
     }
 
@@ -144,7 +145,7 @@ ExitCode schema_command(Environment& environment, const ConnectOptions& connect,
             : std::unexpected(registry.error());
     if (done) return ExitCode::ok;
     if (!done.error().message.empty()) terminal.write_error(fmt::format("moldau: {}\n", visible(done.error().message)));
-    return done.error().code;
+    return exit_code_of(done.error().code);
 }
 
 }  // namespace moldau::cli

@@ -24,9 +24,10 @@ Outcome<security::HttpRequest> request_for(std::string_view url, const security:
     if (scheme_end != std::string_view::npos) url.remove_prefix(scheme_end + 3);
     while (url.ends_with('/')) url.remove_suffix(1);
     if ((scheme != "http" && scheme != "https") || url.empty() || url.find_first_of("@?# ") != std::string_view::npos)
-        return failed(ExitCode::usage, fmt::format("the registry's URL must look like {}, or begin with https; a login "
-                                                   "belongs into --command-config",
-                                                   default_registry));
+        return failed(FailureKind::invalid,
+                      fmt::format("the registry's URL must look like {}, or begin with https; a login "
+                                  "belongs into --command-config",
+                                  default_registry));
     security::HttpRequest request{.url = fmt::format("{}://{}", scheme, url),
                                   .max_response_bytes = max_registry_response_bytes};
     const std::string_view host = url.substr(0, url.starts_with('[') ? url.find(']') + 1 : url.find_first_of(":/"));
@@ -84,7 +85,7 @@ class RegistryNodes {
                 if (result->status < 500) break;
             } else if (!result || result->status == 0) {
                 result = failed(
-                    ExitCode::cannot_connect,
+                    FailureKind::unreachable,
                     fmt::format("cannot reach the schema registry: {}; --registry or MOLDAU_REGISTRY names it{}",
                                 response.error().message,
                                 request.url.starts_with("https") ? "" : ", with https:// if the cluster has TLS"));
@@ -112,7 +113,7 @@ Outcome<RegistryClient> connect_to_registry(const ConnectOptions& connect, const
         request.connect_timeout_ms = std::min(request.connect_timeout_ms, request.timeout_ms);
         if (settings.tls && request.url.starts_with("https"))
             if (const Result<> added = add_stores(*settings.tls, request); !added)
-                return failed(ExitCode::usage, added.error().message);
+                return failed(FailureKind::invalid, added.error().message);
         nodes.push_back(std::move(request));
     }
     return RegistryClient(RegistryNodes(std::move(nodes)));

@@ -10,21 +10,21 @@ Outcome<> RecordEncoder::Part::load(RegistryClient& registry, const SchemaChoice
                                     const std::string& default_subject) {
     const std::string& subject = choice.subject.empty() ? default_subject : choice.subject;
     const Outcome<SchemaVersion> found = registry.get(subject, choice.version);
-    if (!found && found.error().code == ExitCode::not_found)
-        return failed(ExitCode::not_found, fmt::format("{} 'moldau schema register {} FILE' adds a schema.",
-                                                       found.error().message, subject));
+    if (!found && found.error().code == FailureKind::not_found)
+        return failed(FailureKind::not_found, fmt::format("{} 'moldau schema register {} FILE' adds a schema.",
+                                                          found.error().message, subject));
     if (!found) return std::unexpected(found.error());
     const Outcome<schema::SchemaPtr> parsed = registry.parse(found->schema);
     if (!parsed)
-        return failed(ExitCode::failed, fmt::format("the schema of '{}': {}", subject, parsed.error().message));
+        return failed(FailureKind::other, fmt::format("the schema of '{}': {}", subject, parsed.error().message));
     schema = *parsed;
     id = found->id;
     message = choice.message;
     if (!message.empty() && schema->format() != schema::Format::protobuf)
-        return failed(ExitCode::usage,
+        return failed(FailureKind::invalid,
                       fmt::format("the schema of '{}' is not Protobuf, so it has no messages", subject));
     if (const auto trial = schema->encode(id, "{}", message); !trial && trial.error().code == Errc::not_found)
-        return failed(ExitCode::not_found, trial.error().message);
+        return failed(FailureKind::not_found, trial.error().message);
     return {};
 }
 

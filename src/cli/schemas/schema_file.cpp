@@ -47,7 +47,7 @@ std::optional<schema::Format> guess_format(std::string_view path, std::string_vi
 
 Outcome<SchemaText> read_schema_file(Terminal& terminal, const SchemaFile& file) {
     const auto wrong = [&file](std::string_view problem) {
-        return failed(ExitCode::failed, fmt::format("{}: {}", file.name(), problem));
+        return failed(FailureKind::other, fmt::format("{}: {}", file.name(), problem));
     };
     const Result<std::string> bytes =
         file.path == "-" ? read_schema_input(terminal) : posix::read_small_file(file.path, max_schema_file_bytes);
@@ -60,7 +60,7 @@ Outcome<SchemaText> read_schema_file(Terminal& terminal, const SchemaFile& file)
     if (!is_utf8(*text)) return wrong("it is not UTF-8; convert it, such as with iconv -f WINDOWS-1252 -t UTF-8");
     const std::optional<schema::Format> format = file.format ? file.format : guess_format(file.path, *text);
     if (!format)
-        return failed(ExitCode::usage,
+        return failed(FailureKind::invalid,
                       fmt::format("{}: its format is unclear; add --type avro, protobuf or json", file.name()));
     return SchemaText{*format, std::move(*text), file.references};
 }

@@ -98,7 +98,7 @@ CommandTask run_command(const Context& context, const AclClear& asked) {
     filters.front().principal = asked.principal;
     AclChanges changes = co_await remove_acls(context.session, filters);
     for (const Acl& acl : changes.done) context.print(visible(fmt::format("Removed: {}\n", acl.to_string())));
-    if (changes.failure && changes.failure->code == ExitCode::not_found)
+    if (changes.failure && changes.failure->code == FailureKind::not_found)
         changes.failure->message = fmt::format("no ACL names {}; 'moldau acl list' shows all", asked.principal);
     co_return changes.failure ? context.report(*changes.failure) : ExitCode::ok;
 }

@@ -35,17 +35,17 @@ runtime::Task<Outcome<>> check_endpoint(const Context& context, const ClientSecu
     };
     context.print(visible(fmt::format("{}, by {}\n", to_text(endpoint), name_of(own.settings.protocol))));
     auto client = co_await connect_with(context, endpoint, net::Credentials());
-    if (!client) co_return failed(ExitCode::cannot_connect, client.error().message);
+    if (!client) co_return failed(FailureKind::unreachable, client.error().message);
     passed("TCP", to_text((*client)->peer()));
     if (own.tls) {
         net::Credentials only_tls{.tls = own.tls};
         client = co_await connect_with(context, endpoint, std::move(only_tls));
-        if (!client) co_return failed(ExitCode::denied, client.error().message);
+        if (!client) co_return failed(FailureKind::denied, client.error().message);
     }
     // With TLS 1.3, a client learns only by a request whether its certificate was accepted.
     const protocol::ApiVersionsRequest versions;
     if (const auto reply = co_await (*client)->call(versions, 0, context.session.deadline()); !reply)
-        co_return failed(ExitCode::denied,
+        co_return failed(FailureKind::denied,
                          reply.error().message +
                              (own.tls ? "" : "; if the listener has TLS, use security.protocol=SSL or SASL_SSL"));
     if (own.tls) {
@@ -56,7 +56,7 @@ runtime::Task<Outcome<>> check_endpoint(const Context& context, const ClientSecu
     }
     if (own.settings.login) {
         client = co_await connect_with(context, endpoint, own.credentials());
-        if (!client) co_return failed(ExitCode::denied, client.error().message);
+        if (!client) co_return failed(FailureKind::denied, client.error().message);
         passed("login",
                fmt::format("{}by {}", own.settings.user.empty() ? "" : fmt::format("User:{}, ", own.settings.user),
                            own.settings.login->name()));
@@ -66,7 +66,7 @@ runtime::Task<Outcome<>> check_endpoint(const Context& context, const ClientSecu
     if (!offered) co_return std::unexpected(failure_of(offered.error()));
     if (!offered->empty())
         co_return failed(
-            ExitCode::denied,
+            FailureKind::denied,
             fmt::format("the listener needs a login: security.protocol=SASL_{}, and sasl.mechanism one of {}",
                         own.tls ? "SSL" : "PLAINTEXT", fmt::join(*offered, ", ")));
     passed("login", "the listener needs none");

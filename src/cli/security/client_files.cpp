@@ -20,18 +20,18 @@ namespace {
 Outcome<std::string> read_password_variable(Environment& environment, const std::string& name) {
     std::string password = environment.variable(name).value_or("");
     if (password.empty())
-        return failed(ExitCode::usage, "the environment variable for the password is empty or not set");
+        return failed(FailureKind::invalid, "the environment variable for the password is empty or not set");
     return password;
 }
 
 Outcome<std::string> ask_for_password(Environment& environment) {
     if (!environment.terminal().input_is_terminal())
         return failed(
-            ExitCode::usage,
+            FailureKind::invalid,
             "a password is needed: --password-file FILE, --password-env NAME, or --write-config FILE for a random one");
     const auto password = posix::ask_secret("Password: ");
-    if (!password || password->empty()) return failed(ExitCode::usage, "the password is empty");
-    if (posix::ask_secret("Again: ") != password) return failed(ExitCode::usage, "the passwords differ");
+    if (!password || password->empty()) return failed(FailureKind::invalid, "the password is empty");
+    if (posix::ask_secret("Again: ") != password) return failed(FailureKind::invalid, "the passwords differ");
     return *password;
 }
 
@@ -61,7 +61,7 @@ Outcome<ClientSecurity> load_client_security(ConnectOptions& connect) {
     if (connect.command_config.empty()) return ClientSecurity();
     const security::Host host = make_security_host();
     const auto wrong = [&connect](const Error& error) {
-        return failed(ExitCode::usage, fmt::format("{}: {}", connect.command_config, error.message));
+        return failed(FailureKind::invalid, fmt::format("{}: {}", connect.command_config, error.message));
     };
     const Result<std::string> content = host.read_file(connect.command_config);
     if (!content) return std::unexpected(failure_of(Error(content.error()).within("--command-config")));
@@ -86,7 +86,7 @@ Outcome<std::string> read_password_file(const std::string& path) {
     const auto text = security::and_then(posix::read_small_file(path, max_bytes), security::file_as_text);
     if (!text) return std::unexpected(failure_of(text.error()));
     std::string password = text->substr(0, text->find_first_of("\r\n"));
-    if (password.empty()) return failed(ExitCode::usage, fmt::format("the first line of {} is empty", path));
+    if (password.empty()) return failed(FailureKind::invalid, fmt::format("the first line of {} is empty", path));
     return password;
 }
 
@@ -103,7 +103,7 @@ Outcome<> find_password(Environment& environment, UserSet& asked) {
 
 Outcome<Bytes> scram_record_of(Environment& environment, std::string_view argument) {
     const auto wrong = [](std::string_view problem) {
-        return failed(ExitCode::usage,
+        return failed(FailureKind::invalid,
                       fmt::format("--add-scram: {}; write 'SCRAM-SHA-512=[name=alice,password=secret]'", problem));
     };
     const std::size_t open = argument.find("=[");

@@ -217,7 +217,7 @@ ExitCode print_outcome(Environment& environment, const Result<std::string>& repo
         return ExitCode::ok;
     }
     environment.terminal().write_error(visible(fmt::format("moldau: {}\n", report.error().message)));
-    return report.error().code == Errc::invalid ? ExitCode::usage : failure_of(report.error()).code;
+    return report.error().code == Errc::invalid ? ExitCode::usage : exit_code_of(failure_of(report.error()).code);
 }
 
 }  // namespace

@@ -58,7 +58,7 @@ CommandTask run_command(const Context& context, const QuotaChange& asked) {
         if (!quotas) co_return context.report(quotas.error());
         for (const auto& [key, value] : (*quotas)[asked.entity]) values[key] = std::nullopt;
         if (values.empty())
-            co_return context.report({ExitCode::not_found, "there is no such quota; 'moldau quota list' shows all"});
+            co_return context.report({FailureKind::not_found, "there is no such quota; 'moldau quota list' shows all"});
     }
     protocol::AlterClientQuotasRequest request;
     auto& entry = request.entries.emplace_back();

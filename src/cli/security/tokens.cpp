@@ -25,11 +25,12 @@ struct DelegationToken {
 Failure token_failure(protocol::ErrorCode error, const std::string& subject) {
     using enum protocol::ErrorCode;
     if (error == delegation_token_auth_disabled)
-        return {ExitCode::failed, "delegation tokens are off; all nodes need the same delegation.token.secret.key"};
+        return {FailureKind::other, "delegation tokens are off; all nodes need the same delegation.token.secret.key"};
     if (error == delegation_token_request_not_allowed)
-        return {ExitCode::denied, "tokens are managed only after a login by a password, a certificate or the like"};
+        return {FailureKind::denied, "tokens are managed only after a login by a password, a certificate or the like"};
     if (error == delegation_token_owner_mismatch)
-        return {ExitCode::denied, fmt::format("{} is another user's; expiring it needs Alter on the cluster", subject)};
+        return {FailureKind::denied,
+                fmt::format("{} is another user's; expiring it needs Alter on the cluster", subject)};
     return failure_of(error, subject);
 }
 
@@ -90,8 +91,8 @@ CommandTask run_command(const Context& context, const TokenExpire& asked) {
     const auto tokens = co_await fetch_tokens(context.session, asked.owner);
     if (!tokens) co_return context.report(tokens.error());
     const auto report_missing = [&context](const std::string& which) {
-        return context.report(
-            {ExitCode::not_found, fmt::format("there is no token {}, or you lack DescribeTokens on its owner", which)});
+        return context.report({FailureKind::not_found,
+                               fmt::format("there is no token {}, or you lack DescribeTokens on its owner", which)});
     };
     if (asked.ids.empty() && tokens->empty()) co_return report_missing("of " + asked.owner);
     ExitCode code = ExitCode::ok;

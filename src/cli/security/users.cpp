@@ -62,13 +62,14 @@ CommandTask run_command(const Context& context, const UserSet& asked) {
     if (!users) co_return context.report(users.error());
     if (asked.must_be_new && users->contains(asked.name))
         co_return context.report(
-            {ExitCode::exists, fmt::format("user '{}' exists; 'moldau user alter' changes the password", asked.name)});
+            {FailureKind::exists,
+             fmt::format("user '{}' exists; 'moldau user alter' changes the password", asked.name)});
     if (!asked.must_be_new && !users->contains(asked.name)) co_return context.report(no_such_user(asked.name));
     if (!asked.client_file.empty()) {
         if (context.world.disk.exists(asked.client_file).value_or(false) &&
             (asked.must_be_new || !is_file_of(asked.client_file, asked.name)))
             co_return context.report(
-                {ExitCode::exists, fmt::format("{} exists; remove it, or name another file", asked.client_file)});
+                {FailureKind::exists, fmt::format("{} exists; remove it, or name another file", asked.client_file)});
         // First, because a random password would be lost otherwise.
         if (const Result<> written = write_user_file(context, asked); !written)
             co_return context.report(failure_of(written.error()));

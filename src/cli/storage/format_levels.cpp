@@ -58,31 +58,31 @@ Outcome<FormatLevels> choose_levels(std::string_view release,
     if (!release.empty()) {
         const auto level = level_of_release(release);
         if (!level)
-            return failed(ExitCode::usage, fmt::format("--release-version: there is no '{}'; {} to {} are known",
+            return failed(FailureKind::invalid, fmt::format("--release-version: there is no '{}'; {} to {} are known",
                                                        release, version_names[0], *std::rbegin(version_names)));
         levels.metadata_version = *level;
     }
     for (const auto& [name, level] : asked) {
         const metadata::FeatureRange* range = metadata::find_feature_range(name);
-        if (range == nullptr) return failed(ExitCode::usage, fmt::format("--feature: there is no '{}'", name));
+        if (range == nullptr) return failed(FailureKind::invalid, fmt::format("--feature: there is no '{}'", name));
         if ((level < range->min_version || level > range->max_version) && level != 0)
-            return failed(ExitCode::usage,
+            return failed(FailureKind::invalid,
                           fmt::format("--feature {}={}: level{} here so far", name, level,
                                       range->max_version == range->min_version
                                           ? fmt::format(" {} alone works", range->min_version)
                                           : fmt::format("s {} to {} work", range->min_version, range->max_version)));
         if (name == metadata::metadata_version_feature) {
             if (!release.empty())
-                return failed(ExitCode::usage, "--release-version and --feature metadata.version exclude each other");
+                return failed(FailureKind::invalid, "--release-version and --feature metadata.version exclude each other");
             if (level < range->min_version)
-                return failed(ExitCode::usage, fmt::format("--feature: {} begins at {}", name, range->min_version));
+                return failed(FailureKind::invalid, fmt::format("--feature: {} begins at {}", name, range->min_version));
             levels.metadata_version = level;
         }
     }
     for (const auto& [name, level] : asked)
         if (name == metadata::elr_version_feature && level > 0 &&
             levels.metadata_version < metadata::metadata_version_with_elr)
-            return failed(ExitCode::usage, fmt::format("--feature {}={} needs metadata.version {} or later", name,
+            return failed(FailureKind::invalid, fmt::format("--feature {}={} needs metadata.version {} or later", name,
                                                        level, metadata::metadata_version_with_elr));
     levels.metadata_version_name = name_of_version(levels.metadata_version);
     for (const metadata::FeatureRange& range : metadata::supported_features())

@@ -17,7 +17,7 @@ namespace moldau::cli {
 namespace {
 
 std::unexpected<Failure> refuse(std::string_view why) {
-    return failed(ExitCode::usage, fmt::format("--initial-controllers: {}", why));
+    return failed(FailureKind::invalid, fmt::format("--initial-controllers: {}", why));
 }
 
 std::string address_of(const raft::Endpoint& endpoint) {

@@ -41,7 +41,7 @@ std::string bootstrap_server_of(const metadata::ListenerSettings& listeners) {
 
 Outcome<> add_endpoints(const Properties& file, const std::string& host_name, NodeProperties& node) {
     const auto listeners = metadata::parse_listeners(file);
-    if (!listeners) return failed(ExitCode::failed, listeners.error().message);
+    if (!listeners) return failed(FailureKind::other, listeners.error().message);
     node.bootstrap_server = bootstrap_server_of(*listeners);
     if (!node.is_controller) return {};
     for (const std::string& name : listeners->controllers) {
@@ -85,7 +85,7 @@ Outcome<NodeProperties> read_node_properties(std::string_view text, const Surrou
     for (const std::string& warning : *left) warn(warning);
     const metadata::PropertiesReview review = metadata::review_properties(*file);
     for (const std::string& warning : review.warnings) warn(warning);
-    if (!review.errors.empty()) return failed(ExitCode::failed, fmt::format("{}", fmt::join(review.errors, "\n")));
+    if (!review.errors.empty()) return failed(FailureKind::other, fmt::format("{}", fmt::join(review.errors, "\n")));
     metadata::normalise(*file);
 
     NodeProperties node;
@@ -94,8 +94,8 @@ Outcome<NodeProperties> read_node_properties(std::string_view text, const Surrou
         if (role == "controller") node.is_controller = true;
     }
     if (!node.is_broker && !node.is_controller)
-        return failed(ExitCode::failed, metadata::advice_on_missing_roles(*file));
-    if (!file->contains("node.id")) return failed(ExitCode::failed, "node.id is missing: a number of each node's own");
+        return failed(FailureKind::other, metadata::advice_on_missing_roles(*file));
+    if (!file->contains("node.id")) return failed(FailureKind::other, "node.id is missing: a number of each node's own");
     node.node_id = NodeId(static_cast<std::int32_t>(metadata::parse_integer(value_of(*file, "node.id"))));
     node.has_static_voters = !list_of(*file, "controller.quorum.voters").empty();
     node.has_other_nodes = metadata::expects_other_nodes(*file);

@@ -4,8 +4,8 @@
 
 #include <moldau/base/log.h>
 
-#include "storage/storage.h"
 #include "storage/readiness.h"
+#include "storage/storage.h"
 
 namespace moldau::cli {
 
@@ -33,7 +33,7 @@ ExitCode storage_check(Environment& environment, const StorageCheck& asked) {
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
     if (!node) {
         environment.terminal().write_error(fmt::format("moldau: {}\n", node.error().message));
-        return node.error().code;
+        return exit_code_of(node.error().code);
     }
     // Recovery logs its changes, which this command does not make.
     log::set_sink(

@@ -3,9 +3,9 @@
 #include <moldau/storage/meta_properties.h>
 #include <moldau/storage/volume_markers.h>
 
-#include "storage/storage.h"
 #include "output/table.h"
 #include "storage/node_properties.h"
+#include "storage/storage.h"
 
 namespace moldau::cli {
 
@@ -22,7 +22,7 @@ Result<> create_marker(runtime::Disk& disk, const std::string& directory, std::s
 ExitCode storage_declare(Environment& environment, const StorageDeclare& asked) {
     const auto report = [&environment](const Failure& failure) {
         environment.terminal().write_error(fmt::format("moldau: {}\n", visible(failure.message)));
-        return failure.code;
+        return exit_code_of(failure.code);
     };
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
     if (!node) return report(node.error());

@@ -21,23 +21,23 @@ Outcome<raft::VoterSet> choose_voters(const StorageFormat& asked, const NodeProp
     const int named =
         int{asked.standalone} + int{asked.no_initial_controllers} + int{!asked.initial_controllers.empty()};
     if (named > 1)
-        return failed(ExitCode::usage,
+        return failed(FailureKind::invalid,
                       "--standalone, --no-initial-controllers and --initial-controllers exclude each other");
     if (node.has_static_voters) {
         if (asked.standalone || !asked.initial_controllers.empty())
-            return failed(ExitCode::usage,
+            return failed(FailureKind::invalid,
                           fmt::format("leave out {}: controller.quorum.voters in {} already names the voters. Run: {}",
                                       asked.standalone ? "--standalone" : "--initial-controllers", asked.config,
                                       format_command(asked.config, asked.cluster_id, node)));
         return raft::VoterSet();
     }
     if (node.is_controller && named == 0 && !keeps_metadata_dir)
-        return failed(ExitCode::failed,
+        return failed(FailureKind::other,
                       "Because controller.quorum.voters is not set on this controller, you must specify one of the "
                       "following: --standalone, --initial-controllers, or --no-initial-controllers.");
     if (asked.standalone) {
         if (!node.is_controller)
-            return failed(ExitCode::usage,
+            return failed(FailureKind::invalid,
                           "--standalone is for a controller; process.roles does not make this node one");
         return raft::VoterSet({{.key = {node.node_id, random.uuid()}, .endpoints = node.controller_endpoints}});
     }
@@ -53,11 +53,11 @@ Outcome<> check_kraft_version(const StorageFormat& asked, const NodeProperties& 
     for (const auto& [name, level] : asked.features) {
         if (name != "kraft.version") continue;
         if (level == 0 && !node.has_static_voters)
-            return failed(ExitCode::usage,
+            return failed(FailureKind::invalid,
                           "--feature kraft.version=0 needs controller.quorum.voters; leave it out for a "
                           "quorum that can change");
         if (level > 0 && node.has_static_voters)
-            return failed(ExitCode::usage, fmt::format("--feature kraft.version={} cannot be with "
+            return failed(FailureKind::invalid, fmt::format("--feature kraft.version={} cannot be with "
                                                        "controller.quorum.voters",
                                                        level));
     }
@@ -68,12 +68,12 @@ Outcome<> check_kraft_version(const StorageFormat& asked, const NodeProperties& 
 Outcome<std::vector<std::string>> choose_directories(const std::vector<LogDirectory>& directories,
                                                      const StorageFormat& asked, const NodeProperties& node) {
     if (auto misplaced = find_misplaced_metadata_log(directories, node.metadata_dir))
-        return failed(ExitCode::failed, *std::move(misplaced));
+        return failed(FailureKind::other, *std::move(misplaced));
     std::vector<std::string> chosen;
     for (const LogDirectory& directory : directories) {
-        if (!directory.problem.empty()) return failed(ExitCode::failed, directory.problem);
+        if (!directory.problem.empty()) return failed(FailureKind::other, directory.problem);
         if (!directory.meta && directory.holds_metadata_log)
-            return failed(ExitCode::exists,
+            return failed(FailureKind::exists,
                           fmt::format("{} holds a metadata log, but no meta.properties: a node has run on it, and "
                                       "formatting would part it from its cluster. Bring meta.properties back; to begin "
                                       "anew, remove the directory first.",
@@ -90,19 +90,19 @@ Outcome<std::vector<std::string>> choose_directories(const std::vector<LogDirect
         const std::string owner = found_of("node.id", self);
         const std::string cluster = found_of("cluster.id", asked.cluster_id);
         if (owner != self)
-            return failed(ExitCode::failed,
+            return failed(FailureKind::other,
                           fmt::format("Invalid node.id in: {}/meta.properties. Expected {}, but read {}. The directory "
                                       "holds the data of node {} of cluster {}: correct node.id or log.dirs in {}.",
                                       directory.path, self, owner, owner, cluster, asked.config));
         if (cluster != asked.cluster_id)
             return failed(
-                ExitCode::failed,
+                FailureKind::other,
                 fmt::format("Invalid cluster.id in: {}/meta.properties. Expected {}, but read {}. The "
                             "directory is formatted: 'moldau broker --config {}' starts on it; to begin anew, "
                             "remove it first.",
                             directory.path, asked.cluster_id, cluster, asked.config));
         if (!asked.ignore_formatted)
-            return failed(ExitCode::exists,
+            return failed(FailureKind::exists,
                           fmt::format("Log directory {} is already formatted. Use --ignore-formatted to ignore this "
                                       "directory and format the others; 'moldau broker --config {}' starts on it.",
                                       directory.path, asked.config));
@@ -117,7 +117,7 @@ Outcome<Locks> lock(runtime::Disk& disk, const std::vector<std::string>& directo
     Locks locks;
     for (const std::string& directory : directories) {
         if (const Result<> made = disk.create_directories(directory); !made)
-            return failed(ExitCode::failed, made.error().message + "; log.dirs names another directory");
+            return failed(FailureKind::other, made.error().message + "; log.dirs names another directory");
         auto locked = disk.lock(directory);
         if (!locked) return std::unexpected(failure_of(locked.error()));
         locks.push_back(std::move(*locked));
@@ -186,7 +186,7 @@ Outcome<> format(Environment& environment, const StorageFormat& asked) {
         users.push_back(std::move(*record));
     }
     if (!node->refusals.empty())
-        return failed(ExitCode::failed, fmt::format("{}: {}", asked.config, fmt::join(node->refusals, "\n")));
+        return failed(FailureKind::other, fmt::format("{}: {}", asked.config, fmt::join(node->refusals, "\n")));
     const auto directories = choose_directories(inspect(environment.disk(), node->log_dirs), asked, *node);
     if (!directories) return std::unexpected(directories.error());
     const Outcome<Locks> locks = lock(environment.disk(), *directories);
@@ -211,7 +211,7 @@ ExitCode storage_format(Environment& environment, const StorageFormat& asked) {
     const Outcome<> formatted = format(environment, asked);
     if (formatted) return ExitCode::ok;
     environment.terminal().write_error(fmt::format("moldau: {}\n", formatted.error().message));
-    return formatted.error().code;
+    return exit_code_of(formatted.error().code);
 }
 
 }  // namespace moldau::cli

@@ -10,7 +10,7 @@ ExitCode storage_info(Environment& environment, const StorageInfo& asked) {
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
     if (!node) {
         environment.terminal().write_error(fmt::format("moldau: {}\n", node.error().message));
-        return node.error().code;
+        return exit_code_of(node.error().code);
     }
     const DirectoriesReport report = report_on(inspect(environment.disk(), node->log_dirs), node->node_id);
     (void)environment.terminal().write_output(bytes_of(report.text));  // run() tells of a failure

@@ -6,9 +6,9 @@
 #include <moldau/storage/log_names.h>
 #include <moldau/storage/saved_tail.h>
 
-#include "storage/storage.h"
 #include "output/table.h"
 #include "storage/node_properties.h"
+#include "storage/storage.h"
 
 namespace moldau::cli {
 
@@ -92,7 +92,7 @@ Result<> act_on_tails(Environment& environment, const std::vector<std::string>& 
 ExitCode storage_tails(Environment& environment, const StorageTails& asked) {
     const auto report = [&environment](const Failure& failure) {
         environment.terminal().write_error(fmt::format("moldau: {}\n", visible(failure.message)));
-        return failure.code;
+        return exit_code_of(failure.code);
     };
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
     if (!node) return report(node.error());

@@ -14,7 +14,7 @@ using runtime::Task;
 namespace {
 
 std::unexpected<Failure> no_topic_matches(const std::string& pattern) {
-    return failed(ExitCode::not_found,
+    return failed(FailureKind::not_found,
                   fmt::format("no topic matches '{}'; 'moldau topic list' shows what there is", pattern));
 }
 

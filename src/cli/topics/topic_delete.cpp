@@ -19,7 +19,7 @@ runtime::Task<Outcome<>> check_that_none_is_internal(Session& session, std::vect
     CLI_CO_CHECK(co_await session.refresh(names));
     for (const std::string& name : names)
         if (const TopicInfo* topic = session.topic(name); topic != nullptr && topic->internal)
-            co_return failed(ExitCode::failed, fmt::format("topic '{}' is kept by the cluster for itself; --internal "
+            co_return failed(FailureKind::other, fmt::format("topic '{}' is kept by the cluster for itself; --internal "
                                                            "deletes it all the same",
                                                            name));
     co_return Outcome<>();
@@ -30,7 +30,7 @@ runtime::Task<Outcome<>> check_that_none_is_internal(Session& session, std::vect
 CommandTask topic_delete(const Context& context, const TopicDelete& asked) {
     const auto names = co_await find_topics(context.session, asked.names,
                                             asked.internal ? InternalTopics::included : InternalTopics::excluded);
-    if (!names && asked.if_exists && names.error().code == ExitCode::not_found) {
+    if (!names && asked.if_exists && names.error().code == FailureKind::not_found) {
         context.note("moldau: {}", names.error().message);
         if (context.json()) context.print("[]\n");
         co_return ExitCode::ok;

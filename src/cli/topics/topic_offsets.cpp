@@ -3,8 +3,8 @@
 #include <moldau/client/offsets.h>
 
 #include "../commands.h"
-#include "topics/moments.h"
 #include "output/table.h"
+#include "topics/moments.h"
 #include "topics/selection.h"
 
 namespace moldau::cli {
@@ -46,7 +46,7 @@ Task<Outcome<TopicPartitionSet>> partitions_to_show(const Context& context, cons
             return std::ranges::find(asked.partitions, each.partition) == asked.partitions.end();
         });
     if (partitions.empty() && !asked.partitions.empty())
-        co_return failed(ExitCode::not_found, fmt::format("no topic has partition {}", joined(asked.partitions)));
+        co_return failed(FailureKind::not_found, fmt::format("no topic has partition {}", joined(asked.partitions)));
     co_return partitions;
 }
 
@@ -59,7 +59,7 @@ CommandTask topic_offsets(const Context& context, const TopicOffsets& asked) {
     // The others are shown all the same.
     std::erase_if(*partitions, [&](const TopicPartition& partition) {
         if (context.session.leader_of(partition.topic, partition.partition) != no_node) return false;
-        code = first_failure(code, context.report({ExitCode::failed, to_text(partition) + " has no leader"}));
+        code = first_failure(code, context.report({FailureKind::other, to_text(partition) + " has no leader"}));
         return true;
     });
 

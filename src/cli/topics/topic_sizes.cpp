@@ -69,7 +69,7 @@ Outcome<std::vector<NodeId>> brokers_to_ask(const Session& session, const TopicS
     std::vector<NodeId> brokers;
     for (const std::int32_t id : asked.brokers) {
         if (!session.cluster().brokers.contains(NodeId(id)))
-            return failed(ExitCode::not_found,
+            return failed(FailureKind::not_found,
                           fmt::format("broker {} is not among the cluster's brokers; 'moldau cluster "
                                       "describe' shows them",
                                       id));

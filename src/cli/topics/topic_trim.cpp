@@ -5,9 +5,9 @@
 #include <moldau/runtime/disk.h>
 
 #include "../commands.h"
-#include "topics/moments.h"
 #include "groups/offset_file.h"
 #include "output/table.h"
+#include "topics/moments.h"
 #include "topics/selection.h"
 
 namespace moldau::cli {
@@ -38,7 +38,7 @@ Task<Outcome<FilePlan>> read_plan(const Context& context, std::string path) {
     CLI_CO_TRY(file, co_await read_offset_file(context.world, path));
     FilePlan plan{offsets_of(file, ""), {}};
     if (plan.offsets.empty() || file.size() > 1)
-        co_return failed(ExitCode::failed, fmt::format("{} must have rows of topic,partition,offset alone", path));
+        co_return failed(FailureKind::other, fmt::format("{} must have rows of topic,partition,offset alone", path));
     for (const auto& [partition, offset] : plan.offsets)
         plan.filters.push_back({partition.topic, {{partition.partition, std::int64_t{partition.partition} + 1}}});
     co_return plan;
@@ -61,7 +61,7 @@ Task<Outcome<std::vector<TrimStep>>> find_steps(const Context& context, const To
         const Timestamp time = resolve_and_print(context, asked.target.time);
         // Most likely a typing error, which would delete everything.
         if (time > context.world.shard.clock().wall_time())
-            co_return failed(ExitCode::failed, "this time is in the future: no record is older than it for certain");
+            co_return failed(FailureKind::other, "this time is in the future: no record is older than it for certain");
         CLI_CO_TRY(found, co_await log_offsets(session, partitions, time, outage));
         at_time = std::move(found);
     }

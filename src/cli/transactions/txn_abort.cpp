@@ -19,9 +19,10 @@ Task<Outcome<MarkerOwner>> find_owner(Session& session, TopicPartition partition
             // Without a marker yet, 0 is no later than the epoch of any coordinator.
             co_return MarkerOwner{each.id, ProducerEpoch(static_cast<std::int16_t>(each.epoch)),
                                   each.coordinator_epoch.value_or(0)};
-    co_return failed(ExitCode::not_found, fmt::format("no open transaction begins at offset {} in {}; 'moldau txn "
-                                                      "describe-producers {} --partition {}' shows where they begin",
-                                                      start, to_text(partition), partition.topic, partition.partition));
+    co_return failed(FailureKind::not_found,
+                     fmt::format("no open transaction begins at offset {} in {}; 'moldau txn "
+                                 "describe-producers {} --partition {}' shows where they begin",
+                                 start, to_text(partition), partition.topic, partition.partition));
 }
 
 Task<Outcome<MarkerOwner>> owner_of(Session& session, const TransactionAbort& asked, Outage& outage) {
@@ -46,7 +47,7 @@ Task<Outcome<>> check_nobody_ends(const Context& context, ProducerId producer, T
     const TransactionInfo* live = find_live(*known, producer, partition);
     if (live == nullptr) co_return Outcome<>();
     co_return failed(
-        ExitCode::failed,
+        FailureKind::other,
         fmt::format("this transaction does not hang: transactional id '{}' is in the state {}; 'moldau txn "
                     "force-terminate {}' ends it in all partitions and stops its producer",
                     live->id, live->state, live->id));

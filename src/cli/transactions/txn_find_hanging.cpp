@@ -4,8 +4,8 @@
 #include <moldau/client/admin/hanging.h>
 #include <moldau/client/time_span.h>
 
-#include "arguments/times.h"
 #include "../commands.h"
+#include "arguments/times.h"
 #include "output/table.h"
 #include "topics/selection.h"
 
@@ -19,7 +19,7 @@ Task<Outcome<TopicPartitionSet>> partitions_to_search(const Context& context, co
     Session& session = context.session;
     CLI_CO_TRY(partitions, co_await find_partitions(session, asked.filters, InternalTopics::included));
     if (asked.broker && !session.cluster().brokers.contains(*asked.broker))
-        co_return failed(ExitCode::not_found, fmt::format("broker {} is not in the cluster", *asked.broker));
+        co_return failed(FailureKind::not_found, fmt::format("broker {} is not in the cluster", *asked.broker));
     std::erase_if(partitions, [&](const TopicPartition& each) {
         if (!asked.partitions.empty() && std::ranges::find(asked.partitions, each.partition) == asked.partitions.end())
             return true;
@@ -27,8 +27,8 @@ Task<Outcome<TopicPartitionSet>> partitions_to_search(const Context& context, co
         return asked.broker && std::ranges::find(replicas, *asked.broker) == replicas.end();
     });
     if (partitions.empty() && !asked.partitions.empty())
-        co_return failed(ExitCode::not_found, fmt::format("no topic has partition {}{}", joined(asked.partitions),
-                                                          asked.broker ? " there" : ""));
+        co_return failed(FailureKind::not_found, fmt::format("no topic has partition {}{}", joined(asked.partitions),
+                                                             asked.broker ? " there" : ""));
     co_return partitions;
 }
 

@@ -19,7 +19,7 @@ namespace {
 
 Failure acl_failure(protocol::ErrorCode error, const std::optional<protocol::Text>& message) {
     if (error != protocol::ErrorCode::security_disabled) return failure_of(error, "the ACLs", message);
-    return {ExitCode::failed,
+    return {FailureKind::other,
             fmt::format("ACLs are off; all nodes need authorizer.class.name={}", metadata::standard_authorizer)};
 }
 
@@ -90,7 +90,7 @@ runtime::Task<AclChanges> remove_acls(Session& session, std::vector<AclFilter> f
     }
     if (!changes.failure && changes.done.empty())
         changes.failure =
-            Failure{ExitCode::not_found,
+            Failure{FailureKind::not_found,
                     "there is no such ACL; 'moldau acl list' shows all. Name a prefix as it was granted, and "
                     "remove a denial with --denials"};
     co_return changes;

@@ -71,7 +71,7 @@ Task<Outcome<>> connect_to_node(Session& session, NodeId node) {
         CLI_CO_TRY(quorum, co_await fetch_quorum(session));
         const QuorumReplica* replica = quorum.find(node);
         if (replica == nullptr)
-            co_return failed(ExitCode::not_found,
+            co_return failed(FailureKind::not_found,
                              fmt::format("there is no node {}; 'moldau cluster describe' shows the nodes", node));
         for (const raft::Endpoint& listener : replica->listeners) endpoints.push_back({listener.host, listener.port});
     }
@@ -89,7 +89,7 @@ Task<Outcome<>> find_broker(Session& session, const ConfigEntity& entity) {
     if (session.cluster().brokers.contains(*options.node)) co_return Outcome<>();
     const auto registered = co_await fetch_brokers(session);
     const bool has_stopped = registered && registered->by_id.contains(*options.node);
-    co_return failed(ExitCode::not_found,
+    co_return failed(FailureKind::not_found,
                      name_of(entity) + (has_stopped ? " does not run; start it to show or change its configuration"
                                                     : " is not among the cluster's brokers; 'moldau cluster describe' "
                                                       "shows them"));
@@ -117,7 +117,7 @@ std::unexpected<Failure> no_such_key(const ConfigEntity& entity, const UnknownKe
                               : entity.name.empty()                       ? "--brokers"
                                                                           : "--broker " + entity.name;
     const std::string suggestion = suggested(key);
-    return failed(ExitCode::not_found,
+    return failed(FailureKind::not_found,
                   fmt::format("{} has no configuration '{}'{} 'moldau config describe {} --all' shows all",
                               name_of(entity), key.name, suggestion.empty() ? ";" : suggestion, flags));
 }

@@ -56,7 +56,7 @@ Task<Failures> delete_records(Session& session, PartitionOffsets new_starts, Out
         std::set<NodeId> leaders;
         TopicPartitionSet partitions;
         for (const auto& [partition, offset] : new_starts) {
-            failures[partition] = {ExitCode::timed_out, to_text(partition) + " has no leader", true};
+            failures[partition] = {FailureKind::timed_out, to_text(partition) + " has no leader", true};
             leaders.insert(session.leader_of(partition.topic, partition.partition));
             partitions.insert(partition);
         }

@@ -48,7 +48,7 @@ Task<Outcome<>> ask_until_answered(Session& session, TopicPartitionSet left, std
     runtime::Shard& shard = session.shard();
     const runtime::TimePoint deadline = session.deadline();
     while (!left.empty()) {
-        Failure last{ExitCode::timed_out, to_text(*left.begin()) + " has no leader", true};
+        Failure last{FailureKind::timed_out, to_text(*left.begin()) + " has no leader", true};
         outage.begin();
         for (const Share& share : shares_of(session, left, replica)) {
             Outcome<> asked = co_await ask(share, left);

@@ -95,16 +95,16 @@ runtime::Task<Outcome<Quorum>> fetch_quorum(Session& session) {
     if (answer->error_code != protocol::ErrorCode::none)
         co_return std::unexpected(failure_of(answer->error_code, "the quorum", answer->error_message));
     if (answer->topics.empty() || answer->topics.front().partitions.empty())
-        co_return failed(ExitCode::failed, "the broker's answer says nothing of the metadata log");
+        co_return failed(FailureKind::other, "the broker's answer says nothing of the metadata log");
     const Partition& partition = answer->topics.front().partitions.front();
     if (is_from_follower(answer.message) && session.is_at_controller() && partition.leader_id != no_node)
         co_return failed(
-            ExitCode::failed,
+            FailureKind::other,
             fmt::format("controller {}, the last known leader of the metadata quorum, cannot be reached from here",
                         partition.leader_id));
     if (is_from_follower(answer.message))
         co_return failed(
-            ExitCode::failed,
+            FailureKind::other,
             "the metadata quorum has no leader; a majority of its controllers must run and reach each other");
     if (partition.error_code != protocol::ErrorCode::none)
         co_return std::unexpected(failure_of(partition.error_code, "the quorum", partition.error_message));

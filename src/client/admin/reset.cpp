@@ -61,7 +61,7 @@ Outcome<ResetStep> step_of(const ResetTarget& target, const ResetInput& input) {
             break;
     }
     if (!input.committed)
-        return failed(ExitCode::failed,
+        return failed(FailureKind::other,
                       fmt::format("{}: nothing is committed that --shift-by could shift", to_text(input.partition)));
     return step_within_log(input, shifted(*input.committed, target.value));
 }

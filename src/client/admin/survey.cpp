@@ -43,7 +43,7 @@ Task<Outcome<>> count_configured_controllers(Session& session, NodeId node, Clus
     CLI_CO_TRY(answer, co_await session.call(request));
     for (const auto& result : answer->results) {
         if (result.error_code == protocol::ErrorCode::invalid_request)
-            co_return failed(ExitCode::failed, "another node responds there");
+            co_return failed(FailureKind::other, "another node responds there");
         if (result.configs.empty() || !result.configs.front().value) continue;
         if (const auto servers = metadata::parse_bootstrap_servers(result.configs.front().value->view(), ""))
             state.configured_controllers = std::max(state.configured_controllers, servers->size());

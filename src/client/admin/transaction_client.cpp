@@ -50,8 +50,8 @@ Task<Outcome<std::vector<ListedTransaction>>> TransactionClient::list_once(
             co_return std::unexpected(
                 failure_of(answer->error_code, fmt::format("the transactions of broker {}", node)));
         if (!answer->unknown_state_filters.empty())
-            co_return failed(ExitCode::failed, fmt::format("broker {} does not know the state {}", node,
-                                                           answer->unknown_state_filters.front().view()));
+            co_return failed(FailureKind::other, fmt::format("broker {} does not know the state {}", node,
+                                                             answer->unknown_state_filters.front().view()));
         for (const auto& found : answer->transaction_states)
             listed.push_back({found.transactional_id.str(), found.transaction_state.str(), found.producer_id, node});
     }
@@ -98,7 +98,7 @@ Task<Outcome<std::map<ProducerId, TransactionInfo>>> TransactionClient::find(std
         auto described = co_await describe(each.id);
         if (described) {
             found.insert_or_assign(each.producer_id, std::move(*described));
-        } else if (described.error().code != ExitCode::not_found) {
+        } else if (described.error().code != FailureKind::not_found) {
             co_return std::unexpected(std::move(described).error());
         }
     }

@@ -71,7 +71,8 @@ runtime::Task<Outcome<>> delete_user(Session& session, std::string name) {
 }
 
 Failure no_such_user(const std::string& name) {
-    return {ExitCode::not_found, fmt::format("there is no user '{}'; 'moldau user list' shows those of SCRAM", name)};
+    return {FailureKind::not_found,
+            fmt::format("there is no user '{}'; 'moldau user list' shows those of SCRAM", name)};
 }
 
 }  // namespace moldau::client

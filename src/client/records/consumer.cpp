@@ -130,7 +130,7 @@ Task<void> Consumer::fetch_once(NodeId leader, const FetchRequest& request) {
     } else {
         outage_.failed(answer.error().message);
     }
-    if (!answer && !answer.error().retriable && answer.error().code != ExitCode::timed_out) {
+    if (!answer && !answer.error().retriable && answer.error().code != FailureKind::timed_out) {
         fail_with(std::move(answer).error());
     } else if (!answer) {
         ask_for_leaders();
@@ -240,10 +240,10 @@ Task<void> Consumer::refresh([[maybe_unused]] runtime::Gate::Hold hold) {
     refreshing_ = false;
     const TopicInfo* topic = session_.topic(options_.topic);
     if (topic != nullptr && topic->error == ErrorCode::unknown_topic_or_partition) {
-        fail_with({ExitCode::not_found, fmt::format("topic '{}' was deleted", options_.topic)});
+        fail_with({FailureKind::not_found, fmt::format("topic '{}' was deleted", options_.topic)});
     } else if (topic != nullptr && topic->error == ErrorCode::none && topic->id != topic_id_) {
         fail_with(
-            {ExitCode::not_found,
+            {FailureKind::not_found,
              fmt::format("topic '{}' was deleted and made anew; start again to read the new one", options_.topic)});
     } else if (!stopping_) {
         start_loops();
@@ -252,7 +252,7 @@ Task<void> Consumer::refresh([[maybe_unused]] runtime::Gate::Hold hold) {
 }
 
 void Consumer::fail_beyond_end(std::int32_t index, Offset offset) {
-    fail_with({ExitCode::not_found,
+    fail_with({FailureKind::not_found,
                fmt::format("partition {} of topic '{}': there is no offset {} yet; --offset latest begins at the end{}",
                            index, options_.topic, offset,
                            partitions_.size() > 1 ? ", and --partition reads only those that are named" : "")});

@@ -71,7 +71,7 @@ Task<Outcome<PartitionOffsets>> list_offsets(Session& session, TopicPartitionSet
     const runtime::TimePoint deadline = session.deadline();
     PartitionOffsets offsets;
     while (!partitions.empty()) {
-        Failure last{ExitCode::timed_out, to_text(*partitions.begin()) + " has no leader", true};
+        Failure last{FailureKind::timed_out, to_text(*partitions.begin()) + " has no leader", true};
         std::set<NodeId> leaders;
         for (const auto& [topic, index] : partitions) leaders.insert(session.leader_of(topic, index));
         leaders.erase(no_node);

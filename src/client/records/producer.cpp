@@ -181,7 +181,7 @@ void Producer::settle_failed(std::vector<Batch> batches, const Failure& failure)
     for (Batch& batch : batches) {
         const std::int32_t index = batch.partition;
         partitions_[index].in_flight.erase(batch.number);
-        if (failure.retriable || failure.code == ExitCode::timed_out) {
+        if (failure.retriable || failure.code == FailureKind::timed_out) {
             send_again(std::move(batch), failure.message);
         } else {
             give_up(batch, failure);
@@ -228,7 +228,7 @@ void Producer::expire(TimePoint now) {
     for (auto& [index, partition] : partitions_) {
         while (!partition.ready.empty() && partition.ready.front().deadline <= now) {
             give_up(partition.ready.front(),
-                    {ExitCode::timed_out,
+                    {FailureKind::timed_out,
                      fmt::format("partition {} of topic '{}': not delivered in time; last: {}", index, options_.topic,
                                  partition.last_failure.empty() ? "it has no leader" : partition.last_failure)});
             partition.ready.pop_front();
@@ -305,7 +305,7 @@ void Producer::note_whether_topic_is_there() {
     } else if (!topic_gone_since_) {
         topic_gone_since_ = shard_.now();
     } else if (shard_.now() >= runtime::after(*topic_gone_since_, options_.topic_patience)) {
-        stop({ExitCode::not_found, fmt::format("topic '{}' is not there any more: it was deleted", options_.topic)});
+        stop({FailureKind::not_found, fmt::format("topic '{}' is not there any more: it was deleted", options_.topic)});
     }
 }
 

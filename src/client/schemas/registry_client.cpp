@@ -34,7 +34,7 @@ std::string request_body(const SchemaText& schema) {
 }
 
 std::unexpected<Failure> foreign_response() {
-    return failed(ExitCode::failed, "the response is not that of a schema registry; check --registry");
+    return failed(FailureKind::other, "the response is not that of a schema registry; check --registry");
 }
 
 boost::json::value json_of(std::string_view body) {
@@ -84,9 +84,9 @@ Outcome<std::string> RegistryClient::call(std::string_view method, const std::st
     if (response.status / 100 == 2) return std::move(response.body);
     const boost::json::value error = json_of(response.body);
     const auto message = string_member(error, "message");
-    ExitCode code = ExitCode::failed;
-    if (response.status == 404 && message) code = ExitCode::not_found;
-    if (response.status == 401 || response.status == 403) code = ExitCode::denied;
+    FailureKind code = FailureKind::other;
+    if (response.status == 404 && message) code = FailureKind::not_found;
+    if (response.status == 401 || response.status == 403) code = FailureKind::denied;
     if (response.status == 401)
         return failed(code,
                       "the schema registry needs a valid login; set basic.auth.user.info=USER:PASSWORD in the file "
@@ -109,7 +109,7 @@ Outcome<std::string> RegistryClient::find_context(std::string_view topic) {
     const Outcome<std::string> body =
         call("GET", "/subjects?subjectPrefix=" + url_escaped(fmt::format(":*:{}-", topic)));
     // Other registries may let a user read ids, but not list subjects.
-    if (!body && body.error().code == ExitCode::denied) return "";
+    if (!body && body.error().code == FailureKind::denied) return "";
     if (!body) return std::unexpected(body.error());
     return schema::context_of_topic(topic, *body);
 }
@@ -183,7 +183,7 @@ Outcome<std::vector<std::int32_t>> RegistryClient::remove(std::string_view subje
     }
     const std::string target = version ? version_path(subject, *version) : "/subjects/" + url_escaped(subject);
     Outcome<std::string> body = call("DELETE", target);
-    if (is_permanent && (body || body.error().code == ExitCode::not_found))
+    if (is_permanent && (body || body.error().code == FailureKind::not_found))
         body = call("DELETE", target + "?permanent=true");
     if (!body) return std::unexpected(body.error());
     if (version) return std::vector{*version};
@@ -211,13 +211,13 @@ Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema, Parse
             entry->second = std::move(referenced);
         }
         if (!entry->second)
-            return failed(ExitCode::usage,
+            return failed(FailureKind::invalid,
                           fmt::format("the references form a cycle, or are more than {}", schema::max_references));
         references.push_back({name, entry->second});
     }
     Result<schema::SchemaPtr> result =
         schema::parse(schema.format, schema.text, std::move(references), schema::Origin::registry);
-    if (!result) return failed(ExitCode::usage, std::move(result).error().message);
+    if (!result) return failed(FailureKind::invalid, std::move(result).error().message);
     return std::move(*result);
 }
 

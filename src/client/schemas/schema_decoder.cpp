@@ -33,10 +33,11 @@ Outcome<> SchemaDecoder::fetch(const std::set<schema::SchemaId>& ids) {
         if (schemas_.contains(id)) continue;
         const Outcome<SchemaVersion> found = registry_.get(id, *context_);
         Outcome<schema::SchemaPtr> parsed = found ? registry_.parse(found->schema) : std::unexpected(found.error());
-        const ExitCode code = parsed ? ExitCode::ok : parsed.error().code;
+        const FailureKind code = parsed ? FailureKind::none : parsed.error().code;
         // A key can look like an id by chance, so a denial is fatal only if it is for all ids.
-        if (code == ExitCode::denied) MOLDAU_CHECK(registry_.check_login());
-        if (code != ExitCode::ok && code != ExitCode::not_found && code != ExitCode::denied && code != ExitCode::usage)
+        if (code == FailureKind::denied) MOLDAU_CHECK(registry_.check_login());
+        if (code != FailureKind::none && code != FailureKind::not_found && code != FailureKind::denied &&
+            code != FailureKind::invalid)
             return std::unexpected(parsed.error());
         schemas_.emplace(id, std::move(parsed));
     }
@@ -53,7 +54,7 @@ std::optional<DecodedData> SchemaDecoder::decode(const protocol::RecordView& rec
 
     const std::string_view noun = part == RecordPart::key ? "key" : "value";
     const std::string id = schema::id_text(framed->id);
-    const bool is_unknown = !schema && schema.error().code == ExitCode::not_found;
+    const bool is_unknown = !schema && schema.error().code == FailureKind::not_found;
     if (causes_.size() < max_warnings && causes_.insert(fmt::format("{} {}", noun, is_unknown ? "unknown" : id)).second)
         warn_(fmt::format(
             "the {} at offset {} of partition {} is printed as it is, and so are others like it: schema {}: {}", noun,

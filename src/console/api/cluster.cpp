@@ -79,7 +79,7 @@ Reply get_cluster(Call& call) {
     auto counts = write_partition_counts(json, session.cluster());
     if (may_describe) {
         const client::Outcome<client::Quorum> quorum = co_await client::fetch_quorum(session);
-        may_describe = quorum || quorum.error().code != client::ExitCode::denied;
+        may_describe = quorum || quorum.error().code != client::FailureKind::denied;
         if (quorum) client::write(json.key("quorum"), *quorum);
         if (!quorum && may_describe) json.field("quorum_error", message_of(quorum.error()));
     }
@@ -103,7 +103,7 @@ Reply get_cluster(Call& call) {
 Reply get_health(Call& call) {
     // A survey would report each denial as a problem of the cluster.
     if (const auto quorum = co_await client::fetch_quorum(call.session);
-        !quorum && quorum.error().code == client::ExitCode::denied)
+        !quorum && quorum.error().code == client::FailureKind::denied)
         co_return std::unexpected(quorum.error());
     CLI_CO_TRY(state, co_await client::survey_cluster(call.session));
     Json json;

@@ -149,7 +149,7 @@ Reply reset_group(Call& call) {
     client::GroupClient groups(call.session, {});
     CLI_CO_TRY(group, co_await groups.describe(name));
     if (!group.members.empty())
-        co_return client::failed(client::ExitCode::failed,
+        co_return client::failed(client::FailureKind::other,
                                  fmt::format("group '{}' has members; stop them first", name));
     CLI_CO_TRY(errors, co_await client::set_group_offsets(groups, name, group.type == "share", std::move(offsets)));
     co_return response_of(errors);
@@ -175,7 +175,7 @@ Reply delete_group_offsets(Call& call) {
     for (const auto& [partition, offset] : offsets)
         if (partition.topic == topic) partitions.insert(partition);
     if (partitions.empty())
-        co_return client::failed(client::ExitCode::not_found,
+        co_return client::failed(client::FailureKind::not_found,
                                  fmt::format("group '{}' has no offsets of topic '{}'", name, topic));
     auto deletion =
         is_share_group ? groups.delete_share_offsets(name, partitions) : groups.delete_offsets(name, partitions);

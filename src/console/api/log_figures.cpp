@@ -41,7 +41,7 @@ runtime::Task<std::optional<PartitionSizes>> read_sizes(client::Session& session
     PartitionSizes sizes;
     for (const auto& [leader, led] : by_leader) {
         auto storage = co_await client::fetch_storage(session, leader, &led);
-        if (!storage && storage.error().code == client::ExitCode::denied) co_return std::nullopt;
+        if (!storage && storage.error().code == client::FailureKind::denied) co_return std::nullopt;
         if (storage) sizes.merge(storage->sizes);
     }
     co_return sizes;

@@ -37,22 +37,23 @@ client::Outcome<client::Moves> checked_moves(const client::Layout& layout, const
     client::Moves moves;
     for (const auto& [name, replicas] : targets) {
         const client::LayoutPartition* partition = layout.find(name);
-        if (partition == nullptr) return client::failed(client::ExitCode::not_found, "there is no " + to_text(name));
+        if (partition == nullptr) return client::failed(client::FailureKind::not_found, "there is no " + to_text(name));
         if (replicas.empty())
-            return client::failed(client::ExitCode::usage, to_text(name) + " needs at least one replica");
+            return client::failed(client::FailureKind::invalid, to_text(name) + " needs at least one replica");
         if (replicas != partition->replicas) moves[name] = {partition->replicas, replicas, partition->size_bytes};
     }
     if (const Result<> checked = client::check_moves(layout, moves); !checked)
-        return client::failed(client::ExitCode::failed, checked.error().message);
+        return client::failed(client::FailureKind::other, checked.error().message);
     return moves;
 }
 
 client::Outcome<client::Moves> planned_moves(const client::Layout& layout, const client::PlanGoals& goals) {
     for (const auto& [id, broker] : layout.brokers)
         if (goals.evens_replicas && broker.state == client::LayoutBroker::State::stopped)
-            return client::failed(client::ExitCode::failed, fmt::format("broker {} does not run; start it first", id));
+            return client::failed(client::FailureKind::other,
+                                  fmt::format("broker {} does not run; start it first", id));
     Result<client::Moves> moves = client::plan_moves(layout, goals);
-    if (!moves) return client::failed(client::ExitCode::failed, moves.error().message);
+    if (!moves) return client::failed(client::FailureKind::other, moves.error().message);
     return std::move(*moves);
 }
 

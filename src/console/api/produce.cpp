@@ -57,7 +57,7 @@ runtime::Task<client::Outcome<OptionalBytes>> encode_field(Call& call, Input fie
     if (!text || format == as_text) co_return text;
     if (format == as_hex) {
         if (OptionalBytes bytes = parse_hex(*text)) co_return bytes;
-        co_return client::failed(client::ExitCode::usage, fmt::format("the {} must be pairs of hex digits", name));
+        co_return client::failed(client::FailureKind::invalid, fmt::format("the {} must be pairs of hex digits", name));
     }
     Schemas schemas(call.registry);
     auto loading = id ? load_by_id(schemas, static_cast<std::int32_t>(*id), call.input.text("topic"))
@@ -66,7 +66,8 @@ runtime::Task<client::Outcome<OptionalBytes>> encode_field(Call& call, Input fie
     Result<std::string> encoded =
         found ? found->schema->encode(found->id, *text, message) : std::unexpected(found.error());
     if (!encoded)
-        co_return client::failed(client::ExitCode::usage, fmt::format("the {}: {}", name, encoded.error().message));
+        co_return client::failed(client::FailureKind::invalid,
+                                 fmt::format("the {}: {}", name, encoded.error().message));
     co_return std::move(*encoded);
 }
 
@@ -87,7 +88,7 @@ Reply send_record(client::Session& session, Destination destination, const NewRe
             client::partition_of_key(bytes_of(*record.key), static_cast<std::int32_t>(indexes.size()));
     const NodeId leader = session.leader_of(partition.topic, partition.partition);
     if (leader == no_node)
-        co_return client::failed(client::ExitCode::cannot_connect, to_text(partition) + " has no leader");
+        co_return client::failed(client::FailureKind::unreachable, to_text(partition) + " has no leader");
 
     const Bytes batch = batch_of(record, session.shard().clock().wall_time());
     protocol::ProduceRequest request;
@@ -101,7 +102,7 @@ Reply send_record(client::Session& session, Destination destination, const NewRe
     const client::CallOptions with_names{.node = leader, .max_version = 12};
     CLI_CO_TRY(answer, co_await session.call(request, with_names));
     if (answer->responses.empty() || answer->responses.front().partition_responses.empty())
-        co_return client::failed(client::ExitCode::failed, "the broker's response names no partition");
+        co_return client::failed(client::FailureKind::other, "the broker's response names no partition");
     const auto& result = answer->responses.front().partition_responses.front();
     if (result.error_code != protocol::ErrorCode::none)
         co_return std::unexpected(client::failure_of(result.error_code, to_text(partition), result.error_message));

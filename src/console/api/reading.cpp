@@ -28,7 +28,7 @@ client::Outcome<FeedOptions> feed_options_of(Input& input) {
     const auto kind = static_cast<FilterKind>(input.choice("filter_kind", {"text", "regex", "fields"}));
     auto filter = parse_filter(kind, input.optional_text("filter", max_filter_bytes).value_or(""));
     if (const client::Outcome<> checked = input.check(); !checked) return std::unexpected(checked.error());
-    if (!filter) return client::failed(client::ExitCode::usage, filter.error().message);
+    if (!filter) return client::failed(client::FailureKind::invalid, filter.error().message);
     options.view.filter = std::move(*filter);
     return options;
 }
@@ -45,7 +45,7 @@ Reply search_records(Call& call) {
     if (const auto cursor = input.optional_text("cursor", std::string::npos)) {
         search.cursor = parse_cursor(*cursor);
         if (!search.cursor)
-            co_return client::failed(client::ExitCode::usage, "'cursor' must be that of an earlier search");
+            co_return client::failed(client::FailureKind::invalid, "'cursor' must be that of an earlier search");
     }
     CLI_CO_TRY(options, feed_options_of(input));
     co_return Feed::start(make_search(call, std::move(options), std::move(search)));

@@ -33,22 +33,22 @@ client::Outcome<std::vector<Acl>> acls_of(Input& input) {
                 entry.choice("permission", {"Allow", "Deny"}) == 0 ? AclPermission::allow : AclPermission::deny,
         });
         if (acls.back().operation <= metadata::AclOperation::any)
-            return client::failed(client::ExitCode::usage, fmt::format("there is no operation '{}'", operation));
+            return client::failed(client::FailureKind::invalid, fmt::format("there is no operation '{}'", operation));
     }
     if (const client::Outcome<> checked = input.check(); !checked) return std::unexpected(checked.error());
-    if (acls.empty()) return client::failed(client::ExitCode::usage, "'acls' must list at least one ACL");
+    if (acls.empty()) return client::failed(client::FailureKind::invalid, "'acls' must list at least one ACL");
     return acls;
 }
 
 /// Brokers store such ACLs too, and a denial would then look as if it applied.
 client::Outcome<> check_can_match(const Acl& acl) {
     if (acl.host != "*" && !IpRange::parse(acl.host))
-        return client::failed(client::ExitCode::usage,
+        return client::failed(client::FailureKind::invalid,
                               fmt::format("the host '{}' is no address or range; names do not match", acl.host));
     if (acl.resource == metadata::AclResource::topic && acl.name != "*" &&
         acl.name.find_first_of("*,[ ") != std::string::npos)
         return client::failed(
-            client::ExitCode::usage,
+            client::FailureKind::invalid,
             fmt::format("no topic is called '{}'; name one topic, and use * only at the end", acl.name));
     return {};
 }
@@ -79,7 +79,7 @@ Reply set_user(Call& call) {
     CLI_CO_CHECK(call.input.check());
     CLI_CO_TRY(users, co_await client::fetch_users(call.session, name));
     if (is_new && users.contains(name))
-        co_return client::failed(client::ExitCode::exists, fmt::format("user '{}' exists", name));
+        co_return client::failed(client::FailureKind::exists, fmt::format("user '{}' exists", name));
     if (!is_new && !users.contains(name)) co_return std::unexpected(client::no_such_user(name));
     // A new password keeps the user's mechanisms, and is no weaker than the old one.
     for (const auto& [mechanism, iterations] : users[name]) {

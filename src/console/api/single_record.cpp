@@ -20,7 +20,7 @@ runtime::Task<client::Outcome<>> visit_record(Call& call, Viewer& viewer,
     for (const client::FetchedPartition& partition : fetched.partitions)
         CLI_CO_CHECK(co_await viewer.read(partition, order.from + 1, take));
     if (is_found) co_return client::Outcome<>();
-    co_return client::failed(client::ExitCode::not_found,
+    co_return client::failed(client::FailureKind::not_found,
                              fmt::format("{} has no record at offset {}", to_text(order.partition), order.from));
 }
 

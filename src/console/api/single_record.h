@@ -6,7 +6,7 @@
 
 namespace moldau::console {
 
-/// Fails with ExitCode::not_found if no record has that offset.
+/// Fails with FailureKind::not_found if no record has that offset.
 runtime::Task<client::Outcome<>> visit_record(Call& call, Viewer& viewer,
                                               std::function<void(const ViewedRecord&)> visit);
 

@@ -77,7 +77,7 @@ runtime::Task<client::Outcome<client::TopicPartitionSet>> fetch_user_topic(Call&
     CLI_CO_TRY(partitions, co_await fetch_partitions(call.session, name));
     if (is_internal(call.session.cluster(), name))
         co_return client::failed(
-            client::ExitCode::failed,
+            client::FailureKind::other,
             fmt::format("topic '{}' is internal; only the command line deletes its records", name));
     co_return partitions;
 }
@@ -154,7 +154,7 @@ Reply empty_topic(Call& call) {
     CLI_CO_TRY(partitions, co_await fetch_user_topic(call, call.input.text("name")));
     for (const client::TopicPartition& each : partitions)
         if (call.session.leader_of(each.topic, each.partition) == no_node)
-            co_return client::failed(client::ExitCode::failed, to_text(each) + " is offline, so nothing was deleted");
+            co_return client::failed(client::FailureKind::other, to_text(each) + " is offline, so nothing was deleted");
     client::Outage outage(call.session.shard());
     CLI_CO_TRY(ends, co_await client::list_offsets(call.session, partitions, client::latest_offset, false, outage));
     const auto failures = co_await client::delete_records(call.session, std::move(ends), outage);

@@ -32,7 +32,7 @@ runtime::Task<client::Outcome<client::Fetched>> ask_leader(client::Session& sess
     if (answer->error_code != ErrorCode::none) co_return std::unexpected(client::failure_of(answer->error_code, name));
     client::Fetched fetched{leader, std::move(answer), {}};
     const auto& topics = fetched.answer->responses;
-    const client::Failure throttled{client::ExitCode::timed_out, name + ": a quota pauses this user", true};
+    const client::Failure throttled{client::FailureKind::timed_out, name + ": a quota pauses this user", true};
     if (topics.empty() || topics.front().partitions.empty()) co_return std::unexpected(throttled);
     const auto& partition = topics.front().partitions.front();
     if (partition.error_code == ErrorCode::offset_out_of_range) co_return fetched;
@@ -71,7 +71,7 @@ runtime::Task<client::Outcome<client::Fetched>> fetch_once(client::Session& sess
         if (fetched || !fetched.error().retriable || shard.now() >= deadline) co_return fetched;
         co_await runtime::sleep_until(shard, runtime::after(shard.now(), fetch_retry_delay));
         const auto known = co_await find_partitions(session, order.partition.topic, order.partition.partition);
-        if (!known && (!known.error().retriable || known.error().code == client::ExitCode::not_found))
+        if (!known && (!known.error().retriable || known.error().code == client::FailureKind::not_found))
             co_return std::unexpected(known.error());
     }
 }

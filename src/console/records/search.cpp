@@ -130,7 +130,7 @@ class Search final : public Feed {
         const std::vector indexes{read.partition};
         CLI_CO_TRY(starts, co_await offsets_at(indexes, client::earliest_offset));
         if (starts[read.partition] <= read.range.begin)
-            co_return client::failed(client::ExitCode::failed,
+            co_return client::failed(client::FailureKind::other,
                                      fmt::format("partition {} has become shorter; search again", read.partition));
         scan_->skip_to(starts[read.partition]);
         co_return Outcome<>();

@@ -51,7 +51,7 @@ runtime::Task<client::Outcome<>> Viewer::read(const client::FetchedPartition& fe
             return !missing && visit(record);
         };
         if (Result<> read = reader_.read(fetched.records, from, fetched.aborted, on_record); !read)
-            co_return client::failed(client::ExitCode::failed,
+            co_return client::failed(client::FailureKind::other,
                                      fmt::format("partition {}: {}", fetched.index, read.error().message));
         if (!missing) co_return client::Outcome<>();
         co_await schemas_.load(*missing, options_.topic);

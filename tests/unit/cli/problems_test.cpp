@@ -144,7 +144,7 @@ TEST_F(ProblemsTest, ControllersThatAreSilentOrBehindAreTold) {
     EXPECT_EQ(kinds(), Kinds{"controller-silent"});  // a short lag is usual
     quorum->replicas[2].caught_up_age_ms = 11'000;
     EXPECT_EQ(kinds(), (Kinds{"controller-silent", "controller-behind"}));
-    quorum = failed(ExitCode::timed_out, "no answer in time");
+    quorum = failed(FailureKind::timed_out, "no answer in time");
     EXPECT_EQ(kinds(), Kinds{"no-active-controller"});
     unusable_disks = {{"/data", 0}};
     EXPECT_EQ(kinds(), (Kinds{"disk-full", "no-active-controller"}));

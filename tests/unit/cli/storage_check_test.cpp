@@ -109,7 +109,7 @@ TEST_F(StorageCheckTest, ADirectoryWithoutDataIsFormattedAgainForFeaturesThatDoN
         << refused.output;
     ASSERT_TRUE(environment.disk().remove("/data/meta.properties"));
     format();
-    EXPECT_EQ(check().code, ExitCode::ok);
+    EXPECT_EQ(check().code, FailureKind::none);
 }
 
 TEST_F(StorageCheckTest, NodeOfAClusterIsFormattedLikeTheOthers) {

@@ -106,7 +106,7 @@ TEST(FormatLevels, RefusesWhatThereIsNot) {
 TEST(FormatLevels, RefusesWhatTheBrokerWouldNotStartOn) {
     const auto levels = choose_levels("", {{"share.version", 3}});
     ASSERT_FALSE(levels);
-    EXPECT_EQ(levels.error().code, ExitCode::usage);
+    EXPECT_EQ(levels.error().code, FailureKind::invalid);
     EXPECT_TRUE(choose_levels("", {{"share.version", 2}}));
     EXPECT_EQ(choose_levels("", {{"metadata.version", 34}}).error().message,
               "--feature metadata.version=34: levels 7 to 33 work here so far");

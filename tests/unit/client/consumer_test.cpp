@@ -177,7 +177,7 @@ TEST_F(ConsumerTest, EndsWhereItsTopicWasMadeAnew) {
     const auto reached = drain({{0, Offset(2)}}, {{0, Offset(10)}});
     EXPECT_EQ(asked_id, TopicId(Uuid{1, 1}));
     ASSERT_FALSE(reached);
-    EXPECT_EQ(reached.error().code, ExitCode::not_found);
+    EXPECT_EQ(reached.error().code, FailureKind::not_found);
     EXPECT_NE(reached.error().message.find("made anew"), std::string::npos) << reached.error().message;
 }
 
@@ -202,7 +202,7 @@ TEST_F(ConsumerTest, EndsAtOnceWhereItsLeaderCannotBeReached) {
 TEST_F(ConsumerTest, RefusesAnOffsetBeyondTheEnd) {
     const auto reached = drain({{0, Offset(99)}}, {});
     ASSERT_FALSE(reached);
-    EXPECT_EQ(reached.error().code, ExitCode::not_found);
+    EXPECT_EQ(reached.error().code, FailureKind::not_found);
     EXPECT_NE(reached.error().message.find("there is no offset 99 yet"), std::string::npos);
     EXPECT_EQ(reached.error().message.find("--partition"), std::string::npos) << "there is one alone";
 }
@@ -210,7 +210,7 @@ TEST_F(ConsumerTest, RefusesAnOffsetBeyondTheEnd) {
 TEST_F(ConsumerTest, RefusesAStartBeyondTheEndThatItIsToStopAt) {
     const auto reached = drain({{0, Offset(0)}, {1, Offset(11)}}, {{0, Offset(10)}, {1, Offset(10)}});
     ASSERT_FALSE(reached);
-    EXPECT_EQ(reached.error().code, ExitCode::not_found);
+    EXPECT_EQ(reached.error().code, FailureKind::not_found);
     EXPECT_NE(reached.error().message.find("partition 1 of topic 't': there is no offset 11"), std::string::npos)
         << reached.error().message;
     EXPECT_NE(reached.error().message.find("--partition"), std::string::npos) << reached.error().message;
@@ -271,7 +271,7 @@ TEST_F(ConsumerTest, EndsWithWhatCannotBeTriedAgain) {
     errors = {ErrorCode::topic_authorization_failed};
     const auto reached = drain({{0, Offset(0)}}, {{0, Offset(10)}});
     ASSERT_FALSE(reached);
-    EXPECT_EQ(reached.error().code, ExitCode::denied);
+    EXPECT_EQ(reached.error().code, FailureKind::denied);
 }
 
 TEST_F(ConsumerTest, SaysThatTheTopicWasDeleted) {
@@ -279,7 +279,7 @@ TEST_F(ConsumerTest, SaysThatTheTopicWasDeleted) {
     cluster.set_metadata(2, {});
     const auto reached = drain({{0, Offset(0)}}, {{0, Offset(10)}});
     ASSERT_FALSE(reached);
-    EXPECT_EQ(reached.error().code, ExitCode::not_found);
+    EXPECT_EQ(reached.error().code, FailureKind::not_found);
 }
 
 TEST_F(ConsumerTest, IsNeverFarAheadOfItsReader) {

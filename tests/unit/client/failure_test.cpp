@@ -7,13 +7,13 @@ namespace {
 
 using protocol::ErrorCode;
 
-TEST(Failure, GivesEachKindOfErrorItsExitCode) {
-    EXPECT_EQ(exit_code_of(ErrorCode::none), ExitCode::ok);
-    EXPECT_EQ(exit_code_of(ErrorCode::unknown_topic_or_partition), ExitCode::not_found);
-    EXPECT_EQ(exit_code_of(ErrorCode::topic_already_exists), ExitCode::exists);
-    EXPECT_EQ(exit_code_of(ErrorCode::topic_authorization_failed), ExitCode::denied);
-    EXPECT_EQ(exit_code_of(ErrorCode::request_timed_out), ExitCode::timed_out);
-    EXPECT_EQ(exit_code_of(ErrorCode::invalid_config), ExitCode::failed);
+TEST(Failure, GivesEachErrorItsKind) {
+    EXPECT_EQ(failure_kind_of(ErrorCode::none), FailureKind::none);
+    EXPECT_EQ(failure_kind_of(ErrorCode::unknown_topic_or_partition), FailureKind::not_found);
+    EXPECT_EQ(failure_kind_of(ErrorCode::topic_already_exists), FailureKind::exists);
+    EXPECT_EQ(failure_kind_of(ErrorCode::topic_authorization_failed), FailureKind::denied);
+    EXPECT_EQ(failure_kind_of(ErrorCode::request_timed_out), FailureKind::timed_out);
+    EXPECT_EQ(failure_kind_of(ErrorCode::invalid_config), FailureKind::other);
 }
 
 TEST(Failure, NamesTheThingTheReasonAndTheCode) {

@@ -160,7 +160,7 @@ TEST_F(ProducerTest, GivesUpAtTheDeadlineAndSaysWhy) {
     add(0, "x");
     cli::run(shard, producer->finish());
     ASSERT_TRUE(producer->stopped());
-    EXPECT_EQ(producer->failure().code, ExitCode::timed_out);
+    EXPECT_EQ(producer->failure().code, FailureKind::timed_out);
     EXPECT_NE(producer->failure().message.find("NOT_ENOUGH_REPLICAS"), std::string::npos);
     EXPECT_EQ(producer->acknowledged(), 0);
     EXPECT_LT(logs.requests, 30) << "the back-off grows";

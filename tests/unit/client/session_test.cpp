@@ -47,7 +47,7 @@ TEST_F(SessionTest, SaysThatNobodyAnswers) {
     Session session(shard, cluster, {{{"x", 1}}, std::chrono::seconds(5)});
     const Outcome<> opened = run(shard, session.open());
     ASSERT_FALSE(opened);
-    EXPECT_EQ(opened.error().code, ExitCode::cannot_connect);
+    EXPECT_EQ(opened.error().code, FailureKind::unreachable);
     EXPECT_NE(opened.error().message.find("--bootstrap"), std::string::npos);
 }
 
@@ -178,7 +178,7 @@ TEST_F(SessionTest, ABrokerThatTakesConnectionsAndSaysNothingIsOutOfTime) {
     Session session(shard, cluster, {{{"x", 1}}, std::chrono::seconds(5)});
     const Outcome<> opened = run(shard, session.open());
     ASSERT_FALSE(opened);
-    EXPECT_EQ(opened.error().code, ExitCode::timed_out);
+    EXPECT_EQ(opened.error().code, FailureKind::timed_out);
     EXPECT_NE(opened.error().message.find("--bootstrap"), std::string::npos) << opened.error().message;
 }
 
@@ -269,7 +269,7 @@ TEST_F(UnansweredCalls, ThatFailAreNotTriedAgain) {
     ASSERT_FALSE(send());
     EXPECT_TRUE(failure->message.contains("may be lost: the broker hung up")) << failure->message;
     EXPECT_FALSE(failure->retriable);
-    EXPECT_EQ(failure->code, ExitCode::failed);
+    EXPECT_EQ(failure->code, FailureKind::other);
 }
 
 TEST_F(UnansweredCalls, MayBeLostWhereTheConnectionEndsBehindThem) {

@@ -21,7 +21,7 @@ runtime::Task<Outcome<std::set<metadata::Acl>>> fetch_acls(Session& session, std
 
 runtime::Task<AclChanges> add_acls(Session& session, std::vector<metadata::Acl> acls);
 
-/// Fails with ExitCode::not_found if no ACL matches.
+/// Fails with FailureKind::not_found if no ACL matches.
 runtime::Task<AclChanges> remove_acls(Session& session, std::vector<metadata::AclFilter> filters);
 
 /// Returns the filter that matches only `acl`.

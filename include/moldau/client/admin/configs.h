@@ -53,7 +53,7 @@ std::unexpected<Failure> no_such_key(const ConfigEntity& entity, const UnknownKe
 runtime::Task<Outcome<std::vector<UnknownKey>>> find_unknown_keys(Session& session, ConfigEntity entity,
                                                                   std::vector<std::string> keys);
 
-/// Keys to `remove` that there are not are ExitCode::not_found, and nothing is changed.
+/// Keys to `remove` that there are not are FailureKind::not_found, and nothing is changed.
 runtime::Task<Outcome<>> change_configs(Session& session, ConfigEntity entity, KeyValues add,
                                         std::vector<std::string> remove, bool dry_run);
 

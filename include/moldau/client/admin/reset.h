@@ -34,7 +34,7 @@ struct ResetStep {
     std::string notice;  ///< what the user does not expect; mostly empty
 };
 
-/// ExitCode::failed where an offset is to be shifted that there is not.
+/// FailureKind::other where an offset is to be shifted that there is not.
 Outcome<std::vector<ResetStep>> plan_reset(const ResetTarget& target, const std::vector<ResetInput>& inputs);
 
 }  // namespace moldau::cli

@@ -45,7 +45,7 @@ class TransactionClient {
 
     /// Lists transactions of all brokers, sorted by id.
     runtime::Task<Outcome<std::vector<ListedTransaction>>> list(TransactionList filters);
-    /// ExitCode::not_found if the coordinator does not know the id.
+    /// FailureKind::not_found if the coordinator does not know the id.
     runtime::Task<Outcome<TransactionInfo>> describe(std::string id);
     /// Returns the transactions of these producers, as far as a coordinator knows them.
     runtime::Task<Outcome<std::map<ProducerId, TransactionInfo>>> find(std::vector<ProducerId> producers);
