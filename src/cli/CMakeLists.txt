@@ -1,5 +1,6 @@
 moldau_module(cli
   SOURCES
+    advice.cpp
     arguments/acl.cpp
     arguments/arguments.cpp
     arguments/broker.cpp

@@ -8,6 +8,7 @@
 #include <moldau/client/failure.h>
 #include <moldau/client/session.h>
 
+#include "advice.h"
 #include "plans.h"
 
 namespace moldau::cli {

@@ -87,7 +87,7 @@ std::optional<ExitCode> execute_offline(const Command& command, Environment& env
 }
 
 CommandTask execute_over_network(const Plan& plan, OnlineWorld& world, const ClientSecurity& security) {
-    NetConnector connector(world.shard, world.transport, security.credentials());
+    NetConnector connector(world.shard, world.transport, security.credentials(), flag_advice);
     co_return co_await execute_online(plan, world, connector, &security);
 }
 
@@ -159,7 +159,7 @@ ExitCode execute_kafka_tool(std::string_view tool, const std::vector<std::string
 }  // namespace
 
 CommandTask execute_online(const Plan& plan, OnlineWorld& world, Connector& connector, const ClientSecurity* security) {
-    Session session(world.shard, connector, {plan.connect.bootstrap, plan.connect.timeout});
+    Session session(world.shard, connector, {plan.connect.bootstrap, plan.connect.timeout, flag_advice});
     const Context context{session, world, plan.connect.output, security, &plan.connect};
     if (std::get_if<SecurityCheck>(std::get_if<SecurityCommand>(&plan.command)) != nullptr)
         co_return co_await begin(context, plan.command);

@@ -13,10 +13,6 @@ std::string_view advice(ErrorCode error) {
     switch (error) {
         case ErrorCode::unknown_topic_or_partition:
             return "'moldau topic list' shows what there is";
-        case ErrorCode::topic_already_exists:
-            return "--if-not-exists accepts that";
-        case ErrorCode::invalid_replication_factor:
-            return "a partition cannot have more replicas than there are brokers: --replication-factor";
         case ErrorCode::group_id_not_found:
             return "'moldau group list' shows what there is";
         case ErrorCode::transactional_id_not_found:
@@ -30,9 +26,6 @@ std::string_view advice(ErrorCode error) {
         case ErrorCode::cluster_authorization_failed:
         case ErrorCode::transactional_id_authorization_failed:
             return "ask for an ACL that allows it";
-        case ErrorCode::message_too_large:
-            return "raise max.message.bytes by 'moldau config alter --topic', or send smaller records or batches "
-                   "(--batch-size)";
         case ErrorCode::not_enough_replicas:
         case ErrorCode::not_enough_replicas_after_append:
             return "fewer replicas are in sync than min.insync.replicas asks for";
@@ -85,8 +78,13 @@ std::string reason_of(ErrorCode error, const std::optional<protocol::Text>& mess
     return text;
 }
 
-Failure failure_of(ErrorCode error, std::string_view what, const std::optional<protocol::Text>& message) {
-    return {failure_kind_of(error), fmt::format("{}: {}", what, reason_of(error, message)), protocol::is_retriable(error)};
+Failure failure_of(ErrorCode error, std::string_view what, const std::optional<protocol::Text>& message,
+                   Advisor advisor) {
+    std::string text = fmt::format("{}: {}", what, reason_of(error, message));
+    if (error == ErrorCode::topic_already_exists) text += advisor(Cause::topic_exists);
+    if (error == ErrorCode::invalid_replication_factor) text += advisor(Cause::invalid_replication_factor);
+    if (error == ErrorCode::message_too_large) text += advisor(Cause::batch_too_large);
+    return {failure_kind_of(error), std::move(text), protocol::is_retriable(error)};
 }
 
 Failure failure_of(const Error& error) {

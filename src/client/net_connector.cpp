@@ -9,8 +9,8 @@ namespace {
 
 class NetConnection final : public Connection {
  public:
-    NetConnection(std::unique_ptr<net::Client> client, bool has_login)
-        : client_(std::move(client)), has_login_(has_login) {}
+    NetConnection(std::unique_ptr<net::Client> client, bool has_login, Advisor advisor)
+        : client_(std::move(client)), has_login_(has_login), advisor_(advisor) {}
 
     Task<Result<net::Answer>> call(Call call) override {
         if (call.answered) {
@@ -18,7 +18,7 @@ class NetConnection final : public Connection {
                 co_await client_->call(call.api_key, call.api_version, call.body, call.deadline);
             // A secured listener closes at the first request, or at the first one after ApiVersions.
             if (!answer && answer.error().code == Errc::closed && responses_ < 2 && !has_login_)
-                answer.error().message += "; if the listener needs TLS or a login, --command-config names the settings";
+                answer.error().message += advisor_(Cause::closed_without_login);
             if (answer) ++responses_;
             co_return answer;
         }
@@ -31,6 +31,7 @@ class NetConnection final : public Connection {
  private:
     std::unique_ptr<net::Client> client_;
     const bool has_login_;
+    const Advisor advisor_;
     std::uint64_t responses_ = 0;
 };
 
@@ -42,7 +43,7 @@ Task<Result<std::shared_ptr<Connection>>> NetConnector::connect(runtime::Endpoin
     const bool has_login = credentials_.login != nullptr;
     auto client = co_await net::Client::connect(transport_, shard_, std::move(endpoint), std::move(options), deadline);
     if (!client) co_return std::unexpected(std::move(client).error());
-    co_return std::make_shared<NetConnection>(std::move(*client), has_login);
+    co_return std::make_shared<NetConnection>(std::move(*client), has_login, advisor_);
 }
 
 }  // namespace moldau::cli

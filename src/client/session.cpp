@@ -105,7 +105,8 @@ Task<Outcome<std::shared_ptr<Session::Link>>> Session::make_link(std::optional<N
         co_return std::unexpected(Failure{FailureKind::other, fmt::format("broker {} is not known", *node), true});
     }
 
-    Outcome<std::shared_ptr<Link>> link = failed(FailureKind::invalid, "no broker is named: --bootstrap host:port");
+    Outcome<std::shared_ptr<Link>> link =
+        failed(FailureKind::invalid, "no broker is named" + advice(Cause::no_bootstrap));
     for (const runtime::Endpoint& candidate : candidates) {
         if (closed_) co_return std::unexpected(closed_here());
         const bool is_last = &candidate == &candidates.back();
@@ -122,7 +123,7 @@ Task<Outcome<std::shared_ptr<Session::Link>>> Session::make_link(std::optional<N
                        "; broker {} does not run ('moldau cluster health' shows what is wrong), or its "
                        "advertised.listeners names an address that clients do not reach",
                        *node)
-                 : "; is a broker running there? --bootstrap host:port names another, and so does MOLDAU_BOOTSTRAP";
+                 : advice(Cause::bootstrap_unreachable);
     }
     if (link) {
         pending.link = *link;
@@ -200,7 +201,7 @@ Outcome<std::int16_t> Session::choose_version(const Link& link, std::int16_t api
         return failed(FailureKind::other,
                       fmt::format("{} is not offered there{}", api->name,
                                   api_key == protocol::MetadataRequest::api_key
-                                      ? ": that is a controller's listener; --bootstrap must name a broker's"
+                                      ? ": that is a controller's listener" + advice(Cause::controller_listener)
                                       : ""));
     const std::int16_t highest = std::min({api->stable_version, options.max_version, offered->second.max});
     const std::int16_t lowest = std::max(api->min_version, options.min_version);

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include <moldau/base/result.h>
+#include <moldau/client/advisor.h>
 #include <moldau/client/failure_kind.h>
 #include <moldau/protocol/error_code.h>
 #include <moldau/protocol/text.h>
@@ -29,8 +30,9 @@ inline std::unexpected<Failure> failed(FailureKind code, std::string message) {
 FailureKind failure_kind_of(protocol::ErrorCode error);
 
 /// The broker's answer about `what` ("topic 'orders'"): its own message where it sent one, else the code's.
+/// Requests that create topics, assign replicas or write records pass their `advisor`.
 Failure failure_of(protocol::ErrorCode error, std::string_view what,
-                   const std::optional<protocol::Text>& message = std::nullopt);
+                   const std::optional<protocol::Text>& message = std::nullopt, Advisor advisor = no_advice);
 
 /// Why, without what it was about.
 std::string reason_of(protocol::ErrorCode error, const std::optional<protocol::Text>& message = std::nullopt);

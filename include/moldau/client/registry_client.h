@@ -44,7 +44,8 @@ inline constexpr std::int32_t latest_version = -1;
 /// Failures have the registry's message: FailureKind::not_found for 404, FailureKind::denied for 401 and 403.
 class RegistryClient {
  public:
-    explicit RegistryClient(RegistryTransport transport) : transport_(std::move(transport)) {}
+    explicit RegistryClient(RegistryTransport transport, Advisor advisor = no_advice)
+        : transport_(std::move(transport)), advisor_(advisor) {}
 
     /// Sends a request that needs no rights.
     Outcome<> check_login();
@@ -76,6 +77,7 @@ class RegistryClient {
     Outcome<schema::SchemaPtr> parse(const SchemaText& schema, Parsed& parsed);
 
     RegistryTransport transport_;
+    Advisor advisor_;
 };
 
 }  // namespace moldau::client

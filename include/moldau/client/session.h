@@ -24,6 +24,7 @@ namespace moldau::cli {
 struct SessionOptions {
     std::vector<runtime::Endpoint> bootstrap;
     runtime::Duration timeout = std::chrono::seconds(30);  ///< for connecting, and for an answer
+    Advisor advisor = no_advice;
 };
 
 struct PartitionInfo {
@@ -83,6 +84,7 @@ class Session {
     std::unique_ptr<Session> another() const { return std::make_unique<Session>(shard_, connector_, options_); }
     /// The same with other addresses or another timeout.
     std::unique_ptr<Session> another(SessionOptions options) const {
+        options.advisor = options_.advisor;
         return std::make_unique<Session>(shard_, connector_, std::move(options));
     }
 
@@ -134,6 +136,8 @@ class Session {
     bool is_at_controller() const;
 
     const std::vector<runtime::Endpoint>& bootstrap() const { return options_.bootstrap; }
+    Advisor advisor() const { return options_.advisor; }
+    std::string advice(Cause cause) const { return options_.advisor(cause); }
     runtime::Shard& shard() { return shard_; }
     runtime::Duration timeout() const { return options_.timeout; }
     runtime::TimePoint deadline() { return runtime::after(shard_.now(), options_.timeout); }

@@ -59,7 +59,8 @@ class Measurement {
         CLI_CO_TRY(answer, co_await session_.call(request));
         for (const auto& each : answer->topics) {
             if (each.error_code != ErrorCode::none)
-                co_return std::unexpected(failure_of(each.error_code, "the temporary topic", each.error_message));
+                co_return std::unexpected(
+                    failure_of(each.error_code, "the temporary topic", each.error_message, flag_advice));
             json_.field("partitions", each.num_partitions).field("replication_factor", each.replication_factor);
             show(fmt::format("Topic {}: {} partitions, replication factor {}; acks={}, records of {} bytes", topic_,
                              each.num_partitions, each.replication_factor, asked_.acks < 0 ? "all" : "1",

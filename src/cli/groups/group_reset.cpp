@@ -122,7 +122,7 @@ Task<Outcome<std::vector<ResetStep>>> find_steps(const Context& context, GroupCl
     CLI_CO_TRY(inputs, co_await fetch_reset_inputs(session, partitions, committed, time, groups.outage()));
     for (ResetInput& input : inputs)
         if (const auto found = in_file.find(input.partition); found != in_file.end()) input.in_file = found->second;
-    co_return plan_reset(asked.target, inputs);
+    co_return plan_reset(asked.target, inputs, flag_advice);
 }
 
 /// Commits the steps; leaves in the plan those that were taken. Returns the exit code.

@@ -7,6 +7,8 @@
 #include <moldau/config/config_def.h>
 #include <moldau/security/authority.h>
 
+#include "advice.h"
+
 namespace moldau::cli {
 namespace {
 
@@ -116,7 +118,7 @@ Outcome<RegistryClient> connect_to_registry(const ConnectOptions& connect, const
                 return failed(FailureKind::invalid, added.error().message);
         nodes.push_back(std::move(request));
     }
-    return RegistryClient(RegistryNodes(std::move(nodes)));
+    return RegistryClient(RegistryNodes(std::move(nodes)), flag_advice);
 }
 
 }  // namespace moldau::cli

@@ -49,7 +49,7 @@ CommandTask topic_create(const Context& context, const TopicCreate& asked) {
         if (topic.error_code != ErrorCode::none && !existed) {
             code = first_failure(
                 code, context.report(failure_of(topic.error_code, fmt::format("topic '{}'", topic.name.view()),
-                                                topic.error_message)));
+                                                topic.error_message, flag_advice)));
             continue;
         }
         if (!existed && !asked.dry_run) created.push_back(topic.name.str());

@@ -90,9 +90,7 @@ runtime::Task<AclChanges> remove_acls(Session& session, std::vector<AclFilter> f
     }
     if (!changes.failure && changes.done.empty())
         changes.failure =
-            Failure{FailureKind::not_found,
-                    "there is no such ACL; 'moldau acl list' shows all. Name a prefix as it was granted, and "
-                    "remove a denial with --denials"};
+            Failure{FailureKind::not_found, "there is no such ACL" + session.advice(Cause::no_matching_acl)};
     co_return changes;
 }
 

@@ -6,7 +6,7 @@ namespace moldau::client {
 
 Outcome<> require_broker(const Session& session) {
     if (!session.is_at_controller()) return {};
-    return failed(FailureKind::other, "that is a controller's listener; --bootstrap must name a broker's");
+    return failed(FailureKind::other, "that is a controller's listener" + session.advice(Cause::controller_listener));
 }
 
 runtime::Task<Outcome<RegisteredBrokers>> fetch_brokers(Session& session) {

@@ -13,8 +13,8 @@ namespace {
 constexpr std::size_t partitions_per_request = 1000;
 
 void add_refusal(PartitionRefusals& refusals, const TopicPartition& name, ErrorCode error,
-                 const std::optional<protocol::Text>& message) {
-    if (error != ErrorCode::none) refusals[name] = {error, failure_of(error, to_text(name), message)};
+                 const std::optional<protocol::Text>& message, Advisor advisor) {
+    if (error != ErrorCode::none) refusals[name] = {error, failure_of(error, to_text(name), message, advisor)};
 }
 
 }  // namespace
@@ -37,7 +37,7 @@ Task<Outcome<PartitionRefusals>> change_moves(Session& session, const Moves& mov
         for (const auto& topic : answer->responses)
             for (const auto& each : topic.partitions)
                 add_refusal(refusals, {topic.name.str(), each.partition_index.value()}, each.error_code,
-                            each.error_message);
+                            each.error_message, session.advisor());
     }
     co_return refusals;
 }
@@ -60,7 +60,7 @@ Task<Outcome<PartitionRefusals>> elect_leaders(Session& session, const TopicPart
         for (const auto& topic : answer->replica_election_results)
             for (const auto& each : topic.partition_result)
                 add_refusal(refusals, {topic.topic.str(), each.partition_id.value()}, each.error_code,
-                            each.error_message);
+                            each.error_message, session.advisor());
     }
     co_return refusals;
 }

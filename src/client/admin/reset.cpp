@@ -41,7 +41,7 @@ ResetStep step_at_time(const ResetInput& input) {
     return step;
 }
 
-Outcome<ResetStep> step_of(const ResetTarget& target, const ResetInput& input) {
+Outcome<ResetStep> step_of(const ResetTarget& target, const ResetInput& input, Advisor advisor) {
     const auto at = [&input](Offset offset) { return ResetStep{input.partition, input.committed, offset, {}}; };
     switch (target.kind) {
         case Kind::earliest:
@@ -62,16 +62,17 @@ Outcome<ResetStep> step_of(const ResetTarget& target, const ResetInput& input) {
     }
     if (!input.committed)
         return failed(FailureKind::other,
-                      fmt::format("{}: nothing is committed that --shift-by could shift", to_text(input.partition)));
+                      to_text(input.partition) + ": nothing is committed" + advisor(Cause::no_offset_to_shift));
     return step_within_log(input, shifted(*input.committed, target.value));
 }
 
 }  // namespace
 
-Outcome<std::vector<ResetStep>> plan_reset(const ResetTarget& target, const std::vector<ResetInput>& inputs) {
+Outcome<std::vector<ResetStep>> plan_reset(const ResetTarget& target, const std::vector<ResetInput>& inputs,
+                                           Advisor advisor) {
     std::vector<ResetStep> steps;
     for (const ResetInput& input : inputs) {
-        Outcome<ResetStep> step = step_of(target, input);
+        Outcome<ResetStep> step = step_of(target, input, advisor);
         if (!step) return std::unexpected(std::move(step).error());
         steps.push_back(std::move(*step));
     }

@@ -32,8 +32,8 @@ runtime::Task<Outcome<>> add_partitions(Session& session, std::string name, std:
     CLI_CO_TRY(answer, co_await session.call(request));
     for (const auto& result : answer->results)
         if (result.error_code != protocol::ErrorCode::none)
-            co_return std::unexpected(
-                failure_of(result.error_code, fmt::format("topic '{}'", name), result.error_message));
+            co_return std::unexpected(failure_of(result.error_code, fmt::format("topic '{}'", name),
+                                                 result.error_message, session.advisor()));
     co_return Outcome<>();
 }
 

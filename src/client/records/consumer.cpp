@@ -253,9 +253,9 @@ Task<void> Consumer::refresh([[maybe_unused]] runtime::Gate::Hold hold) {
 
 void Consumer::fail_beyond_end(std::int32_t index, Offset offset) {
     fail_with({FailureKind::not_found,
-               fmt::format("partition {} of topic '{}': there is no offset {} yet; --offset latest begins at the end{}",
-                           index, options_.topic, offset,
-                           partitions_.size() > 1 ? ", and --partition reads only those that are named" : "")});
+               fmt::format("partition {} of topic '{}': there is no offset {} yet{}", index, options_.topic, offset,
+                           session_.advice(partitions_.size() > 1 ? Cause::offset_beyond_end_in_one_of_several
+                                                                  : Cause::offset_beyond_end))});
 }
 
 void Consumer::fail_with(Failure failure) {

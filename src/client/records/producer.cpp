@@ -172,7 +172,8 @@ void Producer::settle(Batch batch, ErrorCode error, const std::optional<protocol
     } else if (protocol::is_retriable(error) || came_early) {
         send_again(std::move(batch), reason_of(error, message));
     } else {
-        give_up(batch, failure_of(error, fmt::format("partition {} of topic '{}'", index, options_.topic), message));
+        give_up(batch, failure_of(error, fmt::format("partition {} of topic '{}'", index, options_.topic), message,
+                                  session_.advisor()));
     }
     landed(index);
 }

@@ -31,11 +31,10 @@ Failure TransactionalId::explained(ErrorCode error, const char* what) const {
     Failure failure = failure_of(error, fmt::format("{} transactional id '{}'", what, id_));
     if (error == ErrorCode::producer_fenced || error == ErrorCode::invalid_producer_epoch)
         failure.message += fmt::format(
-            "; another producer has begun with the same id, or the transaction was open for longer than {} "
-            "(--transaction-timeout)",
-            time_span_text(milliseconds(timeout_)));
+            "; another producer has begun with the same id, or the transaction was open for longer than {}{}",
+            time_span_text(milliseconds(timeout_)), session_.advice(Cause::producer_fenced));
     if (error == ErrorCode::invalid_transaction_timeout)
-        failure.message += "; the brokers' transaction.max.timeout.ms limits --transaction-timeout";
+        failure.message += session_.advice(Cause::invalid_transaction_timeout);
     return failure;
 }
 

@@ -33,8 +33,8 @@ std::string request_body(const SchemaText& schema) {
     return json.end_array().end_object().take();
 }
 
-std::unexpected<Failure> foreign_response() {
-    return failed(FailureKind::other, "the response is not that of a schema registry; check --registry");
+std::unexpected<Failure> foreign_response(Advisor advisor) {
+    return failed(FailureKind::other, "the response is not that of a schema registry" + advisor(Cause::not_a_registry));
 }
 
 boost::json::value json_of(std::string_view body) {
@@ -51,19 +51,20 @@ std::int32_t number_member(const boost::json::value& object, std::string_view na
 }
 
 /// The registry's own messages are those of Confluent, because clients match them.
-std::string_view advice_for(std::int32_t error_code) {
+std::string advice_for(std::int32_t error_code, Advisor advisor) {
     constexpr std::int32_t subject_soft_deleted = 40404;
     constexpr std::int32_t version_soft_deleted = 40406;
     constexpr std::int32_t still_referenced = 42206;
-    if (error_code == subject_soft_deleted || error_code == version_soft_deleted) return " (--permanent)";
-    return error_code == still_referenced ? " 'moldau schema list' shows the references of each subject." : "";
+    if (error_code == subject_soft_deleted || error_code == version_soft_deleted)
+        return advisor(Cause::schema_soft_deleted);
+    return error_code == still_referenced ? advisor(Cause::schema_referenced) : "";
 }
 
 /// `context`: a subject in the context of the schema.
-Outcome<SchemaVersion> read_version(const boost::json::value& json, std::string_view context = {}) {
+Outcome<SchemaVersion> read_version(const boost::json::value& json, std::string_view context, Advisor advisor) {
     const auto text = string_member(json, "schema");
     const auto format = schema::parse_format(string_member(json, "schemaType").value_or("AVRO"));
-    if (!text || !format) return foreign_response();
+    if (!text || !format) return foreign_response(advisor);
     SchemaVersion found{std::string(string_member(json, "subject").value_or("")),
                         number_member(json, "version"),
                         number_member(json, "id"),
@@ -88,11 +89,11 @@ Outcome<std::string> RegistryClient::call(std::string_view method, const std::st
     if (response.status == 404 && message) code = FailureKind::not_found;
     if (response.status == 401 || response.status == 403) code = FailureKind::denied;
     if (response.status == 401)
-        return failed(code,
-                      "the schema registry needs a valid login; set basic.auth.user.info=USER:PASSWORD in the file "
-                      "of --command-config");
-    if (message) return failed(code, fmt::format("{}{}", *message, advice_for(number_member(error, "error_code"))));
-    return failed(code, fmt::format("the schema registry responds with status {}; check --registry", response.status));
+        return failed(code, "the schema registry needs a valid login" + advisor_(Cause::registry_needs_login));
+    if (message)
+        return failed(code, fmt::format("{}{}", *message, advice_for(number_member(error, "error_code"), advisor_)));
+    return failed(code, fmt::format("the schema registry responds with status {}{}", response.status,
+                                    advisor_(Cause::not_a_registry)));
 }
 
 Outcome<> RegistryClient::set_highest_id(std::int32_t id) {
@@ -122,9 +123,9 @@ Outcome<std::vector<SchemaVersion>> RegistryClient::list(std::string_view prefix
                                                  versions.size(), page_size,
                                                  prefix.empty() ? "" : "&subjectPrefix=", url_escaped(prefix))));
         const boost::json::value page = json_of(body);
-        if (!page.is_array()) return foreign_response();
+        if (!page.is_array()) return foreign_response(advisor_);
         for (const boost::json::value& each : page.get_array()) {
-            MOLDAU_TRY(version, read_version(each));
+            MOLDAU_TRY(version, read_version(each, "", advisor_));
             versions.push_back(std::move(version));
         }
         received = page.get_array().size();
@@ -135,7 +136,7 @@ Outcome<std::vector<SchemaVersion>> RegistryClient::list(std::string_view prefix
 
 Outcome<SchemaVersion> RegistryClient::get(std::string_view subject, std::int32_t version) {
     MOLDAU_TRY(body, call("GET", version_path(subject, version)));
-    return read_version(json_of(body), subject);
+    return read_version(json_of(body), subject, advisor_);
 }
 
 Outcome<SchemaVersion> RegistryClient::get(const schema::SchemaId& id, std::string_view subject) {
@@ -143,7 +144,7 @@ Outcome<SchemaVersion> RegistryClient::get(const schema::SchemaId& id, std::stri
     std::string target = fmt::format("/schemas/{}/{}", number != nullptr ? "ids" : "guids", schema::id_text(id));
     if (number != nullptr && !subject.empty()) target += "?subject=" + url_escaped(subject);
     MOLDAU_TRY(body, call("GET", target));
-    MOLDAU_TRY(found, read_version(json_of(body), subject));
+    MOLDAU_TRY(found, read_version(json_of(body), subject, advisor_));
     return SchemaVersion{.id = number != nullptr ? *number : found.id, .schema = std::move(found.schema)};
 }
 
@@ -153,7 +154,7 @@ Outcome<SchemaVersion> RegistryClient::add(std::string_view subject, const Schem
     MOLDAU_CHECK(call("POST", path + "/versions" + query, request_body(schema)));
     // Not every registry names the version in its response.
     MOLDAU_TRY(body, call("POST", path + query, request_body(schema)));
-    return read_version(json_of(body));
+    return read_version(json_of(body), "", advisor_);
 }
 
 Outcome<std::vector<std::string>> RegistryClient::check(std::string_view subject, const SchemaText& schema,
@@ -164,7 +165,7 @@ Outcome<std::vector<std::string>> RegistryClient::check(std::string_view subject
                           request_body(schema)));
     const boost::json::value json = json_of(body);
     const boost::json::value* verdict = json.is_object() ? json.get_object().if_contains("is_compatible") : nullptr;
-    if (verdict == nullptr || !verdict->is_bool()) return foreign_response();
+    if (verdict == nullptr || !verdict->is_bool()) return foreign_response(advisor_);
     std::vector<std::string> reasons;
     if (verdict->get_bool()) return reasons;
     if (const boost::json::array* messages = array_member(json, "messages"))
@@ -188,7 +189,7 @@ Outcome<std::vector<std::int32_t>> RegistryClient::remove(std::string_view subje
     if (!body) return std::unexpected(body.error());
     if (version) return std::vector{*version};
     const boost::json::value json = json_of(*body);
-    if (!json.is_array()) return foreign_response();
+    if (!json.is_array()) return foreign_response(advisor_);
     std::vector<std::int32_t> versions;
     for (const boost::json::value& each : json.get_array())
         if (each.is_int64()) versions.push_back(static_cast<std::int32_t>(each.get_int64()));
@@ -206,7 +207,7 @@ Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema, Parse
         const auto [entry, is_new] = parsed.try_emplace({subject, version});
         if (is_new && parsed.size() <= schema::max_references) {
             MOLDAU_TRY(body, call("GET", version_path(subject, version) + "?deleted=true"));
-            MOLDAU_TRY(found, read_version(json_of(body), subject));
+            MOLDAU_TRY(found, read_version(json_of(body), subject, advisor_));
             MOLDAU_TRY(referenced, parse(found.schema, parsed));
             entry->second = std::move(referenced);
         }

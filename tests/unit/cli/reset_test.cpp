@@ -4,6 +4,8 @@
 
 #include <moldau/client/admin/reset.h>
 
+#include "advice.h"
+
 namespace moldau::cli {
 namespace {
 
@@ -83,7 +85,7 @@ TEST(Reset, LeavesWhereItIsWhatIsCommittedOutsideTheLog) {
 TEST(Reset, TakesTheEndWhereNothingIsCommitted) {
     expect_resets({{"current", {Target::current, 0}, 50, ""}, {"an offset", {Target::offset, 20}, 20, ""}},
                   input_of(std::nullopt));
-    const auto shifted = plan_reset({Target::shift, 1}, {input_of(Offset(30)), input_of(std::nullopt)});
+    const auto shifted = plan_reset({Target::shift, 1}, {input_of(Offset(30)), input_of(std::nullopt)}, flag_advice);
     ASSERT_FALSE(shifted);
     EXPECT_EQ(shifted.error().message, "partition 3 of topic 't': nothing is committed that --shift-by could shift");
 }

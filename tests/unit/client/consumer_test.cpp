@@ -5,6 +5,7 @@
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/messages/list_offsets.h>
 
+#include "fake_advice.h"
 #include "fake_cluster.h"
 
 namespace moldau::cli {
@@ -115,7 +116,7 @@ struct ConsumerTest : testing::Test {
 
     runtime::ManualShard shard;
     FakeCluster cluster{shard};
-    Session session{shard, cluster, {{{"x", 1}}, std::chrono::seconds(5)}};
+    Session session{shard, cluster, {{{"x", 1}}, std::chrono::seconds(5), fake_advice}};
     TopicId asked_id;
     std::deque<ErrorCode> errors;
     Offset log_start{0};
@@ -204,7 +205,8 @@ TEST_F(ConsumerTest, RefusesAnOffsetBeyondTheEnd) {
     ASSERT_FALSE(reached);
     EXPECT_EQ(reached.error().code, FailureKind::not_found);
     EXPECT_NE(reached.error().message.find("there is no offset 99 yet"), std::string::npos);
-    EXPECT_EQ(reached.error().message.find("--partition"), std::string::npos) << "there is one alone";
+    EXPECT_EQ(reached.error().message.find(fake_advice(Cause::offset_beyond_end_in_one_of_several)), std::string::npos)
+        << "there is one alone";
 }
 
 TEST_F(ConsumerTest, RefusesAStartBeyondTheEndThatItIsToStopAt) {
@@ -213,7 +215,8 @@ TEST_F(ConsumerTest, RefusesAStartBeyondTheEndThatItIsToStopAt) {
     EXPECT_EQ(reached.error().code, FailureKind::not_found);
     EXPECT_NE(reached.error().message.find("partition 1 of topic 't': there is no offset 11"), std::string::npos)
         << reached.error().message;
-    EXPECT_NE(reached.error().message.find("--partition"), std::string::npos) << reached.error().message;
+    EXPECT_NE(reached.error().message.find(fake_advice(Cause::offset_beyond_end_in_one_of_several)), std::string::npos)
+        << reached.error().message;
     EXPECT_TRUE(cluster.asked_of(FetchRequest::api_key).empty());
 }
 

@@ -2,6 +2,8 @@
 
 #include <moldau/client/failure.h>
 
+#include "fake_advice.h"
+
 namespace moldau::cli {
 namespace {
 
@@ -23,8 +25,8 @@ TEST(Failure, NamesTheThingTheReasonAndTheCode) {
 }
 
 TEST(Failure, SaysWhatToDoWhereItKnows) {
-    const Failure failure = failure_of(ErrorCode::topic_already_exists, "topic 'a'");
-    EXPECT_NE(failure.message.find("--if-not-exists"), std::string::npos) << failure.message;
+    const Failure failure = failure_of(ErrorCode::topic_already_exists, "topic 'a'", std::nullopt, fake_advice);
+    EXPECT_NE(failure.message.find(fake_advice(Cause::topic_exists)), std::string::npos) << failure.message;
 }
 
 TEST(Failure, HasItsOwnWordsForWhatDoesNotExist) {

@@ -3,6 +3,7 @@
 #include <moldau/client/session.h>
 #include <moldau/protocol/messages/describe_cluster.h>
 
+#include "fake_advice.h"
 #include "fake_cluster.h"
 
 namespace moldau::cli {
@@ -44,11 +45,11 @@ TEST_F(SessionTest, LostBootstrapBrokerIsReplacedByAnotherOfTheCluster) {
 
 TEST_F(SessionTest, SaysThatNobodyAnswers) {
     cluster.refuse(1);
-    Session session(shard, cluster, {{{"x", 1}}, std::chrono::seconds(5)});
+    Session session(shard, cluster, {{{"x", 1}}, std::chrono::seconds(5), fake_advice});
     const Outcome<> opened = run(shard, session.open());
     ASSERT_FALSE(opened);
     EXPECT_EQ(opened.error().code, FailureKind::unreachable);
-    EXPECT_NE(opened.error().message.find("--bootstrap"), std::string::npos);
+    EXPECT_NE(opened.error().message.find(fake_advice(Cause::bootstrap_unreachable)), std::string::npos);
 }
 
 TEST_F(SessionTest, FallsBackToVersionZeroOfApiVersions) {
@@ -175,11 +176,12 @@ TEST_F(SessionTest, RefusesAnAnswerThatIsNone) {
 
 TEST_F(SessionTest, ABrokerThatTakesConnectionsAndSaysNothingIsOutOfTime) {
     cluster.set_delay(std::chrono::hours(1));
-    Session session(shard, cluster, {{{"x", 1}}, std::chrono::seconds(5)});
+    Session session(shard, cluster, {{{"x", 1}}, std::chrono::seconds(5), fake_advice});
     const Outcome<> opened = run(shard, session.open());
     ASSERT_FALSE(opened);
     EXPECT_EQ(opened.error().code, FailureKind::timed_out);
-    EXPECT_NE(opened.error().message.find("--bootstrap"), std::string::npos) << opened.error().message;
+    EXPECT_NE(opened.error().message.find(fake_advice(Cause::bootstrap_unreachable)), std::string::npos)
+        << opened.error().message;
 }
 
 struct ClosedSession : SessionTest {

@@ -35,6 +35,7 @@ struct ResetStep {
 };
 
 /// FailureKind::other where an offset is to be shifted that there is not.
-Outcome<std::vector<ResetStep>> plan_reset(const ResetTarget& target, const std::vector<ResetInput>& inputs);
+Outcome<std::vector<ResetStep>> plan_reset(const ResetTarget& target, const std::vector<ResetInput>& inputs,
+                                           Advisor advisor = no_advice);
 
 }  // namespace moldau::cli
