@@ -86,7 +86,5 @@ std::string lower_case(std::string_view text);
 
 /// Decodes %XX. A percent sign without two hex digits stays as it is.
 std::string percent_decoded(std::string_view text);
-/// Encodes all characters but letters, digits and -._~ as %XX.
-std::string percent_encoded(std::string_view text);
 
 }  // namespace moldau::http

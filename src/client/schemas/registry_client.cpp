@@ -1,26 +1,14 @@
-#include <cctype>
-
 #include <moldau/base/json.h>
 #include <moldau/base/json_reader.h>
+#include <moldau/base/percent_encoding.h>
 #include <moldau/client/registry_client.h>
 #include <moldau/schema/context.h>
 
 namespace moldau::client {
 namespace {
 
-std::string url_escaped(std::string_view text) {
-    std::string escaped;
-    for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        // Dots alone would be read as a relative path.
-        const bool is_plain = std::isalnum(byte) != 0 || c == '-' || c == '_' || (c == '.' && text.size() > 2);
-        escaped += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
-    }
-    return escaped;
-}
-
 std::string version_path(std::string_view subject, std::int32_t version) {
-    return fmt::format("/subjects/{}/versions/{}", url_escaped(subject),
+    return fmt::format("/subjects/{}/versions/{}", percent_encoded(subject),
                        version == latest_version ? "latest" : std::to_string(version));
 }
 
@@ -108,7 +96,7 @@ Outcome<> RegistryClient::check_login() {
 
 Outcome<std::string> RegistryClient::find_context(std::string_view topic) {
     const Outcome<std::string> body =
-        call("GET", "/subjects?subjectPrefix=" + url_escaped(fmt::format(":*:{}-", topic)));
+        call("GET", "/subjects?subjectPrefix=" + percent_encoded(fmt::format(":*:{}-", topic)));
     // Other registries may let a user read ids, but not list subjects.
     if (!body && body.error().code == FailureKind::denied) return "";
     if (!body) return std::unexpected(body.error());
@@ -121,7 +109,7 @@ Outcome<std::vector<SchemaVersion>> RegistryClient::list(std::string_view prefix
     for (std::size_t received = page_size; received == page_size;) {
         MOLDAU_TRY(body, call("GET", fmt::format("/schemas?latestOnly={}&offset={}&limit={}{}{}", is_latest_only,
                                                  versions.size(), page_size,
-                                                 prefix.empty() ? "" : "&subjectPrefix=", url_escaped(prefix))));
+                                                 prefix.empty() ? "" : "&subjectPrefix=", percent_encoded(prefix))));
         const boost::json::value page = json_of(body);
         if (!page.is_array()) return foreign_response(advisor_);
         for (const boost::json::value& each : page.get_array()) {
@@ -142,14 +130,14 @@ Outcome<SchemaVersion> RegistryClient::get(std::string_view subject, std::int32_
 Outcome<SchemaVersion> RegistryClient::get(const schema::SchemaId& id, std::string_view subject) {
     const auto* number = std::get_if<std::int32_t>(&id);
     std::string target = fmt::format("/schemas/{}/{}", number != nullptr ? "ids" : "guids", schema::id_text(id));
-    if (number != nullptr && !subject.empty()) target += "?subject=" + url_escaped(subject);
+    if (number != nullptr && !subject.empty()) target += "?subject=" + percent_encoded(subject);
     MOLDAU_TRY(body, call("GET", target));
     MOLDAU_TRY(found, read_version(json_of(body), subject, advisor_));
     return SchemaVersion{.id = number != nullptr ? *number : found.id, .schema = std::move(found.schema)};
 }
 
 Outcome<SchemaVersion> RegistryClient::add(std::string_view subject, const SchemaText& schema, bool normalize) {
-    const std::string path = "/subjects/" + url_escaped(subject);
+    const std::string path = "/subjects/" + percent_encoded(subject);
     const std::string query = normalize ? "?normalize=true" : "";
     MOLDAU_CHECK(call("POST", path + "/versions" + query, request_body(schema)));
     // Not every registry names the version in its response.
@@ -160,7 +148,7 @@ Outcome<SchemaVersion> RegistryClient::add(std::string_view subject, const Schem
 Outcome<std::vector<std::string>> RegistryClient::check(std::string_view subject, const SchemaText& schema,
                                                         bool normalize) {
     MOLDAU_TRY(body, call("POST",
-                          fmt::format("/compatibility/subjects/{}/versions?verbose=true{}", url_escaped(subject),
+                          fmt::format("/compatibility/subjects/{}/versions?verbose=true{}", percent_encoded(subject),
                                       normalize ? "&normalize=true" : ""),
                           request_body(schema)));
     const boost::json::value json = json_of(body);
@@ -182,7 +170,7 @@ Outcome<std::vector<std::int32_t>> RegistryClient::remove(std::string_view subje
         MOLDAU_TRY(latest, get(subject, latest_version));
         version = latest.version;
     }
-    const std::string target = version ? version_path(subject, *version) : "/subjects/" + url_escaped(subject);
+    const std::string target = version ? version_path(subject, *version) : "/subjects/" + percent_encoded(subject);
     Outcome<std::string> body = call("DELETE", target);
     if (is_permanent && (body || body.error().code == FailureKind::not_found))
         body = call("DELETE", target + "?permanent=true");

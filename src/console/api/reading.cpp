@@ -1,5 +1,7 @@
 // Searches, follows, shows and downloads records.
 
+#include <moldau/base/percent_encoding.h>
+
 #include "api/routes.h"
 #include "api/single_record.h"
 #include "records/search.h"
@@ -72,8 +74,8 @@ Reply download_record(Call& call) {
     http::Response response{.content_type = "application/octet-stream"};
     const auto take = [&](const ViewedRecord& record) {
         response.body = text_of((wants_key ? record.raw.key : record.raw.value).value_or(ByteView()));
-        const std::string name = fmt::format("{}-{}-{}.{}", http::percent_encoded(call.input.text("topic")),
-                                             record.partition, record.offset, wants_key ? "key" : "value");
+        const std::string name = fmt::format("{}-{}-{}.{}", percent_encoded(call.input.text("topic")), record.partition,
+                                             record.offset, wants_key ? "key" : "value");
         response.headers = {{"Content-Disposition", fmt::format("attachment; filename=\"{}\"", name)},
                             {"Cache-Control", "no-store"}};
     };

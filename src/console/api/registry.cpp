@@ -1,5 +1,7 @@
 // Passes requests on to the schema registry of this node, which checks the user's rights.
 
+#include <moldau/base/percent_encoding.h>
+
 #include "api/routes.h"
 #include "responses.h"
 
@@ -24,7 +26,7 @@ Reply read_registry(Call& call) {
 }
 
 Reply check_schema(Call& call) {
-    const std::string subject = http::percent_encoded(call.input.text("subject"));
+    const std::string subject = percent_encoded(call.input.text("subject"));
     return pass_on(call, http::Method::post, fmt::format("/compatibility/subjects/{}/versions?verbose=true", subject));
 }
 

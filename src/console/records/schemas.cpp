@@ -1,6 +1,7 @@
 #include "records/schemas.h"
 
 #include <moldau/base/json_reader.h>
+#include <moldau/base/percent_encoding.h>
 #include <moldau/schema/context.h>
 
 namespace moldau::console {
@@ -11,7 +12,7 @@ constexpr std::size_t max_schema_ids = 1000;
 constexpr std::size_t max_reference_depth = 64;
 
 std::string version_path(std::string_view subject, std::string_view version) {
-    return fmt::format("/subjects/{}/versions/{}", http::percent_encoded(subject), version);
+    return fmt::format("/subjects/{}/versions/{}", percent_encoded(subject), version);
 }
 
 }  // namespace
@@ -26,13 +27,12 @@ const Result<schema::SchemaPtr>* Schemas::find(const schema::SchemaId& id) const
 runtime::Task<void> Schemas::load(schema::SchemaId id, std::string topic) {
     if (!context_) {
         const http::Response subjects = co_await registry_.call(
-            http::Method::get, "/subjects?subjectPrefix=" + http::percent_encoded(fmt::format(":*:{}-", topic)));
+            http::Method::get, "/subjects?subjectPrefix=" + percent_encoded(fmt::format(":*:{}-", topic)));
         context_ = schema::context_of_topic(topic, subjects.body);
     }
     const char* kind = std::holds_alternative<schema::Guid>(id) ? "guids" : "ids";
     const auto found = co_await fetch(
-        fmt::format("/schemas/{}/{}?subject={}", kind, schema::id_text(id), http::percent_encoded(*context_)),
-        *context_, 0);
+        fmt::format("/schemas/{}/{}?subject={}", kind, schema::id_text(id), percent_encoded(*context_)), *context_, 0);
     if (found) {
         by_id_.emplace(id, found->schema);
     } else {

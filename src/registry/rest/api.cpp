@@ -4,6 +4,7 @@
 
 #include <moldau/base/json_reader.h>
 #include <moldau/base/log.h>
+#include <moldau/base/percent_encoding.h>
 #include <moldau/base/utf8.h>
 
 #include "core/settings.h"
@@ -37,7 +38,7 @@ bool is_miss(const Outcome<Change>& outcome) {
 
 http::Response response_of(const Problem& problem) {
     // Messages quote the request, which need not be UTF-8.
-    const std::string message = is_utf8(problem.message) ? problem.message : http::percent_encoded(problem.message);
+    const std::string message = is_utf8(problem.message) ? problem.message : percent_encoded(problem.message);
     Json json;
     json.begin_object().field("error_code", static_cast<int>(problem.code)).field("message", message).end_object();
     return {.status = problem.status(), .body = json.take(), .content_type = media_type};

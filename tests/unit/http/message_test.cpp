@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <moldau/base/percent_encoding.h>
 #include <moldau/http/message.h>
 
 #include "foreign_sites.h"
@@ -21,6 +22,8 @@ TEST(HttpMessage, QueryAndCookiesAreDecoded) {
     EXPECT_EQ(request.cookie("session"), "x=y");
     EXPECT_FALSE(request.cookie("b"));
     EXPECT_EQ(percent_encoded("a/ä ~"), "a%2F%C3%A4%20~");
+    EXPECT_EQ(percent_encoded(".."), "%2E%2E");
+    EXPECT_EQ(percent_encoded("a.b"), "a.b");
     EXPECT_EQ(percent_decoded("a%2f%C3%A4"), "a/ä");
 }
 
