@@ -47,6 +47,7 @@ moldau_module(client
     records/records_reader.cpp
     records/transactional_id.cpp
     schemas/schema_decoder.cpp
+    schemas/reference_resolver.cpp
     schemas/registry_client.cpp
     session.cpp
     time_span.cpp

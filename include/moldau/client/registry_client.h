@@ -41,6 +41,15 @@ struct SchemaVersion {
 
 inline constexpr std::int32_t latest_version = -1;
 
+// These three are also for callers that cannot block and send the requests themselves.
+
+std::string version_path(std::string_view subject, std::int32_t version);
+/// Returns the target whose response schema::context_of_topic() reads.
+std::string topic_subjects_target(std::string_view topic);
+/// Reads the body of a successful response. `context`: a subject in the context of the schema.
+Outcome<SchemaVersion> parse_schema_version(std::string_view body, std::string_view context,
+                                            Advisor advisor = no_advice);
+
 /// Failures have the registry's message: FailureKind::not_found for 404, FailureKind::denied for 401 and 403.
 class RegistryClient {
  public:
@@ -70,11 +79,8 @@ class RegistryClient {
     Outcome<schema::SchemaPtr> parse(const SchemaText& schema);
 
  private:
-    using Parsed = std::map<std::pair<std::string, std::int32_t>, schema::SchemaPtr>;  // by subject and version
-
     /// Returns the body of a successful response.
     Outcome<std::string> call(std::string_view method, const std::string& target, const std::string& json = {});
-    Outcome<schema::SchemaPtr> parse(const SchemaText& schema, Parsed& parsed);
 
     RegistryTransport transport_;
     Advisor advisor_;

@@ -1,16 +1,12 @@
 #include <moldau/base/json.h>
 #include <moldau/base/json_reader.h>
 #include <moldau/base/percent_encoding.h>
+#include <moldau/client/reference_resolver.h>
 #include <moldau/client/registry_client.h>
 #include <moldau/schema/context.h>
 
 namespace moldau::client {
 namespace {
-
-std::string version_path(std::string_view subject, std::int32_t version) {
-    return fmt::format("/subjects/{}/versions/{}", percent_encoded(subject),
-                       version == latest_version ? "latest" : std::to_string(version));
-}
 
 std::string request_body(const SchemaText& schema) {
     Json json;
@@ -68,6 +64,19 @@ Outcome<SchemaVersion> read_version(const boost::json::value& json, std::string_
 
 }  // namespace
 
+std::string version_path(std::string_view subject, std::int32_t version) {
+    return fmt::format("/subjects/{}/versions/{}", percent_encoded(subject),
+                       version == latest_version ? "latest" : std::to_string(version));
+}
+
+std::string topic_subjects_target(std::string_view topic) {
+    return "/subjects?subjectPrefix=" + percent_encoded(fmt::format(":*:{}-", topic));
+}
+
+Outcome<SchemaVersion> parse_schema_version(std::string_view body, std::string_view context, Advisor advisor) {
+    return read_version(json_of(body), context, advisor);
+}
+
 Outcome<std::string> RegistryClient::call(std::string_view method, const std::string& target, const std::string& json) {
     MOLDAU_TRY(response, transport_(method, target, json));
     if (response.status / 100 == 2) return std::move(response.body);
@@ -95,8 +104,7 @@ Outcome<> RegistryClient::check_login() {
 }
 
 Outcome<std::string> RegistryClient::find_context(std::string_view topic) {
-    const Outcome<std::string> body =
-        call("GET", "/subjects?subjectPrefix=" + percent_encoded(fmt::format(":*:{}-", topic)));
+    const Outcome<std::string> body = call("GET", topic_subjects_target(topic));
     // Other registries may let a user read ids, but not list subjects.
     if (!body && body.error().code == FailureKind::denied) return "";
     if (!body) return std::unexpected(body.error());
@@ -124,7 +132,7 @@ Outcome<std::vector<SchemaVersion>> RegistryClient::list(std::string_view prefix
 
 Outcome<SchemaVersion> RegistryClient::get(std::string_view subject, std::int32_t version) {
     MOLDAU_TRY(body, call("GET", version_path(subject, version)));
-    return read_version(json_of(body), subject, advisor_);
+    return parse_schema_version(body, subject, advisor_);
 }
 
 Outcome<SchemaVersion> RegistryClient::get(const schema::SchemaId& id, std::string_view subject) {
@@ -132,7 +140,7 @@ Outcome<SchemaVersion> RegistryClient::get(const schema::SchemaId& id, std::stri
     std::string target = fmt::format("/schemas/{}/{}", number != nullptr ? "ids" : "guids", schema::id_text(id));
     if (number != nullptr && !subject.empty()) target += "?subject=" + percent_encoded(subject);
     MOLDAU_TRY(body, call("GET", target));
-    MOLDAU_TRY(found, read_version(json_of(body), subject, advisor_));
+    MOLDAU_TRY(found, parse_schema_version(body, subject, advisor_));
     return SchemaVersion{.id = number != nullptr ? *number : found.id, .schema = std::move(found.schema)};
 }
 
@@ -142,7 +150,7 @@ Outcome<SchemaVersion> RegistryClient::add(std::string_view subject, const Schem
     MOLDAU_CHECK(call("POST", path + "/versions" + query, request_body(schema)));
     // Not every registry names the version in its response.
     MOLDAU_TRY(body, call("POST", path + query, request_body(schema)));
-    return read_version(json_of(body), "", advisor_);
+    return parse_schema_version(body, "", advisor_);
 }
 
 Outcome<std::vector<std::string>> RegistryClient::check(std::string_view subject, const SchemaText& schema,
@@ -185,29 +193,14 @@ Outcome<std::vector<std::int32_t>> RegistryClient::remove(std::string_view subje
 }
 
 Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema) {
-    Parsed parsed;
-    return parse(schema, parsed);
-}
-
-Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema, Parsed& parsed) {
-    std::vector<schema::Reference> references;
-    for (const auto& [name, subject, version] : schema.references) {
-        const auto [entry, is_new] = parsed.try_emplace({subject, version});
-        if (is_new && parsed.size() <= schema::max_references) {
-            MOLDAU_TRY(body, call("GET", version_path(subject, version) + "?deleted=true"));
-            MOLDAU_TRY(found, read_version(json_of(body), subject, advisor_));
-            MOLDAU_TRY(referenced, parse(found.schema, parsed));
-            entry->second = std::move(referenced);
-        }
-        if (!entry->second)
-            return failed(FailureKind::invalid,
-                          fmt::format("the references form a cycle, or are more than {}", schema::max_references));
-        references.push_back({name, entry->second});
+    ReferenceResolver::Cache cache;
+    ReferenceResolver resolver(schema, cache);
+    while (const auto request = resolver.advance()) {
+        MOLDAU_TRY(body, call("GET", request->target));
+        MOLDAU_TRY(found, parse_schema_version(body, request->subject, advisor_));
+        resolver.supply(std::move(found.schema));
     }
-    Result<schema::SchemaPtr> result =
-        schema::parse(schema.format, schema.text, std::move(references), schema::Origin::registry);
-    if (!result) return failed(FailureKind::invalid, std::move(result).error().message);
-    return std::move(*result);
+    return resolver.result();
 }
 
 }  // namespace moldau::client

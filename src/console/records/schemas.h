@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include <moldau/client/reference_resolver.h>
 #include <moldau/schema/schema.h>
 
 #include "call.h"
@@ -27,12 +28,12 @@ class Schemas {
 
  private:
     /// Fetches and parses a schema and those that it references. `context`: a subject in the schema's context.
-    runtime::Task<Result<Registered>> fetch(std::string target, std::string context, std::size_t depth);
+    runtime::Task<Result<Registered>> fetch(std::string target, std::string context);
 
     RegistryAccess registry_;
     std::optional<std::string> context_;  // of the topic's ids, once it is known
     std::map<schema::SchemaId, Result<schema::SchemaPtr>> by_id_;
-    std::map<std::string, schema::SchemaPtr> referenced_;  // by the path in the registry
+    client::ReferenceResolver::Cache referenced_;
 };
 
 }  // namespace moldau::console

@@ -7,5 +7,6 @@ moldau_unit_test(client
     partitioner_test.cpp
     producer_test.cpp
     records_reader_test.cpp
+    reference_resolver_test.cpp
     session_test.cpp
   PRECOMPILED client)
