@@ -1,6 +1,6 @@
 // The command acl.
 
-#include <moldau/base/ip_address.h>
+#include <moldau/client/admin/acl_patterns.h>
 
 #include "definitions.h"
 
@@ -48,8 +48,8 @@ class AclFlags {
 
     /// Returns one ACL for each resource and operation.
     std::vector<Acl> acls(AclPermission permission) const {
-        if (host_ != "*" && !IpRange::parse(host_))
-            throw_wrong_value("--host", fmt::format("'{}' is no address or range; names do not match", host_));
+        if (const Result<> checked = check_acl_host(host_); !checked)
+            throw_wrong_value("--host", checked.error().message);
         std::vector<Acl> result;
         for (Acl acl : resources()) {
             const std::set<AclOperation> operations = operations_on(acl.resource);
@@ -108,8 +108,7 @@ class AclFlags {
                     acl.pattern = AclPattern::prefixed;
                     acl.name.pop_back();
                 }
-                if (type == AclResource::topic && acl.name != "*" &&
-                    acl.name.find_first_of("*,[ ") != std::string::npos)
+                if (names_impossible_topic(acl))
                     throw_wrong_value(
                         "--topic",
                         fmt::format("no topic is called '{}'; repeat the flag, and use * only at the end", name));

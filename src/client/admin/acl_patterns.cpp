@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/ip_address.h>
 #include <moldau/client/admin/acl_patterns.h>
 
 namespace moldau::client {
@@ -41,6 +42,16 @@ std::optional<std::string> name_warning(const metadata::Acl& acl) {
 }
 
 }  // namespace
+
+Result<> check_acl_host(const std::string& host) {
+    if (host == "*" || IpRange::parse(host)) return {};
+    return fail(Errc::invalid, fmt::format("'{}' is no address or range; names do not match", host));
+}
+
+bool names_impossible_topic(const metadata::Acl& acl) {
+    return acl.resource == metadata::AclResource::topic && acl.name != "*" &&
+           acl.name.find_first_of("*,[ ") != std::string::npos;
+}
 
 std::set<std::string> pattern_warnings(const std::vector<metadata::Acl>& acls) {
     std::set<std::string> warnings;

@@ -1,6 +1,5 @@
 // Users of SCRAM, and ACLs.
 
-#include <moldau/base/ip_address.h>
 #include <moldau/client/admin/acl_patterns.h>
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/users.h>
@@ -42,11 +41,9 @@ client::Outcome<std::vector<Acl>> acls_of(Input& input) {
 
 /// Brokers store such ACLs too, and a denial would then look as if it applied.
 client::Outcome<> check_can_match(const Acl& acl) {
-    if (acl.host != "*" && !IpRange::parse(acl.host))
-        return client::failed(client::FailureKind::invalid,
-                              fmt::format("the host '{}' is no address or range; names do not match", acl.host));
-    if (acl.resource == metadata::AclResource::topic && acl.name != "*" &&
-        acl.name.find_first_of("*,[ ") != std::string::npos)
+    if (const Result<> checked = client::check_acl_host(acl.host); !checked)
+        return client::failed(client::FailureKind::invalid, "the host " + checked.error().message);
+    if (client::names_impossible_topic(acl))
         return client::failed(
             client::FailureKind::invalid,
             fmt::format("no topic is called '{}'; name one topic, and use * only at the end", acl.name));
