@@ -77,6 +77,7 @@ bool is_pattern(std::string_view topic) {
 
 Result<TopicMatcher> matcher_of(const std::string& topic) {
     if (!is_pattern(topic)) return [topic](const std::string& name) { return name == topic; };
+    // Topic patterns keep this dialect, because RE2 lacks lookaheads and backreferences. New flags use RE2.
     try {
         return [regex = std::regex(topic)](const std::string& name) { return std::regex_match(name, regex); };
     } catch (const std::regex_error&) {

@@ -1,3 +1,20 @@
+// The algorithm is a recursive search for a proof that the writer implies the reader. inclusion.h lists its leniencies.
+//
+//  1. narrowed() flattens the writer into a conjunction (Written): it follows allOf and $ref, intersects the types, and
+//     sets anyOf and oneOf aside. A writer without any possible type has no documents, so every reader includes it.
+//  2. compare_keywords() proves each keyword of the reader from the parts of that conjunction, and skips keywords for
+//     types that the writer excludes. Properties and items recurse with all of the writer's rules for that position.
+//     Patterns are compared as text. "not" recurses with the roles exchanged.
+//  3. The reader's allOf needs a proof for each member. Its anyOf or oneOf needs an accepting alternative: for each
+//     alternative of one of the writer's choices, or for the whole writer, or for each of the writer's types.
+//  4. Ignoring a choice only widens the writer, so a proof without it is valid. If none is found, compare_cases()
+//  splits
+//     the writer by one choice and repeats from step 1 for each alternative.
+//
+// Comparison::once() caches the verdict for each pair and assumes that a pair in progress is compatible, so recursive
+// schemas terminate. Step 4 can take exponential time; Comparison::step() bounds the work. An attempt that has a
+// fallback runs in quietly(), which reports no messages.
+
 #include "json/inclusion.h"
 
 namespace moldau::schema::json {
