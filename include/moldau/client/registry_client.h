@@ -47,8 +47,8 @@ std::string version_path(std::string_view subject, std::int32_t version);
 /// Returns the target whose response schema::context_of_topic() reads.
 std::string topic_subjects_target(std::string_view topic);
 /// Reads the body of a successful response. `context`: a subject in the context of the schema.
-Outcome<SchemaVersion> parse_schema_version(std::string_view body, std::string_view context,
-                                            Advisor advisor = no_advice);
+Outcome<SchemaVersion> read_schema_version(std::string_view body, std::string_view context,
+                                           Advisor advisor = no_advice);
 
 /// Failures have the registry's message: FailureKind::not_found for 404, FailureKind::denied for 401 and 403.
 class RegistryClient {

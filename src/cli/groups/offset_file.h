@@ -21,7 +21,7 @@ using OffsetFile = std::map<std::string, PartitionOffsets, std::less<>>;
 /// kafka-delete-records. Takes UTF-8 and UTF-16. Errc::invalid names line and value.
 Result<OffsetFile> parse_offset_file(std::string_view text);
 
-/// Reads a file as parse_offset_file() does. ExitCode::not_found where there is none.
+/// Reads a file as parse_offset_file() does. FailureKind::not_found where there is none.
 runtime::Task<Outcome<OffsetFile>> read_offset_file(OnlineWorld& world, std::string path);
 
 /// Returns the offsets for `group`: of rows that name it, or no group.

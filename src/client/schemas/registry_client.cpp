@@ -73,7 +73,7 @@ std::string topic_subjects_target(std::string_view topic) {
     return "/subjects?subjectPrefix=" + percent_encoded(fmt::format(":*:{}-", topic));
 }
 
-Outcome<SchemaVersion> parse_schema_version(std::string_view body, std::string_view context, Advisor advisor) {
+Outcome<SchemaVersion> read_schema_version(std::string_view body, std::string_view context, Advisor advisor) {
     return read_version(json_of(body), context, advisor);
 }
 
@@ -132,7 +132,7 @@ Outcome<std::vector<SchemaVersion>> RegistryClient::list(std::string_view prefix
 
 Outcome<SchemaVersion> RegistryClient::get(std::string_view subject, std::int32_t version) {
     MOLDAU_TRY(body, call("GET", version_path(subject, version)));
-    return parse_schema_version(body, subject, advisor_);
+    return read_schema_version(body, subject, advisor_);
 }
 
 Outcome<SchemaVersion> RegistryClient::get(const schema::SchemaId& id, std::string_view subject) {
@@ -140,7 +140,7 @@ Outcome<SchemaVersion> RegistryClient::get(const schema::SchemaId& id, std::stri
     std::string target = fmt::format("/schemas/{}/{}", number != nullptr ? "ids" : "guids", schema::id_text(id));
     if (number != nullptr && !subject.empty()) target += "?subject=" + percent_encoded(subject);
     MOLDAU_TRY(body, call("GET", target));
-    MOLDAU_TRY(found, parse_schema_version(body, subject, advisor_));
+    MOLDAU_TRY(found, read_schema_version(body, subject, advisor_));
     return SchemaVersion{.id = number != nullptr ? *number : found.id, .schema = std::move(found.schema)};
 }
 
@@ -150,7 +150,7 @@ Outcome<SchemaVersion> RegistryClient::add(std::string_view subject, const Schem
     MOLDAU_CHECK(call("POST", path + "/versions" + query, request_body(schema)));
     // Not every registry names the version in its response.
     MOLDAU_TRY(body, call("POST", path + query, request_body(schema)));
-    return parse_schema_version(body, "", advisor_);
+    return read_schema_version(body, "", advisor_);
 }
 
 Outcome<std::vector<std::string>> RegistryClient::check(std::string_view subject, const SchemaText& schema,
@@ -197,7 +197,7 @@ Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema) {
     ReferenceResolver resolver(schema, cache);
     while (const auto request = resolver.advance()) {
         MOLDAU_TRY(body, call("GET", request->target));
-        MOLDAU_TRY(found, parse_schema_version(body, request->subject, advisor_));
+        MOLDAU_TRY(found, read_schema_version(body, request->subject, advisor_));
         resolver.supply(std::move(found.schema));
     }
     return resolver.result();

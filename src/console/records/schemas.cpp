@@ -17,7 +17,7 @@ runtime::Task<Result<client::SchemaVersion>> fetch_version(const RegistryAccess&
         const boost::json::value error = parse_json(response.body).value_or(nullptr);
         co_return fail(Errc::not_found, std::string(string_member(error, "message").value_or("")));
     }
-    auto version = client::parse_schema_version(response.body, context);
+    auto version = client::read_schema_version(response.body, context);
     if (!version) co_return fail(Errc::invalid, std::move(version).error().message);
     co_return std::move(*version);
 }
