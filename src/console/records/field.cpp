@@ -62,8 +62,8 @@ void Field::decode(const schema::Framed& framed, const Result<schema::SchemaPtr>
     }
     format_ = schema::format_name((*schema)->format());
     decoded_ = std::move(*decoded);
-    schema_id_ = framed.id;
-    message_ = (*schema)->message_of(framed);
+    framed_ = framed;
+    schema_ = *schema;
 }
 
 std::optional<std::string_view> Field::text() const {
@@ -87,10 +87,12 @@ void Field::write(Json& json, std::size_t max_bytes) const {
         if (first.size() < bytes_->size()) json.field("is_cut", true);
         if (decoder_ == Decoder::text) json.field("error", "it is not UTF-8");
     }
-    if (schema_id_) json.field("schema", schema::id_text(*schema_id_));
-    if (!message_.empty()) json.field("message", message_);
+    if (framed_) {
+        json.field("schema", schema::id_text(framed_->id));
+        if (const auto message = schema_->message_of(*framed_); !message.empty()) json.field("message", message);
+    }
     if (!error_.empty()) json.field("error", error_);
-    if (error_.empty() && decoder_ == Decoder::schema && !schema_id_) json.field("error", "it names no schema");
+    if (error_.empty() && decoder_ == Decoder::schema && !framed_) json.field("error", "it names no schema");
     json.end_object();
 }
 

@@ -37,8 +37,8 @@ class Field {
     Decoder decoder_;
     std::string_view format_;  // of decoded_; empty: the bytes are not decoded
     std::string decoded_;
-    std::optional<schema::SchemaId> schema_id_;
-    std::string message_;  // of Protobuf
+    std::optional<schema::Framed> framed_;  // set if schema_ has decoded it
+    schema::SchemaPtr schema_;
     std::string error_;
 };
 
