@@ -5,6 +5,7 @@
 #include <moldau/posix/private_files.h>
 
 #include "container/settings.h"
+#include "report.h"
 #include "security/commands.h"
 #include "storage/log_directories.h"
 #include "storage/node_properties.h"
@@ -69,9 +70,7 @@ Outcome<ExitCode> set_up(Environment& environment, const ContainerSetup& asked) 
 
 ExitCode container_setup(Environment& environment, const ContainerSetup& asked) {
     const Outcome<ExitCode> code = set_up(environment, asked);
-    if (code) return *code;
-    environment.terminal().write_error(fmt::format("moldau: {}\n", visible(code.error().message)));
-    return exit_code_of(code.error().code);
+    return code ? *code : report_failure(environment, code.error());
 }
 
 }  // namespace moldau::cli

@@ -4,6 +4,7 @@
 #include <moldau/storage/volume_markers.h>
 
 #include "output/table.h"
+#include "report.h"
 #include "storage/node_properties.h"
 #include "storage/storage.h"
 
@@ -20,18 +21,14 @@ Result<> create_marker(runtime::Disk& disk, const std::string& directory, std::s
 }  // namespace
 
 ExitCode storage_declare(Environment& environment, const StorageDeclare& asked) {
-    const auto report = [&environment](const Failure& failure) {
-        environment.terminal().write_error(fmt::format("moldau: {}\n", visible(failure.message)));
-        return exit_code_of(failure.code);
-    };
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
-    if (!node) return report(node.error());
+    if (!node) return report_failure(environment, node.error());
     const bool is_restored = asked.statement == StorageDeclare::Statement::restored;
     const std::vector<std::string> directories = is_restored ? node->log_dirs : std::vector{node->metadata_dir};
     for (const std::string& directory : directories) {
         const Result<> created = create_marker(environment.disk(), directory,
                                                is_restored ? storage::restored_marker : storage::skip_recovery_marker);
-        if (!created) return report(failure_of(created.error()));
+        if (!created) return report_failure(environment, failure_of(created.error()));
     }
     const std::string text =
         is_restored ? fmt::format(

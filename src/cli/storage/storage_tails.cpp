@@ -7,6 +7,7 @@
 #include <moldau/storage/saved_tail.h>
 
 #include "output/table.h"
+#include "report.h"
 #include "storage/node_properties.h"
 #include "storage/storage.h"
 
@@ -90,14 +91,10 @@ Result<> act_on_tails(Environment& environment, const std::vector<std::string>& 
 }  // namespace
 
 ExitCode storage_tails(Environment& environment, const StorageTails& asked) {
-    const auto report = [&environment](const Failure& failure) {
-        environment.terminal().write_error(fmt::format("moldau: {}\n", visible(failure.message)));
-        return exit_code_of(failure.code);
-    };
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
-    if (!node) return report(node.error());
+    if (!node) return report_failure(environment, node.error());
     const Result<> done = act_on_tails(environment, node->log_dirs, asked);
-    return done ? ExitCode::ok : report(failure_of(done.error()));
+    return done ? ExitCode::ok : report_failure(environment, failure_of(done.error()));
 }
 
 }  // namespace moldau::cli
