@@ -207,9 +207,9 @@ Outcome<std::int16_t> Session::choose_version(const Link& link, std::int16_t api
     const std::int16_t lowest = std::max(api->min_version, options.min_version);
     if (highest < std::max(lowest, offered->second.min)) {
         return failed(FailureKind::other, fmt::format("the broker offers {} in versions {} to {}, and this command "
-                                                    "needs one from {} to {}",
-                                                    api->name, offered->second.min, offered->second.max, lowest,
-                                                    std::min(api->stable_version, options.max_version)));
+                                                      "needs one from {} to {}",
+                                                      api->name, offered->second.min, offered->second.max, lowest,
+                                                      std::min(api->stable_version, options.max_version)));
     }
     return highest;
 }

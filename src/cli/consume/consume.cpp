@@ -21,9 +21,10 @@ Task<Outcome<std::vector<std::int32_t>>> find_partitions(Session& session, const
         co_return std::unexpected(std::move(known).error());
     const TopicInfo* topic = session.topic(asked.topic);
     if (topic == nullptr || topic->error == ErrorCode::unknown_topic_or_partition)
-        co_return failed(FailureKind::not_found, fmt::format("topic '{}' does not exist; 'moldau topic list' shows what "
-                                                          "there is",
-                                                          asked.topic));
+        co_return failed(FailureKind::not_found,
+                         fmt::format("topic '{}' does not exist; 'moldau topic list' shows what "
+                                     "there is",
+                                     asked.topic));
     if (topic->error != ErrorCode::none)
         co_return std::unexpected(failure_of(topic->error, fmt::format("topic '{}'", asked.topic)));
     for (const std::int32_t index : asked.partitions)

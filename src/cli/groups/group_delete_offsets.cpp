@@ -34,9 +34,10 @@ Task<Outcome<PartitionErrors>> delete_of_share_group(GroupClient& groups, const 
     TopicPartitionSet partitions;
     for (const auto& [topic, indexes] : asked.topics) {
         if (!indexes.empty())
-            co_return failed(FailureKind::invalid, fmt::format("'{}' is a share group, whose offsets are deleted by topic: "
-                                                          "name '{}' without partitions",
-                                                          asked.group, topic));
+            co_return failed(FailureKind::invalid,
+                             fmt::format("'{}' is a share group, whose offsets are deleted by topic: "
+                                         "name '{}' without partitions",
+                                         asked.group, topic));
         const std::size_t before = partitions.size();
         for (const TopicPartition& partition : offsets.partitions)
             if (partition.topic == topic) partitions.insert(partition);

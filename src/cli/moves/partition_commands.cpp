@@ -51,14 +51,15 @@ Task<Outcome<Targets>> find_targets(const Context& context, const PartitionMove&
 /// Reports the refusals other than `ignored`, and fails if there are any.
 Outcome<> report_refusals(const Context& context, const PartitionRefusals& refusals, ErrorCode ignored) {
     std::size_t count = 0;
-    ExitCode code = ExitCode::ok;
+    FailureKind first_kind = FailureKind::none;
     for (const auto& [name, refusal] : refusals) {
         if (refusal.error == ignored) continue;
-        code = first_failure(code, context.report(refusal.failure));
+        context.report(refusal.failure);
+        if (count == 0) first_kind = refusal.failure.code;
         ++count;
     }
     if (count == 0) return {};
-    return failed(code, fmt::format("partitions that were left unchanged: {}", count));
+    return failed(first_kind, fmt::format("partitions that were left unchanged: {}", count));
 }
 
 void print_changed(const Context& context, std::string_view label, const TopicPartitionSet& partitions) {

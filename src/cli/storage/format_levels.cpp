@@ -59,7 +59,7 @@ Outcome<FormatLevels> choose_levels(std::string_view release,
         const auto level = level_of_release(release);
         if (!level)
             return failed(FailureKind::invalid, fmt::format("--release-version: there is no '{}'; {} to {} are known",
-                                                       release, version_names[0], *std::rbegin(version_names)));
+                                                            release, version_names[0], *std::rbegin(version_names)));
         levels.metadata_version = *level;
     }
     for (const auto& [name, level] : asked) {
@@ -73,9 +73,11 @@ Outcome<FormatLevels> choose_levels(std::string_view release,
                                           : fmt::format("s {} to {} work", range->min_version, range->max_version)));
         if (name == metadata::metadata_version_feature) {
             if (!release.empty())
-                return failed(FailureKind::invalid, "--release-version and --feature metadata.version exclude each other");
+                return failed(FailureKind::invalid,
+                              "--release-version and --feature metadata.version exclude each other");
             if (level < range->min_version)
-                return failed(FailureKind::invalid, fmt::format("--feature: {} begins at {}", name, range->min_version));
+                return failed(FailureKind::invalid,
+                              fmt::format("--feature: {} begins at {}", name, range->min_version));
             levels.metadata_version = level;
         }
     }
@@ -83,7 +85,7 @@ Outcome<FormatLevels> choose_levels(std::string_view release,
         if (name == metadata::elr_version_feature && level > 0 &&
             levels.metadata_version < metadata::metadata_version_with_elr)
             return failed(FailureKind::invalid, fmt::format("--feature {}={} needs metadata.version {} or later", name,
-                                                       level, metadata::metadata_version_with_elr));
+                                                            level, metadata::metadata_version_with_elr));
     levels.metadata_version_name = name_of_version(levels.metadata_version);
     for (const metadata::FeatureRange& range : metadata::supported_features())
         levels.features[std::string(range.name)] = metadata::initial_level(range.name, levels.metadata_version);

@@ -95,7 +95,8 @@ Outcome<NodeProperties> read_node_properties(std::string_view text, const Surrou
     }
     if (!node.is_broker && !node.is_controller)
         return failed(FailureKind::other, metadata::advice_on_missing_roles(*file));
-    if (!file->contains("node.id")) return failed(FailureKind::other, "node.id is missing: a number of each node's own");
+    if (!file->contains("node.id"))
+        return failed(FailureKind::other, "node.id is missing: a number of each node's own");
     node.node_id = NodeId(static_cast<std::int32_t>(metadata::parse_integer(value_of(*file, "node.id"))));
     node.has_static_voters = !list_of(*file, "controller.quorum.voters").empty();
     node.has_other_nodes = metadata::expects_other_nodes(*file);

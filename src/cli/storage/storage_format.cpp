@@ -58,8 +58,8 @@ Outcome<> check_kraft_version(const StorageFormat& asked, const NodeProperties& 
                           "quorum that can change");
         if (level > 0 && node.has_static_voters)
             return failed(FailureKind::invalid, fmt::format("--feature kraft.version={} cannot be with "
-                                                       "controller.quorum.voters",
-                                                       level));
+                                                            "controller.quorum.voters",
+                                                            level));
     }
     return {};
 }

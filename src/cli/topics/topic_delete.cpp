@@ -20,8 +20,8 @@ runtime::Task<Outcome<>> check_that_none_is_internal(Session& session, std::vect
     for (const std::string& name : names)
         if (const TopicInfo* topic = session.topic(name); topic != nullptr && topic->internal)
             co_return failed(FailureKind::other, fmt::format("topic '{}' is kept by the cluster for itself; --internal "
-                                                           "deletes it all the same",
-                                                           name));
+                                                             "deletes it all the same",
+                                                             name));
     co_return Outcome<>();
 }
 

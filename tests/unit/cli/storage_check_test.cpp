@@ -109,7 +109,7 @@ TEST_F(StorageCheckTest, ADirectoryWithoutDataIsFormattedAgainForFeaturesThatDoN
         << refused.output;
     ASSERT_TRUE(environment.disk().remove("/data/meta.properties"));
     format();
-    EXPECT_EQ(check().code, FailureKind::none);
+    EXPECT_EQ(check().code, ExitCode::ok);
 }
 
 TEST_F(StorageCheckTest, NodeOfAClusterIsFormattedLikeTheOthers) {
