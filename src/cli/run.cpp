@@ -5,8 +5,8 @@
 
 #include "arguments/arguments.h"
 #include "cluster/new_controller.h"
-#include "commands/log_dump.h"
-#include "commands/storage.h"
+#include "logs/log_dump.h"
+#include "storage/storage.h"
 #include "kafka_tools/translation.h"
 #include "kafka_tools/waiting.h"
 #include "migration/commands.h"
@@ -87,7 +87,7 @@ std::optional<ExitCode> execute_offline(const Command& command, Environment& env
 }
 
 CommandTask execute_over_network(const Plan& plan, OnlineWorld& world, const ClientSecurity& security) {
-    NetConnector connector(world.shard, world.transport, security.credentials());
+    NetConnector connector(world.shard, world.transport, security.credentials(), flag_advice);
     co_return co_await execute_online(plan, world, connector, &security);
 }
 
@@ -141,7 +141,7 @@ ExitCode execute(std::vector<std::string> arguments, Environment& environment, b
     const Outcome<ClientSecurity> security = prepare(plan, environment);
     if (!security) {
         environment.terminal().write_error(fmt::format("moldau: {}\n", visible(security.error().message)));
-        return security.error().code;
+        return exit_code_of(security.error().code);
     }
     if (const auto* asked = std::get_if<SchemaCommand>(&plan.command))
         return schema_command(environment, plan.connect, *security, *asked);
@@ -159,7 +159,7 @@ ExitCode execute_kafka_tool(std::string_view tool, const std::vector<std::string
 }  // namespace
 
 CommandTask execute_online(const Plan& plan, OnlineWorld& world, Connector& connector, const ClientSecurity* security) {
-    Session session(world.shard, connector, {plan.connect.bootstrap, plan.connect.timeout});
+    Session session(world.shard, connector, {plan.connect.bootstrap, plan.connect.timeout, flag_advice});
     const Context context{session, world, plan.connect.output, security, &plan.connect};
     if (std::get_if<SecurityCheck>(std::get_if<SecurityCommand>(&plan.command)) != nullptr)
         co_return co_await begin(context, plan.command);

@@ -9,7 +9,7 @@
 #include <moldau/client/failure.h>
 #include <moldau/schema/schema.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct RegistryResponse {
     int status = 0;
@@ -41,10 +41,20 @@ struct SchemaVersion {
 
 inline constexpr std::int32_t latest_version = -1;
 
-/// Failures have the registry's message: ExitCode::not_found for 404, ExitCode::denied for 401 and 403.
+// These three are also for callers that cannot block and send the requests themselves.
+
+std::string version_path(std::string_view subject, std::int32_t version);
+/// Returns the target whose response schema::context_of_topic() reads.
+std::string topic_subjects_target(std::string_view topic);
+/// Reads the body of a successful response. `context`: a subject in the context of the schema.
+Outcome<SchemaVersion> read_schema_version(std::string_view body, std::string_view context,
+                                           Advisor advisor = no_advice);
+
+/// Failures have the registry's message: FailureKind::not_found for 404, FailureKind::denied for 401 and 403.
 class RegistryClient {
  public:
-    explicit RegistryClient(RegistryTransport transport) : transport_(std::move(transport)) {}
+    explicit RegistryClient(RegistryTransport transport, Advisor advisor = no_advice)
+        : transport_(std::move(transport)), advisor_(advisor) {}
 
     /// Sends a request that needs no rights.
     Outcome<> check_login();
@@ -65,17 +75,15 @@ class RegistryClient {
     /// Makes new ids begin after `id`. Only Moldau's registry offers this.
     Outcome<> set_highest_id(std::int32_t id);
 
-    /// Fetches the references too. ExitCode::usage if this program cannot parse the schema.
+    /// Fetches the references too. FailureKind::invalid if this program cannot parse the schema.
     Outcome<schema::SchemaPtr> parse(const SchemaText& schema);
 
  private:
-    using Parsed = std::map<std::pair<std::string, std::int32_t>, schema::SchemaPtr>;  // by subject and version
-
     /// Returns the body of a successful response.
     Outcome<std::string> call(std::string_view method, const std::string& target, const std::string& json = {});
-    Outcome<schema::SchemaPtr> parse(const SchemaText& schema, Parsed& parsed);
 
     RegistryTransport transport_;
+    Advisor advisor_;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -51,14 +51,15 @@ Task<Outcome<Targets>> find_targets(const Context& context, const PartitionMove&
 /// Reports the refusals other than `ignored`, and fails if there are any.
 Outcome<> report_refusals(const Context& context, const PartitionRefusals& refusals, ErrorCode ignored) {
     std::size_t count = 0;
-    ExitCode code = ExitCode::ok;
+    FailureKind first_kind = FailureKind::none;
     for (const auto& [name, refusal] : refusals) {
         if (refusal.error == ignored) continue;
-        code = first_failure(code, context.report(refusal.failure));
+        context.report(refusal.failure);
+        if (count == 0) first_kind = refusal.failure.code;
         ++count;
     }
     if (count == 0) return {};
-    return failed(code, fmt::format("partitions that were left unchanged: {}", count));
+    return failed(first_kind, fmt::format("partitions that were left unchanged: {}", count));
 }
 
 void print_changed(const Context& context, std::string_view label, const TopicPartitionSet& partitions) {
@@ -77,11 +78,12 @@ MoveTask run_move_command(const Context& context, const PartitionMove& asked) {
     Moves moves;
     for (const auto& [name, replicas] : targets) {
         const LayoutPartition* partition = cluster.layout.find(name);
-        if (partition == nullptr) co_return failed(ExitCode::not_found, fmt::format("there is no {}", to_text(name)));
+        if (partition == nullptr)
+            co_return failed(FailureKind::not_found, fmt::format("there is no {}", to_text(name)));
         if (replicas != partition->replicas) moves[name] = {partition->replicas, replicas, partition->size_bytes};
     }
     if (const Result<> checked = check_moves(cluster.layout, moves); !checked)
-        co_return failed(ExitCode::failed, checked.error().message);
+        co_return failed(FailureKind::other, checked.error().message);
     show_plan(context, cluster, moves, asked.options);
     if (!asked.options.execute) co_return Outcome<>();
     co_return co_await execute_moves(context, cluster, moves, asked.options);

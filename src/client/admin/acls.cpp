@@ -8,7 +8,7 @@
 #include <moldau/protocol/messages/delete_acls.h>
 #include <moldau/protocol/messages/describe_acls.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using metadata::Acl;
 using metadata::AclFilter;
@@ -19,7 +19,7 @@ namespace {
 
 Failure acl_failure(protocol::ErrorCode error, const std::optional<protocol::Text>& message) {
     if (error != protocol::ErrorCode::security_disabled) return failure_of(error, "the ACLs", message);
-    return {ExitCode::failed,
+    return {FailureKind::other,
             fmt::format("ACLs are off; all nodes need authorizer.class.name={}", metadata::standard_authorizer)};
 }
 
@@ -90,9 +90,7 @@ runtime::Task<AclChanges> remove_acls(Session& session, std::vector<AclFilter> f
     }
     if (!changes.failure && changes.done.empty())
         changes.failure =
-            Failure{ExitCode::not_found,
-                    "there is no such ACL; 'moldau acl list' shows all. Name a prefix as it was granted, and "
-                    "remove a denial with --denials"};
+            Failure{FailureKind::not_found, "there is no such ACL" + session.advice(Cause::no_matching_acl)};
     co_return changes;
 }
 
@@ -100,4 +98,4 @@ AclFilter exact_filter(const Acl& acl) {
     return {acl.resource, acl.pattern, acl.name, acl.principal, acl.host, acl.operation, acl.permission};
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -3,7 +3,7 @@
 #include <moldau/client/admin/delete_records.h>
 #include <moldau/protocol/messages/delete_records.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using runtime::Task;
@@ -56,7 +56,7 @@ Task<Failures> delete_records(Session& session, PartitionOffsets new_starts, Out
         std::set<NodeId> leaders;
         TopicPartitionSet partitions;
         for (const auto& [partition, offset] : new_starts) {
-            failures[partition] = {ExitCode::timed_out, to_text(partition) + " has no leader", true};
+            failures[partition] = {FailureKind::timed_out, to_text(partition) + " has no leader", true};
             leaders.insert(session.leader_of(partition.topic, partition.partition));
             partitions.insert(partition);
         }
@@ -82,4 +82,4 @@ Task<Failures> delete_records(Session& session, PartitionOffsets new_starts, Out
     co_return final_failures;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

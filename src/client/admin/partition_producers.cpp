@@ -4,7 +4,7 @@
 #include <moldau/protocol/messages/describe_producers.h>
 #include <moldau/protocol/messages/write_txn_markers.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using protocol::ErrorCode;
 using protocol::Text;
@@ -48,7 +48,7 @@ Task<Outcome<>> ask_until_answered(Session& session, TopicPartitionSet left, std
     runtime::Shard& shard = session.shard();
     const runtime::TimePoint deadline = session.deadline();
     while (!left.empty()) {
-        Failure last{ExitCode::timed_out, to_text(*left.begin()) + " has no leader", true};
+        Failure last{FailureKind::timed_out, to_text(*left.begin()) + " has no leader", true};
         outage.begin();
         for (const Share& share : shares_of(session, left, replica)) {
             Outcome<> asked = co_await ask(share, left);
@@ -168,4 +168,4 @@ Task<Outcome<>> write_abort_marker(Session& session, TopicPartition partition, M
     co_return co_await ask_until_answered(session, {partition}, std::nullopt, outage, ask);
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

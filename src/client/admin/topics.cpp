@@ -5,7 +5,7 @@
 #include <moldau/client/admin/topics.h>
 #include <moldau/protocol/messages/create_partitions.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 runtime::Task<void> wait_until_known(Session& session, std::vector<std::string> names) {
     runtime::Shard& shard = session.shard();
@@ -32,9 +32,9 @@ runtime::Task<Outcome<>> add_partitions(Session& session, std::string name, std:
     CLI_CO_TRY(answer, co_await session.call(request));
     for (const auto& result : answer->results)
         if (result.error_code != protocol::ErrorCode::none)
-            co_return std::unexpected(
-                failure_of(result.error_code, fmt::format("topic '{}'", name), result.error_message));
+            co_return std::unexpected(failure_of(result.error_code, fmt::format("topic '{}'", name),
+                                                 result.error_message, session.advisor()));
     co_return Outcome<>();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -1,28 +1,12 @@
-#include <cctype>
-
 #include <moldau/base/json.h>
 #include <moldau/base/json_reader.h>
+#include <moldau/base/percent_encoding.h>
+#include <moldau/client/reference_resolver.h>
 #include <moldau/client/registry_client.h>
 #include <moldau/schema/context.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
-
-std::string url_escaped(std::string_view text) {
-    std::string escaped;
-    for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        // Dots alone would be read as a relative path.
-        const bool is_plain = std::isalnum(byte) != 0 || c == '-' || c == '_' || (c == '.' && text.size() > 2);
-        escaped += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
-    }
-    return escaped;
-}
-
-std::string version_path(std::string_view subject, std::int32_t version) {
-    return fmt::format("/subjects/{}/versions/{}", url_escaped(subject),
-                       version == latest_version ? "latest" : std::to_string(version));
-}
 
 std::string request_body(const SchemaText& schema) {
     Json json;
@@ -33,8 +17,8 @@ std::string request_body(const SchemaText& schema) {
     return json.end_array().end_object().take();
 }
 
-std::unexpected<Failure> foreign_response() {
-    return failed(ExitCode::failed, "the response is not that of a schema registry; check --registry");
+std::unexpected<Failure> foreign_response(Advisor advisor) {
+    return failed(FailureKind::other, "the response is not that of a schema registry" + advisor(Cause::not_a_registry));
 }
 
 boost::json::value json_of(std::string_view body) {
@@ -51,19 +35,20 @@ std::int32_t number_member(const boost::json::value& object, std::string_view na
 }
 
 /// The registry's own messages are those of Confluent, because clients match them.
-std::string_view advice_for(std::int32_t error_code) {
+std::string advice_for(std::int32_t error_code, Advisor advisor) {
     constexpr std::int32_t subject_soft_deleted = 40404;
     constexpr std::int32_t version_soft_deleted = 40406;
     constexpr std::int32_t still_referenced = 42206;
-    if (error_code == subject_soft_deleted || error_code == version_soft_deleted) return " (--permanent)";
-    return error_code == still_referenced ? " 'moldau schema list' shows the references of each subject." : "";
+    if (error_code == subject_soft_deleted || error_code == version_soft_deleted)
+        return advisor(Cause::schema_soft_deleted);
+    return error_code == still_referenced ? advisor(Cause::schema_referenced) : "";
 }
 
 /// `context`: a subject in the context of the schema.
-Outcome<SchemaVersion> read_version(const boost::json::value& json, std::string_view context = {}) {
+Outcome<SchemaVersion> read_version(const boost::json::value& json, std::string_view context, Advisor advisor) {
     const auto text = string_member(json, "schema");
     const auto format = schema::parse_format(string_member(json, "schemaType").value_or("AVRO"));
-    if (!text || !format) return foreign_response();
+    if (!text || !format) return foreign_response(advisor);
     SchemaVersion found{std::string(string_member(json, "subject").value_or("")),
                         number_member(json, "version"),
                         number_member(json, "id"),
@@ -79,20 +64,33 @@ Outcome<SchemaVersion> read_version(const boost::json::value& json, std::string_
 
 }  // namespace
 
+std::string version_path(std::string_view subject, std::int32_t version) {
+    return fmt::format("/subjects/{}/versions/{}", percent_encoded(subject),
+                       version == latest_version ? "latest" : std::to_string(version));
+}
+
+std::string topic_subjects_target(std::string_view topic) {
+    return "/subjects?subjectPrefix=" + percent_encoded(fmt::format(":*:{}-", topic));
+}
+
+Outcome<SchemaVersion> read_schema_version(std::string_view body, std::string_view context, Advisor advisor) {
+    return read_version(json_of(body), context, advisor);
+}
+
 Outcome<std::string> RegistryClient::call(std::string_view method, const std::string& target, const std::string& json) {
     MOLDAU_TRY(response, transport_(method, target, json));
     if (response.status / 100 == 2) return std::move(response.body);
     const boost::json::value error = json_of(response.body);
     const auto message = string_member(error, "message");
-    ExitCode code = ExitCode::failed;
-    if (response.status == 404 && message) code = ExitCode::not_found;
-    if (response.status == 401 || response.status == 403) code = ExitCode::denied;
+    FailureKind code = FailureKind::other;
+    if (response.status == 404 && message) code = FailureKind::not_found;
+    if (response.status == 401 || response.status == 403) code = FailureKind::denied;
     if (response.status == 401)
-        return failed(code,
-                      "the schema registry needs a valid login; set basic.auth.user.info=USER:PASSWORD in the file "
-                      "of --command-config");
-    if (message) return failed(code, fmt::format("{}{}", *message, advice_for(number_member(error, "error_code"))));
-    return failed(code, fmt::format("the schema registry responds with status {}; check --registry", response.status));
+        return failed(code, "the schema registry needs a valid login" + advisor_(Cause::registry_needs_login));
+    if (message)
+        return failed(code, fmt::format("{}{}", *message, advice_for(number_member(error, "error_code"), advisor_)));
+    return failed(code, fmt::format("the schema registry responds with status {}{}", response.status,
+                                    advisor_(Cause::not_a_registry)));
 }
 
 Outcome<> RegistryClient::set_highest_id(std::int32_t id) {
@@ -106,10 +104,9 @@ Outcome<> RegistryClient::check_login() {
 }
 
 Outcome<std::string> RegistryClient::find_context(std::string_view topic) {
-    const Outcome<std::string> body =
-        call("GET", "/subjects?subjectPrefix=" + url_escaped(fmt::format(":*:{}-", topic)));
+    const Outcome<std::string> body = call("GET", topic_subjects_target(topic));
     // Other registries may let a user read ids, but not list subjects.
-    if (!body && body.error().code == ExitCode::denied) return "";
+    if (!body && body.error().code == FailureKind::denied) return "";
     if (!body) return std::unexpected(body.error());
     return schema::context_of_topic(topic, *body);
 }
@@ -120,11 +117,11 @@ Outcome<std::vector<SchemaVersion>> RegistryClient::list(std::string_view prefix
     for (std::size_t received = page_size; received == page_size;) {
         MOLDAU_TRY(body, call("GET", fmt::format("/schemas?latestOnly={}&offset={}&limit={}{}{}", is_latest_only,
                                                  versions.size(), page_size,
-                                                 prefix.empty() ? "" : "&subjectPrefix=", url_escaped(prefix))));
+                                                 prefix.empty() ? "" : "&subjectPrefix=", percent_encoded(prefix))));
         const boost::json::value page = json_of(body);
-        if (!page.is_array()) return foreign_response();
+        if (!page.is_array()) return foreign_response(advisor_);
         for (const boost::json::value& each : page.get_array()) {
-            MOLDAU_TRY(version, read_version(each));
+            MOLDAU_TRY(version, read_version(each, "", advisor_));
             versions.push_back(std::move(version));
         }
         received = page.get_array().size();
@@ -135,36 +132,36 @@ Outcome<std::vector<SchemaVersion>> RegistryClient::list(std::string_view prefix
 
 Outcome<SchemaVersion> RegistryClient::get(std::string_view subject, std::int32_t version) {
     MOLDAU_TRY(body, call("GET", version_path(subject, version)));
-    return read_version(json_of(body), subject);
+    return read_schema_version(body, subject, advisor_);
 }
 
 Outcome<SchemaVersion> RegistryClient::get(const schema::SchemaId& id, std::string_view subject) {
     const auto* number = std::get_if<std::int32_t>(&id);
     std::string target = fmt::format("/schemas/{}/{}", number != nullptr ? "ids" : "guids", schema::id_text(id));
-    if (number != nullptr && !subject.empty()) target += "?subject=" + url_escaped(subject);
+    if (number != nullptr && !subject.empty()) target += "?subject=" + percent_encoded(subject);
     MOLDAU_TRY(body, call("GET", target));
-    MOLDAU_TRY(found, read_version(json_of(body), subject));
+    MOLDAU_TRY(found, read_schema_version(body, subject, advisor_));
     return SchemaVersion{.id = number != nullptr ? *number : found.id, .schema = std::move(found.schema)};
 }
 
 Outcome<SchemaVersion> RegistryClient::add(std::string_view subject, const SchemaText& schema, bool normalize) {
-    const std::string path = "/subjects/" + url_escaped(subject);
+    const std::string path = "/subjects/" + percent_encoded(subject);
     const std::string query = normalize ? "?normalize=true" : "";
     MOLDAU_CHECK(call("POST", path + "/versions" + query, request_body(schema)));
     // Not every registry names the version in its response.
     MOLDAU_TRY(body, call("POST", path + query, request_body(schema)));
-    return read_version(json_of(body));
+    return read_schema_version(body, "", advisor_);
 }
 
 Outcome<std::vector<std::string>> RegistryClient::check(std::string_view subject, const SchemaText& schema,
                                                         bool normalize) {
     MOLDAU_TRY(body, call("POST",
-                          fmt::format("/compatibility/subjects/{}/versions?verbose=true{}", url_escaped(subject),
+                          fmt::format("/compatibility/subjects/{}/versions?verbose=true{}", percent_encoded(subject),
                                       normalize ? "&normalize=true" : ""),
                           request_body(schema)));
     const boost::json::value json = json_of(body);
     const boost::json::value* verdict = json.is_object() ? json.get_object().if_contains("is_compatible") : nullptr;
-    if (verdict == nullptr || !verdict->is_bool()) return foreign_response();
+    if (verdict == nullptr || !verdict->is_bool()) return foreign_response(advisor_);
     std::vector<std::string> reasons;
     if (verdict->get_bool()) return reasons;
     if (const boost::json::array* messages = array_member(json, "messages"))
@@ -181,14 +178,14 @@ Outcome<std::vector<std::int32_t>> RegistryClient::remove(std::string_view subje
         MOLDAU_TRY(latest, get(subject, latest_version));
         version = latest.version;
     }
-    const std::string target = version ? version_path(subject, *version) : "/subjects/" + url_escaped(subject);
+    const std::string target = version ? version_path(subject, *version) : "/subjects/" + percent_encoded(subject);
     Outcome<std::string> body = call("DELETE", target);
-    if (is_permanent && (body || body.error().code == ExitCode::not_found))
+    if (is_permanent && (body || body.error().code == FailureKind::not_found))
         body = call("DELETE", target + "?permanent=true");
     if (!body) return std::unexpected(body.error());
     if (version) return std::vector{*version};
     const boost::json::value json = json_of(*body);
-    if (!json.is_array()) return foreign_response();
+    if (!json.is_array()) return foreign_response(advisor_);
     std::vector<std::int32_t> versions;
     for (const boost::json::value& each : json.get_array())
         if (each.is_int64()) versions.push_back(static_cast<std::int32_t>(each.get_int64()));
@@ -196,29 +193,14 @@ Outcome<std::vector<std::int32_t>> RegistryClient::remove(std::string_view subje
 }
 
 Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema) {
-    Parsed parsed;
-    return parse(schema, parsed);
-}
-
-Outcome<schema::SchemaPtr> RegistryClient::parse(const SchemaText& schema, Parsed& parsed) {
-    std::vector<schema::Reference> references;
-    for (const auto& [name, subject, version] : schema.references) {
-        const auto [entry, is_new] = parsed.try_emplace({subject, version});
-        if (is_new && parsed.size() <= schema::max_references) {
-            MOLDAU_TRY(body, call("GET", version_path(subject, version) + "?deleted=true"));
-            MOLDAU_TRY(found, read_version(json_of(body), subject));
-            MOLDAU_TRY(referenced, parse(found.schema, parsed));
-            entry->second = std::move(referenced);
-        }
-        if (!entry->second)
-            return failed(ExitCode::usage,
-                          fmt::format("the references form a cycle, or are more than {}", schema::max_references));
-        references.push_back({name, entry->second});
+    ReferenceResolver::Cache cache;
+    ReferenceResolver resolver(schema, cache);
+    while (const auto request = resolver.advance()) {
+        MOLDAU_TRY(body, call("GET", request->target));
+        MOLDAU_TRY(found, read_schema_version(body, request->subject, advisor_));
+        resolver.supply(std::move(found.schema));
     }
-    Result<schema::SchemaPtr> result =
-        schema::parse(schema.format, schema.text, std::move(references), schema::Origin::registry);
-    if (!result) return failed(ExitCode::usage, std::move(result).error().message);
-    return std::move(*result);
+    return resolver.result();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -5,6 +5,7 @@
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/messages/list_offsets.h>
 
+#include "fake_advice.h"
 #include "fake_cluster.h"
 
 namespace moldau::cli {
@@ -115,7 +116,7 @@ struct ConsumerTest : testing::Test {
 
     runtime::ManualShard shard;
     FakeCluster cluster{shard};
-    Session session{shard, cluster, {{{"x", 1}}, std::chrono::seconds(5)}};
+    Session session{shard, cluster, {{{"x", 1}}, std::chrono::seconds(5), fake_advice}};
     TopicId asked_id;
     std::deque<ErrorCode> errors;
     Offset log_start{0};
@@ -177,7 +178,7 @@ TEST_F(ConsumerTest, EndsWhereItsTopicWasMadeAnew) {
     const auto reached = drain({{0, Offset(2)}}, {{0, Offset(10)}});
     EXPECT_EQ(asked_id, TopicId(Uuid{1, 1}));
     ASSERT_FALSE(reached);
-    EXPECT_EQ(reached.error().code, ExitCode::not_found);
+    EXPECT_EQ(reached.error().code, FailureKind::not_found);
     EXPECT_NE(reached.error().message.find("made anew"), std::string::npos) << reached.error().message;
 }
 
@@ -202,18 +203,20 @@ TEST_F(ConsumerTest, EndsAtOnceWhereItsLeaderCannotBeReached) {
 TEST_F(ConsumerTest, RefusesAnOffsetBeyondTheEnd) {
     const auto reached = drain({{0, Offset(99)}}, {});
     ASSERT_FALSE(reached);
-    EXPECT_EQ(reached.error().code, ExitCode::not_found);
+    EXPECT_EQ(reached.error().code, FailureKind::not_found);
     EXPECT_NE(reached.error().message.find("there is no offset 99 yet"), std::string::npos);
-    EXPECT_EQ(reached.error().message.find("--partition"), std::string::npos) << "there is one alone";
+    EXPECT_EQ(reached.error().message.find(fake_advice(Cause::offset_beyond_end_in_one_of_several)), std::string::npos)
+        << "there is one alone";
 }
 
 TEST_F(ConsumerTest, RefusesAStartBeyondTheEndThatItIsToStopAt) {
     const auto reached = drain({{0, Offset(0)}, {1, Offset(11)}}, {{0, Offset(10)}, {1, Offset(10)}});
     ASSERT_FALSE(reached);
-    EXPECT_EQ(reached.error().code, ExitCode::not_found);
+    EXPECT_EQ(reached.error().code, FailureKind::not_found);
     EXPECT_NE(reached.error().message.find("partition 1 of topic 't': there is no offset 11"), std::string::npos)
         << reached.error().message;
-    EXPECT_NE(reached.error().message.find("--partition"), std::string::npos) << reached.error().message;
+    EXPECT_NE(reached.error().message.find(fake_advice(Cause::offset_beyond_end_in_one_of_several)), std::string::npos)
+        << reached.error().message;
     EXPECT_TRUE(cluster.asked_of(FetchRequest::api_key).empty());
 }
 
@@ -271,7 +274,7 @@ TEST_F(ConsumerTest, EndsWithWhatCannotBeTriedAgain) {
     errors = {ErrorCode::topic_authorization_failed};
     const auto reached = drain({{0, Offset(0)}}, {{0, Offset(10)}});
     ASSERT_FALSE(reached);
-    EXPECT_EQ(reached.error().code, ExitCode::denied);
+    EXPECT_EQ(reached.error().code, FailureKind::denied);
 }
 
 TEST_F(ConsumerTest, SaysThatTheTopicWasDeleted) {
@@ -279,7 +282,7 @@ TEST_F(ConsumerTest, SaysThatTheTopicWasDeleted) {
     cluster.set_metadata(2, {});
     const auto reached = drain({{0, Offset(0)}}, {{0, Offset(10)}});
     ASSERT_FALSE(reached);
-    EXPECT_EQ(reached.error().code, ExitCode::not_found);
+    EXPECT_EQ(reached.error().code, FailureKind::not_found);
 }
 
 TEST_F(ConsumerTest, IsNeverFarAheadOfItsReader) {

@@ -2,18 +2,20 @@
 
 #include <moldau/client/failure.h>
 
+#include "fake_advice.h"
+
 namespace moldau::cli {
 namespace {
 
 using protocol::ErrorCode;
 
-TEST(Failure, GivesEachKindOfErrorItsExitCode) {
-    EXPECT_EQ(exit_code_of(ErrorCode::none), ExitCode::ok);
-    EXPECT_EQ(exit_code_of(ErrorCode::unknown_topic_or_partition), ExitCode::not_found);
-    EXPECT_EQ(exit_code_of(ErrorCode::topic_already_exists), ExitCode::exists);
-    EXPECT_EQ(exit_code_of(ErrorCode::topic_authorization_failed), ExitCode::denied);
-    EXPECT_EQ(exit_code_of(ErrorCode::request_timed_out), ExitCode::timed_out);
-    EXPECT_EQ(exit_code_of(ErrorCode::invalid_config), ExitCode::failed);
+TEST(Failure, GivesEachErrorItsKind) {
+    EXPECT_EQ(failure_kind_of(ErrorCode::none), FailureKind::none);
+    EXPECT_EQ(failure_kind_of(ErrorCode::unknown_topic_or_partition), FailureKind::not_found);
+    EXPECT_EQ(failure_kind_of(ErrorCode::topic_already_exists), FailureKind::exists);
+    EXPECT_EQ(failure_kind_of(ErrorCode::topic_authorization_failed), FailureKind::denied);
+    EXPECT_EQ(failure_kind_of(ErrorCode::request_timed_out), FailureKind::timed_out);
+    EXPECT_EQ(failure_kind_of(ErrorCode::invalid_config), FailureKind::other);
 }
 
 TEST(Failure, NamesTheThingTheReasonAndTheCode) {
@@ -23,8 +25,8 @@ TEST(Failure, NamesTheThingTheReasonAndTheCode) {
 }
 
 TEST(Failure, SaysWhatToDoWhereItKnows) {
-    const Failure failure = failure_of(ErrorCode::topic_already_exists, "topic 'a'");
-    EXPECT_NE(failure.message.find("--if-not-exists"), std::string::npos) << failure.message;
+    const Failure failure = failure_of(ErrorCode::topic_already_exists, "topic 'a'", std::nullopt, fake_advice);
+    EXPECT_NE(failure.message.find(fake_advice(Cause::topic_exists)), std::string::npos) << failure.message;
 }
 
 TEST(Failure, HasItsOwnWordsForWhatDoesNotExist) {

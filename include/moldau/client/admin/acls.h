@@ -8,7 +8,7 @@
 #include <moldau/client/session.h>
 #include <moldau/metadata/acl.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 /// A change may succeed in part.
 struct AclChanges {
@@ -21,10 +21,10 @@ runtime::Task<Outcome<std::set<metadata::Acl>>> fetch_acls(Session& session, std
 
 runtime::Task<AclChanges> add_acls(Session& session, std::vector<metadata::Acl> acls);
 
-/// Fails with ExitCode::not_found if no ACL matches.
+/// Fails with FailureKind::not_found if no ACL matches.
 runtime::Task<AclChanges> remove_acls(Session& session, std::vector<metadata::AclFilter> filters);
 
 /// Returns the filter that matches only `acl`.
 metadata::AclFilter exact_filter(const metadata::Acl& acl);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

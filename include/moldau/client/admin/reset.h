@@ -34,7 +34,8 @@ struct ResetStep {
     std::string notice;  ///< what the user does not expect; mostly empty
 };
 
-/// ExitCode::failed where an offset is to be shifted that there is not.
-Outcome<std::vector<ResetStep>> plan_reset(const ResetTarget& target, const std::vector<ResetInput>& inputs);
+/// FailureKind::other where an offset is to be shifted that there is not.
+Outcome<std::vector<ResetStep>> plan_reset(const ResetTarget& target, const std::vector<ResetInput>& inputs,
+                                           Advisor advisor = no_advice);
 
 }  // namespace moldau::cli

@@ -11,7 +11,7 @@
 #include <moldau/client/topic_partition.h>
 #include <moldau/protocol/messages/list_transactions.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct TransactionList {
     std::vector<std::string> states;            ///< none: all, as brokers name them
@@ -45,7 +45,7 @@ class TransactionClient {
 
     /// Lists transactions of all brokers, sorted by id.
     runtime::Task<Outcome<std::vector<ListedTransaction>>> list(TransactionList filters);
-    /// ExitCode::not_found if the coordinator does not know the id.
+    /// FailureKind::not_found if the coordinator does not know the id.
     runtime::Task<Outcome<TransactionInfo>> describe(std::string id);
     /// Returns the transactions of these producers, as far as a coordinator knows them.
     runtime::Task<Outcome<std::map<ProducerId, TransactionInfo>>> find(std::vector<ProducerId> producers);
@@ -62,4 +62,4 @@ class TransactionClient {
     Coordinators coordinators_;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

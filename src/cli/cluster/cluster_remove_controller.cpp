@@ -1,0 +1,74 @@
+#include <moldau/base/json.h>
+#include <moldau/client/admin/brokers.h>
+#include <moldau/client/admin/quorum.h>
+#include <moldau/protocol/messages/remove_raft_voter.h>
+#include <moldau/protocol/messages/unregister_controller.h>
+
+#include "../commands.h"
+
+namespace moldau::cli {
+
+namespace {
+
+runtime::Task<Outcome<DirectoryId>> find_directory(Session& session, NodeId node) {
+    CLI_CO_TRY(quorum, co_await fetch_quorum(session));
+    const QuorumReplica* replica = quorum.find(node);
+    if (replica == nullptr || !replica->is_voter())
+        co_return failed(FailureKind::not_found,
+                         fmt::format("node {} is not a voter; 'moldau cluster quorum' lists them", node));
+    co_return replica->directory_id;
+}
+
+/// Removes the registration, too: the levels of features cannot be raised above those that a registered node supports.
+runtime::Task<Outcome<>> unregister(Session& session, NodeId node) {
+    using protocol::ErrorCode;
+    protocol::UnregisterControllerRequest request;
+    request.controller_id = node;
+    CLI_CO_TRY(answer, co_await session.call(request));
+    const ErrorCode error = answer->error_code;
+    if (error == ErrorCode::none || error == ErrorCode::controller_id_not_registered) co_return Outcome<>{};
+    co_return std::unexpected(failure_of(error, "its registration", answer->error_message));
+}
+
+}  // namespace
+
+CommandTask cluster_remove_controller(const Context& context, const RemoveController& asked) {
+    std::optional<DirectoryId> directory = asked.directory_id;
+    if (!directory) {
+        const auto found = co_await find_directory(context.session, asked.node);
+        if (!found) co_return context.report(found.error());
+        directory = *found;
+    }
+    if (!asked.dry_run) {
+        if (const Outcome<> connected = co_await connect_to_active_controller(context.session); !connected)
+            co_return context.report(connected.error());
+        protocol::RemoveRaftVoterRequest request;
+        request.cluster_id.reset();  // null: the cluster that is asked
+        request.voter_id = asked.node;
+        request.voter_directory_id = *directory;
+        const auto answer = co_await context.session.call(request);
+        if (!answer) co_return context.report(answer.error());
+        if ((*answer)->error_code != protocol::ErrorCode::none)
+            co_return context.report(
+                failure_of((*answer)->error_code, fmt::format("controller {}", asked.node), (*answer)->error_message));
+        if (const Outcome<> unregistered = co_await unregister(context.session, asked.node); !unregistered)
+            context.note(
+                "moldau: controller {} is removed, but still registered, which may prevent upgrades of features: {}",
+                asked.node, unregistered.error().message);
+    }
+    if (context.json()) {
+        Json json;
+        json.begin_object()
+            .field("controller", asked.node.value())
+            .field("directory_id", directory->to_string())
+            .field("removed", !asked.dry_run)
+            .end_object();
+        context.print(json.take() + "\n");
+    } else {
+        context.print(fmt::format("{} controller {} with directory {} from the voters.\n",
+                                  asked.dry_run ? "Would remove" : "Removed", asked.node, *directory));
+    }
+    co_return ExitCode::ok;
+}
+
+}  // namespace moldau::cli

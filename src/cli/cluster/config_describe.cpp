@@ -1,0 +1,84 @@
+#include <algorithm>
+
+#include <moldau/base/json.h>
+#include <moldau/client/admin/configs.h>
+#include <moldau/config/config_def.h>
+
+#include "../commands.h"
+#include "kafka_tools/kafka_text.h"
+#include "output/table.h"
+
+namespace moldau::cli {
+
+namespace {
+
+/// DescribeConfigs says what Kafka says. That some of it can still not be altered is known here: by the rules for
+/// security settings, and of a broker of Moldau, which tells settings of its own, by what it reads at its start.
+void mark_read_only(std::vector<ConfigEntry>& configs) {
+    const bool is_moldau =
+        std::ranges::any_of(configs, [](const ConfigEntry& config) { return config.name.starts_with("moldau."); });
+    for (ConfigEntry& config : configs) {
+        const metadata::ConfigDef* def = metadata::find_config(metadata::broker_configs(), config.name);
+        if (def != nullptr && metadata::is_altered_per_listener(*def)) config.read_only = true;
+        if (is_moldau && metadata::is_read_at_start(config.name)) config.read_only = true;
+    }
+}
+
+/// Returns the default of a setting that brokers describe only when it is set, such as a throttle rate.
+ConfigEntry default_entry(const metadata::ConfigDef& def) {
+    return {.name = std::string(def.name),
+            .value = def.default_value == nullptr ? std::nullopt : std::optional<std::string>(def.default_value),
+            .source = "default",
+            .read_only = def.dynamic == metadata::Dynamic::read_only,
+            .is_default = true};
+}
+
+}  // namespace
+
+CommandTask config_describe(const Context& context, const ConfigDescribe& asked) {
+    const bool of_broker = asked.entity.kind == ConfigEntity::Kind::broker;
+    // All of a broker's: they show whose it is.
+    auto configs =
+        co_await fetch_configs(context.session, asked.entity, of_broker ? std::vector<std::string>() : asked.keys);
+    if (!configs) co_return context.report(configs.error());
+    if (of_broker) mark_read_only(*configs);
+    for (const std::string& key : asked.keys) {
+        if (std::ranges::find(*configs, key, &ConfigEntry::name) != configs->end()) continue;
+        const auto* def = metadata::find_config(static_cast<metadata::ResourceType>(asked.entity.kind), key);
+        if (def != nullptr && def->is_internal) {
+            configs->push_back(default_entry(*def));
+            continue;
+        }
+        const auto unknown = co_await find_unknown_keys(context.session, asked.entity, {key});
+        if (!unknown) co_return context.report(unknown.error());
+        // The defaults of all brokers have not every key that there is.
+        const UnknownKey missing = unknown->empty() ? UnknownKey{key, std::nullopt} : unknown->front();
+        co_return context.report(no_such_key(asked.entity, missing).error());
+    }
+    if (!asked.keys.empty())
+        std::erase_if(*configs,
+                      [&](const ConfigEntry& config) { return std::ranges::count(asked.keys, config.name) == 0; });
+    if (!asked.all && asked.keys.empty())
+        std::erase_if(*configs, [](const ConfigEntry& config) { return config.is_default; });
+
+    if (context.is_kafka_tool()) {
+        context.print(kafka_configs_text(asked, *configs));
+        co_return ExitCode::ok;
+    }
+    Table table({{"KEY"}, {"VALUE"}, {"FROM"}, {"READ ONLY"}});
+    Json json;
+    json.begin_array();
+    for (const ConfigEntry& config : *configs) {
+        table.add({config.name, shown(config), config.source, config.read_only ? "yes" : "no"});
+        json.begin_object()
+            .field("key", config.name)
+            .field("value", config.value)
+            .field("source", config.source)
+            .field("read_only", config.read_only)
+            .end_object();
+    }
+    context.print(context.json() ? json.end_array().take() + "\n" : table.text());
+    co_return ExitCode::ok;
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,47 @@
+#include <cstdio>
+
+#include <fmt/format.h>
+
+#include <moldau/base/log.h>
+
+#include "storage/readiness.h"
+#include "storage/storage.h"
+
+namespace moldau::cli {
+
+namespace {
+
+std::string text_of(const Readiness& readiness, const std::string& config) {
+    std::string text;
+    for (const std::string& line : readiness.found) text += line + "\n";
+    if (readiness.steps.empty())
+        return text + fmt::format("\nThis version opens it: moldau broker --config {}\n", config);
+    text += readiness.has_only_offline_partitions
+                ? "\nThis version starts without these partitions. Damaged ones are copied from replicas that are in "
+                  "sync, if there are any:\n"
+                : "\nThis version does not open it yet. To do first:\n";
+    for (std::size_t i = 0; i < readiness.steps.size(); ++i) {
+        text += fmt::format("{}. {}\n", i + 1, readiness.steps[i].reason);
+        for (const std::string& command : readiness.steps[i].commands) text += fmt::format("     {}\n", command);
+    }
+    return text;
+}
+
+}  // namespace
+
+ExitCode storage_check(Environment& environment, const StorageCheck& asked) {
+    const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
+    if (!node) {
+        environment.terminal().write_error(fmt::format("moldau: {}\n", node.error().message));
+        return exit_code_of(node.error().code);
+    }
+    // Recovery logs its changes, which this command does not make.
+    log::set_sink(
+        [](log::Level, std::string_view line) { fmt::print(stderr, "moldau: a start would log: {}\n", line); },
+        log::Level::warn);
+    const Readiness readiness = check_readiness(environment.disk(), *node, asked.config);
+    (void)environment.terminal().write_output(bytes_of(text_of(readiness, asked.config)));  // run() tells of a failure
+    return readiness.steps.empty() ? ExitCode::ok : ExitCode::failed;
+}
+
+}  // namespace moldau::cli
