@@ -1,5 +1,7 @@
 // What a partition's leader requires of producers: sequences, epochs and transactions.
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <moldau/protocol/batch_builder.h>
@@ -25,6 +27,23 @@ bool is_final(ProducerVerdict verdict) {
     return verdict == ProducerVerdict::duplicate || verdict == ProducerVerdict::invalid_producer_epoch;
 }
 
+/// Returns how far `sequence` is ahead of `expected`. Sequences wrap around at 2^31, so the farther half is negative.
+std::int64_t sequence_lead(std::int32_t sequence, std::int32_t expected) {
+    constexpr std::int64_t sequences = std::int64_t{1} << 31;
+    const std::int64_t distance = (std::int64_t{sequence} - expected + sequences) % sequences;
+    return distance < sequences / 2 ? distance : distance - sequences;
+}
+
+/// Whether `batch` has sequences of a transaction that has ended. At an abort, librdkafka drops the batches that wait
+/// for a retry, even stored ones, and gives their sequences to new records. Taken for duplicates, those would be lost.
+bool reuses_sequences(const ProducerEntry* known, const BatchView& batch) {
+    if (!batch.is_transactional() || known == nullptr || known->epoch != batch.producer_epoch()) return false;
+    return std::ranges::any_of(known->batches(), [&](const storage::ProducerBatch& stored) {
+        const bool has_ended = !known->in_transaction() || stored.last_offset < known->current_txn_first_offset;
+        return has_ended && sequence_lead(batch.base_sequence(), stored.last_sequence) <= 0;
+    });
+}
+
 }  // namespace
 
 VerificationGuard Partition::begin_verification(ByteView records, std::int16_t transaction_version) {
@@ -43,9 +62,11 @@ storage::ProducerCheck Partition::check_producer(const BatchView& batch, const A
     if (request.origin != AppendOrigin::client)
         return producers.check(batch, ProducerOrigin::coordinator, request.transaction_version);
     const storage::ProducerCheck check = producers.check(batch, ProducerOrigin::client);
-    if (!batch.is_transactional() || is_final(check.verdict)) return check;
+    if (!batch.is_transactional()) return check;
     const ProducerEntry* known = producers.find(batch.producer_id());
-    if (is_in_transaction(known, batch)) return check;
+    if (check.verdict == ProducerVerdict::duplicate && config_.verifies_transactions && reuses_sequences(known, batch))
+        return {ProducerVerdict::out_of_order_sequence};
+    if (is_final(check.verdict) || is_in_transaction(known, batch)) return check;
     const ProducerVerdict begins = guards_.check(batch, request.guard, known, config_.verifies_transactions);
     return begins == ProducerVerdict::ok ? check : storage::ProducerCheck{begins};
 }
@@ -68,10 +89,7 @@ bool Partition::comes_early(const BatchView& batch) {
     if (known != nullptr && known->epoch > batch.producer_epoch()) return false;
     const bool continues = known != nullptr && known->epoch == batch.producer_epoch() && known->count > 0;
     const std::int32_t expected = continues ? protocol::sequence_after(known->last_sequence(), 1) : 0;
-    // Sequences wrap around at 2^31. The nearer half counts as ahead.
-    constexpr std::int64_t sequences = std::int64_t{1} << 31;
-    const std::int64_t distance = (std::int64_t{batch.base_sequence()} - expected + sequences) % sequences;
-    if (distance == 0 || distance >= sequences / 2) return false;
+    if (sequence_lead(batch.base_sequence(), expected) <= 0) return false;
     return gaps_.admit(batch.producer_id(), continues ? known->batches().back().last_offset : no_offset,
                        tools_.shard.now());
 }
@@ -92,6 +110,12 @@ AppendOutcome Partition::refuse_producer(ProducerVerdict verdict, const BatchVie
     };
     switch (verdict) {
         case ProducerVerdict::out_of_order_sequence:
+            // On this code librdkafka aborts and takes a new epoch. The usual one would end the producer.
+            if (config_.verifies_transactions && reuses_sequences(known, batch))
+                return refused(ErrorCode::unknown_producer_id,
+                               fmt::format("producer {} has used sequence {} in an earlier transaction; abort this one "
+                                           "(transaction.partition.verification.enable)",
+                                           batch.producer_id(), batch.base_sequence()));
             return refused(
                 ErrorCode::out_of_order_sequence_number,
                 fmt::format("producer {} sent sequence {}, {} was expected", batch.producer_id(), batch.base_sequence(),

@@ -97,10 +97,24 @@ TEST_F(PartitionProducersTest, TransactionBeginsOnlyWithItsGuard) {
 
 TEST_F(PartitionProducersTest, StoredBatchIsAnsweredWithoutGuard) {
     ASSERT_EQ(append_verified({.sequence = 0}), ErrorCode::none);
-    ASSERT_EQ(end(marker(0, version_one)), ErrorCode::none);
     EXPECT_EQ(begin({.sequence = 0}), no_guard);
     EXPECT_EQ(append({.sequence = 0}), ErrorCode::none);
-    EXPECT_EQ(partition->log().log_end(), Offset(2));
+    EXPECT_EQ(partition->log().log_end(), Offset(1));
+}
+
+TEST_F(PartitionProducersTest, SequenceOfAnEndedTransactionIsNoDuplicate) {
+    ASSERT_EQ(append_verified({.sequence = 0}), ErrorCode::none);
+    ASSERT_EQ(end(marker(0, version_one)), ErrorCode::none);
+    EXPECT_EQ(append_verified({.sequence = 0}), ErrorCode::unknown_producer_id);
+    ASSERT_EQ(append_verified({.sequence = 1}), ErrorCode::none);
+    EXPECT_EQ(append({.sequence = 0}), ErrorCode::unknown_producer_id);
+    EXPECT_EQ(append({.sequence = 1}), ErrorCode::none);
+
+    PartitionConfig config;
+    config.verifies_transactions = false;
+    partition->set_config(config, partition->log().config());
+    EXPECT_EQ(append({.sequence = 0}), ErrorCode::none) << "as in Apache Kafka";
+    EXPECT_EQ(partition->log().log_end(), Offset(3));
 }
 
 TEST_F(PartitionProducersTest, ConfirmationOfAnEndedTransactionIsRefused) {
@@ -135,7 +149,7 @@ TEST_F(PartitionProducersTest, LateCopyOfAnOldBatchDoesNotBlockTheNextTransactio
     for (std::int32_t sequence = 0; sequence < 7; ++sequence)
         ASSERT_EQ(append_verified({.sequence = sequence, .epoch = 3}), ErrorCode::none);
     ASSERT_EQ(end(marker(3, version_one)), ErrorCode::none);
-    EXPECT_EQ(append_verified({.sequence = 0, .epoch = 3}), ErrorCode::out_of_order_sequence_number);
+    EXPECT_EQ(append_verified({.sequence = 0, .epoch = 3}), ErrorCode::unknown_producer_id);
     EXPECT_EQ(append_verified({.sequence = 8, .epoch = 3}), ErrorCode::out_of_order_sequence_number);
     EXPECT_EQ(append_verified({.sequence = 7, .epoch = 3}), ErrorCode::none);
 }
