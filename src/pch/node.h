@@ -1,5 +1,5 @@
 #pragma once
-// Precompiled for the node and the modules that serve its requests. Nearly all their units include these headers anyway.
+// Precompiled for the node and the modules that serve its requests, nearly all of whose units include these headers.
 #include <fmt/ranges.h>
 
 #include <moldau/base/log.h>

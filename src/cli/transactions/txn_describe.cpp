@@ -2,8 +2,8 @@
 #include <moldau/client/admin/transaction_client.h>
 #include <moldau/client/time_span.h>
 
-#include "arguments/times.h"
 #include "../commands.h"
+#include "arguments/times.h"
 #include "output/table.h"
 
 namespace moldau::cli {

@@ -1,8 +1,8 @@
 #include <moldau/base/json.h>
 #include <moldau/client/admin/partition_producers.h>
 
-#include "arguments/times.h"
 #include "../commands.h"
+#include "arguments/times.h"
 #include "output/table.h"
 #include "topics/selection.h"
 
