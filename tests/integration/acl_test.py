@@ -236,11 +236,13 @@ class SecuredNodeTest(unittest.TestCase):
         for arguments, warning in (
             ("bob --topic logs-.*", "If you meant the expression, remove this ACL and write 'logs-*'"),
             (r"bob --group ^app\.a.+$", "write 'app.a*'"),
+            ("bob --topic logs.*", "write 'logs*'"),
             ("bob --topic a|b", "Add an ACL for each name"),
             ("app-* --topic orders", "principals have no prefixes"),
         ):
             self.assertIn(warning, self.admin(f"acl deny {arguments} --operation Read").stderr)
         self.assertEqual(self.admin("acl deny * --topic logs.a-* --group * --operation Read").stderr, "")
+        self.assertEqual(self.admin("acl grant bob --topic com.acme.* --operation Read").stderr, "")
         self.assertEqual(self.admin("acl revoke bob --topic logs-.* --denials").stderr, "")
 
     def test_mutations_and_connections_are_limited(self):

@@ -1,3 +1,4 @@
+#include <cctype>
 #include <optional>
 
 #include <fmt/format.h>
@@ -30,10 +31,17 @@ std::optional<std::string> spelling_of(std::string_view expression) {
     return is_prefix ? name + "*" : name;
 }
 
+/// A grant such as 'com.acme.*' is usual, and the spelling without the dot would grant more.
+bool is_grant_of_dotted_prefix(const metadata::Acl& acl) {
+    return acl.permission == metadata::AclPermission::allow && acl.pattern == metadata::AclPattern::prefixed &&
+           acl.name.size() > 1 && acl.name.ends_with('.') && !looks_like_expression(acl.name, acl.resource) &&
+           std::isalnum(static_cast<unsigned char>(acl.name[acl.name.size() - 2])) != 0;
+}
+
 std::optional<std::string> name_warning(const metadata::Acl& acl) {
     const bool is_prefix = acl.pattern == metadata::AclPattern::prefixed;
     const std::string written = is_prefix ? acl.name + "*" : acl.name;
-    if (!looks_like_expression(written, acl.resource)) return std::nullopt;
+    if (!looks_like_expression(written, acl.resource) || is_grant_of_dotted_prefix(acl)) return std::nullopt;
     const auto spelling = spelling_of(written);
     return fmt::format("ACLs have no regular expressions, so '{}' matches only {} '{}'. {}", written,
                        is_prefix ? "names that begin with" : "the name", acl.name,
