@@ -86,8 +86,9 @@ Result<> check_handshakes(const Material& before, const Material& after) {
         const Result<> tried = try_handshake(client, server);
         if (tried) return {};
         return fail(Errc::invalid,
-                    fmt::format("a trial handshake {} fails: {}. Add a new authority to the trust stores of all nodes "
-                                "before its certificates, or start the node with moldau.ssl.reload.handshake=false",
+                    fmt::format("a trial handshake {} fails: {}. If the authority is new, put the former key store "
+                                "back until all nodes have reloaded a trust store with it. A restart skips this trial, "
+                                "and so does moldau.ssl.reload.handshake=false",
                                 pairing, tried.error().message));
     };
     MOLDAU_CHECK(check(before, after, "from the former stores to the new ones"));
