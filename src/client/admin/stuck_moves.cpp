@@ -2,6 +2,7 @@
 
 #include <moldau/client/admin/cluster_layout.h>
 #include <moldau/client/admin/stuck_moves.h>
+#include <moldau/protocol/messages/list_partition_reassignments.h>
 
 namespace moldau::client {
 
@@ -21,14 +22,23 @@ Task<Outcome<>> measure_copies(Session& session, NodeId broker, CopiedBytes& cop
 }
 
 Task<Outcome<std::map<NodeId, CopiedBytes>>> sample_moves(Session& session) {
-    CLI_CO_TRY(moves, co_await fetch_running_moves(session));
-    CLI_CO_CHECK(co_await session.refresh(topics_of(moves)));
+    const protocol::ListPartitionReassignmentsRequest request;
+    CLI_CO_TRY(answer, co_await session.call(request));
+    if (answer->error_code != protocol::ErrorCode::none)
+        co_return std::unexpected(failure_of(answer->error_code, "the moves", answer->error_message));
+    std::vector<std::string> names;
+    for (const auto& topic : answer->topics) names.push_back(topic.name.str());
+    CLI_CO_CHECK(co_await session.refresh(std::move(names)));
     std::map<NodeId, CopiedBytes> sample;
-    for (const auto& [name, move] : moves) {
-        const TopicInfo* info = session.topic(name.topic);
-        if (info == nullptr || !info->partitions.contains(name.partition)) continue;
-        for (const NodeId broker : move.added())
-            if (std::ranges::count(info->partitions.at(name.partition).isr, broker) == 0) sample[broker][name] = 0;
+    for (const auto& topic : answer->topics) {
+        const TopicInfo* info = session.topic(topic.name.str());
+        for (const auto& partition : topic.partitions) {
+            const std::int32_t index = partition.partition_index.value();
+            if (info == nullptr || !info->partitions.contains(index)) continue;
+            for (const NodeId broker : partition.adding_replicas)
+                if (std::ranges::count(info->partitions.at(index).isr, broker) == 0)
+                    sample[broker][{topic.name.str(), index}] = 0;
+        }
     }
     for (auto& [broker, copies] : sample)
         if (session.cluster().brokers.contains(broker)) CLI_CO_CHECK(co_await measure_copies(session, broker, copies));
