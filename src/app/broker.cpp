@@ -11,6 +11,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <fmt/ranges.h>
 
 #include <moldau/api/api_service.h>
@@ -27,6 +28,7 @@
 #include <moldau/posix/signals.h>
 #include <moldau/posix/transport.h>
 #include <moldau/runtime/endpoint_text.h>
+#include <moldau/runtime/guarded.h>
 
 #include "logging.h"
 #include "node_security.h"
@@ -80,6 +82,8 @@ class Broker {
     /// Other nodes need the controller's listeners to elect a leader.
     Task<Result<>> open_controller();
     std::string bound_listeners() const;
+    /// On the main thread, which no disk can block.
+    void watch_for_stalls();
     void wait_for_signals();
     /// Another signal means it.
     void end_on_signals(runtime::TimePoint from);
@@ -107,6 +111,8 @@ class Broker {
     const runtime::TimePoint began_ = shards_[0].now();
     boost::asio::io_context signals_{1};
     boost::asio::signal_set stop_signals_{signals_, SIGTERM, SIGINT};
+    boost::asio::steady_timer stall_timer_{signals_};
+    runtime::Guarded<bool> is_serving_{};
     runtime::Signal stop_{shards_[0]};
     runtime::Gate upkeep_{shards_[0]};
     bool stopping_ = false;  // on the first shard
@@ -117,6 +123,7 @@ int Broker::run() {
     shards_[0].post([this] { runtime::spawn(shards_[0], live()); });
     shards_.start();
     wait_for_signals();
+    watch_for_stalls();
     signals_.run();
     http_services_.join();
     shards_.stop();
@@ -126,6 +133,17 @@ int Broker::run() {
     stop_signals_.clear();
     for (const int number : {SIGTERM, SIGINT, SIGHUP}) ::signal(number, SIG_IGN);
     return status_;
+}
+
+void Broker::watch_for_stalls() {
+    stall_timer_.expires_after(std::chrono::seconds(1));
+    stall_timer_.async_wait([this](boost::system::error_code error) {
+        if (error) return;
+        is_serving_.with([this](bool is_serving) {
+            if (is_serving) node_.check_for_stall(shards_[0].now());
+        });
+        watch_for_stalls();
+    });
 }
 
 void Broker::wait_for_signals() {
@@ -164,7 +182,9 @@ Task<void> Broker::live() {
         status_ = 1;
         stopping_ = true;
     }
+    is_serving_.with([&](bool& is_serving) { is_serving = started.has_value(); });
     while (!stopping_) co_await stop_.wait();
+    is_serving_.with([](bool& is_serving) { is_serving = false; });
     monitor_.set_phase(monitor::Phase::stopping);
     co_await http_services_.stop();
     co_await node_.leave();

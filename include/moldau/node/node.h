@@ -95,6 +95,9 @@ class Node {
 
     /// Returns which disk or thread hangs; else an empty text. On every shard.
     std::string stall() const;
+    /// Looks for a stall and logs it. For a thread outside the node, because one disk can block all of the node's own.
+    /// Requires: after unfence() and before stop().
+    void check_for_stall(runtime::TimePoint now);
     /// Returns the number of partitions that this broker does not serve because it is cut off. On every shard.
     std::size_t count_cut_off() const;
     /// Whether the view of `shard` names this broker as the leader of a partition that it has or may have lost, because

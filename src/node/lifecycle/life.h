@@ -52,6 +52,7 @@ class Node::Life final {
     std::vector<DirectoryReport> describe_directories() const;
     std::string obstacle() const;
     std::string stall() const { return stalls_->reason(); }
+    void check_for_stall(runtime::TimePoint now) { stalls_->check(now); }
     bool steps_aside(const runtime::Shard& shard) const;
     std::size_t count_cut_off() const;
     std::optional<Error> failure() const;

@@ -70,6 +70,10 @@ std::string Node::stall() const {
     return life_->stall();
 }
 
+void Node::check_for_stall(runtime::TimePoint now) {
+    if (options_.is_broker) life_->check_for_stall(now);
+}
+
 std::size_t Node::count_cut_off() const {
     return life_->count_cut_off();
 }

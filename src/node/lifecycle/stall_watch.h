@@ -1,6 +1,6 @@
 #pragma once
 // Finds directories and shards that make no progress. Owned by the node. A hung disk blocks any thread that writes to
-// it, so both the first shard and the control thread check. Thread-safe.
+// it, so the first shard, the control thread and the main thread check. Thread-safe.
 
 #include <atomic>
 #include <chrono>
