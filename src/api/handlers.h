@@ -104,7 +104,7 @@ void produce(Shell& shell, net::Request request, runtime::Handler<net::Response>
 Answer<net::Response> fetch(Call& call, protocol::FetchRequest& request);
 
 Answer<protocol::ApiVersionsResponse> api_versions(Call& call, protocol::ApiVersionsRequest& request);
-Answer<protocol::MetadataResponse> metadata(Call& call, protocol::MetadataRequest& request);
+Answer<net::Response> metadata(Call& call, protocol::MetadataRequest& request);
 Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOffsetsRequest& request);
 Answer<protocol::OffsetForLeaderEpochResponse> offset_for_leader_epoch(Call& call,
                                                                        protocol::OffsetForLeaderEpochRequest& request);

@@ -1,8 +1,11 @@
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <moldau/base/version.h>
 #include <moldau/client/session.h>
 #include <moldau/protocol/api_table.h>
+#include <moldau/protocol/lease_feature.h>
 #include <moldau/protocol/messages/api_versions.h>
 #include <moldau/protocol/messages/metadata.h>
 #include <moldau/runtime/endpoint_text.h>
@@ -17,6 +20,16 @@ namespace {
 
 /// How long a broker may take to answer while others could answer instead. Its machine may be gone.
 constexpr runtime::Duration patience_with_one_of_several = std::chrono::seconds(3);
+
+/// Without a controller no broker has a lease, and each search waits for those that are gone.
+constexpr runtime::Duration broker_search_interval = std::chrono::seconds(10);
+
+bool has_leaderless_partition(const ClusterInfo& cluster) {
+    for (const auto& [name, topic] : cluster.topics)
+        for (const auto& [index, partition] : topic.partitions)
+            if (partition.leader == no_node) return true;
+    return false;
+}
 
 TopicInfo topic_info(const protocol::MetadataResponse::MetadataResponseTopic& topic) {
     TopicInfo info{.error = topic.error_code, .id = topic.topic_id, .internal = topic.is_internal, .partitions = {}};
@@ -62,7 +75,34 @@ struct Session::Connecting {
 Task<Outcome<>> Session::open() {
     Outcome<std::shared_ptr<Link>> link = co_await link_to(std::nullopt);
     if (!link) co_return std::unexpected(std::move(link).error());
+    if ((*link)->lacks_lease) co_return co_await refresh(std::vector<std::string>());
     co_return Outcome<>();
+}
+
+Task<bool> Session::leave_outdated_broker() {
+    Pending& pending = links_[no_node];
+    const std::shared_ptr<Link> current = pending.link;
+    if (!current || shard_.now() < next_search_at_) co_return false;
+    std::vector<runtime::Endpoint> others = bootstrap_candidates();
+    std::erase(others, last_bootstrap_);
+    if (others.empty() || (!current->lacks_lease && !has_leaderless_partition(cluster_))) co_return false;
+    const runtime::Duration timeout = std::min(options_.timeout, patience_with_one_of_several);
+    // The lease may have ended or returned since the connection was made.
+    const Outcome<> negotiated = co_await negotiate(*current, runtime::after(shard_.now(), timeout));
+    if (negotiated && !current->lacks_lease) co_return false;
+    next_search_at_ = runtime::never;
+    bool has_left = false;
+    for (const runtime::Endpoint& other : others) {
+        if (closed_ || has_left) break;
+        const Outcome<std::shared_ptr<Link>> link = co_await connect(other, timeout);
+        if (!link || (*link)->lacks_lease || pending.link != current) continue;
+        drop_link(pending);
+        pending.link = *link;
+        last_bootstrap_ = other;
+        has_left = true;
+    }
+    next_search_at_ = runtime::after(shard_.now(), broker_search_interval);
+    co_return has_left;
 }
 
 Task<Outcome<>> Session::prefer(std::vector<runtime::Endpoint> endpoints) {
@@ -170,7 +210,7 @@ Task<Outcome<>> Session::negotiate(Link& link, TimePoint deadline) {
     for (const std::int16_t version : {ApiVersionsRequest::max_version, std::int16_t{0}}) {
         protocol::Writer writer;
         ApiVersionsRequest request;
-        request.client_software_name = "moldau";
+        request.client_software_name = protocol::Text::borrow(protocol::own_software_name);
         request.client_software_version = protocol::Text::borrow(program_version);
         request.encode(writer, version);
         Result<net::Answer> reply =
@@ -188,6 +228,9 @@ Task<Outcome<>> Session::negotiate(Link& link, TimePoint deadline) {
             co_return std::unexpected(failure_of(answer.error_code, "the versions of its APIs"));
         for (const auto& api : answer.api_keys)
             link.versions.emplace(api.api_key, VersionRange{api.min_version, api.max_version});
+        link.lacks_lease = std::ranges::any_of(answer.supported_features, [](const auto& feature) {
+            return feature.name.view() == protocol::lease_ended_feature;
+        });
         co_return Outcome<>();
     }
     co_return failed(FailureKind::unreachable, "it refuses every version of ApiVersions");
@@ -241,6 +284,12 @@ void Session::drop_link(Pending& pending) {
 }
 
 Task<Outcome<>> Session::refresh(std::optional<std::vector<std::string>> topics) {
+    CLI_CO_CHECK(co_await fetch_metadata(topics));
+    if (co_await leave_outdated_broker()) co_return co_await fetch_metadata(topics);
+    co_return Outcome<>();
+}
+
+Task<Outcome<>> Session::fetch_metadata(const std::optional<std::vector<std::string>>& topics) {
     protocol::MetadataRequest request;
     request.allow_auto_topic_creation = false;
     if (topics) {

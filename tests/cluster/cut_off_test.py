@@ -104,6 +104,33 @@ class CutOffTest(rig.FaultTest):
         cluster.wait_until_in_sync()
         self.assertEqual(fetch_offset(commit(cluster, 3, cluster.nodes)), (0, 3))
 
+    def test_clients_that_know_only_the_former_leader_find_the_new_one(self):
+        network = self.make_hosts(3)
+        cluster = self.start(hosts=network)
+        cluster.wait_until_in_sync()
+        victim = cluster.wait_for_leader(TOPIC)
+        witness = next(node for node in cluster.nodes if node is not victim)
+        address = f"{victim.host}:{victim.port}"
+        words = [moldau_broker.binary(), "produce", TOPIC, "--bootstrap", address]
+        producer = self.enterContext(subprocess.Popen(words, stdin=subprocess.PIPE, text=True))
+        self.addCleanup(producer.kill)
+        print("before", file=producer.stdin, flush=True)
+        run(victim, "consume", TOPIC, "--from-beginning", "-n", "1")
+
+        cut_off(network, cluster, victim)
+        victim.wait_for_log("this broker is cut off")
+        processes.wait_until(lambda: victim.id not in cluster_state.ask_metadata(witness.address).brokers, "a fencing")
+        producer.communicate("after\n", timeout=processes.DEADLINE_S)
+        self.assertEqual(producer.returncode, 0)
+        kcat = ["kcat", "-P", "-b", address, "-t", TOPIC]
+        subprocess.run(kcat, input=b"kcat\n", check=True, timeout=processes.DEADLINE_S)
+        records = run(victim, "consume", TOPIC, "--from-beginning", "-n", "3").stdout
+        self.assertEqual(records.split(), ["before", "after", "kcat"])
+        health = moldau_broker.run("cluster", "health", "--bootstrap", address, check=False).stdout
+        self.assertIn(f"Fenced: broker {victim.id}", health)
+        self.assertNotIn("no active controller", health)
+        network.heal()
+
     def test_brokers_serve_without_controllers(self):
         cluster = self.start(nodes=["broker", "broker", "broker", "controller"])
         coordinator = commit(cluster, 1, cluster.brokers)

@@ -151,6 +151,7 @@ class Session {
         std::shared_ptr<Connection> connection;
         std::map<std::int16_t, VersionRange> versions;
         bool has_unanswered = false;  ///< it took calls that have no answer
+        bool lacks_lease = false;     ///< the broker may be cut off, as of the last negotiation
     };
     struct Connecting;
     struct Encoder {
@@ -173,6 +174,9 @@ class Session {
     runtime::Task<Outcome<Exchange>> exchange_with(CallOptions options, std::int16_t api_key, Encoder encoder);
     runtime::Task<Outcome<std::shared_ptr<Link>>> link_to(std::optional<NodeId> node);
     runtime::Task<Outcome<std::shared_ptr<Link>>> make_link(std::optional<NodeId> node, Pending& pending);
+    runtime::Task<Outcome<>> fetch_metadata(const std::optional<std::vector<std::string>>& topics);
+    /// Replaces the bootstrap connection if its broker lacks a lease and another has one. Returns whether it did.
+    runtime::Task<bool> leave_outdated_broker();
     /// Lists the bootstrap brokers and all others that are known, beginning after the one that was connected to last.
     std::vector<runtime::Endpoint> bootstrap_candidates() const;
     runtime::Task<Outcome<std::shared_ptr<Link>>> connect(runtime::Endpoint endpoint, runtime::Duration timeout);
@@ -195,6 +199,7 @@ class Session {
     ClusterInfo cluster_;
     std::map<NodeId, runtime::Endpoint> endpoints_;  // that links_ were made to
     std::optional<runtime::Endpoint> last_bootstrap_;
+    runtime::TimePoint next_search_at_{};  // for a broker with a lease
 };
 
 }  // namespace moldau::cli

@@ -112,7 +112,9 @@ class Search {
                                         state_.quorum.error().message),
                  .remedy = "Start controllers until a majority of them runs. Their logs name those that they do not "
                            "reach, and a disk without room for metadata. A controller with a new or restored volume "
-                           "waits for all others; if most have one, see 'moldau storage skip-recovery --help'."});
+                           "waits for all others; if most have one, see 'moldau storage skip-recovery --help'. "
+                           "If they run, the broker that was asked may be cut off and its view outdated: ask from "
+                           "another machine before you repair anything."});
             return;
         }
         constexpr std::int64_t long_behind_ms = 10'000;

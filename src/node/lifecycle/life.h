@@ -53,6 +53,7 @@ class Node::Life final {
     std::string obstacle() const;
     std::string stall() const { return stalls_->reason(); }
     void check_for_stall(runtime::TimePoint now) { stalls_->check(now); }
+    bool lacks_lease(runtime::TimePoint now) const { return stalls_->is_stalled() || lifecycle_->may_be_fenced(now); }
     bool steps_aside(const runtime::Shard& shard) const;
     std::size_t count_cut_off() const;
     std::optional<Error> failure() const;

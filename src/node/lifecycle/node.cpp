@@ -74,6 +74,10 @@ void Node::check_for_stall(runtime::TimePoint now) {
     if (options_.is_broker) life_->check_for_stall(now);
 }
 
+bool Node::lacks_lease(const runtime::Shard& shard) const {
+    return life_->lacks_lease(shard.now());
+}
+
 std::size_t Node::count_cut_off() const {
     return life_->count_cut_off();
 }

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include <moldau/protocol/conditional_append.h>
+#include <moldau/protocol/lease_feature.h>
 #include <moldau/protocol/messages/api_versions.h>
 
 #include "announced_features.h"
@@ -63,6 +64,9 @@ Answer<protocol::ApiVersionsResponse> api_versions(Call& call, protocol::ApiVers
     add_features(call.shell.node.view(call.shard()), call.version(), response);
     if (!controller && peer.client_software_name == protocol::registry_software_name)
         response.supported_features.push_back({protocol::Text::borrow(protocol::registry_feature), 1, 1});
+    if (!controller && peer.client_software_name == protocol::own_software_name && call.image().brokers.size() > 1 &&
+        call.shell.node.lacks_lease(call.shard()))
+        response.supported_features.push_back({protocol::Text::borrow(protocol::lease_ended_feature), 1, 1});
     co_return response;
 }
 

@@ -25,6 +25,8 @@ using Topic = MetadataResponse::MetadataResponseTopic;
 /// Since then null, not empty, stands for all topics.
 constexpr std::int16_t first_version_with_null_for_all = 1;
 constexpr std::int16_t first_version_by_id = 12;
+/// Clients of earlier versions, such as librdkafka before 2.10, keep asking a broker that the response leaves out.
+constexpr std::int16_t first_version_with_rebootstrap = 13;
 
 /// All brokers that serve clients, as this listener tells them.
 void add_brokers(const Call& call, const metadata::Image& image, MetadataResponse& response) {
@@ -58,15 +60,16 @@ Topic describe(const Call& call, const node::View& view, const metadata::Topic& 
 }
 
 /// Clients keep asking the broker that they are connected to. One that is cut off or stalled therefore leaves itself out,
-/// unless it still serves one of the requested partitions or knows no other broker.
-void send_elsewhere(const Call& call, MetadataResponse& response) {
+/// unless it still serves one of the requested partitions or knows no other broker. Returns whether it did.
+bool send_elsewhere(const Call& call, MetadataResponse& response) {
     const node::Node& node = call.shell.node;
-    if (response.brokers.size() < 2 || (node.count_cut_off() == 0 && node.stall().empty())) return;
+    if (response.brokers.size() < 2 || (node.count_cut_off() == 0 && node.stall().empty())) return false;
     const NodeId self = node.options().id;
     for (const Topic& topic : response.topics)
-        if (std::ranges::any_of(topic.partitions, [self](const auto& each) { return each.leader_id == self; })) return;
-    if (response.topics.empty()) return;
-    std::erase_if(response.brokers, [self](const auto& broker) { return broker.node_id == self; });
+        if (std::ranges::any_of(topic.partitions, [self](const auto& each) { return each.leader_id == self; }))
+            return false;
+    if (response.topics.empty()) return false;
+    return std::erase_if(response.brokers, [self](const auto& broker) { return broker.node_id == self; }) > 0;
 }
 
 Topic refused(ErrorCode error, std::optional<protocol::Text> name, const TopicId& id = {}) {
@@ -140,7 +143,7 @@ runtime::Task<std::map<std::string, ErrorCode>> create_missing(Call& call, const
 
 }  // namespace
 
-Answer<MetadataResponse> metadata(Call& call, MetadataRequest& request) {
+Answer<net::Response> metadata(Call& call, MetadataRequest& request) {
     MetadataResponse response;
     const node::View first = call.shell.node.view(call.shard());
     response.cluster_id = protocol::Text(call.shell.node.cluster_id());
@@ -155,7 +158,7 @@ Answer<MetadataResponse> metadata(Call& call, MetadataRequest& request) {
         for (const auto& [name, topic] : first.image->topics_by_name)
             if (call.allows_quietly(Operation::describe, ResourceType::topic, name))
                 response.topics.push_back(describe(call, first, *topic, operations));
-        co_return response;
+        co_return encode_response(call.request, response);
     }
 
     // These versions have fields for ids, which no broker takes there.
@@ -164,7 +167,7 @@ Answer<MetadataResponse> metadata(Call& call, MetadataRequest& request) {
         for (const auto& topic : *request.topics)
             response.topics.push_back(
                 refused(ErrorCode::invalid_request, topic.name.value_or(protocol::Text()), topic.topic_id));
-        co_return response;
+        co_return encode_response(call.request, response);
     }
 
     // Asked by id or by name; each once, as in Kafka.
@@ -217,8 +220,13 @@ Answer<MetadataResponse> metadata(Call& call, MetadataRequest& request) {
                     authorized_operations(call, ResourceType::topic, name);
         }
     }
-    send_elsewhere(call, response);
-    co_return response;
+    const bool is_sent_elsewhere = send_elsewhere(call, response);
+    net::Response frame = encode_response(call.request, response);
+    if (is_sent_elsewhere && call.version() < first_version_with_rebootstrap) {
+        frame.close = true;
+        frame.close_reason = "this broker is cut off or stalled, and the client must ask another one";
+    }
+    co_return frame;
 }
 
 }  // namespace moldau::api
