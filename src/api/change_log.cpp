@@ -54,7 +54,7 @@ bool is_answered(const Call& call, const Result<Response>& answer, const Element
     if (answer.error().code != Errc::timed_out) return false;
     std::vector<std::string> names;
     for (const auto& each : asked) names.push_back(name_of(each));
-    write(call, fmt::format("{} of {} is written, but was not in force within the timeout",
+    write(call, fmt::format("{} of {} may be written, but was not in force within the timeout",
                             protocol::find_api(call.request.api_key)->name, listed(names)));
     return false;
 }
