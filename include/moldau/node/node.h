@@ -99,7 +99,7 @@ class Node {
     /// Requires: after unfence() and before stop().
     void check_for_stall(runtime::TimePoint now);
     /// Returns whether this broker is stalled, fenced or out of contact with the controller. Requires: it has joined.
-    bool lacks_lease(const runtime::Shard& shard) const;
+    bool lacks_lease(runtime::Shard& shard) const;
     /// Returns the number of partitions that this broker does not serve because it is cut off. On every shard.
     std::size_t count_cut_off() const;
     /// Whether the view of `shard` names this broker as the leader of a partition that it has or may have lost, because

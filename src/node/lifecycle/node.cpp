@@ -74,7 +74,7 @@ void Node::check_for_stall(runtime::TimePoint now) {
     if (options_.is_broker) life_->check_for_stall(now);
 }
 
-bool Node::lacks_lease(const runtime::Shard& shard) const {
+bool Node::lacks_lease(runtime::Shard& shard) const {
     return life_->lacks_lease(shard.now());
 }
 
