@@ -109,6 +109,7 @@ Task<Outcome<>> Session::prefer(std::vector<runtime::Endpoint> endpoints) {
     std::erase_if(options_.bootstrap, [&](const auto& each) { return std::ranges::count(endpoints, each) > 0; });
     options_.bootstrap.insert(options_.bootstrap.begin(), endpoints.begin(), endpoints.end());
     last_bootstrap_.reset();
+    next_search_at_ = runtime::never;  // the caller may want a node although it is cut off
     if (Pending& pending = links_[no_node]; pending.link) drop_link(pending);
     return open();
 }

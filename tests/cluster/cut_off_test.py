@@ -122,7 +122,7 @@ class CutOffTest(rig.FaultTest):
         processes.wait_until(lambda: victim.id not in cluster_state.ask_metadata(witness.address).brokers, "a fencing")
         producer.communicate("after\n", timeout=processes.DEADLINE_S)
         self.assertEqual(producer.returncode, 0)
-        kcat = ["kcat", "-P", "-b", address, "-t", TOPIC]
+        kcat = ["kcat", "-P", "-E", "-b", address, "-t", TOPIC]
         subprocess.run(kcat, input=b"kcat\n", check=True, timeout=processes.DEADLINE_S)
         records = run(victim, "consume", TOPIC, "--from-beginning", "-n", "3").stdout
         self.assertEqual(records.split(), ["before", "after", "kcat"])

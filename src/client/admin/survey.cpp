@@ -168,6 +168,7 @@ Task<Outcome<>> survey_topics(Session& session, ClusterState& state) {
 
 Task<Outcome<ClusterState>> survey_cluster(const Session& origin) {
     const auto session = origin.another();
+    CLI_CO_CHECK(co_await session->open());
     ClusterState state;
     CLI_CO_TRY(brokers, co_await fetch_brokers(*session));
     state.brokers = std::move(brokers);
