@@ -15,7 +15,8 @@ from cluster import Cluster
 
 GROUP, TOPIC, OFFSETS_TOPIC = "readers", "orders", "__consumer_offsets"
 SETTINGS = {**rig.SHORT_SESSIONS, "offsets.topic.num.partitions": 1}
-DELETE_TOPICS, REQUEST_TIMED_OUT, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR = 20, 7, 15, 16
+DELETE_TOPICS, TXN_OFFSET_COMMIT = 20, 28
+REQUEST_TIMED_OUT, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR = 7, 15, 16
 
 
 def connect(node):
@@ -51,6 +52,14 @@ def commit(cluster, offset, nodes):
 def fetch_offset(node):
     with connect(node) as connection:
         return connection.committed(GROUP, TOPIC, 1)[0]
+
+
+def try_commit_in_transaction(node):
+    """Returns the error code."""
+    offsets = wire.array([wire.text(TOPIC) + wire.array([struct.pack(">iq", 0, 1) + wire.text("")])])
+    body = wire.text("copier") + wire.text(GROUP) + struct.pack(">qh", 1, 0) + offsets
+    with connect(node) as connection:
+        return int.from_bytes(connection.call(TXN_OFFSET_COMMIT, 0, body)[-2:])
 
 
 def try_append(node, acks):
@@ -91,6 +100,7 @@ class CutOffTest(rig.FaultTest):
         victim.wait_for_log("this broker is cut off")
         processes.wait_until(lambda: try_append(victim, acks=1) == rig.NOT_LEADER_OR_FOLLOWER, "acks=1 to be rejected")
         self.assertEqual(find_coordinator(victim), (COORDINATOR_NOT_AVAILABLE, -1))
+        self.assertEqual(try_commit_in_transaction(victim), NOT_COORDINATOR)
         with connect(victim) as connection:
             connection.call(wire.FIND_COORDINATOR, 0, wire.text(GROUP))
             self.assertEqual(connection.socket.recv(1), b"", "librdkafka asks elsewhere only if the connection ends")

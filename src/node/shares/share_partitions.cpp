@@ -45,6 +45,8 @@ SharePartitions::Found SharePartitions::open(const share::ShareKey& key, bool is
         found.partition->drop(ErrorCode::not_leader_or_follower);
     }
     Leadership leadership = leadership_of(key);
+    // The state could not be loaded, and the member would stay here.
+    if (leadership.partition->is_cut_off()) return {nullptr, ErrorCode::not_leader_or_follower};
     const auto created = std::make_shared<share::SharePartition>(
         tools_, key, std::move(leadership.partition), leadership.epoch, settings_.of_group(*view_.image, key.group));
     table_.emplace(key, created);

@@ -47,7 +47,8 @@ bool reuses_sequences(const ProducerEntry* known, const BatchView& batch) {
 }  // namespace
 
 VerificationGuard Partition::begin_verification(ByteView records, std::int16_t transaction_version) {
-    if (check_leading(no_leader_epoch) != ErrorCode::none) return no_guard;
+    // A leader that is cut off would not reach the coordinator, and clients retry that error at the same broker.
+    if (check_serving(no_leader_epoch) != ErrorCode::none) return no_guard;
     if (transaction_version < 2 && !config_.verifies_transactions) return no_guard;
     const protocol::ParsedBatch parsed = protocol::parse_batch(records);
     if (parsed.status != protocol::BatchStatus::whole || !parsed.batch.is_transactional()) return no_guard;

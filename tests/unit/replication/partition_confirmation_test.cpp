@@ -127,6 +127,19 @@ TEST_F(PartitionConfirmationTest, LeaderWithoutLeaseServesWhileItsFollowersFetch
     EXPECT_EQ(append(0), ErrorCode::none);
 }
 
+TEST_F(PartitionConfirmationTest, CutOffLeaderRejectsATransactionWithoutAskingItsCoordinator) {
+    protocol::BatchBuilder builder(
+        {.producer_id = ProducerId(5), .producer_epoch = ProducerEpoch(0), .base_sequence = 0, .transactional = true});
+    builder.append({.timestamp = shard.clock().wall_time(), .value = bytes_of("v")});
+    Bytes batch = builder.finish();
+    EXPECT_NE(partition->begin_verification(batch, 2), no_guard);
+    tools.may_be_replaced = [] { return true; };
+    pass(10s);
+    partition->check_contact();
+    EXPECT_EQ(partition->begin_verification(batch, 2), no_guard);
+    EXPECT_EQ(partition->append(batch, {.acks_all = true}).error, ErrorCode::not_leader_or_follower);
+}
+
 TEST_F(PartitionConfirmationTest, SettingRestoresKafkasBehaviour) {
     tools.confirms_leaders = false;
     tools.may_be_replaced = [] { return true; };

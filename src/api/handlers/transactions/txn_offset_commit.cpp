@@ -44,13 +44,17 @@ runtime::Task<ErrorCode> join_transaction(Call& call, const TxnOffsetCommitReque
     const metadata::TopicPtr topic = call.image().find_topic(metadata::consumer_offsets_topic);
     if (topic == nullptr || topic->partitions.empty()) co_return ErrorCode::coordinator_not_available;
     const auto count = static_cast<std::int32_t>(topic->partitions.size());
+    const PartitionIndex index = coordinator::partition_of(request.group_id, count);
+    // A broker that is cut off would wait for the transaction's coordinator in vain.
+    const metadata::Partition* partition = topic->partitions.find(index);
+    if (partition != nullptr && call.shell.node.has_lost(call.shard(), topic->id, *partition, index))
+        co_return ErrorCode::not_coordinator;
     AddToTransaction addition{.transactional_id = request.transactional_id.str(),
                               .producer_id = request.producer_id,
                               .producer_epoch = request.producer_epoch,
                               .verify_only = !adds,
                               .partitions = {}};
-    addition.partitions.emplace_back(metadata::consumer_offsets_topic,
-                                     coordinator::partition_of(request.group_id, count));
+    addition.partitions.emplace_back(metadata::consumer_offsets_topic, index);
     co_return (co_await add_to_transaction(call.shell, std::move(addition))).front();
 }
 
