@@ -108,8 +108,11 @@ void Incidents::hang_disk() {
     if (!before) return;
     const NodeId id = deployment_.id_of(node);
     // The others must first replace a controller that hangs, and the new one begins all sessions again.
-    const Duration limit = seconds(before->controller == id ? 16 : 10);
-    node.disk().hang("/", limit + seconds(1), random_.coin());
+    Duration limit = seconds(before->controller == id ? 16 : 10);
+    // A freeze can block the last thread that could report it just before the timeout. Then the session must expire.
+    const bool is_frozen = random_.coin();
+    if (is_frozen) limit = seconds(17);
+    node.disk().hang("/", limit + seconds(1), is_frozen);
     pass(limit);
     const std::optional<ProcessStatus> after = deployment_.status(*brokers[&node == brokers.front() ? 1 : 0]);
     if (!after || !after->image->find_broker(id)->fenced)
