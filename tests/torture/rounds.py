@@ -128,10 +128,13 @@ class Rounds:
         self._machines.supervise()
         self._machines.start_stopped_nodes()
         self._require_replicas_in_sync()
+        self._require_progress()
+        # The node may have been fenced just as the fault ended.
+        self._require_replicas_in_sync()
         if move:
             self._move(*move)
             self._require_replicas_in_sync()
-        self._require_progress()
+            self._require_progress()
 
     def _require_replicas_in_sync(self):
         if self._wait(self._machines.is_in_sync, processes.DEADLINE_S):
