@@ -6,7 +6,6 @@ MOLDAU_ROUNDS sets the number of kills.
 
 import os
 import re
-import socket
 import ssl
 import struct
 import time
@@ -86,11 +85,8 @@ class SecurityTest(rig.FaultTest):
         with properties.open("a") as file:
             file.write(f"process.roles=controller\nlisteners=CONTROLLER://127.0.0.1:{port}\n")
             file.write(f'advertised.listeners=CONTROLLER://127.0.0.1:{port}\n{login} user_alice="a";\n')
+            file.write("controller.quorum.fetch.max.bytes=1\n")  # it catches up batch by batch
         context = ssl.create_default_context(cafile=cluster.files / "ca.pem")
-
-        def is_listening():
-            with socket.socket() as probe:
-                return probe.connect_ex(("127.0.0.1", port)) == 0
 
         def may_list_acls():
             with wire.Connection(port) as connection:
@@ -109,11 +105,11 @@ class SecurityTest(rig.FaultTest):
             cluster.servers[3].wait_for_line(moldau_broker.START_LINE)
             self.assertTrue(may_list_acls())
             cluster.servers[3].stop()
+            for number in range(100):
+                cluster.run("acl", "grant", f"user{number}", "--cluster", "--operation", "Describe")
             cluster.run("acl", "revoke", "alice", "--cluster")
-            for node_id in (1, 2):
-                cluster.servers[node_id].kill()
             cluster.start(3)
-            processes.wait_until(is_listening, "the controller's listener")
+            cluster.servers[3].wait_for_line(moldau_broker.START_LINE)
             self.assertFalse(may_list_acls())
             self.assertEqual(cluster.servers[3].stop(), 0)
 
