@@ -34,13 +34,25 @@ std::int64_t sequence_lead(std::int32_t sequence, std::int32_t expected) {
     return distance < sequences / 2 ? distance : distance - sequences;
 }
 
+/// Whether `batch` has sequences of `stored`, but other records. LogAppendTime leaves only their number to go by.
+bool collides(const storage::ProducerBatch& stored, const BatchView& batch) {
+    if (sequence_lead(batch.base_sequence(), stored.last_sequence) > 0) return false;
+    if (sequence_lead(batch.last_sequence(), stored.first_sequence()) < 0) return false;
+    return batch.base_sequence() != stored.first_sequence() || batch.last_sequence() != stored.last_sequence ||
+           (batch.timestamp_type() == protocol::TimestampType::create_time &&
+            batch.max_timestamp() != stored.timestamp);
+}
+
 /// Whether `batch` has sequences of a transaction that has ended. At an abort, librdkafka drops the batches that wait
 /// for a retry, even stored ones, and gives their sequences to new records. Taken for duplicates, those would be lost.
 bool reuses_sequences(const ProducerEntry* known, const BatchView& batch) {
     if (!batch.is_transactional() || known == nullptr || known->epoch != batch.producer_epoch()) return false;
     return std::ranges::any_of(known->batches(), [&](const storage::ProducerBatch& stored) {
         const bool has_ended = !known->in_transaction() || stored.last_offset < known->current_txn_first_offset;
-        return has_ended && sequence_lead(batch.base_sequence(), stored.last_sequence) <= 0;
+        if (has_ended) return sequence_lead(batch.base_sequence(), stored.last_sequence) <= 0;
+        // `stored` may be a dropped batch that arrived late. Only after an abort, because some clients stamp each
+        // retry.
+        return known->follows_abort && collides(stored, batch);
     });
 }
 

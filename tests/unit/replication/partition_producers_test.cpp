@@ -19,6 +19,7 @@ struct Sent {
     std::int16_t epoch = 0;
     bool transactional = true;
     VerificationGuard guard = no_guard;
+    std::int64_t age_ms = 0;
 };
 
 class PartitionProducersTest : public PartitionFixture {
@@ -42,7 +43,7 @@ class PartitionProducersTest : public PartitionFixture {
                                         .producer_epoch = ProducerEpoch(sent.epoch),
                                         .base_sequence = sent.sequence,
                                         .transactional = sent.transactional});
-        builder.append({.timestamp = shard.clock().wall_time(), .value = bytes_of("v")});
+        builder.append({.timestamp = started - sent.age_ms, .value = bytes_of("v")});
         return builder.finish();
     }
     VerificationGuard begin(const Sent& sent, std::int16_t transaction_version = version_one) {
@@ -85,6 +86,7 @@ class PartitionProducersTest : public PartitionFixture {
     }
     Offset stable() { return partition->log().last_stable_offset(partition->high_watermark()); }
 
+    const Timestamp started = shard.clock().wall_time();
     std::optional<Partition> partition;
 };
 
@@ -135,6 +137,16 @@ TEST_F(PartitionProducersTest, RepeatedMarkerLeavesTheGuardOfTheNextTransaction)
     EXPECT_EQ(append({.sequence = 0, .epoch = 4, .guard = next}), ErrorCode::none);
     EXPECT_EQ(end(marker(4, version_two)), ErrorCode::invalid_producer_epoch) << "it would end the next transaction";
     EXPECT_EQ(end(marker(5, version_two)), ErrorCode::none);
+}
+
+TEST_F(PartitionProducersTest, LateBatchOfAnAbortedTransactionDoesNotReplaceNewRecords) {
+    ASSERT_EQ(append_verified({.sequence = 0, .age_ms = 9}), ErrorCode::none);
+    EXPECT_EQ(append({.sequence = 0}), ErrorCode::none) << "a retry with a new timestamp";
+    ASSERT_EQ(end(marker(0, version_one)), ErrorCode::none);
+    ASSERT_EQ(append_verified({.sequence = 1, .age_ms = 5}), ErrorCode::none);
+    EXPECT_EQ(append({.sequence = 1, .age_ms = 5}), ErrorCode::none) << "a retry";
+    EXPECT_EQ(append({.sequence = 1}), ErrorCode::unknown_producer_id);
+    EXPECT_EQ(partition->log().log_end(), Offset(3));
 }
 
 TEST_F(PartitionProducersTest, BatchThatOvertookAnEarlierOneIsRefused) {
