@@ -3,7 +3,6 @@
 #include <moldau/base/json.h>
 #include <moldau/client/admin/brokers.h>
 #include <moldau/client/admin/configs.h>
-#include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/runtime/endpoint_text.h>
 
 #include "../commands.h"
@@ -29,13 +28,7 @@ Task<Outcome<>> read_broker_files(Session& session, MigrationFacts& facts) {
 }
 
 Task<Outcome<std::vector<std::string>>> find_tiered_topics(Session& session, std::vector<std::string> topics) {
-    protocol::DescribeConfigsRequest request;
-    for (const std::string& name : topics) {
-        auto& resource = request.resources.emplace_back();
-        resource.resource_type = static_cast<std::int8_t>(ConfigEntity::Kind::topic);
-        resource.resource_name = protocol::Text::borrow(name);
-        resource.configuration_keys.emplace().emplace_back("remote.storage.enable");
-    }
+    const auto request = configs_request(ConfigEntity::Kind::topic, topics, {"remote.storage.enable"});
     CLI_CO_TRY(answer, co_await session.call(request));
     std::vector<std::string> tiered;
     for (const auto& result : answer->results)

@@ -2,7 +2,7 @@
 
 #include <moldau/base/json.h>
 #include <moldau/client/admin/brokers.h>
-#include <moldau/protocol/messages/describe_configs.h>
+#include <moldau/client/admin/configs.h>
 
 #include "migration/commands.h"
 #include "migration/findings.h"
@@ -30,11 +30,7 @@ using NodeStatuses = std::map<NodeId, NodeStatus>;
 Task<std::string_view> identify_program(const Session& origin, NodeId node, std::vector<runtime::Endpoint> endpoints) {
     if (endpoints.empty()) co_return unknown_program;
     const auto session = origin.another({std::move(endpoints), std::chrono::seconds(3)});
-    protocol::DescribeConfigsRequest request;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = static_cast<std::int8_t>(ConfigEntity::Kind::broker);
-    resource.resource_name = protocol::Text(fmt::to_string(node));
-    resource.configuration_keys.emplace().emplace_back("moldau.durability");
+    const auto request = configs_request(ConfigEntity::Kind::broker, {fmt::to_string(node)}, {"moldau.durability"});
     const auto answer = co_await session->call(request);
     if (!answer || (*answer)->results.empty() || (*answer)->results.front().error_code != protocol::ErrorCode::none)
         co_return unknown_program;

@@ -3,9 +3,9 @@
 #include <moldau/base/json.h>
 #include <moldau/client/admin/acl_patterns.h>
 #include <moldau/client/admin/acls.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/acl_index.h>
-#include <moldau/protocol/messages/describe_configs.h>
 
 #include "../output/table.h"
 #include "commands.h"
@@ -28,11 +28,8 @@ runtime::Task<std::optional<AuthorizerSettings>> fetch_authorizer_settings(Sessi
     const Outcome<> refreshed = co_await session.refresh(std::vector<std::string>());
     if (!refreshed || session.cluster().brokers.empty()) co_return std::nullopt;
     const NodeId broker = session.cluster().brokers.begin()->first;
-    protocol::DescribeConfigsRequest request;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = static_cast<std::int8_t>(metadata::ResourceType::broker);
-    resource.resource_name = fmt::to_string(broker);
-    resource.configuration_keys = {"super.users", "allow.everyone.if.no.acl.found"};
+    const auto request = configs_request(ConfigEntity::Kind::broker, {fmt::to_string(broker)},
+                                         {"super.users", "allow.everyone.if.no.acl.found"});
     const auto answer = co_await session.call(request, {.node = broker});
     if (!answer || (*answer)->results.empty() || (*answer)->results.front().error_code != protocol::ErrorCode::none)
         co_return std::nullopt;

@@ -5,8 +5,8 @@
 
 #include <moldau/base/utc.h>
 #include <moldau/client/admin/certificates.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/config/resource_type.h>
-#include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/security/expiring_certificate.h>
 
 namespace moldau::client {
@@ -27,11 +27,8 @@ Problem certificate_problem(NodeId broker, const security::ExpiringCertificate& 
 }  // namespace
 
 runtime::Task<void> add_certificate_problems(Session& session, NodeId broker, ClusterState& state) {
-    protocol::DescribeConfigsRequest request;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = static_cast<std::int8_t>(metadata::ResourceType::broker);
-    resource.resource_name = protocol::Text(std::to_string(broker.value()));
-    resource.configuration_keys.emplace().push_back(protocol::Text::borrow(security::expiring_certificates_key));
+    const auto request =
+        configs_request(ConfigEntity::Kind::broker, {fmt::to_string(broker)}, {security::expiring_certificates_key});
     const auto response = co_await session.call(request);
     if (!response) {
         state.failed_checks[fmt::format("the certificates of broker {}", broker)] = response.error().message;

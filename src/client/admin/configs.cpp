@@ -5,7 +5,6 @@
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/quorum.h>
 #include <moldau/config/config_def.h>
-#include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/protocol/messages/incremental_alter_configs.h>
 
 namespace moldau::cli {
@@ -122,19 +121,24 @@ std::unexpected<Failure> no_such_key(const ConfigEntity& entity, const UnknownKe
                               name_of(entity), key.name, suggestion.empty() ? ";" : suggestion, flags));
 }
 
+protocol::DescribeConfigsRequest configs_request(ConfigEntity::Kind kind, const std::vector<std::string>& names,
+                                                 const std::vector<std::string_view>& keys) {
+    protocol::DescribeConfigsRequest request;
+    for (const std::string& name : names) {
+        auto& resource = request.resources.emplace_back();
+        resource.resource_type = static_cast<std::int8_t>(kind);
+        resource.resource_name = Text(name);
+        for (const std::string_view key : keys) resource.configuration_keys->emplace_back(std::string(key));
+        if (keys.empty()) resource.configuration_keys.reset();
+    }
+    return request;
+}
+
 Task<Outcome<std::vector<ConfigEntry>>> fetch_configs(Session& session, ConfigEntity entity,
                                                       std::vector<std::string> keys) {
     if (Outcome<> found = co_await find_broker(session, entity); !found)
         co_return std::unexpected(std::move(found).error());
-    protocol::DescribeConfigsRequest request;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = static_cast<std::int8_t>(entity.kind);
-    resource.resource_name = Text::borrow(entity.name);
-    resource.configuration_keys.reset();
-    if (!keys.empty()) {
-        resource.configuration_keys.emplace();
-        for (const std::string& key : keys) resource.configuration_keys->push_back(Text::borrow(key));
-    }
+    const auto request = configs_request(entity.kind, {entity.name}, {keys.begin(), keys.end()});
     CLI_CO_TRY(answer, co_await session.call(request, route(entity)));
 
     std::vector<ConfigEntry> entries;

@@ -1,8 +1,8 @@
 #include <algorithm>
 
 #include <moldau/base/number.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/replication.h>
-#include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/protocol/messages/list_partition_reassignments.h>
 
 namespace moldau::client {
@@ -17,14 +17,7 @@ constexpr const char* min_isr_key = "min.insync.replicas";
 
 Task<Outcome<>> fetch_min_insync_replicas(Session& session, std::vector<std::string> topics,
                                           ReplicationTargets& targets) {
-    constexpr std::int8_t topic_type = 2;
-    protocol::DescribeConfigsRequest request;
-    for (const std::string& topic : topics) {
-        auto& resource = request.resources.emplace_back();
-        resource.resource_type = topic_type;
-        resource.resource_name = Text::borrow(topic);
-        resource.configuration_keys.emplace().push_back(Text::borrow(min_isr_key));
-    }
+    const auto request = configs_request(ConfigEntity::Kind::topic, topics, {min_isr_key});
     if (topics.empty()) co_return Outcome<>();
     CLI_CO_TRY(answer, co_await session.call(request));
     for (const auto& result : answer->results) {

@@ -1,12 +1,12 @@
 #include <algorithm>
 
 #include <moldau/client/admin/certificates.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/saved_tails.h>
 #include <moldau/client/admin/survey.h>
 #include <moldau/client/features.h>
 #include <moldau/config/quorum_settings.h>
 #include <moldau/config/resource_type.h>
-#include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/runtime/all.h>
 
 namespace moldau::client {
@@ -35,11 +35,8 @@ std::vector<runtime::Endpoint> active_endpoints(const RegisteredBrokers& brokers
 
 /// Counts the controllers in the configuration of `node`. Fails if the session leads to another node.
 Task<Outcome<>> count_configured_controllers(Session& session, NodeId node, ClusterState& state) {
-    protocol::DescribeConfigsRequest request;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = static_cast<std::int8_t>(metadata::ResourceType::broker);
-    resource.resource_name = protocol::Text(std::to_string(node.value()));
-    resource.configuration_keys.emplace().emplace_back("controller.quorum.bootstrap.servers");
+    const auto request =
+        configs_request(ConfigEntity::Kind::broker, {fmt::to_string(node)}, {"controller.quorum.bootstrap.servers"});
     CLI_CO_TRY(answer, co_await session.call(request));
     for (const auto& result : answer->results) {
         if (result.error_code == protocol::ErrorCode::invalid_request)

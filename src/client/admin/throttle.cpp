@@ -6,7 +6,6 @@
 #include <moldau/client/admin/cluster_layout.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/throttle.h>
-#include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/protocol/messages/incremental_alter_configs.h>
 
 namespace moldau::client {
@@ -74,13 +73,9 @@ Task<Outcome<>> change_rates(Session& session, std::optional<std::string> rate) 
 /// Returns the throttled topics, and for each whether it names single replicas.
 Task<Outcome<std::map<std::string, bool>>> find_throttled_topics(Session& session) {
     CLI_CO_CHECK(co_await session.refresh(std::nullopt));
-    protocol::DescribeConfigsRequest request;
-    for (const auto& [name, topic] : session.cluster().topics) {
-        auto& resource = request.resources.emplace_back();
-        resource.resource_type = static_cast<std::int8_t>(ConfigEntity::Kind::topic);
-        resource.resource_name = Text(name);
-        resource.configuration_keys = {Text::borrow(replica_keys[0]), Text::borrow(replica_keys[1])};
-    }
+    std::vector<std::string> names;
+    for (const auto& [name, topic] : session.cluster().topics) names.push_back(name);
+    const auto request = configs_request(ConfigEntity::Kind::topic, names, {replica_keys[0], replica_keys[1]});
     CLI_CO_TRY(answer, co_await session.call(request));
     std::map<std::string, bool> topics;
     for (const auto& result : answer->results)

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <moldau/client/session.h>
+#include <moldau/protocol/messages/describe_configs.h>
 
 namespace moldau::cli {
 
@@ -33,6 +34,10 @@ std::string shown(const ConfigEntry& config);
 
 /// "topic 'orders'", "group 'readers'", "broker 1", "the defaults of all brokers".
 std::string name_of(const ConfigEntity& entity);
+
+/// Returns a request for `keys` of each named entity; without keys, for all.
+protocol::DescribeConfigsRequest configs_request(ConfigEntity::Kind kind, const std::vector<std::string>& names,
+                                                 const std::vector<std::string_view>& keys);
 
 /// Sorted by name. `keys` empty: all.
 runtime::Task<Outcome<std::vector<ConfigEntry>>> fetch_configs(Session& session, ConfigEntity entity,
