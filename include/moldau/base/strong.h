@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <functional>
 
-#include <fmt/format.h>
+#include <moldau/base/format.h>
 
 namespace moldau {
 
@@ -50,9 +50,9 @@ struct std::hash<moldau::Strong<Tag, Rep>> {
 };
 
 template <class Tag, class Rep>
-struct fmt::formatter<moldau::Strong<Tag, Rep>> : fmt::formatter<Rep> {
+struct fmt::formatter<moldau::Strong<Tag, Rep>> : moldau::FormatsAs<Rep> {
     template <class Context>
     auto format(moldau::Strong<Tag, Rep> id, Context& context) const {
-        return fmt::formatter<Rep>::format(id.value(), context);
+        return this->write(id.value(), context);
     }
 };

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include <fmt/format.h>
+#include <moldau/base/format.h>
 
 namespace moldau {
 
@@ -50,9 +50,9 @@ struct std::hash<moldau::Uuid> {
 };
 
 template <>
-struct fmt::formatter<moldau::Uuid> : fmt::formatter<std::string> {
+struct fmt::formatter<moldau::Uuid> : moldau::FormatsAs<std::string_view> {
     template <class Context>
     auto format(const moldau::Uuid& id, Context& context) const {
-        return fmt::formatter<std::string>::format(id.to_string(), context);
+        return write(id.to_string(), context);
     }
 };

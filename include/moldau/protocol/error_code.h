@@ -5,7 +5,7 @@
 #include <span>
 #include <string_view>
 
-#include <fmt/format.h>
+#include <moldau/base/format.h>
 
 namespace moldau::protocol {
 
@@ -165,9 +165,9 @@ std::span<const ErrorCode> all_error_codes();
 }  // namespace moldau::protocol
 
 template <>
-struct fmt::formatter<moldau::protocol::ErrorCode> : fmt::formatter<std::string_view> {
+struct fmt::formatter<moldau::protocol::ErrorCode> : moldau::FormatsAs<std::string_view> {
     template <class Context>
     auto format(moldau::protocol::ErrorCode code, Context& context) const {
-        return fmt::formatter<std::string_view>::format(moldau::protocol::name_of(code), context);
+        return write(moldau::protocol::name_of(code), context);
     }
 };

@@ -12,9 +12,8 @@
 #include <string>
 #include <string_view>
 
-#include <fmt/format.h>
-
 #include <moldau/base/bytes.h>
+#include <moldau/base/format.h>
 
 namespace moldau::protocol {
 
@@ -142,9 +141,9 @@ struct std::hash<moldau::protocol::Blob> {
 };
 
 template <>
-struct fmt::formatter<moldau::protocol::Text> : fmt::formatter<std::string_view> {
+struct fmt::formatter<moldau::protocol::Text> : moldau::FormatsAs<std::string_view> {
     template <class Context>
     auto format(const moldau::protocol::Text& text, Context& context) const {
-        return fmt::formatter<std::string_view>::format(text.view(), context);
+        return write(text.view(), context);
     }
 };
