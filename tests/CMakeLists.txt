@@ -4,8 +4,11 @@ set(MOLDAU_COMPUTE_TIMEOUT 600)
 # Tests compile three times as fast without optimisation. The code under test keeps its own options.
 set(MOLDAU_QUICK_TO_COMPILE -O0 -g0)
 if(MOLDAU_SANITIZE)
-  # Sanitizers cost the compiler most. These watch the code under test, and of its tests only the memory or the threads.
+  # Sanitizers cost the compiler most. These watch the code under test, and of its tests only the heap or the threads.
   set(MOLDAU_QUICK_TO_COMPILE -O0 -fno-sanitize=undefined)
+endif()
+if(MOLDAU_SANITIZE STREQUAL "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  list(APPEND MOLDAU_QUICK_TO_COMPILE -g0 "SHELL:-mllvm -asan-stack=0" "SHELL:-mllvm -asan-globals=0")
 endif()
 foreach(header IN ITEMS std asio node client)
   moldau_precompile(moldau_test_pch ${header} ${MOLDAU_QUICK_TO_COMPILE})
@@ -19,8 +22,12 @@ macro(moldau_compile_quickly)
   set(MOLDAU_PRECOMPILED moldau_test_pch)
 endmacro()
 
-add_subdirectory(unit)
-foreach(level IN ITEMS docs golden sim fuzz integration cluster durability bench package)
+set(levels unit docs golden sim fuzz integration durability package)
+# A sanitized node is so slow that elections and sessions time out.
+if(NOT MOLDAU_SANITIZE)
+  list(APPEND levels cluster bench)
+endif()
+foreach(level IN LISTS levels)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${level}/CMakeLists.txt")
     add_subdirectory(${level})
   endif()

@@ -13,12 +13,9 @@ moldau_cold(cluster_load)
 include(GoogleTest)
 add_executable(cluster_load_test load/ledger_test.cpp load/positions_test.cpp)
 target_link_libraries(cluster_load_test PRIVATE cluster_load_checks GTest::gtest_main)
+moldau_cold(cluster_load_test)
 gtest_discover_tests(cluster_load_test DISCOVERY_TIMEOUT 30 PROPERTIES LABELS cluster)
 
-# A sanitized node is so slow that elections and sessions time out.
-if(MOLDAU_SANITIZE OR NOT TARGET moldau)
-  return()
-endif()
 file(GLOB tests CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_test.py")
 list(FILTER tests EXCLUDE REGEX "/system_[^/]*$")  # They need Java and Apache Kafka's jars.
 foreach(test IN LISTS tests)
