@@ -25,9 +25,14 @@ std::string doubt_about(const ListenerOptions& listener, const ListenerAddress& 
     if (is_every_address(listener.bind.host) && (host == "localhost" || host == "127.0.0.1"))
         return fmt::format(
             "listener {} takes connections from other machines, but tells them to connect to {}: only "
-            "clients on this machine will get on",
+            "clients on this machine can connect",
             listener.name, host);
-    if (listener.bind.port != 0 && listener.advertised.port != listener.bind.port)
+    return {};
+}
+
+std::string doubt_about_port(const ListenerOptions& listener) {
+    const std::string& host = listener.advertised.host;
+    if (!listener.controller && listener.bind.port != 0 && listener.advertised.port != listener.bind.port)
         return fmt::format(
             "listener {} is on port {}, but clients are told to connect to {}:{}: that port must lead here, as by a "
             "port "
@@ -50,8 +55,8 @@ Result<Listeners> listeners_of(const metadata::Properties& properties, const std
         const ListenerAddress& told = settings.told(each);
         if (is_every_address(told.host) && own_name.empty()) own_name = host_name();
         listener.advertised = {each.name, is_every_address(told.host) ? own_name : told.host, told.port, 0};
-        if (std::string doubt = doubt_about(listener, told); !doubt.empty())
-            result.warnings.push_back(std::move(doubt));
+        for (const std::string& doubt : {doubt_about(listener, told), doubt_about_port(listener)})
+            if (!doubt.empty()) result.warnings.push_back(doubt);
         result.all.push_back(std::move(listener));
     }
     return result;

@@ -312,6 +312,10 @@ TEST(BrokerOptions, AnAdvertisedPortThatDiffersIsTold) {
     EXPECT_TRUE(warnings("kafka:9094")
                     .front()
                     .starts_with("listener PLAINTEXT is on port 9092, but clients are told to connect to kafka:9094"));
+    const auto in_container = options(
+        {"listeners=PLAINTEXT://:9092,CONTROLLER://127.0.0.1:9093", "advertised.listeners=PLAINTEXT://localhost:9099"});
+    ASSERT_EQ(in_container.warnings.size(), 2U);
+    EXPECT_TRUE(in_container.warnings.back().starts_with("listener PLAINTEXT is on port 9092"));
 }
 
 TEST_F(ConfigFile, OfTheTimeOfZooKeeperIsToldWhatToAdd) {
