@@ -56,6 +56,9 @@ spec:
             - name: CLUSTER_ID
               value: {{ .Values.clusterId | default (printf "%sA" (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 21)) | quote }}
             {{- range $name, $value := mergeOverwrite (include "moldau.settings" . | fromYaml) .Values.config }}
+            {{- if kindIs "map" $value }}
+            {{- fail (printf "config.%s is a map; escape the dots of a setting, as in --set 'config.num\\.partitions=6'" $name) }}
+            {{- end }}
             - name: KAFKA_CFG_{{ $name | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
               {{- /* JSON keeps large numbers from being written with an exponent. */}}
               value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
