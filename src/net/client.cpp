@@ -77,6 +77,8 @@ struct Client::State : std::enable_shared_from_this<Client::State> {
 
     /// Fills `into`; false when the connection has ended.
     Task<bool> read_exactly(MutableBytes into);
+    /// Returns the number of bytes read without waiting. Closes the connection at its end or on an error.
+    std::size_t read_some(MutableBytes into);
     /// Completes with the answer, or with nothing where none comes. `body` is copied before the first wait.
     static Task<Result<Buffer>> transact(std::shared_ptr<State> self, std::int16_t api_key, std::int16_t version,
                                          ByteView body, TimePoint deadline, bool is_answered);
@@ -98,6 +100,9 @@ struct Client::State : std::enable_shared_from_this<Client::State> {
     Shard& shard;
     std::unique_ptr<runtime::Stream> stream;
     runtime::Stream& socket;  // `stream`, or the one below its TLS
+    std::array<std::uint8_t, 8192> read_buffer{};  // one read takes a small response together with its size
+    ByteView unread;                               // of read_buffer
+    bool may_have_more = false;                    // the last read filled its target
     const ClientOptions options;
     bool closed = false;
     std::string why_closed;
@@ -222,21 +227,31 @@ void Client::State::on_answer(Buffer frame) {
 
 Task<bool> Client::State::read_exactly(MutableBytes into) {
     while (!into.empty()) {
-        const Result<std::size_t> count = stream->try_read_some(into);
-        if (count && *count == 0) {
-            close("the peer ended it");
-        } else if (count) {
-            shard.metrics().node_received_bytes.add(*count);
-            into = into.subspan(*count);
-        } else if (count.error().code == Errc::would_block) {
+        if (!unread.empty()) {
+            const std::size_t count = std::min(into.size(), unread.size());
+            std::ranges::copy(unread.first(count), into.begin());
+            unread = unread.subspan(count);
+            into = into.subspan(count);
+        } else if (!std::exchange(may_have_more, true)) {
             const Result<> readable = co_await stream->wait_readable();
             if (!readable) close(readable.error().message);
+        } else if (into.size() >= read_buffer.size()) {
+            into = into.subspan(read_some(into));
         } else {
-            close(count.error().message);
+            unread = ByteView(read_buffer).first(read_some(read_buffer));
         }
         if (closed) co_return false;
     }
     co_return true;
+}
+
+std::size_t Client::State::read_some(MutableBytes into) {
+    const Result<std::size_t> count = stream->try_read_some(into);
+    may_have_more = count.value_or(0) == into.size();
+    if (count && *count == 0) close("the peer ended it");
+    if (!count && count.error().code != Errc::would_block) close(count.error().message);
+    shard.metrics().node_received_bytes.add(count.value_or(0));
+    return count.value_or(0);
 }
 
 Task<void> Client::State::read_loop(std::shared_ptr<State> self) {
