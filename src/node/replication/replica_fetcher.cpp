@@ -245,6 +245,8 @@ void ReplicaFetcher::take(const PartitionKey& key, const Answer& answer, std::ve
     if (!answer.records.view().empty()) session_.on_records(key);
     if (!appended) return back_off(key, appended.error().message);
     followed.problem.clear();
+    // Only the high watermark has moved. If the next request named the partition, the leader would read it again.
+    if (answer.records.view().empty() && asked->at.log_start == partition.position().log_start) return;
     refresh(key);
 }
 
