@@ -178,7 +178,11 @@ void Log::assign_epoch(LeaderEpoch epoch, Offset start_offset) {
 void Log::write_back_if_due() {
     Segment& segment = active();
     const std::uint64_t due = segment.size_bytes() - segment.written_back;
-    if (due < static_cast<std::uint64_t>(config_.write_back_bytes)) return;
+    // The next sync of the journal waits until the device has stored this too.
+    constexpr std::int64_t max_bytes_beside_journal = 256 << 10;
+    const bool is_journaled = has_journal_entries_ && unflushed_bytes() < max_bytes_beside_journal / 4;
+    const std::int64_t limit = std::min(config_.write_back_bytes, is_journaled ? max_bytes_beside_journal : INT64_MAX);
+    if (due < static_cast<std::uint64_t>(limit)) return;
     auto file = segment.file();
     if (!file) return;
     (*file)->write_back(segment.written_back, due);
