@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 111> log_config_table{{
+const std::array<ConfigDef, 112> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -128,6 +128,8 @@ const std::array<ConfigDef, 111> log_config_table{{
      "Address for monitoring, as host:port: /metrics, /healthz and /readyz. Empty: none."},
     {"moldau.journal.bytes", integer, "134217728", at_least(0), medium, read_only, works,
      "Largest size of the journal, by which one sync covers small batches of all partitions; 0 turns it off."},
+    {"moldau.journal.linger.max.us", integer, "1000", between(0, 100'000), low, read_only, works,
+     "Longest time for which a shard under load gathers appends for one sync of the journal; 0 turns that off."},
     {"moldau.leader.confirmation.enable", boolean, "true", any, medium, read_only, works,
      "Whether a leader or coordinator that may have been replaced rejects clients. false: it serves, as Kafka does."},
     {"moldau.registry.listener", string, "", any, medium, read_only, works,

@@ -20,6 +20,7 @@ moldau_module(storage
     journal/journal_files.cpp
     journal/journal_flushes.cpp
     journal/journal_format.cpp
+    journal/journal_linger.cpp
     journal/journal_replay.cpp
     journal/journal_salvage.cpp
     journal/log_journal.cpp

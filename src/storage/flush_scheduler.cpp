@@ -18,6 +18,7 @@ FlushScheduler::~FlushScheduler() {
 void FlushScheduler::flush_now(Log& log) {
     Entry& entry = entries_[&log];
     if (entry.forgotten) return;
+    if (submitted_bytes_ > 0) linger_.on_overlap();
     note_change(log, entry);
     enqueue(log, entry);
     start_queued();

@@ -90,9 +90,12 @@ void Node::Life::make_tools() {
     auto& open = volumes_.directories().open;
     const auto sharers = static_cast<std::size_t>(std::ranges::count(open, true, &NodeDirectory::takes_replicas));
     const std::size_t files = std::max<std::size_t>(options_.max_open_files / world_.shards.size() / sharers, 1);
-    const storage::FlushConfig flush{.checkpoint_delay = checkpoint_interval(), .max_journaled_logs = files / 2};
     const metadata::Image no_image;
     const metadata::ConfigView settings(no_image, options_.id, options_.file);
+    const std::chrono::microseconds linger(
+        metadata::parse_integer(*settings.broker_value("moldau.journal.linger.max.us")));
+    const storage::FlushConfig flush{
+        .checkpoint_delay = checkpoint_interval(), .max_journaled_logs = files / 2, .max_linger = linger};
     const bool confirms = metadata::parse_boolean(*settings.broker_value("moldau.leader.confirmation.enable"));
     for (NodeDirectory& directory : open) {
         const auto journal = directory.storage->make_journal(broker_config().journal_bytes, shard_.random().next());

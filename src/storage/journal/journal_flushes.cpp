@@ -40,10 +40,16 @@ JournalToken FlushScheduler::draw_token(const Log& log, const Entry& entry) {
 
 // The submission follows the work that is queued on the shard, so that it covers the requests that have been read.
 void FlushScheduler::schedule_submission() {
-    if (journal_queue_.empty() || std::exchange(has_scheduled_submission_, true)) return;
-    shard_.post([this, alive = alive_] {
+    if (journal_queue_.empty() || (linger_.is_active() && submitted_bytes_ > 0)) return;
+    if (std::exchange(has_scheduled_submission_, true)) return;
+    auto submit = [this, alive = alive_] {
         if (*alive) submit_queued();
-    });
+    };
+    if (linger_.is_active() && shard_.now() < linger_.end()) {
+        shard_.timers().add(linger_.end(), std::move(submit));
+    } else {
+        shard_.post(std::move(submit));
+    }
 }
 
 void FlushScheduler::submit_queued() {
@@ -81,6 +87,7 @@ void FlushScheduler::on_journaled(const std::vector<JournaledLog>& logs, std::si
                                   const Result<Journal::Pin>& pin) {
     MOLDAU_ASSERT(submitted_bytes_ >= size_bytes);
     submitted_bytes_ -= size_bytes;
+    linger_.on_written(entries_[logs.front().log].begun_at, shard_.now());
     metrics::ShardMetrics& metrics = shard_.metrics();
     const Result<> outcome = pin ? Result<>() : std::unexpected(pin.error());
     if (pin) {

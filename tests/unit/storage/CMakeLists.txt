@@ -9,6 +9,7 @@ moldau_unit_test(storage
     dry_run_disk_test.cpp
     flush_scheduler_test.cpp
     journal_format_test.cpp
+    journal_linger_test.cpp
     journal_test.cpp
     log_append_test.cpp
     log_damage_test.cpp

@@ -62,6 +62,30 @@ class JournalTest : public LogTest {
         std::make_unique<FlushScheduler>(disk, shard, FlushConfig{}, [](Log&) {});
 };
 
+TEST_F(JournalTest, AppendsLingerAfterWritesThatOverlapped) {
+    scheduler = std::make_unique<FlushScheduler>(disk, shard, FlushConfig{.max_linger = 1ms}, [](Log&) {});
+    scheduler->use_journal(std::make_shared<Journal>(disk, JournalOptions{"/data", 1 << 20}));
+    const auto ask = [this] {
+        ASSERT_TRUE(append());
+        scheduler->flush_now(*log);
+        while (shard.run_ready()) {
+        }
+    };
+    ask();
+    for (int write = 0; write < 10; ++write) {
+        shard.advance(500us);
+        ask();
+        shard.advance(200us);
+        ASSERT_TRUE(disk.run_blocking_work());
+        ask();
+    }
+    settle();
+    EXPECT_LT(log->durable_end(), log->log_end());
+    shard.advance(1ms);
+    settle();
+    EXPECT_EQ(log->durable_end(), log->log_end());
+}
+
 TEST_F(JournalTest, OneSyncCoversSeveralLogs) {
     LogOptions with = options();
     with.directory = "/data/topic-1";
