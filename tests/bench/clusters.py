@@ -17,7 +17,8 @@ class ClusterContestant:
 
     def __init__(self, name, directory, prefix=()):
         self.name = name
-        program = KafkaProgram(("-Xmx1g", "-XX:+UseG1GC")) if name == "kafka" else MoldauProgram()
+        binary = contestants.before if name == "before" else None
+        program = KafkaProgram(("-Xmx1g", "-XX:+UseG1GC")) if name == "kafka" else MoldauProgram(binary)
         prefix = (*prefix, *contestants.on_core(contestants.BROKER_CORE))
         settings = SETTINGS if name == "kafka" else {**SETTINGS, **SHIPPED_SESSIONS}
         parent = contestants.fresh(directory / name)

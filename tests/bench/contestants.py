@@ -14,6 +14,7 @@ BROKER_CORE, LOAD_CORE = 0, 1
 FSYNC = "flush.messages=1"
 
 pinned = True
+before = None  # the binary of the contestant of that name
 
 
 def on_core(core):

@@ -1,5 +1,6 @@
 """The rows of the benchmarks: one kind of work each, and how one round of it is measured."""
 
+import concurrent.futures
 import json
 import os
 import re
@@ -11,6 +12,7 @@ import apache_kafka
 import consumer_groups
 import contestants
 import group_round
+import machine
 import polls
 
 LOAD = contestants.ROOT / "build" / "release" / "tests" / "bench" / "moldau_bench_load"
@@ -34,6 +36,7 @@ class Row:
     partitions: int = 1
     options: dict = field(default_factory=dict)
     contestants: tuple = ("kafka", "moldau", "before")
+    limit: object = None  # a function of `machine` that takes its turn beside the brokers
 
 
 ACKED = ("kafka", "kafka-fsync", "moldau", "before")
@@ -45,12 +48,17 @@ ROWS = [
     Row("produce 1 KiB, acks=1", "produce", 1_000_000, 1024, BANDWIDTH, 4, {"acks": "1"}),
     Row("produce keyed 200 B, 50 producers", "produce", 20_000, 200, RATE, 100, {"producers": 50, "keys": 10_000, "linger": 0}),
     Row("produce 1 KiB, acks=all, idempotent", "produce", 1_000_000, 1024, BANDWIDTH, 4, {"acks": "all", "idempotent": "true"}, ACKED),
+    Row("prepared produce, acks=all", "prepared-produce", 1_000_000, 1024, BANDWIDTH, 4, {}, ACKED, machine.durable_write),
+    Row("prepared fetch, hot", "prepared-fetch", 1_000_000, 1024, BANDWIDTH, 4, limit=machine.send_file),
+    Row("three readers at the tail", "tail", 500_000, 1024, BANDWIDTH, 4),
+    Row("catch-up from disk", "catch-up", 500_000, 1024, ("reader MB/s", "producer MB/s"), 4),
     Row("Java's producer, 1 KiB, acks=1", "java-produce", 1_000_000, 1024, BANDWIDTH, 4),
     Row("fetch 1 KiB, hot", "fetch", 1_000_000, 1024, BANDWIDTH, 4),
     Row("fetch 1 KiB, cold", "cold-fetch", 1_000_000, 1024, BANDWIDTH, 4),
     Row("Java's consumer, 1 KiB, hot", "java-fetch", 1_000_000, 1024, BANDWIDTH, 4),
-    Row("acks=all, one in flight", "lone", 5_000, 1024, ("p50 us",), 1, {"acks": "all", "producers": 1}, ACKED),
+    Row("acks=all, one in flight", "lone", 5_000, 1024, ("p50 us",), 1, {"acks": "all", "producers": 1}, ACKED, machine.one_sync),
     Row("acks=all, one in each of 32 producers", "lone", 2_000, 1024, (*RATE, "p99 us"), 8, {"acks": "all", "producers": 32}, ACKED),
+    Row("acks=all, 4 producers with one each", "lone", 4_000, 1024, RATE, 4, {"acks": "all", "producers": 4}, ACKED),
     Row("transactions of one producer", "transactions", 500, 100, TRANSACTIONS, 1, {"producers": 1}, ACKED),
     Row("transactions of 32 producers", "transactions", 100, 100, TRANSACTIONS, 8, {"producers": 32}, ACKED),
     Row("end to end, 1,000 records/s", "latency", 8_000, 100, LATENCY, 1, {"rate": 1000}),
@@ -139,7 +147,8 @@ def measure(row, contestant, count):
         if row.command == "consumer-group":
             done = consumer_groups.measure(contestant.broker, TOPIC, count, row.partitions)
             return [value_of(unit, done) for unit in row.units], None
-        work = measure_polls if row.command == "polls" else measure_reading if row.command.endswith("fetch") else measure_writing
+        usual = measure_reading if row.command.endswith("fetch") else measure_writing
+        work = {"polls": measure_polls, "tail": measure_tail, "catch-up": measure_catch_up}.get(row.command, usual)
         done, cpu = work(row, contestant, {"topic": TOPIC, "partitions": row.partitions, "count": count})
     finally:
         load(contestant, "delete", topic=TOPIC)
@@ -188,12 +197,37 @@ def measure_writing(row, contestant, shape):
         core = {"broker_core": contestants.BROKER_CORE} if row.command == "latency" and contestants.pinned else {}
         done = load(contestant, row.command, size=row.size, **row.options, **shape, **core)
     cpu = contestant.broker.server.cpu_seconds() - before
-    if row.command == "produce":
+    if row.command in ("produce", "prepared-produce"):
         check(row, contestant, load(contestant, "fetch", **{**shape, "count": done["records"]}), done)
     return [done], cpu
 
 
+def run_together(contestant, commands, shape):
+    """Returns the results of the commands, and the broker's CPU seconds."""
+    before = contestant.broker.server.cpu_seconds()
+    with concurrent.futures.ThreadPoolExecutor(len(commands)) as threads:
+        done = list(threads.map(lambda command: load(contestant, command, **shape), commands))
+    return done, contestant.broker.server.cpu_seconds() - before
+
+
+def measure_tail(_row, contestant, shape):
+    done, cpu = run_together(contestant, ["prepared-fetch"] * 3 + ["prepared-produce"], shape)
+    return [max(done, key=lambda each: each["seconds"])], cpu
+
+
+def measure_catch_up(_row, contestant, shape):
+    load(contestant, "prepared-produce", **shape)
+    evict(contestant)
+    (read, written), cpu = run_together(contestant, ["prepared-fetch", "prepared-produce"], shape)
+    return [{"reader_MB/s": value_of("MB/s", read), "producer_MB/s": value_of("MB/s", written), "bytes": read["bytes"]}], cpu
+
+
 def measure_reading(row, contestant, shape):
+    if row.command == "prepared-fetch":
+        load(contestant, "prepared-produce", **shape)
+        os.sync()
+        readings = [run_together(contestant, [row.command], shape) for _ in range(READINGS)]
+        return [done for (done,), _ in readings], sum(cpu for _, cpu in readings)
     filled = load(contestant, "produce", size=row.size, acks="1", **shape)
     load(contestant, "fetch", **shape)
     done, cpu = [], 0

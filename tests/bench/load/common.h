@@ -94,6 +94,8 @@ void produce(const Options& options);
 void lone(const Options& options);
 void transactions(const Options& options);
 void fetch(const Options& options);
+void produce_prepared(const Options& options);
+void fetch_prepared(const Options& options);
 void latency(const Options& options);
 
 }  // namespace moldau::bench
