@@ -32,17 +32,17 @@ services:
   node1:
     <<: *node
     environment: { <<: *environment, NODE_ID: 1, CLIENT_PORT: 9092 }
-    ports: ["9092:9092", "9644:9644"]
+    ports: ["127.0.0.1:9092:9092", "127.0.0.1:9644:9644"]
     volumes: ["node1:/var/lib/moldau"]
   node2:
     <<: *node
     environment: { <<: *environment, NODE_ID: 2, CLIENT_PORT: 9094 }
-    ports: ["9094:9094", "9645:9644"]
+    ports: ["127.0.0.1:9094:9094", "127.0.0.1:9645:9644"]
     volumes: ["node2:/var/lib/moldau"]
   node3:
     <<: *node
     environment: { <<: *environment, NODE_ID: 3, CLIENT_PORT: 9096 }
-    ports: ["9096:9096", "9646:9644"]
+    ports: ["127.0.0.1:9096:9096", "127.0.0.1:9646:9644"]
     volumes: ["node3:/var/lib/moldau"]
 
 configs:
