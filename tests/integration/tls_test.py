@@ -150,7 +150,7 @@ class TlsTest(unittest.TestCase):
 
         self.assertEqual(list_acls("/OU=staff/CN=Alice").returncode, 0)
         self.assertEqual(list_acls("/OU=staff/CN=JÜRGEN").returncode, DENIED)
-        self.assertIn("User:jürgen at 127.0.0.1 is denied", broker.log_path.read_text())
+        wait_for_log(broker, "User:jürgen at 127.0.0.1 is denied")
         self.assertEqual(list_acls("/O=a, b/CN=Jürgen/emailAddress=j@x").returncode, DENIED)
         wait_for_log(broker, r"User:1.2.840.113549.1.9.1=#16036a4078,CN=Jürgen,O=a\, b at 127.0.0.1 is denied Describe")
         self.assertNotEqual(list_acls("/CN=unmapped").returncode, 0)
@@ -233,7 +233,7 @@ class TlsTest(unittest.TestCase):
         health = cli(broker, "cluster", "health", "-o", "json", *self.client())
         self.assertEqual([each["kind"] for each in json.loads(health.stdout)["problems"]], ["certificate-expired"])
         self.assertIn("'CN=middle' in the chain of listener OUTER of broker 1", health.stdout)
-        self.assertIn("'CN=middle' in the chain of listener OUTER expired", broker.log_path.read_text())
+        wait_for_log(broker, "'CN=middle' in the chain of listener OUTER expired")
         with urllib.request.urlopen(f"http://127.0.0.1:{metrics}/metrics", timeout=processes.DEADLINE_S) as page:
             expiry = re.search(r'expiry_timestamp_seconds{listener="OUTER"} (\d+)', page.read().decode())[1]
         self.assertLess(int(expiry), time.time())
