@@ -85,6 +85,7 @@ class CutOffTest(rig.FaultTest):
     def test_former_coordinator_and_leader_tell_nothing_old(self):
         network = self.make_hosts(3)
         cluster = self.start(hosts=network)
+        cluster.create_topic("spread", 3)
         victim = commit(cluster, 1, cluster.nodes)
         others = [node for node in cluster.nodes if node is not victim]
         replicas = ",".join(str(node.id) for node in (victim, *others))
@@ -108,6 +109,12 @@ class CutOffTest(rig.FaultTest):
             self.assertEqual(cluster_state.ask_latest_offsets(connection, TOPIC, 1), {})
         view = cluster_state.ask_metadata(victim.address, [TOPIC])
         self.assertEqual(view.brokers, {node.id for node in others}, "clients are sent to the other brokers")
+
+        def withholds_leaders():
+            old_view = cluster_state.ask_metadata(victim.address, ["spread"], with_epochs=False)
+            return [partition.leader for partition in old_view.partitions] == [-1] * 3
+
+        processes.wait_until(withholds_leaders, "clients without leader epochs to get no outdated leaders")
 
         network.heal()
         victim.wait_for_log("no longer cut off")

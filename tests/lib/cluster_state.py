@@ -82,11 +82,11 @@ def connect(address):
     return wire.Connection(port, ANSWER_TIMEOUT_S, host)
 
 
-def ask_metadata(address, topics=()):
+def ask_metadata(address, topics=(), with_epochs=True):
     """Returns this broker's view, with the partitions of those `topics` that it knows. None: of all topics."""
     body = NULL_ARRAY + NO_TOPIC_CREATION if topics is None else wire.metadata_body(topics)
     with connect(address) as connection:
-        answer = Answer(connection.call(wire.METADATA, METADATA_VERSION, body))
+        answer = Answer(connection.call(wire.METADATA, METADATA_VERSION if with_epochs else 6, body))
     answer.number("i")  # throttle time
     brokers = set()
     for _ in range(answer.number("i")):
@@ -103,7 +103,8 @@ def ask_metadata(address, topics=()):
         answer.number("?")
         for _ in range(answer.number("i")):
             answer.number("h")
-            index, leader, epoch = (answer.number("i") for _ in range(3))
+            index, leader = answer.number("i"), answer.number("i")
+            epoch = answer.number("i") if with_epochs else None
             replicas, in_sync = answer.numbers(), answer.numbers()
             answer.numbers()  # offline replicas
             partitions.append(Partition(topic, index, leader, epoch, replicas, in_sync))

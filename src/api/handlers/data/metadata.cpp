@@ -24,6 +24,7 @@ using Topic = MetadataResponse::MetadataResponseTopic;
 
 /// Since then null, not empty, stands for all topics.
 constexpr std::int16_t first_version_with_null_for_all = 1;
+constexpr std::int16_t first_version_with_epochs = 7;
 constexpr std::int16_t first_version_by_id = 12;
 /// Clients of earlier versions, such as librdkafka before 2.10, keep asking a broker that the response leaves out.
 constexpr std::int16_t first_version_with_rebootstrap = 13;
@@ -70,6 +71,17 @@ bool send_elsewhere(const Call& call, MetadataResponse& response) {
             return false;
     if (response.topics.empty()) return false;
     return std::erase_if(response.brokers, [self](const auto& broker) { return broker.node_id == self; }) > 0;
+}
+
+/// A client without leader epochs cannot tell that a leader is outdated. Sent to that one and back a moment later,
+/// librdkafka keeps the partition at the wrong broker for ever.
+void withhold_leaders(MetadataResponse& response) {
+    for (Topic& topic : response.topics) {
+        for (auto& partition : topic.partitions) {
+            partition.leader_id = no_node;
+            partition.error_code = ErrorCode::leader_not_available;
+        }
+    }
 }
 
 Topic refused(ErrorCode error, std::optional<protocol::Text> name, const TopicId& id = {}) {
@@ -221,6 +233,7 @@ Answer<net::Response> metadata(Call& call, MetadataRequest& request) {
         }
     }
     const bool is_sent_elsewhere = send_elsewhere(call, response);
+    if (is_sent_elsewhere && call.version() < first_version_with_epochs) withhold_leaders(response);
     net::Response frame = encode_response(call.request, response);
     if (is_sent_elsewhere && call.version() < first_version_with_rebootstrap) {
         frame.close = true;
