@@ -92,7 +92,6 @@ bool note_data(ProducerEntry& entry, const BatchView& batch) {
 
 void note_marker(ProducerEntry& entry, const BatchView& batch, const Marker& marker) {
     entry.take_epoch(batch.producer_epoch());
-    entry.follows_abort = !marker.content.commit;
     entry.coordinator_epoch = marker.content.coordinator_epoch;
     entry.last_timestamp = marker.timestamp;
     entry.current_txn_first_offset = no_offset;
@@ -109,7 +108,6 @@ std::int32_t ProducerBatch::first_sequence() const {
 void ProducerEntry::take_epoch(ProducerEpoch newer) {
     if (epoch == newer) return;
     count = 0;
-    follows_abort = false;
     epoch = newer;
 }
 

@@ -36,7 +36,6 @@ struct ProducerEntry {
     Timestamp last_timestamp = no_timestamp;
     Timestamp last_used = no_timestamp;           ///< by the broker's clock; in no snapshot (see on_recovered())
     Offset current_txn_first_offset = no_offset;  ///< no_offset: no transaction is open
-    bool follows_abort = false;                   ///< its last transaction was aborted in this epoch; in no snapshot
     std::uint8_t count = 0;
     std::array<ProducerBatch, retained_batches> batch = {};  ///< the first `count`, oldest first
 

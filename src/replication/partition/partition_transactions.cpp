@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <moldau/protocol/batch_builder.h>
+#include <moldau/protocol/same_records.h>
 #include <moldau/replication/partition.h>
 
 namespace moldau::replication {
@@ -34,26 +35,27 @@ std::int64_t sequence_lead(std::int32_t sequence, std::int32_t expected) {
     return distance < sequences / 2 ? distance : distance - sequences;
 }
 
-/// Whether `batch` has sequences of `stored`, but other records. LogAppendTime leaves only their number to go by.
-bool collides(const storage::ProducerBatch& stored, const BatchView& batch) {
-    if (sequence_lead(batch.base_sequence(), stored.last_sequence) > 0) return false;
-    if (sequence_lead(batch.last_sequence(), stored.first_sequence()) < 0) return false;
-    return batch.base_sequence() != stored.first_sequence() || batch.last_sequence() != stored.last_sequence ||
-           (batch.timestamp_type() == protocol::TimestampType::create_time &&
-            batch.max_timestamp() != stored.timestamp);
+/// Whether `batch` has sequences of a stored batch, without being a possible retry of it. At an abort, librdkafka drops
+/// the batches that wait for a retry, even stored ones, and gives their sequences to new records.
+bool reuses_sequences(const ProducerEntry& known, const BatchView& batch) {
+    return std::ranges::any_of(known.batches(), [&](const storage::ProducerBatch& stored) {
+        if (sequence_lead(batch.base_sequence(), stored.last_sequence) > 0) return false;
+        if (!known.in_transaction() || stored.last_offset < known.current_txn_first_offset) return true;
+        if (sequence_lead(batch.last_sequence(), stored.first_sequence()) < 0) return false;
+        return batch.base_sequence() != stored.first_sequence() || batch.last_sequence() != stored.last_sequence;
+    });
 }
 
-/// Whether `batch` has sequences of a transaction that has ended. At an abort, librdkafka drops the batches that wait
-/// for a retry, even stored ones, and gives their sequences to new records. Taken for duplicates, those would be lost.
-bool reuses_sequences(const ProducerEntry* known, const BatchView& batch) {
-    if (!batch.is_transactional() || known == nullptr || known->epoch != batch.producer_epoch()) return false;
-    return std::ranges::any_of(known->batches(), [&](const storage::ProducerBatch& stored) {
-        const bool has_ended = !known->in_transaction() || stored.last_offset < known->current_txn_first_offset;
-        if (has_ended) return sequence_lead(batch.base_sequence(), stored.last_sequence) <= 0;
-        // `stored` may be a dropped batch that arrived late. Only after an abort, because some clients stamp each
-        // retry.
-        return known->follows_abort && collides(stored, batch);
-    });
+/// Whether the batch at `offset` has the records of `batch`. True if it was deleted; false if it cannot be read.
+bool is_stored_at(storage::Log& log, Offset offset, const BatchView& batch, protocol::Decompressor& decompressor) {
+    if (offset < log.log_start()) return true;
+    const auto slice = log.read({.from = offset, .up_to = log.log_end(), .at_least_one = true});
+    if (!slice || !slice->file) return false;
+    Bytes stored(slice->size_bytes);
+    if (!slice->file->read_at(stored, slice->position)) return false;
+    const protocol::ParsedBatch parsed = protocol::parse_batch(stored);
+    return parsed.status == protocol::BatchStatus::whole &&
+           protocol::have_same_records(parsed.batch, batch, decompressor);
 }
 
 }  // namespace
@@ -77,7 +79,10 @@ storage::ProducerCheck Partition::check_producer(const BatchView& batch, const A
     const storage::ProducerCheck check = producers.check(batch, ProducerOrigin::client);
     if (!batch.is_transactional()) return check;
     const ProducerEntry* known = producers.find(batch.producer_id());
-    if (check.verdict == ProducerVerdict::duplicate && config_.verifies_transactions && reuses_sequences(known, batch))
+    // Taken for a duplicate, new records would be lost. The original may be a dropped batch that arrived late.
+    if (check.verdict == ProducerVerdict::duplicate && config_.verifies_transactions &&
+        (reuses_sequences(*known, batch) ||
+         !is_stored_at(*log_, check.original.last_offset, batch, tools_.decompressor)))
         return {ProducerVerdict::out_of_order_sequence};
     if (is_final(check.verdict) || is_in_transaction(known, batch)) return check;
     const ProducerVerdict begins = guards_.check(batch, request.guard, known, config_.verifies_transactions);
@@ -124,9 +129,12 @@ AppendOutcome Partition::refuse_producer(ProducerVerdict verdict, const BatchVie
     switch (verdict) {
         case ProducerVerdict::out_of_order_sequence:
             // On this code librdkafka aborts and takes a new epoch. The usual one would end the producer.
-            if (config_.verifies_transactions && reuses_sequences(known, batch))
+            if (config_.verifies_transactions && batch.is_transactional() && known != nullptr &&
+                known->epoch == batch.producer_epoch() &&
+                (reuses_sequences(*known, batch) ||
+                 log_->producers().check(batch, ProducerOrigin::client).verdict == ProducerVerdict::duplicate))
                 return refused(ErrorCode::unknown_producer_id,
-                               fmt::format("producer {} has used sequence {} in an earlier transaction; abort this one "
+                               fmt::format("producer {} has used sequence {} for other records; abort the transaction "
                                            "(transaction.partition.verification.enable)",
                                            batch.producer_id(), batch.base_sequence()));
             return refused(

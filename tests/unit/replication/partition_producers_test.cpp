@@ -20,6 +20,7 @@ struct Sent {
     bool transactional = true;
     VerificationGuard guard = no_guard;
     std::int64_t age_ms = 0;
+    std::string_view value = "v";
 };
 
 class PartitionProducersTest : public PartitionFixture {
@@ -43,7 +44,7 @@ class PartitionProducersTest : public PartitionFixture {
                                         .producer_epoch = ProducerEpoch(sent.epoch),
                                         .base_sequence = sent.sequence,
                                         .transactional = sent.transactional});
-        builder.append({.timestamp = started - sent.age_ms, .value = bytes_of("v")});
+        builder.append({.timestamp = started - sent.age_ms, .value = bytes_of(sent.value)});
         return builder.finish();
     }
     VerificationGuard begin(const Sent& sent, std::int16_t transaction_version = version_one) {
@@ -144,8 +145,8 @@ TEST_F(PartitionProducersTest, LateBatchOfAnAbortedTransactionDoesNotReplaceNewR
     EXPECT_EQ(append({.sequence = 0}), ErrorCode::none) << "a retry with a new timestamp";
     ASSERT_EQ(end(marker(0, version_one)), ErrorCode::none);
     ASSERT_EQ(append_verified({.sequence = 1, .age_ms = 5}), ErrorCode::none);
-    EXPECT_EQ(append({.sequence = 1, .age_ms = 5}), ErrorCode::none) << "a retry";
-    EXPECT_EQ(append({.sequence = 1}), ErrorCode::unknown_producer_id);
+    EXPECT_EQ(append({.sequence = 1, .age_ms = 4}), ErrorCode::none) << "a retry";
+    EXPECT_EQ(append({.sequence = 1, .age_ms = 5, .value = "w"}), ErrorCode::unknown_producer_id);
     EXPECT_EQ(partition->log().log_end(), Offset(3));
 }
 

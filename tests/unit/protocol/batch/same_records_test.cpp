@@ -1,0 +1,36 @@
+#include <gtest/gtest.h>
+
+#include <moldau/protocol/batch_builder.h>
+#include <moldau/protocol/same_records.h>
+
+namespace moldau::protocol {
+namespace {
+
+Bytes batch_ending_with(const RecordToWrite& last, Codec codec) {
+    BatchBuilder builder({.codec = codec});
+    builder.append({.value = bytes_of("first")});
+    builder.append(last);
+    Compressor compressor;
+    return builder.finish(compressor);
+}
+
+TEST(SameRecords, KeysValuesAndHeadersCountButTimestampsDoNot) {
+    Decompressor decompressor;
+    for (const Codec codec : {Codec::none, Codec::zstd}) {
+        const Bytes original = batch_ending_with({.value = bytes_of("v")}, codec);
+        const auto is_same = [&](const RecordToWrite& last) {
+            const Bytes other = batch_ending_with(last, codec);
+            return have_same_records(BatchView(original), BatchView(other), decompressor);
+        };
+        const HeaderView headers[] = {{.key = "h", .value = std::nullopt}};
+        EXPECT_TRUE(is_same({.value = bytes_of("v")}));
+        EXPECT_TRUE(is_same({.timestamp = Timestamp(5000), .value = bytes_of("v")}));
+        EXPECT_FALSE(is_same({.value = bytes_of("w")}));
+        EXPECT_FALSE(is_same({}));
+        EXPECT_FALSE(is_same({.key = bytes_of(""), .value = bytes_of("v")}));
+        EXPECT_FALSE(is_same({.value = bytes_of("v"), .headers = headers}));
+    }
+}
+
+}  // namespace
+}  // namespace moldau::protocol
