@@ -41,7 +41,7 @@ class Counts(unittest.TestCase):
         own = f":{self.connection.socket.getsockname()[1]}]"
         found = {"socket calls": len(seen.about(SOCKET_CALLS, own)), "appends": len(seen.about(WRITES, LOG)),
                  "reads": len(seen.about(READS, f"/{TOPIC}-0/")), "syncs": len(seen.about(SYNCS, LOG) + seen.about(SYNCS, JOURNAL)),
-                 "waits": len(seen.about(WAITS))}
+                 "journal writes": len(seen.about(WRITES, JOURNAL)), "waits": len(seen.about(WAITS))}
         print(f"{self.id().rpartition('.')[2]}: {found}")
         return found
 
@@ -76,6 +76,12 @@ class Counts(unittest.TestCase):
         self.assertLessEqual(found["appends"], REQUESTS)
         self.assertLessEqual(found["syncs"], REQUESTS // 4)
         self.assertLessEqual(found["socket calls"], REQUESTS // 2)
+
+    def test_a_large_produce_is_written_once(self):
+        self.batch = wire.record_batch([bytes(256 << 10)])
+        found = self.counted(lambda: self.produce_all(acks=-1))
+        self.assertEqual((found["appends"], found["journal writes"], found["reads"]), (REQUESTS, 0, 0))
+        self.assertLessEqual(found["syncs"], REQUESTS + 5)  # a few are checkpoints
 
     def test_a_fetch_of_what_is_cached_is_one_read(self):
         for _ in range(10):
