@@ -14,11 +14,15 @@ BARS = (
     ("cluster", "3 nodes: others lead after kill -9", "3 nodes: failover after kill -9", False),
     ("keyed", "steady: disk", "3 nodes: disk writes at 2,000 records/s", False),
     ("pinned", "produce 1 KiB, acks=1", "produce 1 KiB, acks=1", True),
+    ("pinned", "produce 1 KiB, acks=all, idempotent", "produce 1 KiB, acks=all, librdkafka", True),
+    ("pinned", "prepared produce, acks=all", "produce 1 KiB, acks=all, prepared requests", True),
     ("pinned", "produce keyed 200 B, 50 producers", "produce with keys, 50 producers", True),
     ("pinned", "acks=all, one in each of 32 producers, records/s", "acks=all, single records of 32 producers", True),
+    ("pinned", "acks=all, one in each of 32 producers, p99", "acks=all, p99 of these 32 producers", False),
     ("pinned", "acks=all, one in flight", "acks=all, latency of a single record", False),
     ("pinned", "fetch 1 KiB, hot", "fetch from memory", True),
     ("pinned", "fetch 1 KiB, cold", "fetch from disk", True),
+    ("pinned", "Java's consumer, 1 KiB, hot", "Java's consumer", True),
     ("pinned", "end to end, 5,000 records/s, p99", "end-to-end latency at 5,000 records/s, p99", False),
     ("pinned", "resident, idle", "idle memory", False),
 )
@@ -27,14 +31,19 @@ TIMES = "\N{MULTIPLICATION SIGN}"
 BETTER, WORSE = "#1b7f5c", "#c2571a"
 
 
-def read_ratio(text, section, row):
-    """Returns Moldau's figure divided by Kafka's, or None if the table lacks the row."""
+def read_cells(text, section, row):
     table = re.search(f"begin of the {section} table(.*?)end of the", text, re.DOTALL).group(1)
     for line in table.splitlines():
         cells = [cell.strip() for cell in line.split("|")[1:]]
         if cells[:1] == [row]:
-            return float(cells[4].removesuffix(TIMES))
+            return cells
     return None
+
+
+def read_ratio(text, section, row):
+    """Returns Moldau's figure divided by Kafka's, or None if the table lacks the row."""
+    cells = read_cells(text, section, row)
+    return cells and float(cells[4].removesuffix(TIMES))
 
 
 def draw_bar(index, label, advantage):

@@ -6,7 +6,7 @@ from cluster import Cluster, KafkaProgram, MoldauProgram
 
 ROW = "cluster"  # measured only if it is named
 NODES = 3
-COUNT, SIZE, PARTITIONS = 600_000, 1024, 6
+COUNT, SIZE, PARTITIONS = 300_000, 1024, 6
 LIKE_KAFKA = "moldau.durability=page-cache"
 SETTINGS = {"log.retention.check.interval.ms": 3_600_000, "log.segment.delete.delay.ms": 0}
 SHIPPED_SESSIONS = {"broker.heartbeat.interval.ms": 500, "broker.session.timeout.ms": 3000}  # as in config/cluster

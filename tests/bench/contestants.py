@@ -1,6 +1,5 @@
 """The brokers that a benchmark compares, and what the machine is kept like for them."""
 
-import itertools
 import os
 import pathlib
 import shutil
@@ -50,11 +49,14 @@ class FullPageCache:
         self.path, self.size = path, memory("MemTotal")
         path.parent.mkdir(parents=True, exist_ok=True)
         self.file = open(path, "w+b")  # all hole: pages without a disk behind them
-        self.file.truncate(self.size)
+        self.end = 0  # of the pages taken so far; looking through those again would take seconds
 
     def fill(self):
         """The system gives pages back while they are taken, from one zone or another: more than one pass may be needed."""
-        for position in itertools.chain.from_iterable([range(0, self.size, self.STEP)] * self.PASSES):
+        limit = self.end + self.PASSES * self.size
+        self.file.truncate(limit)
+        for position in range(self.end, limit, self.STEP):
+            self.end = position
             os.posix_fadvise(self.file.fileno(), position, self.STEP, os.POSIX_FADV_WILLNEED)
             if position % (256 * self.STEP) == 0 and memory("MemFree") < self.FREE * self.size:
                 return

@@ -13,7 +13,7 @@ from clusters import NODES, ClusterContestant
 ROW = "keyed"  # measured only if it is named
 PARTITIONS = (300, 3_000)
 STEADY_RATE = 2_000
-ROUND_S = 10
+ROUND_S = 5
 SLOW_SYNC = work.LOAD.with_name("libslow_sync.so")
 
 
@@ -61,7 +61,8 @@ class Racer:
         }
 
     def warm_up(self, seconds):
-        work.repeat_until_flat(lambda: self.run(seconds)["records/s"])
+        length = 2 * seconds if self.name == "kafka" else seconds
+        work.repeat_until_flat(lambda: self.run(length)["records/s"])
 
     def check_nobody_was_fenced(self):
         fenced = [line for node in self.cluster.nodes for line in node.server.lines() if "sent no heartbeat" in line]
@@ -94,6 +95,8 @@ def measure(table, names, rounds, directory, quick=False):
             if partitions == PARTITIONS[0]:
                 rows = (("disk", "writes/s"), ("CPU", "us/record"), ("p99", "ms"))
                 race(table, "steady", racers, rounds, seconds, STEADY_RATE, rows)
+                memory = {each.name: [(each.contestant.resident_bytes() / NODES / 1e6, None)] for each in racers}
+                table.row("steady: resident, one node", "MB", memory)
         for racer in racers:
             racer.check_nobody_was_fenced()
     if "moldau" in names:
@@ -103,4 +106,4 @@ def measure(table, names, rounds, directory, quick=False):
             racer.run(4 * seconds, STEADY_RATE)  # warms the producer up
             # Long enough to contain the checkpoints of all partitions.
             rows = (("rate", "records/s"), ("p99", "ms"))
-            race(table, "steady, slow disk", [racer], 1, 7 * seconds, STEADY_RATE, rows)
+            race(table, "steady, slow disk", [racer], 1, 14 * seconds, STEADY_RATE, rows)

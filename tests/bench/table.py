@@ -3,15 +3,15 @@
 import statistics
 from dataclasses import dataclass
 
-WIDTHS = (40, 12, 14, 9, 8, 10)
+WIDTHS = (40, 12, 14, 9, 24, 10)
 
 
 @dataclass
 class Figure:
-    """Of one contestant's rounds of a row. `spread` is a share of the median, None for one round; `cpu` in seconds per GB, or None."""
+    """Of one contestant's rounds of a row. `spread` is the lowest and the highest value, None for one round; `cpu` in seconds per GB, or None."""
 
     median: float
-    spread: float
+    spread: tuple
     cpu: float
 
     @classmethod
@@ -20,15 +20,18 @@ class Figure:
         values = [value for value, _ in rounds]
         cpus = [cpu for _, cpu in rounds if cpu is not None]
         median = statistics.median(values)
-        spread = (max(values) - min(values)) / median if median else 0
+        spread = min(values), max(values)
         return cls(median, spread if len(values) > 1 else None, statistics.median(cpus) if cpus else None)
 
     def spread_text(self):
-        return "" if self.spread is None else f"{100 * self.spread:.0f} %"
+        return "" if self.spread is None else " to ".join(map(self.number, self.spread))
+
+    def number(self, value):
+        digits = 0 if self.median >= 100 else 2 if self.median >= 1 else 3
+        return f"{value:,.{digits}f}"
 
     def told(self, unit):
-        digits = 0 if self.median >= 100 else 2 if self.median >= 1 else 3
-        return f"{self.median:,.{digits}f} {unit.split()[-1]}"
+        return f"{self.number(self.median)} {unit.split()[-1]}"
 
     def told_cpu(self):
         return "" if self.cpu is None else f"{self.cpu:.2f}"
@@ -37,7 +40,7 @@ class Figure:
 class Table:
     def __init__(self):
         self.rows = []
-        self._line("", "", "median", "ratio", "spread", "CPU s/GB")
+        self._line("", "", "median", "ratio", "range", "CPU s/GB")
 
     def _line(self, *cells):
         print("  ".join(str(cell).ljust(width) if i < 2 else str(cell).rjust(width)
@@ -61,7 +64,6 @@ class Table:
             raise ValueError(f"{document} has no place for the {section} table: {begin.strip()}")
         lines = {line.split("|")[1]: line for line in (old + markdown(self.rows)).splitlines(keepends=True)}
         document.write_text(before + begin + "".join(lines.values()) + end + after)
-        self.rows = []
 
 
 def ratio(figure, reference):
@@ -73,12 +75,13 @@ def ratio(figure, reference):
 
 def markdown(rows):
     lines = ["| work | Kafka | with fsync | Moldau | to Kafka | to Kafka with fsync | "
-             "spread, Kafka | spread, Moldau | CPU s/GB, Kafka | CPU s/GB, Moldau |",
-             "|---|---|---|---|---|---|---|---|---|---|"]
+             "range, Kafka | range, Moldau | CPU s/GB, Kafka | CPU s/GB, Moldau | machine |",
+             "|---|---|---|---|---|---|---|---|---|---|---|"]
     for name, unit, figures in rows:
         kafka, synced, ours = (figures.get(contestant) for contestant in ("kafka", "kafka-fsync", "moldau"))
         cells = [name, *(figure.told(unit) if figure else "" for figure in (kafka, synced, ours)), ratio(ours, kafka), ratio(ours, synced),
                  *(figure.spread_text() if figure else "" for figure in (kafka, ours)),
-                 *(figure.told_cpu() if figure else "" for figure in (kafka, ours))]
+                 *(figure.told_cpu() if figure else "" for figure in (kafka, ours)),
+                 figures["machine"].told(unit) if "machine" in figures else ""]
         lines.append(f"| {' | '.join(cells)} |")
     return "\n".join(lines) + "\n"

@@ -6,6 +6,7 @@ import os
 import re
 import statistics
 import subprocess
+import time
 from dataclasses import dataclass, field
 
 import apache_kafka
@@ -20,6 +21,7 @@ LOAD_TIMEOUT_S = 300
 TOPIC = "bench"
 # What is read is read so often in a round: a reading is short.
 READINGS = 3
+BEHIND_S = 5
 WARM_GAIN, MAX_WARM_UP_ROUNDS = 1.05, 20
 PRODUCER_PERF, CONSUMER_PERF = "org.apache.kafka.tools.ProducerPerformance", "org.apache.kafka.tools.ConsumerPerformance"
 
@@ -44,30 +46,31 @@ RATE, BANDWIDTH, TRANSACTIONS = ("records/s",), ("MB/s",), ("transactions/s",)
 LATENCY = ("p50 us", "p99 us", "echo p99 us")  # the last: the machine's own, with no broker
 CONSUMER_GROUP = ("join s", "change s", "CPU s", "stable CPU ms")  # the last: in each second without a change
 ROWS = [
-    Row("produce 100 B, acks=1", "produce", 3_000_000, 100, RATE, 4, {"acks": "1"}),
-    Row("produce 1 KiB, acks=1", "produce", 1_000_000, 1024, BANDWIDTH, 4, {"acks": "1"}),
+    Row("produce 100 B, acks=1", "produce", 2_000_000, 100, RATE, 4, {"acks": "1"}),
+    Row("produce 1 KiB, acks=1", "produce", 500_000, 1024, BANDWIDTH, 4, {"acks": "1"}),
     Row("produce keyed 200 B, 50 producers", "produce", 20_000, 200, RATE, 100, {"producers": 50, "keys": 10_000, "linger": 0}),
-    Row("produce 1 KiB, acks=all, idempotent", "produce", 1_000_000, 1024, BANDWIDTH, 4, {"acks": "all", "idempotent": "true"}, ACKED),
-    Row("prepared produce, acks=all", "prepared-produce", 1_000_000, 1024, BANDWIDTH, 4, {}, ACKED, machine.durable_write),
-    Row("prepared fetch, hot", "prepared-fetch", 1_000_000, 1024, BANDWIDTH, 4, limit=machine.send_file),
+    Row("produce 1 KiB, acks=all, idempotent", "produce", 500_000, 1024, BANDWIDTH, 4, {"acks": "all", "idempotent": "true"}, ACKED),
+    Row("prepared produce, acks=all", "prepared-produce", 500_000, 1024, BANDWIDTH, 4, {}, ACKED, machine.durable_write),
+    Row("prepared fetch, hot", "prepared-fetch", 500_000, 1024, BANDWIDTH, 4, limit=machine.send_file),
     Row("three readers at the tail", "tail", 500_000, 1024, BANDWIDTH, 4),
+    Row("reader 5 s behind", "behind", 500_000, 1024, BANDWIDTH, 4),
     Row("catch-up from disk", "catch-up", 500_000, 1024, ("reader MB/s", "producer MB/s"), 4),
-    Row("Java's producer, 1 KiB, acks=1", "java-produce", 1_000_000, 1024, BANDWIDTH, 4),
-    Row("fetch 1 KiB, hot", "fetch", 1_000_000, 1024, BANDWIDTH, 4),
-    Row("fetch 1 KiB, cold", "cold-fetch", 1_000_000, 1024, BANDWIDTH, 4),
+    Row("Java's producer, 1 KiB, acks=1", "java-produce", 500_000, 1024, BANDWIDTH, 4),
+    Row("fetch 1 KiB, hot", "fetch", 500_000, 1024, BANDWIDTH, 4),
+    Row("fetch 1 KiB, cold", "cold-fetch", 500_000, 1024, BANDWIDTH, 4),
     Row("Java's consumer, 1 KiB, hot", "java-fetch", 1_000_000, 1024, BANDWIDTH, 4),
     Row("acks=all, one in flight", "lone", 5_000, 1024, ("p50 us",), 1, {"acks": "all", "producers": 1}, ACKED, machine.one_sync),
-    Row("acks=all, one in each of 32 producers", "lone", 2_000, 1024, (*RATE, "p99 us"), 8, {"acks": "all", "producers": 32}, ACKED),
-    Row("acks=all, 4 producers with one each", "lone", 4_000, 1024, RATE, 4, {"acks": "all", "producers": 4}, ACKED),
-    Row("transactions of one producer", "transactions", 500, 100, TRANSACTIONS, 1, {"producers": 1}, ACKED),
+    Row("acks=all, one in each of 32 producers", "lone", 1_000, 1024, (*RATE, "p99 us"), 8, {"acks": "all", "producers": 32}, ACKED),
+    Row("acks=all, 4 producers with one each", "lone", 2_500, 1024, RATE, 4, {"acks": "all", "producers": 4}, ACKED),
+    Row("transactions of one producer", "transactions", 100, 100, TRANSACTIONS, 1, {"producers": 1}, ACKED),
     Row("transactions of 32 producers", "transactions", 100, 100, TRANSACTIONS, 8, {"producers": 32}, ACKED),
-    Row("end to end, 1,000 records/s", "latency", 8_000, 100, LATENCY, 1, {"rate": 1000}),
-    Row("end to end, 5,000 records/s", "latency", 25_000, 100, LATENCY, 4, {"rate": 5000}),
+    Row("end to end, 1,000 records/s", "latency", 4_000, 100, LATENCY, 1, {"rate": 1000}),
+    Row("end to end, 5,000 records/s", "latency", 15_000, 100, LATENCY, 4, {"rate": 5000}),
     Row("group of 100 over 1,000 partitions", "group", 10, 0, ("ms",)),
     Row("consumer group of 100", "consumer-group", 100, 0, CONSUMER_GROUP, 1000),
     Row("consumer group of 500", "consumer-group", 500, 0, CONSUMER_GROUP, 1000),
     Row("fetches at the end, 8 connections", "polls", 200_000, 0, ("answers/s", "CPU us"), options={"connections": 8, "depth": 16, "max_wait_ms": 0}),
-    Row("long polls, 500 connections", "polls", 5_000, 0, ("answers/s", "CPU us"), options={"connections": 500, "depth": 1, "max_wait_ms": 500}),
+    Row("long polls, 500 connections", "polls", 3_000, 0, ("answers/s", "CPU us"), options={"connections": 500, "depth": 1, "max_wait_ms": 500}),
 ]
 
 
@@ -148,13 +151,13 @@ def measure(row, contestant, count):
             done = consumer_groups.measure(contestant.broker, TOPIC, count, row.partitions)
             return [value_of(unit, done) for unit in row.units], None
         usual = measure_reading if row.command.endswith("fetch") else measure_writing
-        work = {"polls": measure_polls, "tail": measure_tail, "catch-up": measure_catch_up}.get(row.command, usual)
+        work = {"polls": measure_polls, "tail": measure_tail, "behind": measure_behind, "catch-up": measure_catch_up}.get(row.command, usual)
         done, cpu = work(row, contestant, {"topic": TOPIC, "partitions": row.partitions, "count": count})
     finally:
         load(contestant, "delete", topic=TOPIC)
         group_round.wait_until(lambda: not any(contestant.broker.data.glob(f"{TOPIC}-*")), f"{contestant.name}: the topic's directories stay")
     moved = sum(each["bytes"] for each in done) / 1e9
-    return [statistics.median(value_of(unit, each) for each in done) for unit in row.units], cpu / moved if moved else None
+    return [statistics.median(value_of(unit, each) for each in done) for unit in row.units], cpu / moved if moved and cpu is not None else None
 
 
 def repeat_until_flat(measure_speed):
@@ -169,16 +172,16 @@ def repeat_until_flat(measure_speed):
 
 
 def warm_up(row, contestant, count):
-    """Runs rounds until the JVM has stopped gaining. Moldau, and work at a fixed pace, get one round."""
+    """Runs rounds until the JVM has stopped gaining. Moldau gets one round; at a fixed pace Kafka gets one and Moldau none."""
 
     def measure_speed():
         value = measure(row, contestant, count)[0][0]
         return value if row.units[0].endswith("/s") else 1 / value
 
-    is_paced = row.command in ("latency", "consumer-group") or row.options.get("max_wait_ms")
+    is_paced = row.command in ("latency", "consumer-group", "behind") or row.options.get("max_wait_ms")
     if contestant.name.startswith("kafka") and not is_paced:
         repeat_until_flat(measure_speed)
-    else:
+    elif contestant.name.startswith("kafka") or not is_paced:
         measure_speed()
 
 
@@ -215,6 +218,20 @@ def measure_tail(_row, contestant, shape):
     return [max(done, key=lambda each: each["seconds"])], cpu
 
 
+def measure_behind(_row, contestant, shape):
+    """A producer writes at full speed until a reader that began later has read its count."""
+
+    def read_later():
+        time.sleep(BEHIND_S)
+        return load(contestant, "prepared-fetch", **shape)
+
+    with concurrent.futures.ThreadPoolExecutor(1) as thread:
+        reader = thread.submit(read_later)
+        while not reader.done():
+            load(contestant, "prepared-produce", **{**shape, "count": shape["count"] // 2})
+    return [reader.result()], None
+
+
 def measure_catch_up(_row, contestant, shape):
     load(contestant, "prepared-produce", **shape)
     evict(contestant)
@@ -231,7 +248,7 @@ def measure_reading(row, contestant, shape):
     filled = load(contestant, "produce", size=row.size, acks="1", **shape)
     load(contestant, "fetch", **shape)
     done, cpu = [], 0
-    for _ in range(READINGS):
+    for _ in range(READINGS if row.command == "fetch" else 1):
         if row.command == "cold-fetch":
             evict(contestant)
         before = contestant.broker.server.cpu_seconds()

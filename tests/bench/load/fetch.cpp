@@ -26,7 +26,9 @@ void fetch(const Options& options) {
     while (records < count) {
         if (seconds_since(start) * 1000 > timeout_ms)
             fail(fmt::format("{} records fetched of {} in a minute", records, count));
-        const ssize_t got = rd_kafka_consume_batch_queue(queue.get(), 1000, messages.data(), messages.size());
+        // The call would wait its whole timeout for records that do not exist.
+        const auto wanted = std::min(messages.size(), static_cast<std::size_t>(count - records));
+        const ssize_t got = rd_kafka_consume_batch_queue(queue.get(), 1000, messages.data(), wanted);
         for (ssize_t i = 0; i < got; ++i) {
             const rd_kafka_message_t* message = messages[static_cast<std::size_t>(i)];
             if (message->err != RD_KAFKA_RESP_ERR_NO_ERROR) fail(rd_kafka_message_errstr(message));
