@@ -1,4 +1,7 @@
-"""A file system on a loop device, which can fail, lose its power, hang and fill up. Needs root."""
+"""A file system on a loop device, which can fail, lose its power, hang and fill up. Needs root.
+
+It is ext4, or XFS with MOLDAU_FILE_SYSTEM=xfs, which needs xfsprogs. Both take the same ioctl.
+"""
 
 import errno
 import fcntl
@@ -28,7 +31,10 @@ class Ext4Disk:
         self.image.unlink(missing_ok=True)
         with self.image.open("wb") as file:
             file.truncate(size_bytes)
-        _run("mkfs.ext4", "-q", "-b", str(BLOCK_BYTES), "-m", "0", self.image)
+        if os.environ.get("MOLDAU_FILE_SYSTEM") == "xfs":
+            _run("mkfs.xfs", "-q", self.image)
+        else:
+            _run("mkfs.ext4", "-q", "-b", str(BLOCK_BYTES), "-m", "0", self.image)
         _run("mount", "-o", "loop", self.image, self.mount)
 
     def fail(self):

@@ -12,7 +12,7 @@ from ext4_disk import Ext4Disk
 from workload import ENDS_WITH_PARENT
 
 CLONE_NEWNS = 0x00020000
-DISK_BYTES = 256 << 20
+DISK_BYTES = 320 << 20  # XFS needs 300 MiB
 # Segments, snapshots, compaction and deletion all happen within minutes.
 SETTINGS = {
     **rig.SHORT_SESSIONS,
