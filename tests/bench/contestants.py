@@ -43,7 +43,7 @@ class FullPageCache:
     find a page, costs more than all that is to be measured.
     """
 
-    STEP, FREE, PASSES = 128 << 10, 0.01, 8
+    STEP, FREE = 128 << 10, 0.015
 
     def __init__(self, path):
         self.path, self.size = path, memory("MemTotal")
@@ -52,15 +52,14 @@ class FullPageCache:
         self.end = 0  # of the pages taken so far; looking through those again would take seconds
 
     def fill(self):
-        """The system gives pages back while they are taken, from one zone or another: more than one pass may be needed."""
-        limit = self.end + self.PASSES * self.size
-        self.file.truncate(limit)
-        for position in range(self.end, limit, self.STEP):
-            self.end = position
-            os.posix_fadvise(self.file.fileno(), position, self.STEP, os.POSIX_FADV_WILLNEED)
-            if position % (256 * self.STEP) == 0 and memory("MemFree") < self.FREE * self.size:
-                return
-        raise RuntimeError(f"{memory('MemFree') >> 20} MiB stay free: what is measured now would be the host's memory")
+        """Takes what is free now. The system may free other pages meanwhile; to chase those would take many seconds."""
+        start = self.end
+        self.end += max(int(memory("MemFree") - self.FREE * self.size), 0) // self.STEP * self.STEP
+        self.file.truncate(self.end)
+        # Reading ahead takes large folios. After the small pages of POSIX_FADV_WILLNEED the system would empty the cache to find some.
+        with open(os.devnull, "wb") as nowhere:
+            while start < self.end:
+                start += os.sendfile(nowhere.fileno(), self.file.fileno(), start, self.end - start)
 
     def close(self):
         self.file.close()
