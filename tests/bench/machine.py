@@ -9,7 +9,7 @@ import time
 
 import contestants
 
-FILES, PIECE_BYTES, BLOCK_BYTES = 4, 1 << 20, 4096
+FILES, PIECE_BYTES, BLOCK_BYTES = 4, 4 << 20, 4096
 
 
 def move_to(core):
@@ -18,7 +18,8 @@ def move_to(core):
 
 
 def random_buffer(size):
-    buffer = mmap.mmap(-1, size)  # aligned, as O_DIRECT requires
+    buffer = mmap.mmap(-1, size, mmap.MAP_PRIVATE)  # aligned, as O_DIRECT requires
+    buffer.madvise(mmap.MADV_HUGEPAGE)  # scattered pages slow a virtual disk down
     buffer.write(os.urandom(size))
     return buffer
 
@@ -38,7 +39,7 @@ def on_broker_core(work, arguments):
 
 
 def durable_write(directory, size):
-    """Appends to four files directly, and syncs after each mebibyte. Without the syncs a cache would be measured."""
+    """Appends to four files directly, and syncs after each piece. Without the syncs a cache would be measured."""
     piece = random_buffer(PIECE_BYTES)
 
     def append(descriptor):

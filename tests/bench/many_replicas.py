@@ -64,6 +64,20 @@ def settled_idle_ms(contestant):
     return idle
 
 
+def write_to_each(cluster, topic, partitions):
+    """Tries again, because Apache Kafka may need longer to open the partitions than the load waits."""
+
+    def attempt():
+        try:
+            shape = {"topic": topic, "partitions": partitions, "count": partitions}
+            return work.run_load(cluster.bootstrap, "produce", acks="all", **shape)
+        except RuntimeError as error:
+            print(error, flush=True)
+            return None
+
+    wait_until(attempt, "a record in each partition", LIMIT_S)
+
+
 def measure_one(name, directory, partitions):
     """Returns the figures in the order of the rows."""
     contestant = ClusterContestant(name, directory)
@@ -75,7 +89,7 @@ def measure_one(name, directory, partitions):
         work.run_load(cluster.bootstrap, "create", topic=TOPIC, partitions=partitions, replicas=NODES)
         cluster.wait_until_in_sync(TOPIC, LIMIT_S)
         created = time.monotonic()
-        work.run_load(cluster.bootstrap, "produce", topic=TOPIC, partitions=partitions, count=partitions, acks="all")
+        write_to_each(cluster, TOPIC, partitions)
         written = time.monotonic()
         idle = settled_idle_ms(contestant)
         memory = contestant.resident_bytes() / 1e6
