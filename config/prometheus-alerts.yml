@@ -6,7 +6,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Broker {{ $labels.instance }} does not answer"
+          summary: "Broker {{ $labels.instance }} does not answer: it is down, unreachable, or blocked by a disk that hangs"
 
       - alert: MoldauNotReady
         expr: moldau_ready == 0
@@ -23,11 +23,21 @@ groups:
           summary: "{{ $value }} partitions of {{ $labels.instance }} could not be opened; the broker's log names the cause"
 
       - alert: MoldauNoActiveController
-        expr: sum(moldau_active_controller) != 1
+        expr: >
+          sum by (cluster_id) (
+            moldau_node_info * on (job, instance) group_left () moldau_active_controller or moldau_node_info * 0
+          ) != 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The cluster has {{ $value }} active controllers; a majority of the controllers must run and reach each other"
+          summary: "Cluster {{ $labels.cluster_id }} has {{ $value }} active controllers on ready nodes; a majority of the controllers must run and reach each other"
+
+      - alert: MoldauLeaderlessPartitions
+        expr: max by (cluster_id) (moldau_node_info * on (job, instance) group_left () (moldau_leaderless_partitions * moldau_ready)) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions of cluster {{ $labels.cluster_id }} have no leader; run 'moldau cluster health'"
 
       - alert: MoldauPartitionsBelowMinimum
         expr: moldau_under_min_isr_partitions > 0
@@ -56,11 +66,37 @@ groups:
         annotations:
           summary: "{{ $labels.directory }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} of free space"
 
+      - alert: MoldauDirectoryFailed
+        expr: moldau_log_directory_offline == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.directory }} of {{ $labels.instance }} has failed"
+
+      - alert: MoldauStalled
+        expr: moldau_stalled == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A disk or a thread of {{ $labels.instance }} hangs; its log names it"
+
       - alert: MoldauFlushesFail
         expr: increase(moldau_flush_failures_total[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} fails to write"
+
+      - alert: MoldauCertificateExpires
+        expr: moldau_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of listener {{ $labels.listener }} of {{ $labels.instance }} has expired, or will within 14 days"
+
+      - alert: MoldauRegistryDisconnected
+        expr: moldau_registry_connected == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The schema registry of {{ $labels.instance }} cannot read its topic"
 
       - alert: MoldauFewFileDescriptors
         expr: process_open_fds{job="moldau"} / process_max_fds{job="moldau"} > 0.9

@@ -45,7 +45,12 @@ void add_cluster_metrics(Page& page, const metadata::Image& image, const protoco
              partition.leader_id.value());
     page.add("moldau_quorum_epoch", Type::gauge, "Epoch of the metadata quorum, which grows with each election.",
              partition.leader_epoch.value());
-    if (partition.leader_id == self) add_lags(page, partition);
+    if (partition.leader_id == self) {
+        add_lags(page, partition);
+        page.add("moldau_quorum_voters", Type::gauge, "Controllers that vote.", partition.current_voters.size());
+        page.add("moldau_quorum_high_watermark", Type::gauge, "Offset after the last committed metadata record.",
+                 partition.high_watermark.value());
+    }
     const auto active = std::ranges::count_if(image.brokers, [](const auto& each) { return each.second.active(); });
     page.add("moldau_brokers", Type::gauge, "Registered brokers of the cluster.", image.brokers.size());
     page.add("moldau_active_brokers", Type::gauge, "Brokers that serve clients.", active);

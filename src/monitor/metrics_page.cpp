@@ -73,6 +73,15 @@ void add_tail_metrics(Page& page, const Result<std::vector<storage::SavedTail>>&
              unsaved);
 }
 
+void add_node_info(Page& page, const node::Node& node) {
+    if (node.cluster_id().empty()) return;  // the directories are not open yet
+    static constexpr std::string_view name = "moldau_node_info";
+    const std::string labels = metrics::label("cluster_id", node.cluster_id()) + "," +
+                               metrics::label("node_id", std::to_string(node.options().id.value()));
+    page.add(name, Type::gauge, "Cluster and id of this node.", 1,
+             [labels](std::string& out, std::size_t /*at*/) { metrics::write_sample(out, name, labels, 1); });
+}
+
 }  // namespace
 
 Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& control, node::Node& node, bool is_ready,
@@ -82,6 +91,7 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
     page.add("moldau_build_info", Type::gauge, "Version of the broker.", 1, [](std::string& out, std::size_t /*at*/) {
         metrics::write_sample(out, "moldau_build_info", metrics::label("version", program_version), 1);
     });
+    add_node_info(page, node);
     page.add("moldau_ready", Type::gauge, "1 if /readyz answers that the broker is ready.", is_ready ? 1 : 0);
     page.add("moldau_quorum_recovering", Type::gauge, "1 while this node recovers a lost or restored metadata log.",
              node.is_recovering() ? 1 : 0);

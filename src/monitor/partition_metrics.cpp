@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include <moldau/config/config_def.h>
 #include <moldau/runtime/by_shard.h>
 
 namespace moldau::monitor {
@@ -42,14 +43,17 @@ Task<void> read_all(runtime::Shard& home, std::vector<Reading> readings) {
     co_await runtime::yield(home);
 }
 
-void count_led(PartitionNumbers& numbers, const metadata::Partition& partition, const metadata::ConfigView& config,
-               const std::string& topic) {
+void count_led(PartitionNumbers& numbers, const metadata::Partition& partition, std::int64_t min_insync_replicas) {
     ++numbers.led;
-    if (partition.isr.size() >= partition.replicas.size()) return;
-    ++numbers.under_replicated;
-    const auto wanted = static_cast<std::size_t>(std::max(config.topic(topic).min_insync_replicas, 1));
-    if (partition.isr.size() < std::min(wanted, partition.replicas.size())) ++numbers.under_min_isr;
+    if (partition.leader != partition.replicas.front()) ++numbers.not_preferred;
+    if (partition.isr.size() < partition.replicas.size()) ++numbers.under_replicated;
+    const auto minimum =
+        std::min<std::size_t>(std::max<std::int64_t>(min_insync_replicas, 1), partition.replicas.size());
+    if (partition.isr.size() < minimum) ++numbers.under_min_isr;
+    if (partition.isr.size() == minimum) ++numbers.at_min_isr;
 }
+
+enum class ReportedBy : std::uint8_t { replicas, leader };
 
 template <class Get>
 void add_for_topics(Page& page, const Numbers& numbers, std::string_view name, std::string_view help, Get get) {
@@ -60,10 +64,12 @@ void add_for_topics(Page& page, const Numbers& numbers, std::string_view name, s
 }
 
 template <class Get>
-void add_for_partitions(Page& page, const Numbers& numbers, std::string_view name, std::string_view help, Get get) {
+void add_for_partitions(Page& page, const Numbers& numbers, std::string_view name, std::string_view help, Get get,
+                        ReportedBy by = ReportedBy::replicas) {
     page.add(name, Type::gauge, help, numbers->partitions.size(),
-             [name, numbers, get](std::string& out, std::size_t at) {
+             [name, numbers, get, by](std::string& out, std::size_t at) {
                  const Partition& partition = numbers->partitions[at];
+                 if (by == ReportedBy::leader && !partition.is_led) return;
                  fmt::format_to(std::back_inserter(out), "{}{{{},partition=\"{}\"}} {}\n", name,
                                 numbers->topics[partition.topic].label, partition.index, get(partition));
              });
@@ -86,14 +92,20 @@ Task<Numbers> read_partitions(runtime::Shard& home, node::View view, NodeId self
     std::vector<Reading> due;
     for (const auto& [name, topic] : view.image->topics_by_name) {
         numbers->topics.push_back({.name = name, .label = metrics::label("topic", name)});
+        const std::int64_t min_insync_replicas =
+            metadata::parse_integer(config.topic_value(name, "min.insync.replicas").value());
         auto open = view.partitions.lower_bound(std::pair(topic->id, PartitionIndex(0)));
         for (const auto& [index, registered] : topic->partitions) {
             if (registered.leader == no_node) ++numbers->leaderless;
-            if (registered.leader == self) count_led(*numbers, registered, config, name);
+            if (registered.leader == self) count_led(*numbers, registered, min_insync_replicas);
             const std::pair key(topic->id, index);
             while (open != view.partitions.end() && open->first < key) ++open;
             if (open != view.partitions.end() && open->first == key) {
-                numbers->partitions.push_back({.topic = numbers->topics.size() - 1, .index = index});
+                numbers->partitions.push_back({.topic = numbers->topics.size() - 1,
+                                               .index = index,
+                                               .is_led = registered.leader == self,
+                                               .replicas = registered.replicas.size(),
+                                               .in_sync = registered.isr.size()});
                 due.push_back({open->second.get(), &numbers->partitions.back()});
             } else if (std::ranges::find(registered.replicas, self) != registered.replicas.end()) {
                 ++numbers->offline;
@@ -126,6 +138,10 @@ void add_partition_metrics(Page& page, const Numbers& numbers) {
     page.add("moldau_under_min_isr_partitions", Type::gauge,
              "Partitions that this node leads and that have fewer replicas in sync than min.insync.replicas.",
              numbers->under_min_isr);
+    page.add("moldau_at_min_isr_partitions", Type::gauge,
+             "Partitions that this node leads and that have exactly min.insync.replicas in sync.", numbers->at_min_isr);
+    page.add("moldau_not_preferred_led_partitions", Type::gauge,
+             "Partitions that this node leads in place of their preferred leader.", numbers->not_preferred);
     add_for_topics(page, numbers, "moldau_topic_received_bytes_total", "Bytes of record batches that were appended.",
                    [](const PartitionTraffic& traffic) { return traffic.received_bytes; });
     add_for_topics(page, numbers, "moldau_topic_received_records_total", "Records that were appended.",
@@ -140,6 +156,12 @@ void add_partition_metrics(Page& page, const Numbers& numbers) {
                        [](const Partition& partition) { return partition.log_end; });
     add_for_partitions(page, numbers, "moldau_partition_size_bytes", "Size of the partition's segments.",
                        [](const Partition& partition) { return partition.size_bytes; });
+    add_for_partitions(
+        page, numbers, "moldau_partition_replicas", "Replicas; only the leader reports them.",
+        [](const Partition& partition) { return partition.replicas; }, ReportedBy::leader);
+    add_for_partitions(
+        page, numbers, "moldau_partition_in_sync_replicas", "In-sync replicas; only the leader reports them.",
+        [](const Partition& partition) { return partition.in_sync; }, ReportedBy::leader);
 }
 
 }  // namespace moldau::monitor

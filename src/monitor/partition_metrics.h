@@ -24,6 +24,9 @@ struct PartitionNumbers {
     struct Partition {
         std::size_t topic = 0;  ///< which of the topics
         PartitionIndex index;
+        bool is_led = false;
+        std::size_t replicas = 0;
+        std::size_t in_sync = 0;
         Offset log_start{};
         Offset high_watermark{};
         Offset log_end{};
@@ -41,6 +44,8 @@ struct PartitionNumbers {
     std::size_t led = 0;                ///< partitions that this node leads
     std::size_t under_replicated = 0;   ///< of those, the ones with replicas that are not in sync
     std::size_t under_min_isr = 0;      ///< of those, the ones with fewer in sync than min.insync.replicas
+    std::size_t at_min_isr = 0;         ///< of those, the ones with exactly so many
+    std::size_t not_preferred = 0;      ///< of those, the ones whose preferred leader is another node
 };
 
 /// Reads some partitions a turn of their shards. Requires: on `home`.

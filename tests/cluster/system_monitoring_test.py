@@ -1,0 +1,120 @@
+#!/usr/bin/env python3
+"""A real Prometheus scrapes two clusters, and evaluates the shipped alerts and the dashboard's queries. Needs root."""
+
+import json
+import pathlib
+import re
+import tempfile
+import urllib.parse
+import urllib.request
+
+import rig
+
+# isort: split
+import moldau_broker
+import processes
+from cluster import Cluster
+from ext4_disk import Ext4Disk
+
+CONFIG = moldau_broker.ROOT / "config"
+
+
+class Prometheus:
+    """Its alerts fire after two seconds, not minutes."""
+
+    def __init__(self, directory, targets):
+        rules = (CONFIG / "prometheus-alerts.yml").read_text()
+        (directory / "rules.yml").write_text(re.sub(r"for: \w+", "for: 2s", rules))
+        config = {
+            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+            "rule_files": ["rules.yml"],
+            "scrape_configs": [{"job_name": "moldau", "static_configs": [{"targets": targets}]}],
+        }
+        (directory / "config.yml").write_text(json.dumps(config))
+        self.address = f"127.0.0.1:{processes.free_ports(1)[0]}"
+        command = ["prometheus", f"--config.file={directory}/config.yml", f"--storage.tsdb.path={directory}/series"]
+        command.append(f"--web.listen-address={self.address}")
+        self.server = processes.Server("prometheus", command, directory / "prometheus.log")
+        processes.wait_until(lambda: "ready to receive" in "".join(self.server.lines()), "Prometheus")
+
+    def query(self, expression):
+        url = f"http://{self.address}/api/v1/query?query={urllib.parse.quote(expression)}"
+        with urllib.request.urlopen(url, timeout=processes.DEADLINE_S) as response:
+            return [float(series["value"][1]) for series in json.load(response)["data"]["result"]]
+
+    def expect(self, expression, *values):
+        processes.wait_until(lambda: self.query(expression) == list(values), f"{expression}: {values}", poll_s=0.2)
+
+
+def count_firing(names):
+    return f'count(ALERTS{{alertstate="firing", alertname=~"Moldau({names})"}})'
+
+
+def read_panels(cluster):
+    """Returns the queries of each panel by its title."""
+    cluster_id = re.search("cluster.id=(.*)", (cluster.node(2).data / "meta.properties").read_text())[1]
+    known = {"$cluster": cluster_id, "$__rate_interval": "10s"}
+    text = (CONFIG / "grafana-dashboard.json").read_text()
+    panels = json.loads(re.sub(r"\$\w+", lambda variable: known.get(variable[0], ".*"), text))["panels"]
+    return {panel["title"]: [target["expr"] for target in panel.get("targets", [])] for panel in panels}
+
+
+class MonitoringTest(rig.FaultTest):
+    def setUp(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.disk = Ext4Disk(directory)
+        self.addCleanup(self.disk.remove)
+        self.disk.insert_new()
+        self.cluster = Cluster(overrides=rig.SHORT_SESSIONS)
+        targets = [f"127.0.0.1:{port}" for port in processes.free_ports(4)]
+        for node in self.cluster.nodes:
+            node.own_settings = {"moldau.http.listener": targets[node.id]}
+        first = self.cluster.node(1)
+        first.own_settings |= {"log.dirs": self.disk.mount / "data", "metadata.log.dir": first.data}
+        self.enterContext(self.cluster)
+        self.enterContext(moldau_broker.MoldauBroker(overrides={"moldau.http.listener": targets[0]}))
+        self.cluster.create_topic(rig.TOPIC, rig.PARTITIONS)
+        self.addCleanup(rig.Load(self.cluster, "produce").kill)
+        self.prometheus = Prometheus(directory, targets)
+        self.addCleanup(self.prometheus.server.kill)
+        self.prometheus.expect("sum(moldau_ready)", 4)
+        self.panels = read_panels(self.cluster)
+
+    def expect_panels(self, values):
+        for title, value in values.items():
+            self.prometheus.expect(self.panels[title][0], value)
+
+    def test_lost_nodes_show_in_dashboard_and_alerts(self):
+        expect = self.prometheus.expect
+        shape = ("--partitions", "3", "--replication-factor", "1")
+        moldau_broker.run("topic", "create", "single", *shape, "--bootstrap", self.cluster.bootstrap)
+        expect("sum(moldau_partition_in_sync_replicas)", 12)
+        expect("count(moldau_partition_size_bytes and moldau_partition_replicas)", 6)
+        expect("sum(moldau_at_min_isr_partitions)", 3)
+        expect("sum(moldau_quorum_voters)", 4)
+        self.expect_panels({"Ready": 1, "Active brokers": 3, "Active controllers": 1, "Leaderless partitions": 0})
+        for queries in self.panels.values():
+            for query in queries:
+                self.prometheus.query(query)  # fails if it is invalid
+
+        self.cluster.node(3).kill()
+        self.expect_panels({"Ready": 0, "Missing brokers": 1, "Leaderless partitions": 1, "Under-replicated": 3})
+        expect("sum(moldau_not_preferred_led_partitions)", 1)
+        expect(count_firing("Down|LeaderlessPartitions"), 2)
+        expect('ALERTS{alertname="MoldauNoActiveController"}')
+
+        self.cluster.node(2).kill()
+        expect(count_firing("NoActiveController"), 1)
+        self.expect_panels({"Active controllers": 0})
+
+    def test_frozen_disk_raises_an_alert(self):
+        self.disk.freeze()
+        try:
+            self.prometheus.expect(count_firing("Stalled|Down"), 1)
+        finally:
+            self.disk.thaw()
+        self.prometheus.expect(count_firing("Stalled|Down"))
+
+
+if __name__ == "__main__":
+    rig.main()
