@@ -43,9 +43,9 @@ class ReusedSequences(interop.BrokerTest):
         script = client_packages.CLIENTS / "librdkafka/abort_after_timeout.py"
         return [script, self.broker.address, topic, str(self.broker.server.process.pid)]
 
-    def check(self, topic, count):
+    def check(self, topic, count, *topic_flags):
         address = self.broker.address
-        moldau_broker.run("topic", "create", topic, "--bootstrap", address)
+        moldau_broker.run("topic", "create", topic, *topic_flags, "--bootstrap", address)
         command = [client_packages.python("librdkafka"), *self.command(topic), str(count)]
         errors = subprocess.check_output(command, text=True, timeout=processes.DEADLINE_S)
         flags = ("--from-beginning", "--read-committed", "--idle-timeout", "10s", "-n", str(count))
@@ -70,6 +70,9 @@ class ReusedSequencesOfALateBatch(ReusedSequences):
 
     def command(self, topic):
         return [client_packages.CLIENTS / "librdkafka/abort_before_arrival.py", f"127.0.0.1:{self.port}", topic]
+
+    def test_timestamps_of_the_broker(self):
+        self.check("stamped", 1, "--config", "message.timestamp.type=LogAppendTime")
 
 
 if __name__ == "__main__":
