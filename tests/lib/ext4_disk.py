@@ -56,7 +56,7 @@ class Ext4Disk:
 
     def thaw(self):
         """Does nothing if the disk is not frozen."""
-        if os.path.ismount(self.mount):
+        if self._is_mounted():
             subprocess.run(["fsfreeze", "--unfreeze", self.mount], capture_output=True, timeout=processes.DEADLINE_S)
 
     def fill(self):
@@ -81,11 +81,19 @@ class Ext4Disk:
             os.close(descriptor)
 
     def remove(self):
-        if os.path.ismount(self.mount):
+        if self._is_mounted():
             _run("umount", "-l", self.mount)
+
+    def _is_mounted(self):
+        """A failed XFS rejects even stat."""
+        try:
+            self.mount.stat()
+        except OSError as error:
+            return error.errno == errno.EIO
+        return os.path.ismount(self.mount)
 
     def _mounted(self):
         """Returns the mount point. Without the check, a fault would hit the file system that holds the path."""
-        if not os.path.ismount(self.mount):
+        if not self._is_mounted():
             raise RuntimeError(f"{self.mount} is not mounted")
         return self.mount
