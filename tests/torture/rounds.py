@@ -156,7 +156,7 @@ class Rounds:
     def _is_cured_by_fresh_client(self, client, since_ms):
         """Replaces a stalled client, and reports whose fault the stall was. Only librdkafka is known to hang."""
         text = f"{client.name} for {STALL_S} s in {' '.join(client.lagging(since_ms))} ({client.describe()})"
-        is_known = client.shows_known_hang()
+        is_known = client.shows_known_hang(FRESH_CLIENT_S)
         client.dump_stacks()
         self._wait(lambda: False, POLL_S)
         client.replace()

@@ -2,10 +2,12 @@
 
 import collections
 import itertools
+import math
 import pathlib
 import re
 import signal
 import subprocess
+import time
 
 import apache_kafka
 import client_packages
@@ -48,6 +50,7 @@ class Client:
         self._command, self._ledgers, self._directory, self._journal = command, ledgers, directory, journal
         self._runs = itertools.count()
         self._states = {}
+        self._hang_ended_at = -math.inf
 
     def start(self):
         run = next(self._runs)
@@ -83,8 +86,13 @@ class Client:
         """Makes the client print its stacks into its log."""
         self.server.process.send_signal(signal.SIGQUIT)
 
-    def shows_known_hang(self):
-        """Returns whether its last state has the mark of one of librdkafka's own hangs."""
+    def shows_known_hang(self, within_s):
+        """Returns whether its last state has the mark of one of librdkafka's own hangs, or a hung call has just ended.
+
+        The transaction of such a call has expired, so the client ends, and its successor needs time to start.
+        """
+        if time.monotonic() - self._hang_ended_at < within_s:
+            return True
         return bool(re.search(r"ignores-timeout|:at=-?\d+,leader=\d", " ".join(self._states.values())))
 
     def describe(self):
@@ -100,6 +108,8 @@ class Client:
             self._journal.count("transactions aborted")
         elif verb == "state":
             self._states[fields[0]] = rest
+            if fields[1:] == ["returned"]:
+                self._hang_ended_at = time.monotonic()
         elif verb == "epoch" and int(rest) > self._epoch:
             self._journal.say(f"{self.name} has taken the epoch {rest}")
             self._journal.count(f"new epochs of {self.name}", int(rest) - self._epoch)
