@@ -37,6 +37,15 @@ struct SchemaVersion {
     std::int32_t version = 0;
     std::int32_t id = 0;
     SchemaText schema{};
+    bool has_contract = false;  ///< metadata or rules, which `schema` lacks
+};
+
+/// The parts of a config that decide whether a schema is accepted.
+struct RegistryConfig {
+    std::string level{};  ///< such as "BACKWARD"
+    schema::Policy policy = schema::Policy::strict;
+    bool validates = true;    ///< names and defaults
+    bool has_groups = false;  ///< only versions with equal metadata are compared
 };
 
 inline constexpr std::int32_t latest_version = -1;
@@ -66,7 +75,10 @@ class RegistryClient {
     /// `subject` selects the context; it may be empty.
     Outcome<SchemaVersion> get(const schema::SchemaId& id, std::string_view subject);
     /// Returns the version that has the schema, which may have existed before.
-    Outcome<SchemaVersion> add(std::string_view subject, const SchemaText& schema, bool normalize);
+    /// `force` skips the check of compatibility.
+    Outcome<SchemaVersion> add(std::string_view subject, const SchemaText& schema, bool normalize, bool force = false);
+    /// Returns the version that has the schema.
+    Outcome<SchemaVersion> look_up(std::string_view subject, const SchemaText& schema, bool normalize = false);
     /// Returns the reasons why add() would reject the schema as incompatible.
     Outcome<std::vector<std::string>> check(std::string_view subject, const SchemaText& schema, bool normalize);
     /// Deletes one version, or all. Returns their numbers. A permanent delete includes the soft one.
@@ -74,6 +86,12 @@ class RegistryClient {
                                               bool is_permanent);
     /// Makes new ids begin after `id`. Only Moldau's registry offers this.
     Outcome<> set_highest_id(std::int32_t id);
+
+    /// In these three, the empty subject stands for the whole registry.
+    Outcome<RegistryConfig> config_in_force(std::string_view subject);
+    /// Returns `nullopt` if the subject inherits its level of compatibility.
+    Outcome<std::optional<std::string>> own_level(std::string_view subject);
+    Outcome<> set_level(std::string_view subject, const std::optional<std::string>& level);
 
     /// Fetches the references too. FailureKind::invalid if this program cannot parse the schema.
     Outcome<schema::SchemaPtr> parse(const SchemaText& schema);

@@ -17,10 +17,12 @@ using metadata::AclPermission;
 
 namespace {
 
+constexpr std::string_view acls_are_off = "ACLs are off";
+
 Failure acl_failure(protocol::ErrorCode error, const std::optional<protocol::Text>& message) {
     if (error != protocol::ErrorCode::security_disabled) return failure_of(error, "the ACLs", message);
     return {FailureKind::other,
-            fmt::format("ACLs are off; all nodes need authorizer.class.name={}", metadata::standard_authorizer)};
+            fmt::format("{}; all nodes need authorizer.class.name={}", acls_are_off, metadata::standard_authorizer)};
 }
 
 template <class Message>
@@ -92,6 +94,10 @@ runtime::Task<AclChanges> remove_acls(Session& session, std::vector<AclFilter> f
         changes.failure =
             Failure{FailureKind::not_found, "there is no such ACL" + session.advice(Cause::no_matching_acl)};
     co_return changes;
+}
+
+bool are_acls_off(const Failure& failure) {
+    return failure.message.starts_with(acls_are_off);
 }
 
 AclFilter exact_filter(const Acl& acl) {

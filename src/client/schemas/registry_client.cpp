@@ -3,6 +3,7 @@
 #include <moldau/base/percent_encoding.h>
 #include <moldau/client/reference_resolver.h>
 #include <moldau/client/registry_client.h>
+#include <moldau/config/listeners.h>
 #include <moldau/schema/context.h>
 
 namespace moldau::client {
@@ -15,6 +16,10 @@ std::string request_body(const SchemaText& schema) {
     for (const auto& [name, subject, version] : schema.references)
         json.begin_object().field("name", name).field("subject", subject).field("version", version).end_object();
     return json.end_array().end_object().take();
+}
+
+std::string config_path(std::string_view subject) {
+    return subject.empty() ? "/config" : "/config/" + percent_encoded(subject);
 }
 
 std::unexpected<Failure> foreign_response(Advisor advisor) {
@@ -53,6 +58,10 @@ Outcome<SchemaVersion> read_version(const boost::json::value& json, std::string_
                         number_member(json, "version"),
                         number_member(json, "id"),
                         {*format, std::string(*text)}};
+    for (const char* part : {"metadata", "ruleSet"})
+        if (const boost::json::value* member = json.get_object().if_contains(part);
+            member != nullptr && !member->is_null())
+            found.has_contract = true;
     if (const boost::json::array* references = array_member(json, "references"))
         for (const boost::json::value& each : *references)
             found.schema.references.push_back(
@@ -144,13 +153,50 @@ Outcome<SchemaVersion> RegistryClient::get(const schema::SchemaId& id, std::stri
     return SchemaVersion{.id = number != nullptr ? *number : found.id, .schema = std::move(found.schema)};
 }
 
-Outcome<SchemaVersion> RegistryClient::add(std::string_view subject, const SchemaText& schema, bool normalize) {
-    const std::string path = "/subjects/" + percent_encoded(subject);
-    const std::string query = normalize ? "?normalize=true" : "";
-    MOLDAU_CHECK(call("POST", path + "/versions" + query, request_body(schema)));
+Outcome<SchemaVersion> RegistryClient::add(std::string_view subject, const SchemaText& schema, bool normalize,
+                                           bool force) {
+    std::string target =
+        fmt::format("/subjects/{}/versions{}", percent_encoded(subject), normalize ? "?normalize=true" : "");
+    if (force) target += normalize ? "&force=true" : "?force=true";
+    MOLDAU_CHECK(call("POST", target, request_body(schema)));
     // Not every registry names the version in its response.
-    MOLDAU_TRY(body, call("POST", path + query, request_body(schema)));
+    return look_up(subject, schema, normalize);
+}
+
+Outcome<SchemaVersion> RegistryClient::look_up(std::string_view subject, const SchemaText& schema, bool normalize) {
+    const std::string target =
+        fmt::format("/subjects/{}{}", percent_encoded(subject), normalize ? "?normalize=true" : "");
+    MOLDAU_TRY(body, call("POST", target, request_body(schema)));
     return read_schema_version(body, "", advisor_);
+}
+
+Outcome<RegistryConfig> RegistryClient::config_in_force(std::string_view subject) {
+    MOLDAU_TRY(body, call("GET", config_path(subject) + "?defaultToGlobal=true"));
+    const boost::json::value json = json_of(body);
+    const auto level = string_member(json, "compatibilityLevel");
+    if (!level) return foreign_response(advisor_);
+    const boost::json::value* validates = json.get_object().if_contains("validateNewSchemas");
+    const bool is_lenient =
+        metadata::upper_case(std::string(string_member(json, "compatibilityPolicy").value_or(""))) == "LENIENT";
+    return RegistryConfig{.level = std::string(*level),
+                          .policy = is_lenient ? schema::Policy::lenient : schema::Policy::strict,
+                          .validates = validates == nullptr || !validates->is_bool() || validates->get_bool(),
+                          .has_groups = string_member(json, "compatibilityGroup").has_value()};
+}
+
+Outcome<std::optional<std::string>> RegistryClient::own_level(std::string_view subject) {
+    const Outcome<std::string> body = call("GET", config_path(subject));
+    if (!body && body.error().code != FailureKind::not_found) return std::unexpected(body.error());
+    const boost::json::value json = json_of(body.value_or("{}"));
+    return string_member(json, "compatibilityLevel").transform([](std::string_view level) {
+        return std::string(level);
+    });
+}
+
+Outcome<> RegistryClient::set_level(std::string_view subject, const std::optional<std::string>& level) {
+    MOLDAU_CHECK(
+        call("PUT", config_path(subject), Json().begin_object().field("compatibility", level).end_object().take()));
+    return {};
 }
 
 Outcome<std::vector<std::string>> RegistryClient::check(std::string_view subject, const SchemaText& schema,

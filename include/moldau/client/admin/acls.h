@@ -24,6 +24,9 @@ runtime::Task<AclChanges> add_acls(Session& session, std::vector<metadata::Acl> 
 /// Fails with FailureKind::not_found if no ACL matches.
 runtime::Task<AclChanges> remove_acls(Session& session, std::vector<metadata::AclFilter> filters);
 
+/// Returns whether one of the calls above has failed because the cluster has no authorizer.
+bool are_acls_off(const Failure& failure);
+
 /// Returns the filter that matches only `acl`.
 metadata::AclFilter exact_filter(const metadata::Acl& acl);
 
