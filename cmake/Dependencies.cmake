@@ -37,6 +37,17 @@ else()
 endif()
 
 # Static where possible, like RE2.
+pkg_check_modules(YAML REQUIRED yaml-cpp)
+find_library(YAML_ARCHIVE libyaml-cpp.a)
+add_library(moldau_yaml INTERFACE)
+target_include_directories(moldau_yaml SYSTEM INTERFACE ${YAML_INCLUDE_DIRS})
+if(YAML_ARCHIVE)
+  target_link_libraries(moldau_yaml INTERFACE "${YAML_ARCHIVE}")
+else()
+  target_link_libraries(moldau_yaml INTERFACE ${YAML_LINK_LIBRARIES})
+endif()
+
+# Static where possible, like RE2.
 pkg_check_modules(PROTOBUF REQUIRED protobuf)
 find_library(PROTOBUF_ARCHIVE libprotobuf.a)
 find_program(PROTOC protoc REQUIRED)

@@ -5,23 +5,13 @@
 #include <moldau/posix/private_files.h>
 
 #include "input/encoding.h"
+#include "input/standard_input.h"
 
 namespace moldau::cli {
 namespace {
 
 /// UTF-16 takes twice the bytes.
 constexpr std::size_t max_schema_file_bytes = 2 * schema::max_schema_bytes + 2;
-
-Result<std::string> read_schema_input(Terminal& terminal) {
-    std::string text;
-    Bytes chunk(64 << 10);
-    while (text.size() <= max_schema_file_bytes) {
-        MOLDAU_TRY(size, terminal.read_input(chunk));
-        if (size == 0) break;
-        text += moldau::text_of(ByteView(chunk).first(size));
-    }
-    return text;
-}
 
 }  // namespace
 
@@ -49,8 +39,8 @@ Outcome<SchemaText> read_schema_file(Terminal& terminal, const SchemaFile& file)
     const auto wrong = [&file](std::string_view problem) {
         return failed(FailureKind::other, fmt::format("{}: {}", file.name(), problem));
     };
-    const Result<std::string> bytes =
-        file.path == "-" ? read_schema_input(terminal) : posix::read_small_file(file.path, max_schema_file_bytes);
+    const Result<std::string> bytes = file.path == "-" ? read_standard_input(terminal, max_schema_file_bytes)
+                                                       : posix::read_small_file(file.path, max_schema_file_bytes);
     if (!bytes && bytes.error().code != Errc::invalid) return std::unexpected(failure_of(bytes.error()));
     if (!bytes || bytes->size() > max_schema_file_bytes)
         return wrong(fmt::format("a schema is a file of at most {} bytes", schema::max_schema_bytes));

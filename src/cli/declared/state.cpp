@@ -1,0 +1,40 @@
+#include "declared/state.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <moldau/metadata/topic_name.h>
+
+namespace moldau::cli {
+
+bool matches_any(const NamePatterns& patterns, std::string_view name) {
+    return std::ranges::any_of(patterns, [name](std::string_view pattern) {
+        return pattern.ends_with('*') ? name.starts_with(pattern.substr(0, pattern.size() - 1)) : name == pattern;
+    });
+}
+
+std::string quota_name(const QuotaEntity& entity) {
+    std::vector<std::string> parts;
+    for (const auto& [type, name] : entity)
+        parts.insert(parts.begin(), fmt::format("{} {}", type, name ? *name : default_quota_name));
+    return fmt::to_string(fmt::join(parts, ", "));
+}
+
+std::string resource_key(metadata::AclResource resource) {
+    std::string key(name_of(resource));
+    key.front() = static_cast<char>(std::tolower(key.front()));
+    return key;
+}
+
+bool is_cluster_topic(std::string_view name) {
+    return metadata::is_internal_topic(name) || name == "_schemas" || name == "__remote_log_metadata";
+}
+
+bool is_throttle_setting(std::string_view name) {
+    return name.contains(".replication.throttled.");
+}
+
+}  // namespace moldau::cli
