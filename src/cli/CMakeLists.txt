@@ -7,6 +7,7 @@ moldau_module(cli
     arguments/cluster.cpp
     arguments/completion.cpp
     arguments/config.cpp
+    arguments/declared.cpp
     arguments/group.cpp
     arguments/group_values.cpp
     arguments/log.cpp
@@ -49,6 +50,20 @@ moldau_module(cli
     consume/share_reader.cpp
     container/settings.cpp
     container/setup.cpp
+    declared/broker_requests.cpp
+    declared/commands.cpp
+    declared/difference.cpp
+    declared/entries.cpp
+    declared/files.cpp
+    declared/present_state.cpp
+    declared/report.cpp
+    declared/schema_difference.cpp
+    declared/state.cpp
+    declared/state_reader.cpp
+    declared/state_writer.cpp
+    declared/strimzi_reader.cpp
+    declared/yaml_tree.cpp
+    declared/yaml_value.cpp
     groups/group_delete.cpp
     groups/group_delete_offsets.cpp
     groups/group_describe.cpp
@@ -131,6 +146,6 @@ moldau_module(cli
     transactions/txn_find_hanging.cpp
     transactions/txn_list.cpp
   USES moldau::client moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
-    moldau::tls CLI11::CLI11
-  COLD "^(arguments|cluster|completion|container|groups|kafka_tools|migration|moves|schemas|security|storage|topics|transactions)/"
+    moldau::tls CLI11::CLI11 moldau_yaml
+  COLD "^(arguments|cluster|completion|container|declared|groups|kafka_tools|migration|moves|schemas|security|storage|topics|transactions)/"
   PRECOMPILED client)

@@ -20,6 +20,7 @@
 #include <moldau/runtime/time.h>
 #include <moldau/runtime/transport.h>
 
+#include "declared/plans.h"
 #include "moves/plans.h"
 #include "schemas/plans.h"
 #include "security/plans.h"
@@ -390,7 +391,7 @@ using Command =
                  TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck,
                  StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand,
                  SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck,
-                 MigrateStatus, SchemaCommand>;
+                 MigrateStatus, SchemaCommand, Apply, Export>;
 
 struct Plan {
     ConnectOptions connect;

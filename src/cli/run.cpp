@@ -5,6 +5,7 @@
 
 #include "arguments/arguments.h"
 #include "cluster/new_controller.h"
+#include "declared/commands.h"
 #include "logs/log_dump.h"
 #include "storage/storage.h"
 #include "kafka_tools/translation.h"
@@ -63,6 +64,8 @@ CommandTask begin(const Context& context, const Command& command) {
                           [&](const MoveCommand& asked) { return move_command(context, asked); },
                           [&](const MigrateCheck& asked) { return migrate_check(context, asked); },
                           [&](const MigrateStatus& asked) { return migrate_status(context, asked); },
+                          [&](const Apply& asked) { return apply_declaration(context, asked); },
+                          [&](const Export&) { return export_state(context); },
                           [&](const SecurityCommand& asked) {
                               return std::visit([&](const auto& each) { return run_command(context, each); }, asked);
                           },
@@ -116,6 +119,7 @@ Outcome<ClientSecurity> prepare(Plan& plan, Environment& environment) {
     if (auto* asked = std::get_if<MigrateCheck>(&plan.command))
         if (const Outcome<> checked = check_node_files(environment, *asked); !checked)
             return std::unexpected(checked.error());
+    if (auto* asked = std::get_if<Apply>(&plan.command)) MOLDAU_CHECK(read_files_to_apply(environment, *asked));
     if (auto* asked = std::get_if<AddController>(&plan.command)) {
         Outcome<NewController> controller = read_new_controller(environment, asked->config);
         if (!controller) return std::unexpected(std::move(controller).error());

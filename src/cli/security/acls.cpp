@@ -19,7 +19,7 @@ using metadata::AclPattern;
 using metadata::AclPermission;
 
 struct AuthorizerSettings {
-    std::string super_users;
+    std::vector<std::string> super_users;
     bool allows_unprotected = false;
 };
 
@@ -36,19 +36,19 @@ runtime::Task<std::optional<AuthorizerSettings>> fetch_authorizer_settings(Sessi
     AuthorizerSettings settings;
     for (const auto& config : (*answer)->results.front().configs) {
         if (!config.value) co_return std::nullopt;
-        if (config.name == "super.users") settings.super_users = config.value->str();
+        if (config.name == "super.users")
+            for (const auto user : std::views::split(config.value->view(), ';'))
+                settings.super_users.emplace_back(metadata::trimmed(std::string_view(user)));
         if (config.name != "super.users") settings.allows_unprotected = metadata::parse_boolean(*config.value);
     }
     co_return settings;
 }
 
-bool is_super_user(std::string_view users, std::string_view principal) {
-    return std::ranges::any_of(std::views::split(users, ';'), [principal](const auto& user) {
-        return metadata::trimmed(std::string_view(user.begin(), user.end())) == principal;
-    });
-}
-
 }  // namespace
+
+runtime::Task<std::vector<std::string>> fetch_super_users(Session& session) {
+    co_return (co_await fetch_authorizer_settings(session)).value_or(AuthorizerSettings()).super_users;
+}
 
 CommandTask run_command(const Context& context, const AclList& asked) {
     const auto acls = co_await fetch_acls(context.session, asked.filters);
@@ -118,7 +118,7 @@ CommandTask run_command(const Context& context, const AclExplain& asked) {
     for (const Acl& access : asked.accesses) {
         const metadata::AclVerdict verdict =
             index.decide({access.principal, access.host, access.operation, access.resource, access.name});
-        const bool is_super = is_super_user(settings.super_users, access.principal);
+        const bool is_super = std::ranges::count(settings.super_users, access.principal) > 0;
         const bool is_allowed = is_super || verdict.is_allowed(settings.allows_unprotected);
         const std::string reason = is_super                 ? "it is in super.users"
                                    : verdict.acl != nullptr ? verdict.acl->to_string()

@@ -6,9 +6,6 @@
 #include "commands.h"
 
 namespace moldau::cli {
-namespace {
-
-using QuotaValues = std::map<QuotaEntity, std::map<std::string, double>>;
 
 runtime::Task<Outcome<QuotaValues>> fetch_quotas(Session& session, const QuotaEntity& entity) {
     protocol::DescribeClientQuotasRequest request;
@@ -27,8 +24,6 @@ runtime::Task<Outcome<QuotaValues>> fetch_quotas(Session& session, const QuotaEn
     }
     co_return quotas;
 }
-
-}  // namespace
 
 CommandTask run_command(const Context& context, const QuotaList& asked) {
     const auto quotas = co_await fetch_quotas(context.session, asked.entity);

@@ -1,0 +1,151 @@
+#include "declared/commands.h"
+
+#include <moldau/client/admin/acl_patterns.h>
+
+#include "declared/broker_requests.h"
+#include "declared/files.h"
+#include "declared/present_state.h"
+#include "declared/schema_difference.h"
+#include "declared/state_writer.h"
+#include "schemas/connection.h"
+
+namespace moldau::cli {
+namespace {
+
+constexpr std::string_view registry_advice = "name the registry with --registry or MOLDAU_REGISTRY";
+
+bool is_registry_named(const Context& context) {
+    return !context.connect->registry.empty() ||
+           (context.security != nullptr && !context.security->settings.registry.url.empty());
+}
+
+/// The default registry belongs to the default broker. With another broker it may be that of another cluster.
+bool has_registry(const Context& context) {
+    const std::vector<runtime::Endpoint>& brokers = context.session.bootstrap();
+    return is_registry_named(context) || (brokers.size() == 1 && brokers.front().port == 9092 &&
+                                          (brokers.front().host == "127.0.0.1" || brokers.front().host == "localhost"));
+}
+
+/// Protects the users that the nodes and this command may need from --prune.
+runtime::Task<void> keep_privileged_users(const Context& context, Declaration& declaration) {
+    if (!declaration.state.users && !declaration.state.acls && !declaration.state.quotas) co_return;
+    if (context.security != nullptr && !context.security->settings.user.empty())
+        declaration.kept.privileged_users.insert(context.security->settings.user);
+    for (const std::string& principal : co_await fetch_super_users(context.session))
+        if (principal.starts_with("User:")) declaration.kept.privileged_users.insert(principal.substr(5));
+}
+
+/// Prints the first failures, and returns the exit code of the first.
+ExitCode report_refusals(const Context& context, const std::vector<Failure>& failures, std::string_view result) {
+    constexpr std::size_t max_shown = 20;
+    for (const Failure& failure : std::span(failures).first(std::min(failures.size(), max_shown)))
+        context.report(failure);
+    if (failures.size() > max_shown) context.note("moldau: and {} more", failures.size() - max_shown);
+    context.note("moldau: {}", result);
+    return exit_code_of(failures.front().code);
+}
+
+/// Returns the reasons why the changes cannot be made.
+runtime::Task<std::vector<Failure>> find_refusals(const Context& context, const DifferenceReport& report,
+                                                  const BrokerChanges& changes, bool executes) {
+    std::vector<Failure> refusals;
+    for (const std::string& problem : report.problems()) refusals.push_back({FailureKind::invalid, problem});
+    if (!refusals.empty()) co_return refusals;
+    Outcome<std::vector<Failure>> validated = co_await validate_changes(context.session, changes);
+    if (!validated) co_return std::vector{validated.error()};
+    refusals = std::move(*validated);
+    // A user with only the right to describe may still see the difference.
+    const auto is_denial = [](const Failure& failure) { return failure.code == FailureKind::denied; };
+    if (!executes && std::erase_if(refusals, is_denial) > 0)
+        context.note("moldau: this user may not make all changes, so the brokers have not validated them");
+    for (Failure& refusal : refusals)
+        if (refusal.code == FailureKind::other && !refusal.retriable) refusal.code = FailureKind::invalid;
+    co_return refusals;
+}
+
+/// Schemas come first, because the registry cannot validate them in advance.
+runtime::Task<std::vector<Failure>> make_changes(Session& session, const BrokerChanges& changes,
+                                                 SchemaDifference* schemas) {
+    if (schemas != nullptr) {
+        Outcome<> done = schemas->register_schemas();
+        if (done) done = schemas->prune();
+        if (!done) co_return std::vector{done.error()};
+    }
+    const Outcome<std::vector<Failure>> refusals = co_await execute_changes(session, changes);
+    co_return refusals ? *refusals : std::vector{refusals.error()};
+}
+
+}  // namespace
+
+Outcome<> read_files_to_apply(Environment& environment, Apply& asked) {
+    MOLDAU_TRY(declaration, read_declaration(environment, asked.paths));
+    asked.declaration = std::make_shared<const Declaration>(std::move(declaration));
+    return {};
+}
+
+CommandTask apply_declaration(const Context& context, const Apply& asked) {
+    Declaration declaration = *asked.declaration;
+    for (const std::string& note : declaration.notes) context.note("moldau: {}", note);
+    const Outcome<ClusterState> present = co_await fetch_declared_sections(context, declaration.state);
+    if (!present) co_return context.report(present.error());
+    co_await keep_privileged_users(context, declaration);
+    DifferenceReport report(asked.prunes);
+    const BrokerChanges changes = find_broker_changes(declaration, *present, report);
+
+    std::optional<RegistryClient> registry;
+    std::optional<SchemaDifference> schemas;
+    if (declaration.state.schemas.subjects || declaration.state.schemas.compatibility) {
+        if (!has_registry(context))
+            co_return context.report(
+                {FailureKind::invalid, fmt::format("the files have schemas; {}", registry_advice)});
+        Outcome<RegistryClient> connected = connect_to_registry(*context.connect, context.security);
+        if (!connected) co_return context.report(connected.error());
+        const Outcome<> compared =
+            schemas.emplace(registry.emplace(std::move(*connected)), declaration, report).compare();
+        if (!compared) co_return context.report(compared.error());
+    }
+    std::vector<Failure> refusals = co_await find_refusals(context, report, changes, asked.executes);
+    if (!refusals.empty()) co_return report_refusals(context, refusals, "nothing was changed");
+
+    for (const std::string& warning : pattern_warnings(changes.new_acls)) context.note("moldau: warning: {}", warning);
+    if (!context.json()) context.print(report.text());
+    if (asked.executes) refusals = co_await make_changes(context.session, changes, schemas ? &*schemas : nullptr);
+    if (!refusals.empty()) {
+        // The exit code 2 promises that nothing was done.
+        if (refusals.front().code == FailureKind::invalid) refusals.front().code = FailureKind::other;
+        co_return report_refusals(context, refusals,
+                                  "some changes may have been made; repeat the command for the rest");
+    }
+    context.print(context.json() ? report.json(asked.executes) : report.summary(asked.executes));
+    co_return ExitCode::ok;
+}
+
+CommandTask export_state(const Context& context) {
+    Outcome<ClusterState> state = co_await fetch_whole_state(context.session);
+    if (!state) co_return context.report(state.error());
+    std::vector<std::string> notes;
+    for (const auto& [name, setting] : *state->config)
+        if (!setting.value)
+            notes.push_back(fmt::format("{} is not exported, because the brokers hide its value", name));
+    if (const Outcome<Users> users = co_await fetch_users(context.session, std::nullopt); users && !users->empty())
+        notes.emplace_back("the users of SCRAM are not exported, because the brokers hide their passwords");
+
+    Outcome<SchemaStates> schemas = failed(FailureKind::unreachable, "");
+    if (has_registry(context)) {
+        Outcome<RegistryClient> registry = connect_to_registry(*context.connect, context.security);
+        if (!registry) co_return context.report(registry.error());
+        schemas = fetch_schema_states(*registry, notes);
+    }
+    if (schemas)
+        state->schemas = std::move(*schemas);
+    else if (is_registry_named(context) || schemas.error().code != FailureKind::unreachable)
+        co_return context.report(schemas.error());
+    else
+        notes.push_back(fmt::format("schemas are not exported; {}", registry_advice));
+
+    context.print(write_state(*state));
+    for (const std::string& note : notes) context.note("moldau: {}", note);
+    co_return ExitCode::ok;
+}
+
+}  // namespace moldau::cli

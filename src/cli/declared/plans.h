@@ -1,0 +1,21 @@
+#pragma once
+// The parsed arguments of the commands apply and export.
+
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace moldau::cli {
+
+struct Declaration;
+
+struct Apply {
+    std::vector<std::string> paths;  ///< files and directories; "-" is standard input
+    bool executes = false;
+    bool prunes = false;
+    std::shared_ptr<const Declaration> declaration;  ///< read before the command connects
+};
+
+struct Export {};
+
+}  // namespace moldau::cli
