@@ -1,0 +1,196 @@
+#!/usr/bin/env python3
+"""`moldau apply` and `moldau export` with real nodes and their registries."""
+
+import json
+import os
+import pathlib
+import re
+import unittest
+from unittest import mock
+
+import integration
+from integration import SHARDS, cli, processes, told
+
+# isort: split
+import secured
+from schema_registry import Registry, avro_record
+
+USAGE, DENIED = 2, 6
+NOTHING = "Nothing to change.\n"
+ACLS_ON = {
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users": "User:ANONYMOUS",
+}
+MONEY = 'syntax = "proto3"; package m; message Money {{ int32 cents = 1; {} }}'
+ORDER = 'syntax = "proto3"; import "m/money.proto"; message Order { m.Money price = 1; }'
+REQUIRED_FIELD = '{"type":"record","name":"R","fields":[{"name":"z","type":"int"}]}'
+
+
+class Node:
+    """A broker with ACLs and a registry."""
+
+    def __init__(self, test):
+        self.registry = Registry(processes.free_ports(1)[0])
+        settings = {"moldau.registry.listener": self.registry.address, "offsets.topic.num.partitions": 1, **ACLS_ON}
+        self.broker = test.enterContext(integration.broker(**settings))
+        self._test = test
+
+    def run(self, *arguments, stdin=None, status=0):
+        done = cli(self.broker, *arguments, stdin=stdin)
+        self._test.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stderr if status else done.stdout
+
+    def apply(self, text, *flags, status=0):
+        return self.run("apply", "-f", "-", "--registry", self.registry.address, *flags, stdin=text, status=status)
+
+    def export(self):
+        return self.run("export", "--registry", self.registry.address)
+
+    def topics(self):
+        return set(re.findall(r"(?m)^  - name: (.*)", self.export().partition("\ngroups:")[0]))
+
+
+class ApplyTest(unittest.TestCase):
+    def setUp(self):
+        self.node = Node(self)
+
+    def fill_registry(self):
+        registry = self.node.registry
+        for fields in ("", "int32 gone = 2;", "int32 more = 3;"):
+            registry.register("money", MONEY.format(fields), schemaType="PROTOBUF")
+        registry.call("DELETE", "/subjects/money/versions/2")
+        reference = {"name": "m/money.proto", "subject": "money", "version": 3}
+        registry.register("a-value", ORDER, schemaType="PROTOBUF", references=[reference])
+        registry.register(":.team:it's", '{"type":"object","title":"é"}', schemaType="JSON")
+        registry.register("broken", avro_record("R", "a"))
+        registry.call("POST", "/subjects/broken/versions?force=true", {"schema": REQUIRED_FIELD})
+        registry.call("PUT", "/config/broken", {"compatibility": "FULL"})
+        registry.call("PUT", "/config", {"compatibility": "BACKWARD_TRANSITIVE"})
+
+    def test_export_applied_to_empty_cluster_gives_same_export(self):
+        for command in (
+            "topic create a no 007 --partitions 2 --config cleanup.policy=compact,delete",
+            "config alter --brokers --add log.retention.ms=5000000",
+            "config alter --group workers --add share.auto.offset.reset=earliest",
+            "acl grant CN=a,O=b --consumer --topic logs-* --group * --host 10.0.0.0/8",
+            "acl deny * --cluster --operation Alter",
+            "quota set --user bob --default-client --produce 1MB",
+            "quota set --default-ip --connections 1000",
+        ):
+            self.node.run(*command.split())
+        self.fill_registry()
+        exported = self.node.export()
+        for part in ("name: 'no'", "5000000", "earliest", "10.0.0.0/8", "deny", "<default>", "version: 2", ".team"):
+            self.assertIn(part, exported)
+        self.assertEqual(self.node.apply(exported, "--prune"), NOTHING)
+
+        empty = Node(self)
+        before = empty.export()
+        self.assertIn("Add --execute", empty.apply(exported))
+        self.assertEqual(empty.export(), before)
+        self.assertIn("although it is incompatible", empty.apply(exported, "--execute"))
+        self.assertEqual(empty.export(), exported)
+        self.assertEqual(empty.apply(exported, "--execute", "--prune"), NOTHING)
+
+        empty.apply(before + "schemaCompatibility: BACKWARD\n", "--execute", "--prune")
+        self.assertEqual(empty.export(), before)
+
+    def test_topics_grow_and_change_and_go_only_with_prune(self):
+        self.node.apply("topics: [{name: a, config: {retention.ms: -1}}, {name: old}]", "--execute")
+        declared = "topics: [{name: a, partitions: 3, config: {segment.ms: 60000}}]"
+        changes = "~ topic a: partitions 1 -> 3\n~ topic a: segment.ms (default) -> 60000\n"
+        self.assertTrue(self.node.apply(declared, "--execute").startswith(changes))
+        self.assertEqual(self.node.topics(), {"a", "old"})
+        self.assertIn("partitions: 3", self.node.export())
+        self.assertIn("retention.ms: -1", self.node.export())
+        drift = json.loads(self.node.apply(declared, "-o", "json"))
+        self.assertEqual((drift["changes"], [each["name"] for each in drift["undeclared"]]), ([], ["a", "old"]))
+        self.node.apply(declared, "--prune")
+        self.assertEqual(self.node.topics(), {"a", "old"})
+        self.node.apply(declared, "--prune", "--execute")
+        self.assertEqual(self.node.topics(), {"a"})
+        self.assertNotIn("retention.ms", self.node.export())
+
+    def test_wrong_file_changes_nothing_and_names_the_line(self):
+        self.node.apply("topics: [{name: old, partitions: 2}]", "--execute")
+        self.node.registry.register("s", avro_record("R", "a"))
+        before = self.node.export()
+        for wrong, message in (
+            ("- {name: b, replicas: 2}", "replication factor"),
+            ("- {name: b, config: {retention.ms: 7d}}", "7d"),
+            ("- {name: b, config: {retention.mss: 1}}", "did you mean retention.ms"),
+            ("- {name: old, config: {cleanup.policy: shred}}", "shred"),
+            ("- {name: old, partitions: 1}", "cannot fall"),
+            ("config: {log.retention.mss: 1}", "did you mean"),
+            ("config: {node.id: 7}", "node.id"),
+            ("groups: [{name: g, config: {share.auto.offset.reset: never}}]", "never"),
+            ("quotas: [{user: u, limits: {produce_rate: 1}}]", "produce_rate"),
+            ("acls: [{principal: u, topic: t, operations: [Eat]}]", "Eat"),
+            (f"schemas: [{{subject: s, schema: '{REQUIRED_FIELD}'}}]", "field 'z'"),
+            ("schemas: [{subject: n, type: AVRO, schema: '{'}]", "invalid"),
+            (f"schemas: [{{subject: n, schema: '{ORDER}', references: [{{name: m, subject: m}}]}}]", "neither"),
+            (f"schemas: [{{subject: n, schema: '{ORDER}', references: [{{name: m, subject: n}}]}}]", "cycle"),
+        ):
+            with self.subTest(wrong):
+                error = self.node.apply(f"topics:\n- name: good\n{wrong}\n", "--execute", "--prune", status=USAGE)
+                self.assertRegex(error, f"standard input:3: .*{message}")
+        self.assertIn("is empty", self.node.apply("", "--execute", "--prune", status=USAGE))
+        self.assertEqual(self.node.export(), before)
+
+    def test_directory_with_schema_files_adds_only_new_versions(self):
+        files = self.node.broker.directory / "declared"
+        (files / "more").mkdir(parents=True)
+        (files / "topics.yml").write_text("topics: [{name: t}]")
+        (files / "more/schemas.yaml").write_bytes("schemas: [{subject: t-value, file: r.avsc}]\r\n".encode("utf-16"))
+        arguments = ("apply", "-f", str(files), "--execute")
+        for fields in ("a", "a", "ab"):
+            (files / "more/r.avsc").write_text(json.dumps(json.loads(avro_record("R", *fields)), indent=2))
+            self.node.run(*arguments, "--registry", self.node.registry.address)
+        self.assertEqual(self.node.registry.get("/subjects/t-value/versions"), [1, 2])
+        self.assertIn("t", [each["name"] for each in told(self.node.broker, "topic", "list")])
+        self.assertIn("name the registry", self.node.run(*arguments, status=USAGE))
+
+
+class SecuredApplyTest(unittest.TestCase):
+    def setUp(self):
+        self.registry = f"127.0.0.1:{processes.free_ports(1)[0]}"
+        settings = {"moldau.shards": SHARDS, "moldau.registry.listener": self.registry}
+        self.cluster = self.enterContext(secured.InitCluster(1, {**settings, "offsets.topic.num.partitions": 1}))
+
+    def apply(self, text, *flags, password="", **options):
+        with mock.patch.dict(os.environ, ALICE_PASSWORD=password):
+            flags = ("--registry", f"https://{self.registry}", *flags)
+            return self.cluster.run("apply", "-f", "-", *flags, stdin=text, **options)
+
+    def alice_file(self, password):
+        admin = pathlib.Path(self.cluster.admin).read_text().replace("mechanism=PLAIN", "mechanism=SCRAM-SHA-512")
+        path = self.cluster.directory / "alice.properties"
+        path.write_text(re.sub(r'username="\w+" password="\w+"', f'username="alice" password="{password}"', admin))
+        return path
+
+    def produce_as_alice(self, password):
+        return self.cluster.run("produce", "orders", config=self.alice_file(password), stdin="x\n", check=False)
+
+    def test_example_of_the_manual_is_applied_and_password_is_rotated(self):
+        example = re.search(r"(?s)```yaml\n(.*?)```", (integration.ROOT / "docs/APPLY.md").read_text())[1]
+        example = example.replace("[compact, delete]", "delete")  # the CLI's records below have no keys
+        self.assertNotIn("first", self.apply(example, "--execute", password="first").stdout)
+        self.assertEqual(self.produce_as_alice("first").returncode, 0)
+        self.assertEqual(self.apply(example, "--prune", password="first").stdout, NOTHING)
+
+        self.assertIn("~ user alice", self.apply(example, "--execute", password="second").stdout)
+        self.assertEqual(self.produce_as_alice("first").returncode, DENIED)
+        self.assertEqual(self.produce_as_alice("second").returncode, 0)
+
+        denied = self.apply("topics: [{name: hers}]", "--execute", config=self.alice_file("second"), check=False)
+        self.assertEqual(denied.returncode, DENIED)
+
+        self.cluster.run("user", "create", "admin", "--write-config", self.cluster.directory / "unused.properties")
+        self.apply("users: []\nacls: []", "--execute", "--prune")
+        self.assertEqual(self.produce_as_alice("second").returncode, DENIED)
+        self.assertIn("admin", self.cluster.run("user", "list").stdout)
+        self.cluster.wait_until_healthy()
+
+
+if __name__ == "__main__":
+    unittest.main()
