@@ -4,6 +4,8 @@
 
 #include "placement.h"
 
+#include "partition_change.h"
+
 namespace moldau::controller {
 
 using protocol::ErrorCode;
@@ -52,6 +54,13 @@ std::optional<metadata::Partition> new_partition(const metadata::Image& image, s
     partition.leader = partition.isr.front();
     partition.replicas = std::move(replicas);
     return partition;
+}
+
+void add_eligible_leaders(const metadata::Image& image, std::int32_t min_in_sync, metadata::Partition& partition) {
+    if (!uses_eligible_leaders(image) || std::cmp_greater_equal(partition.isr.size(), min_in_sync)) return;
+    for (const NodeId replica : partition.replicas)
+        if (std::ranges::count(partition.isr, replica) == 0) partition.elr.push_back(replica);
+    std::ranges::sort(partition.elr);
 }
 
 std::expected<std::vector<metadata::Partition>, ApiError> placed_partitions(const metadata::Image& image,

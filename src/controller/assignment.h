@@ -21,6 +21,10 @@ ApiError check_assignment(const metadata::Image& image, const std::vector<NodeId
 /// A partition on these brokers, led by the first that is active; nothing when none is.
 std::optional<metadata::Partition> new_partition(const metadata::Image& image, std::vector<NodeId> replicas);
 
+/// Makes the replicas of a new partition that are not in sync eligible leaders, if too few are in sync to commit records.
+/// They lack nothing, and otherwise the loss of the leader's volume would stop the empty partition.
+void add_eligible_leaders(const metadata::Image& image, std::int32_t min_in_sync, metadata::Partition& partition);
+
 /// Partitions on brokers that the placer chooses.
 std::expected<std::vector<metadata::Partition>, ApiError> placed_partitions(const metadata::Image& image,
                                                                             std::int32_t count,

@@ -70,7 +70,9 @@ class TopicCreation {
         record.topic_id = id;
         records.push_back({std::move(record), 0});
         std::ranges::move(config_records, std::back_inserter(records));
-        for (const auto& [index, partition] : partitions_) {
+        const std::int32_t min_in_sync = control_.config.topic(own_).min_insync_replicas;
+        for (auto& [index, partition] : partitions_) {
+            add_eligible_leaders(control_.image, min_in_sync, partition);
             records.push_back(metadata::versioned(metadata::partition_record(id, index, partition),
                                                   control_.image.metadata_version()));
         }
@@ -382,6 +384,8 @@ ApiError add_partitions_to(const TopicControl& control, const CreatePartitionsTo
         if (!placed) return std::move(placed).error();
         partitions = *std::move(placed);
     }
+    const std::int32_t min_in_sync = control.config.topic(std::string_view(topic->name)).min_insync_replicas;
+    for (Partition& partition : partitions) add_eligible_leaders(control.image, min_in_sync, partition);
     for (std::int32_t i = 0; i < additional; ++i) {
         records.push_back(metadata::versioned(
             metadata::partition_record(topic->id, PartitionIndex(before + i), partitions[static_cast<std::size_t>(i)]),

@@ -37,7 +37,6 @@ Task<> create(Session& session, TopicPlan plan) {
         }
         if (plan.takes_dead_letters)
             topic.configs.push_back({"errors.deadletterqueue.group.enable", protocol::Text("true")});
-        if (plan.elects_uncleanly) topic.configs.push_back({"unclean.leader.election.enable", protocol::Text("true")});
         const auto answer = co_await session.ask(rpc, std::move(request));
         co_await session.pause(milliseconds(1), milliseconds(50));
         if (!answer || answer->message.topics.size() != 1) continue;
@@ -109,8 +108,7 @@ Task<> recreate_topics(Workload& workload, runtime::World world, std::vector<std
     Session session(workload, world, "recreator", workload.simulation.split("recreator"));
     for (int i = 0; i < 6; ++i) {
         const std::string name = fmt::format("recreated{}", i);
-        // Created during a full stop, a topic has one replica in sync, and may lose it with a volume. It has no records.
-        const TopicPlan plan{.name = name, .replication_factor = 2, .elects_uncleanly = true};
+        const TopicPlan plan{.name = name, .replication_factor = 2};
         co_await create(session, plan);
         co_await session.pause(milliseconds(100), milliseconds(5'000));
         auto rpc = co_await connect_any(session);

@@ -12,7 +12,6 @@ struct TopicPlan {
     std::optional<std::uint64_t> retention_bytes = std::nullopt;  ///< of a partition; what is older may go
     bool compacted = false;
     bool takes_dead_letters = false;
-    bool elects_uncleanly = false;
 };
 
 struct ProducerPlan {

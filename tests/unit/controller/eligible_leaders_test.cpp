@@ -89,6 +89,27 @@ TEST_F(EligibleLeaders, LostVolumeLeavesPartitionToEligibleReplica) {
     expect(partition(), 2, {2}, {});
 }
 
+TEST_F(EligibleLeaders, FencedReplicasOfNewPartitionAreEligibleOnlyBelowMinInSync) {
+    cluster_.fence(3);
+    cluster_.create_topic_on("enough", {{1, 2, 3}});
+    expect(cluster_.partition("enough", 0), 1, {1, 2}, {});
+    cluster_.fence(2);
+    cluster_.create_topic_on("alone", {{1, 3, 2}});
+    expect(cluster_.partition("alone", 0), 1, {1}, {2, 3});
+
+    CreatePartitionsRequest request;
+    auto& topic = request.topics.emplace_back();
+    topic.name = "enough";
+    topic.count = 2;
+    topic.assignments.reset();
+    ASSERT_EQ(cluster_.send(request).results.at(0).error_code, ErrorCode::none);
+    expect(cluster_.partition("enough", 1), 1, {1}, {2, 3});
+
+    cluster_.fence(1);
+    unfence(3);
+    expect(cluster_.partition("alone", 0), 3, {3}, {1, 2});
+}
+
 TEST_F(EligibleLeaders, CrashedReplicaLeadsIfTheOtherLosesItsVolume) {
     cluster_.fence(3);
     restart(2, false);
