@@ -70,6 +70,7 @@ Outcome<> read_declaring_file(Environment& environment, const std::string& file,
             read_state_document(document, sources, declaration);
         if (reading.mistake) return failed(FailureKind::invalid, *reading.mistake);
     }
+    std::ranges::move(reading.notes, std::back_inserter(declaration.notes));
     return {};
 }
 

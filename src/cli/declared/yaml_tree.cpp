@@ -182,6 +182,9 @@ WrongLine explain(const YAML::Exception& error, std::string_view text, int last_
     if (error.msg == YAML::ErrorMsg::DOC_IN_SCALAR) return {last_line, "a quote in or after this line is not closed"};
     if (content.substr(0, content.find_first_not_of(" \t")).contains('\t'))
         return {line, "YAML is indented by spaces, not by tabs"};
+    if (content.starts_with("```")) return {line, "this fence of Markdown is not YAML; remove it"};
+    if (content.contains("\u00a0") || line_at(text, last_line).contains("\u00a0"))
+        return {content.contains("\u00a0") ? line : last_line, "the line has a no-break space; type it again"};
     if (error.msg == YAML::ErrorMsg::ALIAS_NOT_FOUND || error.msg == YAML::ErrorMsg::UNKNOWN_ANCHOR)
         return {line, "the alias is not defined; quote a value that begins with a star, as in '*'"};
     if (error.msg == YAML::ErrorMsg::END_OF_MAP || error.msg == YAML::ErrorMsg::END_OF_SEQ ||

@@ -47,6 +47,7 @@ void YamlValue::reject(std::string_view message) const {
 bool YamlValue::has_kind(YamlNode::Kind kind) const {
     if (!is_set()) return false;
     if (node_->kind == kind) return true;
+    if (node_->text.contains(":\u00a0")) reject("a no-break space follows a key here; type the lines again");
     reject(fmt::format("{} must be {}", key_,
                        kind == YamlNode::Kind::list  ? "a list, with a dash before each entry"
                        : kind == YamlNode::Kind::map ? "a map with lines such as 'key: value'"
@@ -107,6 +108,12 @@ std::string YamlValue::name() const {
         reject(fmt::format("{} is longer than {} bytes", key_, protocol::max_text_bytes));
     if (has_typographic_edge(name))
         reject(key_ + " begins or ends with a typographic quote or space; type the line again");
+    // U+0300 to U+033F. Some programs store an accent apart from its letter, and a denial would then match nothing.
+    if (name.contains('\xCC'))
+        reading_->notes.push_back(at_place(
+            place(),
+            fmt::format("warning: '{}' has a separate accent mark (NFD), and brokers compare names by their bytes",
+                        name)));
     return name;
 }
 

@@ -16,6 +16,7 @@ namespace moldau::cli {
 struct YamlReading {
     std::string file;
     std::optional<std::string> mistake{};  ///< begins with its place
+    std::vector<std::string> notes{};
 };
 
 class YamlValue {

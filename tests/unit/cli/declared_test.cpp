@@ -78,6 +78,8 @@ TEST(DeclaredTest, MistakeNamesLineAndCause) {
              {"topics:\n- name: a\n\x04- name: b\n", "f:3: the line has a control character"},
              {"topics:\n  name: a\n", "f:1: topics must be a list"},
              {"{\"topics\": []},\n", "f:1: unexpected character"},
+             {"```yaml\ntopics: []\n```\n", "f:1: this fence of Markdown"},
+             {"config:\n  a:\u00a05\n", "f:1: a no-break space follows a key"},
              {"topics: &a [*a]\n", "f:1: an alias refers to a value that contains it"},
              {"config:\n  a: caf\xE9\n", "f:2: this is not UTF-8"},
              {"users:\n- name: a\n  password: secret\n", "f:3: a password does not belong"},
