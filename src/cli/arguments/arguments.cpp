@@ -191,6 +191,18 @@ void add_output_option(CLI::App& command, Plan& plan) {
         ->check(CLI::IsMember({"table", "json"}));
 }
 
+Result<> add_connect_defaults(ConnectOptions& connect, const Variables& variables) {
+    if (connect.command_config.empty()) connect.command_config = variables("MOLDAU_COMMAND_CONFIG").value_or("");
+    if (connect.registry.empty()) connect.registry = variables("MOLDAU_REGISTRY").value_or("");
+    if (!connect.bootstrap.empty()) return {};
+    const std::string text = variables("MOLDAU_BOOTSTRAP").value_or("");
+    connect.is_bootstrap_default = text.empty();
+    auto endpoints = parse_endpoints(text.empty() ? default_bootstrap : text);
+    if (!endpoints) return std::unexpected(std::move(endpoints).error().within("MOLDAU_BOOTSTRAP"));
+    connect.bootstrap = std::move(*endpoints);
+    return {};
+}
+
 std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments, const Variables& variables) {
     Plan plan;
     CLI::App root("Moldau, an Apache Kafka-compatible event-streaming broker, and the tools to work with one.",
@@ -241,17 +253,8 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
         return refusal(root, error);
     }
     if (!generated.empty()) return Finished{ExitCode::ok, std::move(generated), {}};
-    if (plan.connect.command_config.empty())
-        plan.connect.command_config = variables("MOLDAU_COMMAND_CONFIG").value_or("");
-    if (plan.connect.registry.empty()) plan.connect.registry = variables("MOLDAU_REGISTRY").value_or("");
-    if (plan.connect.bootstrap.empty()) {
-        std::string text = variables("MOLDAU_BOOTSTRAP").value_or("");
-        plan.connect.is_bootstrap_default = text.empty();
-        if (text.empty()) text = default_bootstrap;
-        auto endpoints = parse_endpoints(text);
-        if (!endpoints) return wrong(deepest(&root), "MOLDAU_BOOTSTRAP: " + endpoints.error().message);
-        plan.connect.bootstrap = std::move(*endpoints);
-    }
+    if (const Result<> added = add_connect_defaults(plan.connect, variables); !added)
+        return wrong(deepest(&root), added.error().message);
     return plan;
 }
 

@@ -22,6 +22,9 @@ struct Finished {
 
 using Variables = std::function<std::optional<std::string>(const std::string& name)>;
 
+/// Fills what the command line has left open from MOLDAU_BOOTSTRAP and its like.
+Result<> add_connect_defaults(ConnectOptions& connect, const Variables& variables);
+
 /// `arguments` without the program's name.
 std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments, const Variables& variables);
 

@@ -34,16 +34,7 @@ void add_ids(CLI::App& command, const char* flag, std::vector<std::int32_t>& tar
 }
 
 std::variant<KnownOffset, Moment> parse_offset_time(const std::string& text) {
-    static constexpr std::pair<std::string_view, KnownOffset> words[] = {
-        {"latest", KnownOffset::latest},
-        {"earliest", KnownOffset::earliest},
-        {"max-timestamp", KnownOffset::max_timestamp},
-        {"earliest-local", KnownOffset::earliest_local},
-        {"latest-tiered", KnownOffset::latest_tiered},
-        {"earliest-pending-upload", KnownOffset::earliest_pending_upload},
-    };
-    for (const auto& [word, offset] : words)
-        if (text == word || text == std::to_string(static_cast<int>(offset))) return offset;
+    if (const auto known = parse_known_offset(text)) return *known;
     return or_throw("--time", parse_moment(text));
 }
 

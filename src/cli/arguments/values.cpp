@@ -129,6 +129,20 @@ Result<StartPosition> parse_start_offset(std::string_view text) {
     return StartPosition{Kind::offset, *value};
 }
 
+std::optional<KnownOffset> parse_known_offset(std::string_view text) {
+    static constexpr std::pair<std::string_view, KnownOffset> words[] = {
+        {"latest", KnownOffset::latest},
+        {"earliest", KnownOffset::earliest},
+        {"max-timestamp", KnownOffset::max_timestamp},
+        {"earliest-local", KnownOffset::earliest_local},
+        {"latest-tiered", KnownOffset::latest_tiered},
+        {"earliest-pending-upload", KnownOffset::earliest_pending_upload},
+    };
+    for (const auto& [word, offset] : words)
+        if (text == word || text == std::to_string(static_cast<int>(offset))) return offset;
+    return std::nullopt;
+}
+
 Result<std::size_t> parse_size(std::string_view text) {
     static constexpr Unit units[] = {{"", 1},        {"B", 1},         {"KiB", 1 << 10},
                                      {"k", 1 << 10}, {"MiB", 1 << 20}, {"m", 1 << 20}, {"GiB", 1 << 30}};

@@ -44,6 +44,9 @@ Result<runtime::Duration> parse_minutes(std::string_view text);
 /// "latest", "earliest", N, or -N for the last N records.
 Result<StartPosition> parse_start_offset(std::string_view text);
 
+/// Reads "latest" or -1, "earliest" or -2, and the other offsets of kafka-get-offsets.
+std::optional<KnownOffset> parse_known_offset(std::string_view text);
+
 /// "64KiB", "1MiB", "1000": a number of bytes.
 Result<std::size_t> parse_size(std::string_view text);
 

@@ -2,6 +2,7 @@
 
 #include <moldau/base/json.h>
 #include <moldau/base/json_reader.h>
+#include <moldau/protocol/text.h>
 
 #include "input/encoding.h"
 
@@ -17,24 +18,40 @@ const boost::json::array* array_member(const boost::json::value& value, std::str
     return member == nullptr ? nullptr : member->if_array();
 }
 
-Result<> add_target(const boost::json::value& entry, std::map<TopicPartition, BrokerIds>& targets) {
+enum class LogDirs : std::uint8_t { any, named };
+
+Result<> add_directories(const boost::json::array& paths, const TopicPartition& name, LogDirs log_dirs,
+                         Reassignment& targets) {
+    const BrokerIds& replicas = targets.replicas.at(name);
+    if (log_dirs == LogDirs::named && paths.size() != replicas.size())
+        return fail(Errc::invalid, "\"log_dirs\" must have a path or \"any\" for each replica");
+    for (std::size_t i = 0; i < paths.size(); ++i) {
+        if (paths[i] == "any") continue;
+        if (log_dirs == LogDirs::any)
+            return fail(Errc::invalid, "\"log_dirs\" may only hold \"any\"; use --broker with --log-dir");
+        if (!paths[i].is_string() || paths[i].get_string().size() > protocol::max_text_bytes)
+            return fail(Errc::invalid, "\"log_dirs\" must be a list of paths");
+        targets.directories[{replicas[i], name}] = std::string_view(paths[i].get_string());
+    }
+    return {};
+}
+
+Result<> add_target(const boost::json::value& entry, LogDirs log_dirs, Reassignment& targets) {
     const auto topic = string_member(entry, "topic");
     const auto index = integer_member(entry, "partition");
     const boost::json::array* ids = array_member(entry, "replicas");
-    if (!topic || topic->empty()) return fail(Errc::invalid, "\"topic\" must be the name of a topic");
+    if (!topic || topic->empty() || topic->size() > protocol::max_text_bytes)
+        return fail(Errc::invalid, "\"topic\" must be the name of a topic");
     if (!index || !is_id(*index)) return fail(Errc::invalid, "\"partition\" must be a number from 0 on");
     if (ids == nullptr || !std::all_of(ids->begin(), ids->end(), is_id))
         return fail(Errc::invalid, "\"replicas\" must be a list of broker ids, such as [1,2,3]");
-    if (const boost::json::array* directories = array_member(entry, "log_dirs"))
-        for (const boost::json::value& each : *directories)
-            if (each != "any")
-                return fail(Errc::invalid, "\"log_dirs\" may only hold \"any\"; use --broker with --log-dir");
     BrokerIds replicas;
     for (const boost::json::value& id : *ids) replicas.emplace_back(static_cast<std::int32_t>(id.get_int64()));
     const TopicPartition name{std::string(*topic), static_cast<std::int32_t>(*index)};
-    if (!targets.emplace(name, std::move(replicas)).second)
+    if (!targets.replicas.emplace(name, std::move(replicas)).second)
         return fail(Errc::invalid, fmt::format("{} is there twice", to_text(name)));
-    return {};
+    const boost::json::array* paths = array_member(entry, "log_dirs");
+    return paths == nullptr ? Result<>() : add_directories(*paths, name, log_dirs, targets);
 }
 
 void write_ids(Json& json, std::string_view name, const BrokerIds& ids) {
@@ -43,20 +60,28 @@ void write_ids(Json& json, std::string_view name, const BrokerIds& ids) {
     json.end_array();
 }
 
-}  // namespace
-
-Result<std::map<TopicPartition, BrokerIds>> parse_move_file(std::string_view text) {
+Result<Reassignment> parse_targets(std::string_view text, LogDirs log_dirs) {
     MOLDAU_TRY(decoded, utf8_of(text));
     MOLDAU_TRY(document, parse_json(decoded));
     const boost::json::array* entries = array_member(document, "partitions");
     if (entries == nullptr) return fail(Errc::invalid, "it has no list \"partitions\"");
     if (integer_member(document, "version").value_or(1) != 1) return fail(Errc::invalid, "\"version\" must be 1");
-    std::map<TopicPartition, BrokerIds> targets;
-    for (const boost::json::value& entry : *entries)
-        if (Result<> added = add_target(entry, targets); !added)
-            return std::unexpected(
-                std::move(added).error().within(fmt::format("entry {} of partitions", targets.size() + 1)));
+    Reassignment targets;
+    for (std::size_t i = 0; i < entries->size(); ++i)
+        if (Result<> added = add_target((*entries)[i], log_dirs, targets); !added)
+            return std::unexpected(std::move(added).error().within(fmt::format("entry {} of partitions", i + 1)));
     return targets;
+}
+
+}  // namespace
+
+Result<std::map<TopicPartition, BrokerIds>> parse_move_file(std::string_view text) {
+    MOLDAU_TRY(targets, parse_targets(text, LogDirs::any));
+    return std::move(targets.replicas);
+}
+
+Result<Reassignment> parse_reassignment(std::string_view text) {
+    return parse_targets(text, LogDirs::named);
 }
 
 std::string move_file_of(const Moves& moves) {

@@ -34,6 +34,10 @@ std::string client_file(const std::vector<runtime::Endpoint>& bootstrap, metadat
                         std::string_view trusted_pem, std::string_view mechanism, std::string_view user,
                         std::string_view password);
 
+using QuotaValues = std::map<QuotaEntity, std::map<std::string, double>>;
+/// Returns the quotas of all entities that include `entity`.
+runtime::Task<Outcome<QuotaValues>> fetch_quotas(Session& session, const QuotaEntity& entity);
+
 CommandTask run_command(const Context& context, const UserList& asked);
 CommandTask run_command(const Context& context, const UserSet& asked);
 CommandTask run_command(const Context& context, const UserDelete& asked);
@@ -47,6 +51,9 @@ CommandTask run_command(const Context& context, const QuotaList& asked);
 CommandTask run_command(const Context& context, const QuotaChange& asked);
 /// Needs no open session.
 CommandTask run_command(const Context& context, const SecurityCheck& asked);
+
+/// Changes only the quotas that `change` names.
+runtime::Task<Outcome<>> change_quotas(Session& session, QuotaChange change);
 
 ExitCode security_init(Environment& environment, const SecurityInit& asked);
 ExitCode security_renew(Environment& environment, const SecurityRenew& asked);

@@ -6,9 +6,6 @@
 #include "commands.h"
 
 namespace moldau::cli {
-namespace {
-
-using QuotaValues = std::map<QuotaEntity, std::map<std::string, double>>;
 
 runtime::Task<Outcome<QuotaValues>> fetch_quotas(Session& session, const QuotaEntity& entity) {
     protocol::DescribeClientQuotasRequest request;
@@ -27,8 +24,6 @@ runtime::Task<Outcome<QuotaValues>> fetch_quotas(Session& session, const QuotaEn
     }
     co_return quotas;
 }
-
-}  // namespace
 
 CommandTask run_command(const Context& context, const QuotaList& asked) {
     const auto quotas = co_await fetch_quotas(context.session, asked.entity);
@@ -51,6 +46,19 @@ CommandTask run_command(const Context& context, const QuotaList& asked) {
     co_return ExitCode::ok;
 }
 
+runtime::Task<Outcome<>> change_quotas(Session& session, QuotaChange change) {
+    protocol::AlterClientQuotasRequest request;
+    auto& entry = request.entries.emplace_back();
+    for (const auto& [type, name] : change.entity)
+        entry.entity.push_back({type, name ? std::optional<protocol::Text>(*name) : std::nullopt});
+    for (const auto& [key, value] : change.values) entry.ops.push_back({key, value.value_or(0), !value});
+    CLI_CO_TRY(answer, co_await session.call(request));
+    for (const auto& result : answer->entries)
+        if (result.error_code != protocol::ErrorCode::none)
+            co_return std::unexpected(failure_of(result.error_code, "the quota", result.error_message));
+    co_return Outcome<>();
+}
+
 CommandTask run_command(const Context& context, const QuotaChange& asked) {
     auto values = asked.values;
     if (values.empty()) {
@@ -60,16 +68,8 @@ CommandTask run_command(const Context& context, const QuotaChange& asked) {
         if (values.empty())
             co_return context.report({FailureKind::not_found, "there is no such quota; 'moldau quota list' shows all"});
     }
-    protocol::AlterClientQuotasRequest request;
-    auto& entry = request.entries.emplace_back();
-    for (const auto& [type, name] : asked.entity)
-        entry.entity.push_back({type, name ? std::optional<protocol::Text>(*name) : std::nullopt});
-    for (const auto& [key, value] : values) entry.ops.push_back({key, value.value_or(0), !value});
-    const auto answer = co_await context.session.call(request);
-    if (!answer) co_return context.report(answer.error());
-    for (const auto& result : (*answer)->entries)
-        if (result.error_code != protocol::ErrorCode::none)
-            co_return context.report(failure_of(result.error_code, "the quota", result.error_message));
+    if (const Outcome<> changed = co_await change_quotas(context.session, {asked.entity, values}); !changed)
+        co_return context.report(changed.error());
     for (const auto& [key, value] : values)
         context.print(value ? fmt::format("Set {} to {}.\n", key, *value) : fmt::format("Removed {}.\n", key));
     co_return ExitCode::ok;

@@ -23,16 +23,24 @@ BrokerIds without(BrokerIds replicas, const BrokerIds& removed) {
 
 }  // namespace
 
-Task<Outcome<Moves>> fetch_running_moves(Session& session) {
+Task<Outcome<ReplicaChanges>> fetch_reassignments(Session& session) {
     const protocol::ListPartitionReassignmentsRequest request;
     CLI_CO_TRY(answer, co_await session.call(request));
     if (answer->error_code != ErrorCode::none)
         co_return std::unexpected(failure_of(answer->error_code, "the moves", answer->error_message));
-    Moves moves;
+    ReplicaChanges changes;
     for (const auto& topic : answer->topics)
         for (const auto& each : topic.partitions)
-            moves[{topic.name.str(), each.partition_index.value()}] = {without(each.replicas, each.adding_replicas),
-                                                                       without(each.replicas, each.removing_replicas)};
+            changes[{topic.name.str(), each.partition_index.value()}] = {each.replicas, each.adding_replicas,
+                                                                         each.removing_replicas};
+    co_return changes;
+}
+
+Task<Outcome<Moves>> fetch_running_moves(Session& session) {
+    CLI_CO_TRY(changes, co_await fetch_reassignments(session));
+    Moves moves;
+    for (const auto& [name, each] : changes)
+        moves[name] = {without(each.replicas, each.adding), without(each.replicas, each.removing)};
     co_return moves;
 }
 

@@ -23,15 +23,18 @@ Task<Outcome<PartitionRefusals>> change_moves(Session& session, const Moves& mov
     PartitionRefusals refusals;
     for (auto next = moves.begin(); next != moves.end();) {
         protocol::AlterPartitionReassignmentsRequest request;
+        request.allow_replication_factor_change = change != MoveChange::start_with_same_factor;
+        CallOptions options;
+        options.min_version = request.allow_replication_factor_change ? 0 : 1;
         for (std::size_t count = 0; next != moves.end() && count < partitions_per_request; ++next, ++count) {
             const auto& [name, move] = *next;
             if (request.topics.empty() || request.topics.back().name != name.topic)
                 request.topics.emplace_back().name = protocol::Text::borrow(name.topic);
             auto& partition = request.topics.back().partitions.emplace_back();
             partition.partition_index = PartitionIndex(name.partition);
-            if (change == MoveChange::start) partition.replicas = move.to;
+            if (change != MoveChange::cancel) partition.replicas = move.to;
         }
-        CLI_CO_TRY(answer, co_await session.call(request));
+        CLI_CO_TRY(answer, co_await session.call(request, options));
         if (answer->error_code != ErrorCode::none)
             co_return std::unexpected(failure_of(answer->error_code, "the moves", answer->error_message));
         for (const auto& topic : answer->responses)

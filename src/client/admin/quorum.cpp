@@ -45,7 +45,8 @@ Quorum quorum_of(const Partition& partition, const std::vector<DescribeQuorumRes
     Quorum quorum{.leader = partition.leader_id,
                   .epoch = partition.leader_epoch,
                   .high_watermark = partition.high_watermark,
-                  .replicas = {}};
+                  .replicas = {},
+                  .time = answer_time(partition)};
     Offset leader_end{0};
     for (const auto& voter : partition.current_voters)
         if (voter.replica_id == partition.leader_id) leader_end = voter.log_end_offset;

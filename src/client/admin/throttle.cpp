@@ -126,4 +126,11 @@ Task<Outcome<bool>> remove_throttles(Session& session, const Moves& ended) {
     co_return !released.empty();
 }
 
+Task<Outcome<>> clear_throttles(Session& session, std::vector<std::string> topics) {
+    std::map<std::string, ThrottleValues> released;
+    for (const std::string& topic : topics) released[topic];
+    CLI_CO_CHECK(co_await change_rates(session, std::nullopt));
+    co_return co_await change_topics(session, released);
+}
+
 }  // namespace moldau::client

@@ -62,6 +62,10 @@ runtime::Task<Outcome<>> set_password(Session& session, std::string name, Passwo
     co_return Outcome<>();
 }
 
+runtime::Task<Outcome<>> delete_password(Session& session, std::string name, ScramMechanism mechanism) {
+    co_return co_await change_credential(session, name, mechanism, nullptr);
+}
+
 runtime::Task<Outcome<>> delete_user(Session& session, std::string name) {
     CLI_CO_TRY(users, co_await fetch_users(session, name));
     if (!users.contains(name)) co_return std::unexpected(no_such_user(name));

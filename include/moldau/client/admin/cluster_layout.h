@@ -14,7 +14,16 @@ struct ClusterLayout {
 
 runtime::Task<Outcome<ClusterLayout>> fetch_layout(Session& session);
 
-/// Returns them without sizes.
+/// A running move as the controller lists it.
+struct ReplicaChange {
+    BrokerIds replicas;  ///< the old and the new ones
+    BrokerIds adding;
+    BrokerIds removing;
+};
+using ReplicaChanges = std::map<TopicPartition, ReplicaChange>;
+runtime::Task<Outcome<ReplicaChanges>> fetch_reassignments(Session& session);
+
+/// Returns the running moves without sizes.
 runtime::Task<Outcome<Moves>> fetch_running_moves(Session& session);
 
 /// `partitions`: those that are to be listed; null for all.

@@ -12,7 +12,7 @@ struct PartitionRefusal {
 };
 using PartitionRefusals = std::map<TopicPartition, PartitionRefusal>;
 
-enum class MoveChange : std::uint8_t { start, cancel };
+enum class MoveChange : std::uint8_t { start, start_with_same_factor, cancel };
 runtime::Task<Outcome<PartitionRefusals>> change_moves(Session& session, const Moves& moves, MoveChange change);
 
 enum class Election : std::int8_t { preferred = 0, unclean = 1 };

@@ -34,6 +34,7 @@ struct Quorum {
     LeaderEpoch epoch{0};
     Offset high_watermark{0};
     std::vector<QuorumReplica> replicas;  ///< voters first
+    Timestamp time{0};                    ///< by the leader's clock; the ages count back from it
 
     /// Returns the voter of that id, else the observer that fetched last: a node that was formatted anew is there with
     /// its former directory, too, for some minutes. Null if there is none.

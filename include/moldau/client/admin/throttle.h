@@ -14,4 +14,8 @@ runtime::Task<Outcome<>> throttle_moves(Session& session, const Moves& moves, st
 /// there was anything to remove.
 runtime::Task<Outcome<bool>> remove_throttles(Session& session, const Moves& ended);
 
+/// Removes the throttles of all brokers and of these topics, also while moves run. Requires: the session knows the
+/// brokers.
+runtime::Task<Outcome<>> clear_throttles(Session& session, std::vector<std::string> topics);
+
 }  // namespace moldau::client

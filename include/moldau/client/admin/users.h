@@ -26,6 +26,8 @@ runtime::Task<Outcome<Users>> fetch_users(Session& session, std::optional<std::s
 /// Creates the user if need be. Removes those of the `present` credentials that the password does not replace.
 runtime::Task<Outcome<>> set_password(Session& session, std::string name, Password password, UserCredentials present);
 
+runtime::Task<Outcome<>> delete_password(Session& session, std::string name, security::ScramMechanism mechanism);
+
 runtime::Task<Outcome<>> delete_user(Session& session, std::string name);
 
 Failure no_such_user(const std::string& name);
