@@ -60,7 +60,18 @@ moldau_module(cli
     groups/offset_json.cpp
     input/encoding.cpp
     input/rows.cpp
+    kafka_tools/acl_flags.cpp
+    kafka_tools/acls.cpp
+    kafka_tools/client_configs.cpp
+    kafka_tools/cub.cpp
+    kafka_tools/dispatch.cpp
+    kafka_tools/get_offsets.cpp
     kafka_tools/kafka_text.cpp
+    kafka_tools/metadata_quorum.cpp
+    kafka_tools/reassign.cpp
+    kafka_tools/reassign_flags.cpp
+    kafka_tools/replica_directories.cpp
+    kafka_tools/tool_flags.cpp
     kafka_tools/translation.cpp
     kafka_tools/waiting.cpp
     logs/batch_file.cpp

@@ -20,6 +20,7 @@
 #include <moldau/runtime/time.h>
 #include <moldau/runtime/transport.h>
 
+#include "kafka_tools/plans.h"
 #include "moves/plans.h"
 #include "schemas/plans.h"
 #include "security/plans.h"
@@ -135,6 +136,7 @@ struct RemoveController {
     NodeId node = no_node;
     std::optional<DirectoryId> directory_id;  ///< none: the one that the quorum knows
     bool dry_run = false;
+    bool unregisters = true;
 };
 
 struct UnregisterBroker {
@@ -385,7 +387,7 @@ using Command =
     std::variant<TopicCreate, TopicList, TopicDescribe, TopicAlter, TopicDelete, TopicOffsets, TopicSizes, TopicTrim,
                  ConfigDescribe, ConfigAlter, ClusterId, ClusterDescribe, ClusterHealth, ClusterQuorum, AddController,
                  RemoveController, UnregisterBroker, ClusterFeatures, GroupList, GroupDescribe, GroupReset, GroupDelete,
-                 GroupDeleteOffsets, GroupRedrive,
+                 GroupDeleteOffsets, GroupRedrive, ToolCommand,
                  TransactionList, TransactionDescribe, TransactionProducers, TransactionFindHanging,
                  TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck,
                  StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand,

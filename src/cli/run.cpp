@@ -7,7 +7,7 @@
 #include "cluster/new_controller.h"
 #include "logs/log_dump.h"
 #include "storage/storage.h"
-#include "kafka_tools/translation.h"
+#include "kafka_tools/dispatch.h"
 #include "kafka_tools/waiting.h"
 #include "migration/commands.h"
 #include "moves/commands.h"
@@ -60,6 +60,7 @@ CommandTask begin(const Context& context, const Command& command) {
                           [&](const Consume& asked) { return consume(context, asked); },
                           [&](const Perf& asked) { return perf(context, asked); },
                           [&](const ClusterApiVersions& asked) { return cluster_api_versions(context, asked); },
+                          [&](const ToolCommand& asked) { return tool_command(context, asked); },
                           [&](const MoveCommand& asked) { return move_command(context, asked); },
                           [&](const MigrateCheck& asked) { return migrate_check(context, asked); },
                           [&](const MigrateStatus& asked) { return migrate_status(context, asked); },
@@ -128,8 +129,7 @@ Outcome<ClientSecurity> prepare(Plan& plan, Environment& environment) {
     return security;
 }
 
-ExitCode execute(std::vector<std::string> arguments, Environment& environment, bool is_kafka_tool) {
-    auto parsed = parse_arguments(std::move(arguments), [&](const std::string& name) { return environment.variable(name); });
+ExitCode execute(std::variant<Plan, Finished> parsed, Environment& environment, bool is_kafka_tool) {
     if (const auto* finished = std::get_if<Finished>(&parsed)) {
         if (!finished->output.empty()) (void)environment.terminal().write_output(bytes_of(finished->output));
         if (!finished->error.empty()) environment.terminal().write_error(finished->error);
@@ -149,11 +149,10 @@ ExitCode execute(std::vector<std::string> arguments, Environment& environment, b
 }
 
 /// Apache Kafka's tools end every failure with 1.
-ExitCode execute_kafka_tool(std::string_view tool, const std::vector<std::string>& arguments, Environment& environment) {
-    auto translated = translate_kafka_tool(tool, arguments);
-    if (!translated) environment.terminal().write_error(fmt::format("{}: {}\n", tool, visible(translated.error().message)));
-    const bool is_done = translated && execute(std::move(*translated), environment, true) == ExitCode::ok;
-    return is_done ? ExitCode::ok : ExitCode::failed;
+ExitCode execute_kafka_tool(std::variant<Plan, Finished> parsed, Environment& environment) {
+    const bool is_plan = std::holds_alternative<Plan>(parsed);
+    const ExitCode code = execute(std::move(parsed), environment, true);
+    return is_plan && code != ExitCode::ok ? ExitCode::failed : code;
 }
 
 }  // namespace
@@ -175,8 +174,10 @@ ExitCode run(int count, const char* const* arguments, Environment& environment) 
     std::string_view called_by = arguments[0];
     called_by.remove_prefix(called_by.rfind('/') + 1);  // npos + 1 is 0
     const std::vector<std::string> words(arguments + 1, arguments + count);
-    const ExitCode code = called_by.starts_with("kafka-") ? execute_kafka_tool(called_by, words, environment)
-                                                          : execute(words, environment, false);
+    const Variables variables = [&](const std::string& name) { return environment.variable(name); };
+    const ExitCode code = is_tool_name(called_by)
+                              ? execute_kafka_tool(parse_tool_arguments(called_by, words, variables), environment)
+                              : execute(parse_arguments(words, variables), environment, false);
     Terminal& terminal = environment.terminal();
     if (code != ExitCode::ok || !terminal.output_failure()) return code;
     // Whoever asked has not got the answer.

@@ -3,6 +3,7 @@
 #include <moldau/protocol/messages/add_raft_voter.h>
 
 #include "../commands.h"
+#include "kafka_tools/kafka_text.h"
 
 namespace moldau::cli {
 
@@ -36,6 +37,10 @@ CommandTask cluster_add_controller(const Context& context, const AddController& 
             .field("added", !asked.dry_run)
             .end_object();
         context.print(json.take() + "\n");
+    } else if (context.is_kafka_tool()) {
+        context.print(fmt::format("{} controller {} with directory id {} and endpoints: {}\n",
+                                  asked.dry_run ? "DRY RUN of adding" : "Added", controller.node, directory,
+                                  kafka_endpoints_text(controller.listeners, ", ")));
     } else {
         context.print(fmt::format("{} controller {} with directory {} to the voters.\n",
                                   asked.dry_run ? "Would add" : "Added", controller.node, directory));

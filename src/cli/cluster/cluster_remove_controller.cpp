@@ -39,6 +39,7 @@ CommandTask cluster_remove_controller(const Context& context, const RemoveContro
         if (!found) co_return context.report(found.error());
         directory = *found;
     }
+    Outcome<> unregistered;
     if (!asked.dry_run) {
         if (const Outcome<> connected = co_await connect_to_active_controller(context.session); !connected)
             co_return context.report(connected.error());
@@ -51,7 +52,8 @@ CommandTask cluster_remove_controller(const Context& context, const RemoveContro
         if ((*answer)->error_code != protocol::ErrorCode::none)
             co_return context.report(
                 failure_of((*answer)->error_code, fmt::format("controller {}", asked.node), (*answer)->error_message));
-        if (const Outcome<> unregistered = co_await unregister(context.session, asked.node); !unregistered)
+        if (asked.unregisters) unregistered = co_await unregister(context.session, asked.node);
+        if (!unregistered)
             context.note(
                 "moldau: controller {} is removed, but still registered, which may prevent upgrades of features: {}",
                 asked.node, unregistered.error().message);
@@ -64,6 +66,13 @@ CommandTask cluster_remove_controller(const Context& context, const RemoveContro
             .field("removed", !asked.dry_run)
             .end_object();
         context.print(json.take() + "\n");
+    } else if (context.is_kafka_tool()) {
+        context.print(fmt::format("{} KRaft controller {} with directory id {}\n",
+                                  asked.dry_run ? "DRY RUN of removing" : "Removed", asked.node, *directory));
+        if (!unregistered) co_return ExitCode::failed;
+        if (asked.unregisters)
+            context.print(fmt::format("{} KRaft controller {}\n",
+                                      asked.dry_run ? "DRY RUN of unregistering" : "Unregistered", asked.node));
     } else {
         context.print(fmt::format("{} controller {} with directory {} from the voters.\n",
                                   asked.dry_run ? "Would remove" : "Removed", asked.node, *directory));

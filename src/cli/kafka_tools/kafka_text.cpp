@@ -1,5 +1,7 @@
 #include "kafka_tools/kafka_text.h"
 
+#include <moldau/runtime/endpoint_text.h>
+
 #include "output/table.h"
 
 namespace moldau::cli {
@@ -68,6 +70,17 @@ Table state_table_of(const GroupInfo& group, std::string_view coordinator) {
 }
 
 }  // namespace
+
+std::string kafka_name_of(const TopicPartition& name) {
+    return fmt::format("{}-{}", name.topic, name.partition);
+}
+
+std::string kafka_endpoints_text(const std::vector<raft::Endpoint>& listeners, std::string_view separator) {
+    std::vector<std::string> texts;
+    for (const raft::Endpoint& each : listeners)
+        texts.push_back(fmt::format("{}://{}", each.listener, to_text(runtime::Endpoint{each.host, each.port})));
+    return fmt::to_string(fmt::join(texts, separator));
+}
 
 std::string kafka_topic_line(const std::string& name, const TopicInfo& topic, const std::vector<ConfigEntry>& configs) {
     std::vector<std::string> settings;

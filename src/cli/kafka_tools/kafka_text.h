@@ -12,6 +12,11 @@
 
 namespace moldau::cli {
 
+/// Returns "orders-0".
+std::string kafka_name_of(const TopicPartition& name);
+/// Returns "CONTROLLER://host:9093" for each listener, with `separator` between them.
+std::string kafka_endpoints_text(const std::vector<raft::Endpoint>& listeners, std::string_view separator);
+
 std::string kafka_topic_line(const std::string& name, const TopicInfo& topic, const std::vector<ConfigEntry>& configs);
 std::string kafka_partition_line(const TopicPartition& name, const PartitionInfo& partition);
 

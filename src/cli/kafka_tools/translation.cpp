@@ -2,96 +2,14 @@
 
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <utility>
 
 #include <fmt/ranges.h>
 
+#include "kafka_tools/tool_flags.h"
+
 namespace moldau::cli {
 namespace {
-
-using Words = std::vector<std::string>;
-using Names = std::initializer_list<std::string_view>;
-
-/// The flags of a command line. A translation takes those that it knows, and the rest is reported.
-class ToolFlags {
- public:
-    explicit ToolFlags(const Words& arguments) {
-        for (const std::string& word : arguments) {
-            const std::size_t equals = word.find('=');
-            if (!word.starts_with("--") && !flags_.empty() && !flags_.back().second) {
-                flags_.back().second = word;
-            } else if (equals == std::string::npos) {
-                flags_.emplace_back(word, std::nullopt);
-            } else {
-                flags_.emplace_back(word.substr(0, equals), word.substr(equals + 1));
-            }
-        }
-    }
-
-    /// Returns the values of all these flags in their order; an empty one for a flag without a value.
-    Words take(Names names) {
-        Words values;
-        std::erase_if(flags_, [&](const auto& flag) {
-            if (std::ranges::count(names, flag.first) == 0) return false;
-            values.push_back(flag.second.value_or(""));
-            return true;
-        });
-        return values;
-    }
-
-    /// Hands on flags with a value under another name.
-    void rename(Names names, std::string_view to) {
-        for (const std::string& value : take(names)) add(to, value);
-    }
-
-    /// Hands on flags that `moldau` has too.
-    void pass(Names names) {
-        for (const std::string_view name : names)
-            for (const std::string& value : take({name})) value.empty() ? add(name) : add(name, value);
-    }
-
-    /// Takes the one action that is given, such as --create, as the command.
-    Result<std::string> take_action(Names actions) {
-        Words given;
-        for (const std::string_view action : actions)
-            if (!take({action}).empty()) given.emplace_back(action.substr(2));
-        if (given.size() != 1)
-            return fail(Errc::invalid, fmt::format("exactly one of {} is required", fmt::join(actions, ", ")));
-        return given.front();
-    }
-
-    void add(std::string_view word) { words_.emplace_back(word); }
-    void add(std::string_view flag, std::string_view value) {
-        words_.emplace_back(flag);
-        words_.emplace_back(value);
-    }
-
-    Result<Words> finish(Words command) {
-        // Set-up scripts rely on the tools to wait a minute for a broker that is starting.
-        add("--timeout", "60s");
-        // Kafka's clients accept a listener's name before an address.
-        for (std::string servers : take({"--bootstrap-server", "--broker-list", "--bootstrap-controller"})) {
-            for (std::size_t at = servers.find("://"); at != std::string::npos; at = servers.find("://")) {
-                const std::size_t begin = servers.rfind(',', at) + 1;  // npos + 1 is 0
-                servers.erase(begin, at + 3 - begin);
-            }
-            add("--bootstrap", servers);
-        }
-        rename({"--command-config"}, "--command-config");
-        if (!take({"--zookeeper"}).empty())
-            return fail(Errc::invalid, "--zookeeper is not supported; name a broker with --bootstrap-server");
-        if (!flags_.empty())
-            return fail(Errc::invalid, fmt::format("{} is not supported; see 'moldau {} --help'", flags_.front().first,
-                                                   fmt::join(command, " ")));
-        command.insert(command.end(), words_.begin(), words_.end());
-        return command;
-    }
-
- private:
-    std::vector<std::pair<std::string, std::optional<std::string>>> flags_;
-    Words words_;
-};
 
 /// The values of --property and its like.
 class ToolProperties {
@@ -161,14 +79,8 @@ Result<Words> translate_groups(ToolFlags flags) {
 
 Result<Words> translate_configs(ToolFlags flags) {
     MOLDAU_TRY(action, flags.take_action({"--describe", "--alter"}));
-    for (const std::string& type : flags.take({"--entity-type"})) {
-        if (type == "users" || type == "clients" || type == "ips")
-            return fail(Errc::invalid,
-                        fmt::format("--entity-type {} is not supported; see 'moldau user' and 'moldau quota'", type));
-        flags.add("--entity-type", type);
-    }
-    flags.pass({"--entity-name", "--entity-default", "--topic", "--broker", "--broker-defaults", "--broker-logger",
-                "--group"});
+    flags.pass({"--entity-type", "--entity-name", "--entity-default", "--topic", "--broker", "--broker-defaults",
+                "--broker-logger", "--group"});
     if (action == "describe") flags.pass({"--all"});
     if (action == "alter") flags.pass({"--add-config", "--add-config-file", "--delete-config"});
     return flags.finish({"config", action});
@@ -265,7 +177,6 @@ constexpr KafkaTool kafka_tools[] = {{"kafka-broker-api-versions", "cluster", tr
 }  // namespace
 
 Result<Words> translate_kafka_tool(std::string_view tool, const Words& arguments) {
-    if (tool.ends_with(".sh")) tool.remove_suffix(3);
     const auto* found = std::ranges::find(kafka_tools, tool, &KafkaTool::name);
     if (found == std::end(kafka_tools))
         return fail(Errc::invalid, "Moldau does not stand in for this tool; see 'moldau --help'");

@@ -9,7 +9,7 @@
 
 namespace moldau::cli {
 
-/// `tool`: such as "kafka-topics", with or without ".sh". Errc::invalid names the flag that is not supported.
+/// `tool`: such as "kafka-topics". Errc::invalid names the flag that is not supported.
 Result<std::vector<std::string>> translate_kafka_tool(std::string_view tool, const std::vector<std::string>& arguments);
 
 }  // namespace moldau::cli

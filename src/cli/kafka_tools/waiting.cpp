@@ -7,9 +7,11 @@ namespace {
 
 using runtime::Task;
 
-Task<void> pause_before_retry(Session& session) {
-    co_await runtime::sleep_until(session.shard(),
-                                  runtime::after(session.shard().now(), std::chrono::milliseconds(100)));
+bool is_cub_command(const Command& command) {
+    const auto* tool = std::get_if<ToolCommand>(&command);
+    return tool != nullptr &&
+           (std::holds_alternative<AwaitBrokers>(*tool) || std::holds_alternative<AwaitRegistry>(*tool) ||
+            std::holds_alternative<AwaitZooKeeper>(*tool));
 }
 
 /// The command itself reports a topic that is still missing.
@@ -28,7 +30,13 @@ Task<Outcome<>> await_topic(Session& session, std::string topic, runtime::TimePo
 
 }  // namespace
 
+Task<void> pause_before_retry(Session& session) {
+    co_await runtime::sleep_until(session.shard(),
+                                  runtime::after(session.shard().now(), std::chrono::milliseconds(100)));
+}
+
 Task<Outcome<>> open_like_kafka_tool(Session& session, const Command& command) {
+    if (is_cub_command(command)) co_return Outcome<>();
     // kafka-broker-api-versions gives up at once.
     const bool waits = !std::holds_alternative<ClusterApiVersions>(command);
     const runtime::TimePoint deadline = session.deadline();

@@ -3,12 +3,14 @@
 
 #include <moldau/client/session.h>
 
-#include "plans.h"
+#include "../plans.h"
 
 namespace moldau::cli {
 
 /// Opens the session, trying until its timeout. For a producer or consumer it also has the topic created, if the
-/// brokers do that on demand.
+/// brokers do that on demand. It leaves the session of cub closed, because cub has its own deadline.
 runtime::Task<Outcome<>> open_like_kafka_tool(Session& session, const Command& command);
+
+runtime::Task<void> pause_before_retry(Session& session);
 
 }  // namespace moldau::cli
