@@ -54,6 +54,9 @@ CommandTask run_command(const Context& context, const QuotaChange& asked);
 /// Needs no open session.
 CommandTask run_command(const Context& context, const SecurityCheck& asked);
 
+/// Changes only the quotas that `change` names.
+runtime::Task<Outcome<>> change_quotas(Session& session, QuotaChange change);
+
 ExitCode security_init(Environment& environment, const SecurityInit& asked);
 ExitCode security_renew(Environment& environment, const SecurityRenew& asked);
 
