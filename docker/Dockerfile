@@ -1,27 +1,33 @@
 # Builds Moldau from this tree and keeps the binary alone; docs/CONTAINERS.md says how to use it:
 #   docker build -f docker/Dockerfile --build-arg MOLDAU_COMMIT=$(git rev-parse --short HEAD) -t moldau .
-FROM debian:12-slim AS build
-WORKDIR /moldau
+# With `--build-context binary=DIR` nothing is compiled, and the image gets DIR/moldau, a build for Debian 12.
+
+# Any Debian 12.
+ARG BASE=debian:12-slim
+
+FROM $BASE AS binary
+WORKDIR /sources
 # A layer of its own, so that a change of the sources installs nothing again.
 COPY dev .
 RUN ./dev setup
 COPY . .
 ARG MOLDAU_COMMIT
-RUN ./dev build release moldau && strip -o /moldau/moldau build/release/moldau
+RUN ./dev build release moldau && strip -o /moldau build/release/moldau
 
-FROM debian:12-slim
+FROM $BASE
 RUN apt-get update && apt-get install -y --no-install-recommends \
-      libspdlog1.10 libfmt9 libzstd1 liblz4-1 libsnappy1v5 zlib1g libssl3 libcurl4 libgssapi-krb5-2 ca-certificates \
-      netcat-openbsd \
+      libspdlog1.10 libfmt9 libzstd1 liblz4-1 libsnappy1v5 zlib1g libssl3 libyaml-cpp0.7 libcurl4 libgssapi-krb5-2 \
+      ca-certificates netcat-openbsd \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --uid 999 --home /var/lib/moldau --create-home moldau
 # The data directories of this and other images. Compose files choose all kinds of users, and new volumes copy these rights.
 RUN install -d -o moldau -m 777 /var/lib/moldau /var/lib/kafka /var/lib/kafka/data /opt/kafka /bitnami /bitnami/kafka \
       /bitnami/kafka/data /tmp/kraft-combined-logs /tmp/kafka-logs
-COPY --from=build /moldau/moldau /usr/local/bin/moldau
+COPY --from=binary /moldau /usr/local/bin/moldau
 COPY docker/entrypoint /usr/local/bin/moldau-entrypoint
 COPY docker/install-aliases /usr/local/sbin/
-RUN install-aliases /
+# `moldau version` fails if a library is missing.
+RUN install-aliases / && moldau version
 USER moldau
 VOLUME /var/lib/moldau
 EXPOSE 9092 9644

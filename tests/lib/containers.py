@@ -1,0 +1,244 @@
+"""Real containers for tests: the image of docker/Dockerfile, run by podman in namespaces that the test makes.
+
+No image is pulled. The base is a Debian 12 from debootstrap, which stays in the user's cache with the built layers.
+Needs root and Debian's podman, runc, netavark, aardvark-dns, iptables and debootstrap.
+"""
+
+import atexit
+import ctypes
+import fcntl
+import os
+import pathlib
+import platform
+import resource
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import apache_kafka
+import moldau_broker
+import processes
+from apache_kafka import Unavailable
+
+IMAGE = "localhost/moldau:latest"
+BASE = "localhost/debian:bookworm"
+CACHE = apache_kafka.CACHE.parent / "containers"
+BUILD_TIMEOUT_S = 3600
+CLONE_NEWNS = 0x00020000
+CLONE_NEWNET = 0x40000000
+# An address of the test's namespace on which nothing listens. Podman replaces a loopback address by public servers.
+NAME_SERVER = "10.87.0.1"
+PROGRAMS = ("podman", "runc", "debootstrap", "iptables", "ip", "/usr/lib/podman/netavark", "/usr/lib/podman/aardvark-dns")
+
+
+def _run(*command, environment=None, timeout_s=processes.DEADLINE_S, check=True, stdin=None):
+    done = subprocess.run([*map(str, command)], env=os.environ | (environment or {}), input=stdin, capture_output=True,
+                          text=True, timeout=timeout_s)
+    if check and done.returncode != 0:
+        raise RuntimeError(f"{command} ended with status {done.returncode}:\n{done.stdout[-3000:]}{done.stderr[-3000:]}")
+    return done
+
+
+def _ulimits():
+    """Returns limits within this machine's. Podman's defaults may exceed them, and a container then fails to start."""
+    files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    return [f"nofile={files}:{files}", "nproc=4096:4096"]
+
+
+def _configure(folder):
+    """Writes the settings of a podman that keeps all its state in `folder`. Returns the variables that select them."""
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "containers.conf").write_text(f"""
+[containers]
+default_ulimits = {_ulimits()}
+log_driver = "k8s-file"
+[engine]
+runtime = "runc"
+cgroup_manager = "cgroupfs"
+events_logger = "file"
+lock_type = "file"
+pull_policy = "never"
+tmp_dir = "{folder}/tmp"
+[network]
+network_backend = "netavark"
+network_config_dir = "{folder}/networks"
+""")
+    (folder / "storage.conf").write_text(f"""
+[storage]
+driver = "overlay"
+graphroot = "{folder}/storage"
+runroot = "{folder}/run"
+""")
+    # A name without a registry means a local image, and no registry is asked for any name.
+    (folder / "registries.conf").write_text("""
+unqualified-search-registries = []
+[[registry]]
+location = "docker.io"
+blocked = true
+[[registry]]
+location = "localhost"
+blocked = true
+""")
+    return {
+        "CONTAINERS_CONF": str(folder / "containers.conf"),
+        "CONTAINERS_STORAGE_CONF": str(folder / "storage.conf"),
+        "CONTAINERS_REGISTRIES_CONF": str(folder / "registries.conf"),
+    }
+
+
+def _import_base(builder):
+    if _run("podman", "image", "exists", BASE, environment=builder, check=False).returncode == 0:
+        return
+    with tempfile.TemporaryDirectory(dir=CACHE) as scratch:
+        root = pathlib.Path(scratch, "root")
+        _run("debootstrap", "--variant=minbase", "bookworm", root, timeout_s=BUILD_TIMEOUT_S)
+        _run("tar", "-C", root, "--exclude=./var/cache/apt/archives/*.deb", "-cf", f"{scratch}/base.tar", ".")
+        _run("podman", "import", f"{scratch}/base.tar", BASE, environment=builder)
+
+
+def _build(archive):
+    """Builds the image and saves it as `archive`. Needs this machine's network, for Debian's packages."""
+    builder = _configure(CACHE / "builder")
+    is_debian_12 = platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm"
+    with open(CACHE / "lock", "w", encoding="ascii") as lock, tempfile.TemporaryDirectory() as binary:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        _import_base(builder)
+        if is_debian_12 and not os.environ.get("MOLDAU_IMAGE_FROM_SOURCES"):
+            _run("strip", "-o", f"{binary}/moldau", moldau_broker.binary())
+            flags = ["--build-context", f"binary={binary}"]
+        else:
+            ccache = _run("ccache", "--get-config", "cache_dir").stdout.strip()
+            flags = ["--volume", f"{ccache}:/root/.cache/ccache"]
+        flags += [f"--ulimit={limit}" for limit in _ulimits()]
+        _run("podman", "build", "--pull=never", "--network=host", "--format=docker", "--build-arg", f"BASE={BASE}", *flags,
+             "--tag", IMAGE, "--file", moldau_broker.ROOT / "docker/Dockerfile", moldau_broker.ROOT,
+             environment=builder, timeout_s=BUILD_TIMEOUT_S)
+        _run("podman", "save", "--output", archive, IMAGE, environment=builder)
+        _run("podman", "image", "prune", "--force", environment=builder)
+
+
+def _enter_namespaces(folder):
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET | CLONE_NEWNS) != 0:
+        raise Unavailable(f"namespaces for network and mounts: {os.strerror(ctypes.get_errno())}")
+    _run("mount", "--make-rprivate", "/")
+    (folder / "resolv.conf").write_text(f"nameserver {NAME_SERVER}\n")
+    _run("mount", "--bind", folder / "resolv.conf", "/etc/resolv.conf")
+    # Hides the state and the socket of any other engine.
+    _run("mount", "-t", "tmpfs", "tmpfs", "/run")
+    _run("ip", "link", "set", "lo", "up")
+    _run("ip", "address", "add", f"{NAME_SERVER}/32", "dev", "lo")
+
+
+def conda_programs(*packages):
+    """Returns the folder with the programs of these packages of conda-forge, which stay in the user's cache."""
+    if not shutil.which("micromamba"):
+        raise Unavailable(f"micromamba is not installed; it installs {', '.join(packages)} from conda-forge")
+    prefix = CACHE / "-".join(packages).replace("=", "-")
+    if not (prefix / "complete").exists():
+        done = _run("micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", *packages,
+                    timeout_s=BUILD_TIMEOUT_S, check=False)
+        if done.returncode != 0:
+            raise Unavailable(f"micromamba cannot install {', '.join(packages)}: {done.stderr.strip()[-400:]}")
+        (prefix / "complete").touch()
+    return prefix / "bin"
+
+
+class Engine:
+    """A podman with storage of its own, which holds IMAGE. Its containers end with this process.
+
+    The process moves into a network namespace without a way out, where published ports are on 127.0.0.1. So a process has
+    one engine, and installs its other tools first. Raises Unavailable.
+    Requires: no other thread has been started, because only the calling thread and those that it starts move.
+    """
+
+    def __init__(self):
+        if os.geteuid() != 0:
+            raise Unavailable("containers need root")
+        if missing := [program for program in PROGRAMS if not shutil.which(program)]:
+            raise Unavailable(f"not installed: {', '.join(missing)}; './dev soak containers' installs them")
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="moldau-engine-"))
+        self.environment = _configure(self.folder)
+        self._service = None
+        atexit.register(self._close)
+        signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
+        archive = self.folder / "image.tar"
+        _build(archive)
+        _enter_namespaces(self.folder)
+        self.podman("load", "--input", archive)
+        archive.unlink()
+
+    def podman(self, *words, check=True, stdin=None):
+        """Runs a command of podman to its end. Returns the process, with its output as text."""
+        return _run("podman", *words, environment=self.environment, check=check, stdin=stdin)
+
+    def start(self, *flags, variables=None, command=()):
+        """Starts a container of IMAGE with flags of `podman run`."""
+        settings = [f"--env={name}={value}" for name, value in (variables or {}).items()]
+        return Container(self, self.podman("run", "--detach", *flags, *settings, IMAGE, *command).stdout.strip())
+
+    def serve(self):
+        """Serves Docker's API on a socket. Returns the variables that lead Compose and Testcontainers to it."""
+        socket = self.folder / "api.sock"
+        if not self._service:
+            command = ["podman", "system", "service", "--time=0", f"unix://{socket}"]
+            self._service = processes.Server("podman", command, self.folder / "service.log", self.environment)
+            processes.wait_until(socket.exists, "the socket of the API", server=self._service)
+        return {"DOCKER_HOST": f"unix://{socket}", "DOCKER_CONFIG": str(self.folder / "docker")}
+
+    def remove_containers(self):
+        """Removes all containers of this engine, with their volumes."""
+        self.podman("rm", "--all", "--force", "--time=0", "--volumes")
+        self.podman("volume", "prune", "--force")
+
+    def _close(self):
+        self.podman("pod", "rm", "--all", "--force", "--time=0", check=False)
+        self.remove_containers()
+        if self._service:
+            self._service.kill()
+        _run("umount", "--recursive", self.folder / "storage/overlay", check=False)
+        shutil.rmtree(self.folder, ignore_errors=True)
+
+
+def engine_or_skip():
+    """Returns a new Engine, or skips the calling test or class."""
+    try:
+        return Engine()
+    except Unavailable as reason:
+        raise unittest.SkipTest(str(reason)) from reason
+
+
+class Container:
+    def __init__(self, engine, name):
+        self.engine = engine
+        self.name = name
+
+    def run(self, *command, check=True, stdin=None):
+        """Runs a command in the container. Returns the process, with its output as text."""
+        interactive = [] if stdin is None else ["--interactive"]
+        return self.engine.podman("exec", *interactive, self.name, *command, check=check, stdin=stdin)
+
+    def inspect(self, template):
+        return self.engine.podman("inspect", "--format", template, self.name).stdout.strip()
+
+    def log(self):
+        done = self.engine.podman("logs", self.name)
+        return done.stdout + done.stderr
+
+    def wait_for_log(self, text=moldau_broker.START_LINE, count=1):
+        """Returns the log once it has `text` so many times. Fails at once if the container ends before."""
+
+        def log_with_text():
+            is_running = self.inspect("{{.State.Running}}") == "true"
+            log = self.log()
+            if log.count(text) < count and not is_running:
+                raise RuntimeError(f"the container ended before it printed '{text}':\n{log[-3000:]}")
+            return log.count(text) >= count and log
+
+        return processes.wait_until(log_with_text, lambda: f"'{text}' in this log:\n{self.log()[-3000:]}", poll_s=0.2)
+
+    def wait_for_exit(self):
+        """Returns the exit status."""
+        return int(self.engine.podman("wait", self.name).stdout)
