@@ -47,6 +47,7 @@ moldau_module(cli
     consume/printer.cpp
     consume/record_format.cpp
     consume/share_reader.cpp
+    container/logins.cpp
     container/settings.cpp
     container/setup.cpp
     groups/group_delete.cpp

@@ -369,6 +369,7 @@ struct ContainerSetup {
     std::string config;        ///< the file to write
     std::string base;          ///< a file whose settings the variables override; may be empty
     std::string default_data;  ///< for log.dirs
+    bool formats = true;
 };
 
 struct MigrateCheck {

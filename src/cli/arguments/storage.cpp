@@ -148,6 +148,7 @@ void define_storage(CLI::App& root, Plan& plan) {
     configure.add_option("--base", setup->base, "A file with settings that the variables override")->type_name("FILE");
     configure.add_option("--default-log-dir", setup->default_data, "The directory if no setting names one")
         ->type_name("DIR");
+    configure.add_flag_callback("--no-format", [setup] { setup->formats = false; }, "Only write the file");
     configure.footer(
         "The container's entry point runs this before the broker.\n\nExamples:\n"
         "  KAFKA_NODE_ID=1 KAFKA_LOG_DIRS=/var/lib/moldau/data moldau storage configure -c /tmp/server.properties");

@@ -8,6 +8,11 @@
 
 #include <moldau/base/number.h>
 #include <moldau/config/config_def.h>
+#include <moldau/config/listeners.h>
+#include <moldau/config/supported.h>
+
+#include "container/logins.h"
+#include "container/values.h"
 
 namespace moldau::cli {
 namespace {
@@ -29,8 +34,8 @@ std::string setting_of(std::string_view name) {
 /// Returns whether the variable is for the JVM or the image, or one that Kubernetes sets for a service.
 bool is_irrelevant(std::string_view name, std::string_view value) {
     constexpr std::string_view parts[] = {
-        "_OPTS", "_JMX",          "_LOG4J",     "_SERVICE_HOST", "_SERVICE_PORT",   "_TCP",
-        "_UDP",  "KAFKA_VERSION", "KAFKA_HOME", "_ENABLE_KRAFT", "KAFKA_CONFLUENT_"};
+        "_OPTS", "_JMX",          "_LOG4J",     "_SERVICE_HOST", "_SERVICE_PORT",    "_TCP",
+        "_UDP",  "KAFKA_VERSION", "KAFKA_HOME", "_ENABLE_KRAFT", "KAFKA_CONFLUENT_", "KAFKA_REST_"};
     return value.starts_with("tcp://") || std::ranges::any_of(parts, [name](auto each) { return name.contains(each); });
 }
 
@@ -62,27 +67,24 @@ class SettingsReader {
             if (std::string id = take_variable(name); !id.empty()) result_.format.cluster_id = std::move(id);
         result_.format.initial_controllers = take_variable("KAFKA_INITIAL_CONTROLLERS");
         MOLDAU_CHECK(read_stores());
+        MOLDAU_TRY(users, container::take_bitnami_users(input_));
+        read_client_auth();
         read_variables();
         MOLDAU_CHECK(leave_zookeeper());
+        replace_zookeeper_authorizer();
         add_defaults();
+        join_sasl_listener_names();
         choose_voters();
         result_.properties = std::move(properties_);
+        MOLDAU_CHECK(container::add_bitnami_users(users, input_, result_));
         return std::move(result_);
     }
 
  private:
-    std::string take_variable(const std::string& name) {
-        auto entry = input_.variables.extract(name);
-        return entry ? std::string(metadata::trimmed(entry.mapped())) : std::string();
-    }
-
-    std::string setting(std::string_view key) const {
-        const auto found = properties_.find(key);
-        return found == properties_.end() ? std::string() : std::string(metadata::trimmed(found->second));
-    }
-
+    std::string take_variable(const std::string& name) { return container::take_variable(input_.variables, name); }
+    std::string setting(std::string_view key) const { return container::setting(properties_, key); }
     void set_default(const std::string& key, const std::string& value) {
-        if (setting(key).empty()) properties_[key] = value;
+        container::set_default(properties_, key, value);
     }
 
     /// The images of Apache and Confluent name stores and their passwords by files in a directory of secrets.
@@ -97,6 +99,23 @@ class SettingsReader {
             properties_[setting_of("SSL_" + store + "_PASSWORD")] = std::move(password);
         }
         return {};
+    }
+
+    /// Reads Bitnami's KAFKA_TLS_CLIENT_AUTH and KAFKA_TLS_<listener>_CLIENT_AUTH.
+    void read_client_auth() {
+        constexpr std::string_view prefix = "KAFKA_TLS_";
+        constexpr std::string_view suffix = "_CLIENT_AUTH";
+        for (const auto& [name, value] : std::map(input_.variables)) {
+            if (!name.starts_with(prefix) || !name.ends_with(suffix)) continue;
+            const std::string level = take_variable(name);
+            if (level.empty()) continue;
+            if (name.size() <= prefix.size() + suffix.size()) {
+                properties_["ssl.client.auth"] = level;
+            } else {
+                const std::string listener = name.substr(prefix.size(), name.size() - prefix.size() - suffix.size());
+                properties_[container::listener_key(listener, "ssl.client.auth")] = level;
+            }
+        }
     }
 
     void read_variables() {
@@ -137,6 +156,34 @@ class SettingsReader {
         return {};
     }
 
+    // Kafka's authorizer for KRaft has the same rules, but keeps its ACLs elsewhere.
+    void replace_zookeeper_authorizer() {
+        const std::string name = setting("authorizer.class.name");
+        if (!setting("process.roles").empty() ||
+            (name != "kafka.security.authorizer.AclAuthorizer" && name != "kafka.security.auth.SimpleAclAuthorizer"))
+            return;
+        properties_["authorizer.class.name"] = metadata::standard_authorizer;
+        const bool is_open = metadata::upper_case(setting("allow.everyone.if.no.acl.found")) == "TRUE";
+        result_.warnings.push_back(fmt::format(
+            "{} is replaced by {}. ACLs and SCRAM users in ZooKeeper are not taken over{}", name,
+            metadata::standard_authorizer,
+            is_open ? ", so allow.everyone.if.no.acl.found=true opens every resource until it gets an ACL here" : ""));
+    }
+
+    // Bitnami reads LISTENER_NAME_SASL_SSL_… as a setting of the listener SASL_SSL. Otherwise it would have no effect.
+    void join_sasl_listener_names() {
+        const std::vector<ListenerText> bound = split_listeners(metadata::upper_case(setting("listeners")));
+        if (std::ranges::count(bound, "SASL", &ListenerText::name) > 0) return;
+        for (const std::string_view protocol : {"ssl", "plaintext"}) {
+            const std::string prefix = fmt::format("listener.name.sasl.{}.", protocol);
+            for (const auto& [key, value] : Properties(properties_)) {
+                if (!key.starts_with(prefix)) continue;
+                properties_[fmt::format("listener.name.sasl_{}.{}", protocol, key.substr(prefix.size()))] = value;
+                properties_.erase(key);
+            }
+        }
+    }
+
     void add_defaults() {
         if (setting("broker.id") == "-1") properties_.erase("broker.id");
         if (setting("broker.id").empty()) set_default("node.id", "1");
@@ -164,9 +211,28 @@ class SettingsReader {
         while (std::ranges::count(bound, std::to_string(port), &ListenerText::port) > 0) ++port;
         properties_["listeners"] +=
             fmt::format("{}{}://{}:{}", bound.empty() ? "" : ",", names.front(), is_single ? "127.0.0.1" : "", port);
+        if (is_single) choose_controller_protocol(names.front());
+    }
+
+    // A controller without a login would be a way around the other listeners' security. And under ACLs the node would
+    // reach it only if User:ANONYMOUS were a super user, which every client without a login then is too.
+    void choose_controller_protocol(const std::string& name) {
         const std::string protocols = setting("listener.security.protocol.map");
-        if (!protocols.empty() && !protocols.contains(names.front() + ":") && is_single)
-            properties_["listener.security.protocol.map"] = fmt::format("{},{}:PLAINTEXT", protocols, names.front());
+        if (metadata::upper_case(protocols).contains(metadata::upper_case(name) + ":")) return;
+        const bool needs_login = !setting("authorizer.class.name").empty() || has_secured_listener();
+        if (needs_login) container::require_controller_login(name, input_.own_login, properties_);
+        if (needs_login || !protocols.empty())
+            properties_["listener.security.protocol.map"] =
+                fmt::format("{}{}{}:{}", protocols, protocols.empty() ? "" : ",", name,
+                            needs_login ? "SASL_PLAINTEXT" : "PLAINTEXT");
+    }
+
+    bool has_secured_listener() const {
+        const auto listeners = metadata::parse_listeners(properties_);
+        return listeners && std::ranges::any_of(listeners->bound, [&](const metadata::ListenerAddress& each) {
+                   const auto protocol = metadata::protocol_of(properties_, *listeners, each.name);
+                   return protocol && *protocol != metadata::SecurityProtocol::plaintext;
+               });
     }
 
     bool is_own_host(const std::string& host) const {

@@ -1,8 +1,12 @@
 // Writes a container's server.properties and formats its directory, before the broker starts.
 
 #include <algorithm>
+#include <filesystem>
 
+#include <moldau/base/base64.h>
 #include <moldau/posix/private_files.h>
+#include <moldau/security/crypto.h>
+#include <moldau/security/scram.h>
 
 #include "container/settings.h"
 #include "report.h"
@@ -24,6 +28,12 @@ Result<ContainerSettings> load_container_settings(Environment& environment, cons
         if (!password) return fail(Errc::invalid, password.error().message);
         return std::move(*password);
     };
+    input.has_file = [](const std::string& path) {
+        std::error_code ignored;
+        return std::filesystem::exists(path, ignored);
+    };
+    // The name is random too, so that no certificate or token of another listener has this principal.
+    input.own_login = {"node-" + security::random_text(), security::random_text()};
     if (!asked.base.empty()) {
         MOLDAU_TRY(text, runtime::read_whole(environment.disk(), asked.base, 1 << 20));
         auto base = parse_properties(text_of(text));
@@ -33,15 +43,37 @@ Result<ContainerSettings> load_container_settings(Environment& environment, cons
     return read_container_settings(std::move(input));
 }
 
+/// Returns arguments of --add-scram. They hold salted passwords, because their syntax cannot hold every password.
+Outcome<std::vector<std::string>> scram_arguments(const ContainerSettings& settings) {
+    std::vector<std::string> arguments;
+    for (const auto& [name, users] : settings.scram_users) {
+        const auto mechanism = security::parse_scram_mechanism(name);
+        if (!mechanism) continue;  // the broker reports it
+        for (const Login& user : users) {
+            if (user.name.contains('"'))
+                return failed(FailureKind::invalid,
+                              fmt::format("the name of the SCRAM user {} has a quote; remove it", visible(user.name)));
+            const std::string salt = security::random_text();
+            const std::string salted =
+                security::salt_password(*mechanism, user.password, salt, security::min_scram_iterations);
+            arguments.push_back(fmt::format(R"({}=[name="{}",salt={},saltedpassword={}])", name, user.name,
+                                            base64(bytes_of(salt)), base64(bytes_of(salted))));
+        }
+    }
+    return arguments;
+}
+
 Outcome<ExitCode> set_up(Environment& environment, const ContainerSetup& asked) {
     Result<ContainerSettings> settings = load_container_settings(environment, asked);
     if (!settings) return std::unexpected(failure_of(settings.error()));
-    for (const std::string& warning : settings->warnings)
-        environment.terminal().write_error(fmt::format("moldau: warning: {}\n", visible(warning)));
     std::string text;
     for (const auto& [key, value] : settings->properties) text += property_line(key, value);
     if (const Result<> written = posix::write_private(environment.disk(), asked.config, bytes_of(text)); !written)
         return std::unexpected(failure_of(written.error()));
+    // The run that formats follows, and has the same warnings.
+    if (!asked.formats) return ExitCode::ok;
+    for (const std::string& warning : settings->warnings)
+        environment.terminal().write_error(fmt::format("moldau: warning: {}\n", visible(warning)));
 
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
     if (!node) return std::unexpected(node.error());
@@ -49,6 +81,14 @@ Outcome<ExitCode> set_up(Environment& environment, const ContainerSetup& asked) 
     const bool is_formatted = std::ranges::all_of(directories, [](const auto& each) { return each.meta.has_value(); });
     StorageFormat& format = settings->format;
     format.config = asked.config;
+    Outcome<std::vector<std::string>> scram_users = scram_arguments(*settings);
+    if (!scram_users) return std::unexpected(scram_users.error());
+    format.scram_users = std::move(*scram_users);
+    const bool has_run = std::ranges::any_of(directories, [](const auto& each) { return each.meta.has_value(); });
+    if (has_run && !format.scram_users.empty())
+        environment.terminal().write_error(
+            "moldau: warning: variables set SCRAM users only on an empty volume. A changed or removed password stays "
+            "valid for SCRAM until 'moldau user alter' or 'moldau user delete'\n");
     if (format.cluster_id.empty()) {
         if (is_formatted) return ExitCode::ok;
         // A new disk gets the id of the others.

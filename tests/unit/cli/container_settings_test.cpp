@@ -1,5 +1,7 @@
 #include <gtest/gtest.h>
 
+#include <moldau/security/jaas.h>
+
 #include "container/settings.h"
 
 namespace moldau::cli {
@@ -9,7 +11,31 @@ Result<ContainerSettings> settings_of(std::map<std::string, std::string> variabl
     return read_container_settings({.variables = std::move(variables),
                                     .base = {{"num.partitions", "2"}, {"log.retention.hours", "1"}},
                                     .default_data = "/data",
-                                    .read_secret = [](const std::string& path) { return "content of " + path; }});
+                                    .read_secret = [](const std::string& path) { return "content of " + path; },
+                                    .has_file = [](const std::string&) { return false; },
+                                    .own_login = {"own", "random"}});
+}
+
+/// Returns the settings of a broker whose three listeners have SASL. `changes` override its variables.
+Result<ContainerSettings> bitnami_settings_of(std::map<std::string, std::string> changes) {
+    changes.insert({{"KAFKA_CFG_PROCESS_ROLES", "broker"},
+                    {"KAFKA_CFG_LISTENERS", "CLIENT://:9092,INTERNAL://:9094"},
+                    {"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP",
+                     "CLIENT:SASL_PLAINTEXT,INTERNAL:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT"},
+                    {"KAFKA_CFG_INTER_BROKER_LISTENER_NAME", "INTERNAL"},
+                    {"KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL", "PLAIN"},
+                    {"KAFKA_CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL", "PLAIN"},
+                    {"KAFKA_CLIENT_USERS", "alice; bob"},
+                    {"KAFKA_CLIENT_PASSWORDS", "a,b\r"},
+                    {"KAFKA_INTER_BROKER_PASSWORD", "i"},
+                    {"KAFKA_CONTROLLER_PASSWORD", "c"}});
+    return settings_of(std::move(changes));
+}
+
+Properties plain_options_of(const ContainerSettings& settings, const std::string& listener) {
+    return security::parse_jaas_entry(settings.properties.at("listener.name." + listener + ".plain.sasl.jaas.config"))
+        .value()
+        .options;
 }
 
 TEST(ContainerSettingsTest, VariablesNameSettingsAndOverrideTheFile) {
@@ -68,6 +94,59 @@ TEST(ContainerSettingsTest, ControllerBeginsQuorumOnlyIfItNamesNoOther) {
     EXPECT_TRUE(is_standalone("one:9093"));
     EXPECT_FALSE(is_standalone("two:9093"));
     EXPECT_FALSE(is_standalone("one:9093,two:9093"));
+}
+
+TEST(ContainerSettingsTest, EachListenerAcceptsOnlyItsBitnamiUsers) {
+    const auto settings = bitnami_settings_of({}).value();
+    EXPECT_EQ(plain_options_of(settings, "client"), (Properties{{"user_alice", "a"}, {"user_bob", "b"}}));
+    EXPECT_EQ(
+        plain_options_of(settings, "internal"),
+        (Properties{
+            {"username", "user"}, {"password", "i"}, {"user_user", "i"}, {"user_alice", "a"}, {"user_bob", "b"}}));
+    EXPECT_EQ(plain_options_of(settings, "controller"),
+              (Properties{{"username", "controller_user"}, {"password", "c"}, {"user_controller_user", "c"}}));
+    EXPECT_EQ(settings.properties.at("listener.name.controller.sasl.enabled.mechanisms"), "PLAIN");
+    EXPECT_EQ(settings.scram_users.at("SCRAM-SHA-512").size(), 2U);
+    EXPECT_TRUE(settings.warnings.empty());
+}
+
+TEST(ContainerSettingsTest, MissingOrAmbiguousBitnamiPasswordIsRejected) {
+    for (const std::string name :
+         {"KAFKA_CLIENT_PASSWORDS", "KAFKA_INTER_BROKER_PASSWORD", "KAFKA_CONTROLLER_PASSWORD"})
+        EXPECT_TRUE(bitnami_settings_of({{name, ""}}).error().message.contains(name)) << name;
+    EXPECT_TRUE(bitnami_settings_of({{"KAFKA_INTER_BROKER_USER", "bob"}}).error().message.contains("two passwords"));
+}
+
+TEST(ContainerSettingsTest, JaasSettingOrFileOverridesBitnamiUsers) {
+    const auto with_setting = bitnami_settings_of({{"KAFKA_CFG_LISTENER_NAME_CLIENT_PLAIN_SASL_JAAS_CONFIG", "x;"}});
+    EXPECT_EQ(with_setting->properties.at("listener.name.client.plain.sasl.jaas.config"), "x;");
+    const auto with_file = bitnami_settings_of({{"KAFKA_OPTS", "-Djava.security.auth.login.config=/jaas"}});
+    EXPECT_FALSE(with_file->properties.contains("listener.name.client.plain.sasl.jaas.config"));
+    EXPECT_TRUE(with_file->warnings.at(0).contains("JAAS file"));
+}
+
+TEST(ContainerSettingsTest, BitnamiUsersWithoutSaslListenerGetWarning) {
+    const auto settings = settings_of({{"KAFKA_CLIENT_USERS", "alice"}, {"KAFKA_CLIENT_PASSWORDS", "a"}}).value();
+    EXPECT_TRUE(settings.warnings.at(0).contains("clients need no password"));
+    EXPECT_TRUE(settings.scram_users.empty());
+}
+
+TEST(ContainerSettingsTest, BitnamiVariablesRequireClientCertificates) {
+    const auto settings =
+        settings_of({{"KAFKA_TLS_CLIENT_AUTH", "requested"}, {"KAFKA_TLS_SASL_SSL_CLIENT_AUTH", "required"}}).value();
+    EXPECT_EQ(settings.properties.at("ssl.client.auth"), "requested");
+    EXPECT_EQ(settings.properties.at("listener.name.sasl_ssl.ssl.client.auth"), "required");
+}
+
+TEST(ContainerSettingsTest, ZooKeeperAuthorizerMakesOnlyTheNodeASuperUser) {
+    const auto settings = settings_of({{"KAFKA_AUTHORIZER_CLASS_NAME", "kafka.security.authorizer.AclAuthorizer"},
+                                       {"KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND", "true"},
+                                       {"KAFKA_SUPER_USERS", "User:admin"}})
+                              .value();
+    EXPECT_TRUE(settings.properties.at("authorizer.class.name").ends_with(".StandardAuthorizer"));
+    EXPECT_EQ(settings.properties.at("super.users"), "User:admin;User:own");
+    EXPECT_EQ(settings.properties.at("listener.security.protocol.map"), "CONTROLLER:SASL_PLAINTEXT");
+    EXPECT_TRUE(settings.warnings.at(0).contains("opens every resource"));
 }
 
 }  // namespace
