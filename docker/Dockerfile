@@ -25,9 +25,11 @@ RUN install -d -o moldau -m 777 /var/lib/moldau /var/lib/kafka /var/lib/kafka/da
       /bitnami/kafka/data /tmp/kraft-combined-logs /tmp/kafka-logs
 COPY --from=binary /moldau /usr/local/bin/moldau
 COPY docker/entrypoint /usr/local/bin/moldau-entrypoint
+COPY docker/confluent /etc/confluent/docker
+COPY docker/zookeeper-server-start /usr/local/bin/
 COPY docker/install-aliases /usr/local/sbin/
-# `moldau version` fails if a library is missing.
-RUN install-aliases / && moldau version
+# Testcontainers edits Confluent's scripts as the container's user. `moldau version` fails if a library is missing.
+RUN install-aliases / && chown -R moldau /etc/confluent/docker && moldau version
 USER moldau
 VOLUME /var/lib/moldau
 EXPOSE 9092 9644

@@ -235,6 +235,7 @@ Task<Result<>> Broker::start() {
                      fmt::join(options_.node.directories(), ", "), options_.node.id, node_.cluster_id(),
                      static_cast<double>(took.count()) / 1000),
          log::Level::info);
+    announce_like_kafka(options_.node.id);
     co_return Result<>{};
 }
 

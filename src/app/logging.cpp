@@ -1,6 +1,7 @@
 #include "logging.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -86,6 +87,17 @@ void set_up_logging(bool verbose, LogFormat format) {
 void tell(std::string_view line, log::Level level) {
     if (const auto logger = spdlog::get(json_logger_name)) return write_to(*logger, level, line);
     (void)posix::write_line(STDERR_FILENO, std::string(line) + '\n');
+}
+
+void announce_like_kafka(NodeId node) {
+    const char* wanted = std::getenv("MOLDAU_KAFKA_START_LINE");
+    if (wanted == nullptr || *wanted == '\0') return;
+    const std::string line = fmt::format(
+        "in Apache Kafka's words: Transitioning from RECOVERY to RUNNING; [KafkaServer id={}] started; Kafka Server "
+        "started",
+        node.value());
+    if (spdlog::get(json_logger_name)) return tell(line, log::Level::info);
+    (void)posix::write_line(STDOUT_FILENO, line + '\n');
 }
 
 }  // namespace moldau::app

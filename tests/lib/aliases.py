@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import shutil
 import subprocess
 
 import moldau_broker
@@ -15,5 +16,6 @@ def install(root):
     programs.mkdir(parents=True)
     (programs / "moldau").symlink_to(os.path.realpath(moldau_broker.binary()))
     (programs / "moldau-entrypoint").symlink_to(DOCKER / "entrypoint")
+    shutil.copytree(DOCKER / "confluent", pathlib.Path(root, "etc/confluent/docker"))
     subprocess.run([DOCKER / "install-aliases", root], check=True)
     return f"{programs}:{os.environ['PATH']}"

@@ -37,6 +37,9 @@ class Entrypoint(unittest.TestCase):
         self.assertEqual(self.run_with(*with_file), with_file)
         self.assertEqual(self.run_with("moldau", "topic", "list"), ["topic", "list"])
 
+    def test_command_that_is_also_a_word_of_the_shell_goes_to_moldau(self):
+        self.assertEqual(self.run_with("export"), ["export"])
+
 
 if __name__ == "__main__":
     unittest.main()
