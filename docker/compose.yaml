@@ -4,7 +4,8 @@
 #   docker compose -f docker/compose.yaml up -d
 #   docker compose -f docker/compose.yaml exec node1 moldau cluster health
 #
-# Clients on this machine connect to localhost:9092, localhost:9094 and localhost:9096.
+# Clients on this machine connect to localhost:9092, localhost:9094 and localhost:9096. The console of node 1 is at
+# http://localhost:8080 and its schema registry at http://localhost:8081; the other nodes have 8180, 8181, 8280 and 8281.
 name: moldau
 
 x-node: &node
@@ -32,17 +33,17 @@ services:
   node1:
     <<: *node
     environment: { <<: *environment, NODE_ID: 1, CLIENT_PORT: 9092 }
-    ports: ["127.0.0.1:9092:9092", "127.0.0.1:9644:9644"]
+    ports: ["127.0.0.1:9092:9092", "127.0.0.1:9644:9644", "127.0.0.1:8080:8080", "127.0.0.1:8081:8081"]
     volumes: ["node1:/var/lib/moldau"]
   node2:
     <<: *node
     environment: { <<: *environment, NODE_ID: 2, CLIENT_PORT: 9094 }
-    ports: ["127.0.0.1:9094:9094", "127.0.0.1:9645:9644"]
+    ports: ["127.0.0.1:9094:9094", "127.0.0.1:9645:9644", "127.0.0.1:8180:8080", "127.0.0.1:8181:8081"]
     volumes: ["node2:/var/lib/moldau"]
   node3:
     <<: *node
     environment: { <<: *environment, NODE_ID: 3, CLIENT_PORT: 9096 }
-    ports: ["127.0.0.1:9096:9096", "127.0.0.1:9646:9644"]
+    ports: ["127.0.0.1:9096:9096", "127.0.0.1:9646:9644", "127.0.0.1:8280:8080", "127.0.0.1:8281:8081"]
     volumes: ["node3:/var/lib/moldau"]
 
 configs:

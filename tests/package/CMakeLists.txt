@@ -2,5 +2,6 @@ add_test(NAME package.entrypoint COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURREN
 # The image holds the release build.
 if(NOT MOLDAU_SANITIZE)
   add_test(NAME package.container COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/container_test.py")
-  set_tests_properties(package.container PROPERTIES ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>")
+  add_test(NAME package.dev_cluster COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/dev_cluster_test.py")
+  set_tests_properties(package.container package.dev_cluster PROPERTIES ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>")
 endif()
