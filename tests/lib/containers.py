@@ -31,14 +31,30 @@ CLONE_NEWNS = 0x00020000
 CLONE_NEWNET = 0x40000000
 # An address of the test's namespace on which nothing listens. Podman replaces a loopback address by public servers.
 NAME_SERVER = "10.87.0.1"
-PROGRAMS = ("podman", "runc", "debootstrap", "iptables", "ip", "/usr/lib/podman/netavark", "/usr/lib/podman/aardvark-dns")
+PROGRAMS = (
+    "podman",
+    "runc",
+    "debootstrap",
+    "iptables",
+    "ip",
+    "/usr/lib/podman/netavark",
+    "/usr/lib/podman/aardvark-dns",
+)
 
 
 def _run(*command, environment=None, timeout_s=processes.DEADLINE_S, check=True, stdin=None):
-    done = subprocess.run([*map(str, command)], env=os.environ | (environment or {}), input=stdin, capture_output=True,
-                          text=True, timeout=timeout_s)
+    done = subprocess.run(
+        [*map(str, command)],
+        env=os.environ | (environment or {}),
+        input=stdin,
+        capture_output=True,
+        text=True,
+        timeout=timeout_s,
+    )
     if check and done.returncode != 0:
-        raise RuntimeError(f"{command} ended with status {done.returncode}:\n{done.stdout[-3000:]}{done.stderr[-3000:]}")
+        raise RuntimeError(
+            f"{command} ended with status {done.returncode}:\n{done.stdout[-3000:]}{done.stderr[-3000:]}"
+        )
     return done
 
 
@@ -113,9 +129,23 @@ def _build(archive):
             ccache = _run("ccache", "--get-config", "cache_dir").stdout.strip()
             flags = ["--volume", f"{ccache}:/root/.cache/ccache"]
         flags += [f"--ulimit={limit}" for limit in _ulimits()]
-        _run("podman", "build", "--pull=never", "--network=host", "--format=docker", "--build-arg", f"BASE={BASE}", *flags,
-             "--tag", IMAGE, "--file", moldau_broker.ROOT / "docker/Dockerfile", moldau_broker.ROOT,
-             environment=builder, timeout_s=BUILD_TIMEOUT_S)
+        _run(
+            "podman",
+            "build",
+            "--pull=never",
+            "--network=host",
+            "--format=docker",
+            "--build-arg",
+            f"BASE={BASE}",
+            *flags,
+            "--tag",
+            IMAGE,
+            "--file",
+            moldau_broker.ROOT / "docker/Dockerfile",
+            moldau_broker.ROOT,
+            environment=builder,
+            timeout_s=BUILD_TIMEOUT_S,
+        )
         _run("podman", "save", "--output", archive, IMAGE, environment=builder)
         _run("podman", "image", "prune", "--force", environment=builder)
 
@@ -133,13 +163,24 @@ def _enter_namespaces(folder):
 
 
 def conda_programs(*packages):
-    """Returns the folder with the programs of these packages of conda-forge, which stay in the user's cache."""
+    """Returns the folder of programs of these packages of conda-forge, which stay in the user's cache."""
     if not shutil.which("micromamba"):
         raise Unavailable(f"micromamba is not installed; it installs {', '.join(packages)} from conda-forge")
     prefix = CACHE / "-".join(packages).replace("=", "-")
     if not (prefix / "complete").exists():
-        done = _run("micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", *packages,
-                    timeout_s=BUILD_TIMEOUT_S, check=False)
+        done = _run(
+            "micromamba",
+            "create",
+            "--yes",
+            "--quiet",
+            "--prefix",
+            prefix,
+            "--channel",
+            "conda-forge",
+            *packages,
+            timeout_s=BUILD_TIMEOUT_S,
+            check=False,
+        )
         if done.returncode != 0:
             raise Unavailable(f"micromamba cannot install {', '.join(packages)}: {done.stderr.strip()[-400:]}")
         (prefix / "complete").touch()
@@ -149,8 +190,8 @@ def conda_programs(*packages):
 class Engine:
     """A podman with storage of its own, which holds IMAGE. Its containers end with this process.
 
-    The process moves into a network namespace without a way out, where published ports are on 127.0.0.1. So a process has
-    one engine, and installs its other tools first. Raises Unavailable.
+    The process moves into a network namespace without a way out, where published ports are on 127.0.0.1. So a process
+    has one engine, and installs its other tools first. Raises Unavailable.
     Requires: no other thread has been started, because only the calling thread and those that it starts move.
     """
 

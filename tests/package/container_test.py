@@ -71,7 +71,9 @@ class ContainerTest(unittest.TestCase):
         return self.shell(f"moldau {line} -b $BROKER --command-config {file}", status)
 
     def zookeeper_variables(self):
-        variables = {name: value for name, value in self.variables("KAFKA_").items() if "_LOG_" in name or "HTTP" in name}
+        variables = {
+            name: value for name, value in self.variables("KAFKA_").items() if "_LOG_" in name or "HTTP" in name
+        }
         return variables | {
             "KAFKA_ZOOKEEPER_CONNECT": "zookeeper:2181",
             "KAFKA_BROKER_ID": "1",
@@ -132,7 +134,11 @@ class ContainerTest(unittest.TestCase):
         self.assertIn("a", self.as_user("PLAIN", "bob", "second-secret", "topic list").split())
         for mechanism in ("PLAIN", "SCRAM-SHA-256"):
             self.as_user(mechanism, "broker", odd.replace("ü", "\\u00fc"), "topic list")
-            for name, password in (("user", "bitnami"), ("alice", "second-secret"), ("controller_user", "third-secret")):
+            for name, password in (
+                ("user", "bitnami"),
+                ("alice", "second-secret"),
+                ("controller_user", "third-secret"),
+            ):
                 self.as_user(mechanism, name, password, "topic list", status=DENIED)
         self.assertNotRegex(server.tail(1000), r"-secret|o;te|a:b|KAFKA_")
         server.stop()

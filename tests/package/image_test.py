@@ -82,7 +82,8 @@ class ImageTest(unittest.TestCase):
             nodes.append(self.engine.start("--network=bitnami", f"--name={name}", variables=common | own))
         for node in nodes:
             node.wait_for_log()
-        login = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\nsasl.username=alice\nsasl.password=first\n"
+        login = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\n"
+        login += "sasl.username=alice\nsasl.password=first\n"
         script = """cat > /tmp/alice; export MOLDAU_COMMAND_CONFIG=/tmp/alice
             moldau topic create a --replication-factor 3 --config min.insync.replicas=3 >&2
             echo hello | moldau produce a
