@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import shlex
+import shutil
 import subprocess
 
 import cluster
@@ -19,6 +20,7 @@ def install(root):
     programs.mkdir(parents=True)
     (programs / "moldau").symlink_to(os.path.realpath(moldau_broker.binary()))
     (programs / "moldau-entrypoint").symlink_to(DOCKER / "entrypoint")
+    shutil.copytree(DOCKER / "confluent", pathlib.Path(root, "etc/confluent/docker"))
     subprocess.run([DOCKER / "install-aliases", root], check=True)
     return f"{programs}:{os.environ['PATH']}"
 
