@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <cmath>
+#include <iterator>
 
 #include <moldau/base/utf8.h>
 #include <moldau/metrics/text_format.h>
@@ -16,6 +18,19 @@ std::string_view name_of(Type type) {
             break;
     }
     return "counter";
+}
+
+/// Without a format string, because a scrape may have several hundred thousand lines.
+void write_line(std::string& out, std::string_view name, std::string_view labels, std::string_view value) {
+    out += name;
+    if (!labels.empty()) {
+        out += '{';
+        out += labels;
+        out += '}';
+    }
+    out += ' ';
+    out += value;
+    out += '\n';
 }
 
 double seconds(std::uint64_t nanoseconds) {
@@ -60,6 +75,20 @@ std::string label(std::string_view name, std::string_view value) {
     }
     out += '"';
     return out;
+}
+
+void write_sample(std::string& out, std::string_view name, std::string_view labels, std::int64_t value) {
+    const fmt::format_int text(value);
+    write_line(out, name, labels, {text.data(), text.size()});
+}
+
+void write_sample(std::string& out, std::string_view name, std::string_view labels, std::uint64_t value) {
+    const fmt::format_int text(value);
+    write_line(out, name, labels, {text.data(), text.size()});
+}
+
+void write_sample(std::string& out, std::string_view name, std::string_view labels, double value) {
+    write_line(out, name, labels, std::isnan(value) ? "NaN" : fmt::format("{}", value));
 }
 
 void write_header(std::string& out, std::string_view name, Type type, std::string_view help) {

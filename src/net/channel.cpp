@@ -26,6 +26,7 @@ Channel::Channel(runtime::Transport& transport, runtime::Shard& shard, std::shar
                  RemoteNode node)
     : transport_(transport), shard_(shard), nodes_(std::move(nodes)), node_(std::move(node)), changed_(shard) {
     options_.credentials = nodes_->credentials_for(node_.role);
+    options_.is_quorum_link = node_.is_quorum_link;
 }
 
 Channel::~Channel() {

@@ -251,6 +251,7 @@ std::size_t Client::State::read_some(MutableBytes into) {
     if (count && *count == 0) close("the peer ended it");
     if (!count && count.error().code != Errc::would_block) close(count.error().message);
     shard.metrics().node_received_bytes.add(count.value_or(0));
+    if (options.is_quorum_link) shard.metrics().quorum_received_bytes.add(count.value_or(0));
     return count.value_or(0);
 }
 
@@ -287,6 +288,7 @@ Task<void> Client::State::write_loop(std::shared_ptr<State> self) {
             break;
         }
         self->shard.metrics().node_sent_bytes.add(*written);
+        if (self->options.is_quorum_link) self->shard.metrics().quorum_sent_bytes.add(*written);
         self->first_sent += *written;
         while (!self->outbox.empty() && self->first_sent >= self->outbox.front().frame.size()) {
             const Request sent = self->outbox.pop();

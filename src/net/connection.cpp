@@ -107,6 +107,7 @@ Connection::Connection(std::shared_ptr<ShardConnections> shared, std::unique_ptr
     shared_->open.emplace(peer_.id, this);
     shared_->shard.metrics().connections.raise();
     shared_->shard.metrics().connections_opened.add();
+    ++shared_->shard.metrics().listeners[peer_.listener].opened;
     log::debug("connection {} of {}:{} on {} begins", peer_.id, peer_.address.host, peer_.address.port, peer_.listener);
 }
 
@@ -127,6 +128,7 @@ void Connection::close(std::string_view reason) {
         log::info("{}", *admitted);
     }
     shared_->shard.metrics().connections.lower();
+    ++shared_->shard.metrics().listeners[peer_.listener].closed;
     if (core_.was_refused()) shared_->shard.metrics().connections_refused.add();
     shared_->open.erase(peer_.id);
     shared_->shard.timers().cancel(timer_);

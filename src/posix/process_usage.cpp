@@ -27,8 +27,12 @@ std::chrono::microseconds duration_of(const timeval& time) {
 ProcessUsage process_usage() {
     ProcessUsage usage;
     rusage times{};
-    if (::getrusage(RUSAGE_SELF, &times) == 0)
+    if (::getrusage(RUSAGE_SELF, &times) == 0) {
+        constexpr std::uint64_t block_bytes = 512;
         usage.cpu_time = duration_of(times.ru_utime) + duration_of(times.ru_stime);
+        usage.disk_read_bytes = static_cast<std::uint64_t>(times.ru_inblock) * block_bytes;
+        usage.disk_written_bytes = static_cast<std::uint64_t>(times.ru_oublock) * block_bytes;
+    }
     if (std::FILE* statm = std::fopen("/proc/self/statm", "re")) {
         const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
         unsigned long long total = 0;

@@ -102,6 +102,10 @@ RoleKind Core::role() const {
 LeaderEpoch Core::epoch() const {
     return replica_->role().epoch();
 }
+NodeId Core::voted_for() const {
+    const std::optional<ReplicaKey>& voted = replica_->context().election().voted;
+    return voted ? voted->id : no_node;
+}
 NodeId Core::leader_id() const {
     const Member* leader = replica_->role().known_leader();
     return leader == nullptr ? no_node : leader->id;

@@ -7,6 +7,13 @@
 
 namespace moldau::metrics {
 
+/// The accepted connections of one listener on one shard.
+struct ListenerConnections {
+    std::uint64_t opened = 0;
+    std::uint64_t closed = 0;
+};
+using ConnectionsByListener = std::map<std::string, ListenerConnections>;
+
 /// Owned by its runtime::Shard, and touched on that shard alone.
 struct ShardMetrics : MetricList {
     HistogramByApi requests{*this, "moldau_request_duration_seconds",
@@ -16,6 +23,7 @@ struct ShardMetrics : MetricList {
                                 "Answers that contain an error, by API and by the first error in the answer."};
 
     Gauge connections{*this, "moldau_connections", "Open connections of clients and other nodes.", Scope::shard};
+    ConnectionsByListener listeners;  ///< shown only under Kafka's names
     Counter connections_opened{*this, "moldau_connections_opened_total", "Connections that were accepted."};
     Counter connections_refused{*this, "moldau_connections_refused_total",
                                 "Connections that were closed because of a limit or of a request that is not served."};
@@ -34,6 +42,25 @@ struct ShardMetrics : MetricList {
     TimeCounter busy{*this, "moldau_shard_busy_seconds_total",
                      "Time that a shard spent on work. Its rate is the share of a processor that it uses.",
                      Scope::shard};
+
+    Counter in_sync_shrinks{*this, "moldau_in_sync_shrinks_total",
+                            "Removals from the in-sync replicas that this node has caused as a leader."};
+    Counter in_sync_expansions{*this, "moldau_in_sync_expansions_total",
+                               "Additions to the in-sync replicas that this node has caused as a leader."};
+    Counter unclean_elections{*this, "moldau_unclean_elections_total",
+                              "Elections by this controller of a leader that may lack committed records."};
+
+    Counter quorum_appended{*this, "moldau_quorum_appended_records_total",
+                            "Metadata records that this node has written as the quorum's leader."};
+    Counter quorum_fetched{*this, "moldau_quorum_fetched_records_total",
+                           "Metadata records that this node has fetched from the quorum's leader."};
+    Histogram quorum_commits{*this, "moldau_quorum_commit_duration_seconds",
+                             "Time from the leader's append of a metadata batch until its commit."};
+    Counter quorum_requests{*this, "moldau_quorum_sent_requests_total", "Requests of this node to the quorum."};
+    Counter quorum_responses{*this, "moldau_quorum_received_responses_total", "Responses to requests to the quorum."};
+    Counter quorum_sent_bytes{*this, "moldau_quorum_sent_bytes_total", "Bytes of this node's requests to the quorum."};
+    Counter quorum_received_bytes{*this, "moldau_quorum_received_bytes_total",
+                                  "Bytes of the responses to requests to the quorum."};
 
     Histogram flushes{*this, "moldau_flush_duration_seconds", "Time until a flush of a partition's log was durable."};
     Counter flush_failures{*this, "moldau_flush_failures_total", "Flushes of partitions' logs that failed."};

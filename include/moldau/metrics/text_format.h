@@ -3,9 +3,9 @@
 
 #include <concepts>
 #include <cstdint>
-#include <iterator>
 #include <string>
 #include <string_view>
+#include <type_traits>
 
 #include <fmt/format.h>
 
@@ -23,14 +23,14 @@ std::string label(std::string_view name, std::string_view value);
 void write_header(std::string& out, std::string_view name, Type type, std::string_view help);
 
 /// One line. `labels`: pairs with commas between them; may be empty.
-template <class Value>
-    requires std::integral<Value> || std::floating_point<Value>
+void write_sample(std::string& out, std::string_view name, std::string_view labels, std::int64_t value);
+void write_sample(std::string& out, std::string_view name, std::string_view labels, std::uint64_t value);
+void write_sample(std::string& out, std::string_view name, std::string_view labels, double value);
+
+template <std::integral Value>
 void write_sample(std::string& out, std::string_view name, std::string_view labels, Value value) {
-    if (labels.empty()) {
-        fmt::format_to(std::back_inserter(out), "{} {}\n", name, value);
-    } else {
-        fmt::format_to(std::back_inserter(out), "{}{{{}}} {}\n", name, labels, value);
-    }
+    using Wide = std::conditional_t<std::is_signed_v<Value>, std::int64_t, std::uint64_t>;
+    write_sample(out, name, labels, static_cast<Wide>(value));
 }
 
 /// Header and samples of a metric that shards count.

@@ -21,6 +21,7 @@ struct ClientOptions {
     std::size_t max_calls_in_flight = 1000;            ///< one more, answered or not, fails with Errc::would_block
     unsigned first_address = 0;                        ///< see Transport::async_connect_rotated()
     Credentials credentials{};
+    bool is_quorum_link = false;  ///< its bytes also count as traffic of the metadata quorum
 };
 
 /// An answer's bytes, header included, without the size before it.

@@ -17,6 +17,8 @@ namespace moldau::net {
 
 /// The client id of connections to other nodes.
 inline constexpr std::string_view node_client_id = "moldau-node";
+/// The client id of the schema registry's connections.
+inline constexpr std::string_view registry_client_id = "moldau-registry";
 
 enum class NodeRole : std::uint8_t { broker, controller };
 
@@ -25,7 +27,8 @@ struct RemoteNode {
     NodeRole role;
     NodeId id;  ///< negative: a bootstrap server, whose id is unknown
     runtime::Endpoint endpoint;
-    bool check_cluster = true;  ///< false if each request carries the cluster id
+    bool check_cluster = true;    ///< false if each request carries the cluster id
+    bool is_quorum_link = false;  ///< as in ClientOptions
 };
 
 class RemoteNodes {

@@ -17,6 +17,7 @@ struct LogEvent {
     log::Level level = log::Level::info;
     std::string text;
     std::string partition{};  ///< "orders-0"; empty if the event is not about a partition
+    bool is_unclean_election = false;
 };
 
 class EventLog {

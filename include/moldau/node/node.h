@@ -15,6 +15,7 @@
 #include <moldau/node/active_controller.h>
 #include <moldau/node/broker_links.h>
 #include <moldau/node/directory_report.h>
+#include <moldau/node/quorum_status.h>
 #include <moldau/node/view.h>
 #include <moldau/protocol/messages/describe_quorum.h>
 #include <moldau/raft/messages.h>
@@ -154,6 +155,9 @@ class Node {
     /// As the leader of the metadata quorum describes it, or this node, if `here`.
     runtime::Task<protocol::DescribeQuorumResponse> describe_quorum(runtime::Shard& home, bool here,
                                                                     const net::Origin* origin = nullptr);
+
+    /// Returns `nullopt` until start() has succeeded. On the first shard.
+    runtime::Task<std::optional<QuorumStatus>> quorum_status();
 
     /// A broker's heartbeat has arrived by that connection. On the control shard, where `peer` is.
     void on_heartbeat(NodeId broker, BrokerEpoch epoch, net::Peer& peer);

@@ -20,6 +20,7 @@
 
 #include <moldau/net/remote_nodes.h>
 #include <moldau/node/event_log.h>
+#include <moldau/node/quorum_status.h>
 #include <moldau/protocol/record_batch.h>
 #include <moldau/raft/core.h>
 #include <moldau/raft/snapshot.h>
@@ -132,6 +133,8 @@ class RaftDriver {
     /// Whether this replica is still recovering from lost votes or a lost log. From any thread.
     bool is_recovering() const { return is_recovering_; }
 
+    QuorumStatus status() const;
+
     const raft::Core& core() const { return core_; }
     raft::Now now() const;
 
@@ -151,7 +154,8 @@ class RaftDriver {
     /// Answers all who wait: this replica answers no more.
     void refuse_waiting();
 
-    // The operator's log: raft_reports.cpp.
+    // The operator's log and the metrics: raft_reports.cpp.
+    void count_records(const raft::Output& output);
     void log_events(raft::Output& output);
     void tell_of_foreign_member(const raft::Endpoint& member);
 
@@ -192,6 +196,8 @@ class RaftDriver {
     std::string saved_vote_;  ///< the content of moldau.vote
     std::atomic<bool> is_recovering_;
     EventLog events_;
+    /// The end of each batch that this leader has appended and not committed yet, with the time of the append.
+    std::deque<std::pair<Offset, runtime::TimePoint>> uncommitted_batches_;
     runtime::TimePoint started_at_{};
     runtime::TimePoint next_vote_report_{};
     std::optional<runtime::TimePoint> next_outage_report_;  ///< set while a lack of a leader is being reported

@@ -282,6 +282,8 @@ class Core {
     LeaderEpoch epoch() const;
     /// no_node when it is not known.
     NodeId leader_id() const;
+    /// Returns the vote in the election state of this epoch; no_node if it has none, as a leader's.
+    NodeId voted_for() const;
     /// Where the leader listens; empty if it is not known.
     std::vector<Endpoint> leader_endpoints() const;
     Offset log_end() const;

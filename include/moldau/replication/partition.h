@@ -126,6 +126,10 @@ struct PartitionTraffic {
     std::uint64_t received_bytes = 0;
     std::uint64_t received_records = 0;
     std::uint64_t sent_bytes = 0;
+    std::uint64_t produce_requests = 0;
+    std::uint64_t failed_produce_requests = 0;
+    std::uint64_t fetch_requests = 0;  ///< of followers, too
+    std::uint64_t failed_fetch_requests = 0;
 };
 
 struct DivergingEpoch {
@@ -347,6 +351,11 @@ class Partition {
     const PartitionTraffic& traffic() const { return traffic_; }
     /// For readers that send only a part of what they have read.
     void count_sent(std::uint64_t bytes) { traffic_.sent_bytes += bytes; }
+    /// For the handlers of Produce and Fetch: each request counts once in each partition that it reaches.
+    void count_produce_request() { ++traffic_.produce_requests; }
+    void count_failed_produce_request() { ++traffic_.failed_produce_requests; }
+    void count_fetch_request() { ++traffic_.fetch_requests; }
+    void count_failed_fetch_request() { ++traffic_.failed_fetch_requests; }
 
     /// Asserts that role, high watermark and waiting requests agree with the log, and checks the log. For tests.
     void check_invariants() const;

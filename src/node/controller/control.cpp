@@ -221,6 +221,10 @@ Task<protocol::DescribeQuorumResponse> Control::describe_quorum(runtime::Shard& 
     });
 }
 
+Task<QuorumStatus> Control::quorum_status(runtime::Shard& home) {
+    return runtime::call_on(home, shard_, [this] { return raft_->status(); });
+}
+
 void Control::on_heartbeat(NodeId broker, BrokerEpoch epoch, net::Peer& peer) {
     watch_.on_heartbeat(broker, epoch, peer);
     controller_->on_heartbeat(broker, epoch);

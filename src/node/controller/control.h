@@ -102,6 +102,8 @@ class Control final : public MetadataListener {
     /// Answers a request of another member of the quorum: RaftDriver::answer().
     runtime::Task<Result<raft::Response>> answer(runtime::Shard& home, raft::Request request, std::string listener);
     runtime::Task<protocol::DescribeQuorumResponse> describe_quorum(runtime::Shard& home);
+    /// Requires: start() was called.
+    runtime::Task<QuorumStatus> quorum_status(runtime::Shard& home);
     /// A heartbeat has arrived. On the control shard.
     void on_heartbeat(NodeId broker, BrokerEpoch epoch, net::Peer& peer);
     /// A registration was refused, because the session of the broker's last process has not ended.

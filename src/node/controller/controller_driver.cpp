@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <moldau/metrics/shard_metrics.h>
 #include <moldau/node/controller_driver.h>
 #include <moldau/node/raft_driver.h>
 
@@ -155,8 +156,12 @@ Result<Offset> ControllerDriver::propose(const controller::Records& records, boo
         MOLDAU_ASSERT(replayed);
         ++offset;
     }
-    if (auto events = decision_events(before, controller_->image(), records, cause); !events.empty())
+    if (auto events = decision_events(before, controller_->image(), records, cause); !events.empty()) {
+        // Counted before the commit, because the next leader may commit what this one has only proposed.
+        shard_.metrics().unclean_elections.add(
+            static_cast<std::uint64_t>(std::ranges::count_if(events, &LogEvent::is_unclean_election)));
         uncommitted_events_.emplace(offset, std::move(events));
+    }
     return proposed_end_ = offset;
 }
 

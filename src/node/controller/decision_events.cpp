@@ -56,6 +56,7 @@ std::optional<LogEvent> partition_event(const metadata::Partition& before, const
         changes.push_back(fmt::format("leader {} -> {}", leader_text(before.leader), leader_text(after.leader)));
         const bool is_unclean = after.leader != no_node && std::ranges::count(before.isr, after.leader) == 0 &&
                                 after.leader_recovery_state == metadata::LeaderRecoveryState::recovering;
+        event.is_unclean_election = is_unclean;
         if (is_unclean) changes.back() += " by an unclean election (committed records may be lost)";
         if (is_unclean || (after.leader == no_node && cause.is_failure)) event.level = log::Level::warn;
     }

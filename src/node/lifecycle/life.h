@@ -45,6 +45,8 @@ class Node::Life final {
     BrokerLinks& links(const runtime::Shard& shard) { return *links_[shard.index()]; }
     Shares& shares() { return *shares_; }
 
+    /// Whether start() has succeeded.
+    bool has_started() const { return producer_ids_ != nullptr; }
     ActiveController& controller() { return *controller_; }
     Control& control() { return control_; }
     ReplicaStore& partitions() { return *partitions_; }

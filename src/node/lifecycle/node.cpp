@@ -161,6 +161,11 @@ Task<protocol::DescribeQuorumResponse> Node::describe_quorum(runtime::Shard& hom
     co_return answer;
 }
 
+Task<std::optional<QuorumStatus>> Node::quorum_status() {
+    if (!life_->has_started()) co_return std::nullopt;
+    co_return co_await life_->control().quorum_status(world_.shard(0));
+}
+
 void Node::on_heartbeat(NodeId broker, BrokerEpoch epoch, net::Peer& peer) {
     life_->control().on_heartbeat(broker, epoch, peer);
 }

@@ -3,6 +3,8 @@
 #include <type_traits>
 #include <utility>
 
+#include <moldau/metrics/shard_metrics.h>
+
 namespace moldau::node {
 namespace {
 
@@ -45,11 +47,13 @@ Task<void> QuorumLinks::ask(std::shared_ptr<net::Channel> channel, const raft::M
                             const Request& request) {
     using Response = typename Request::Response;
     const auto deadline = runtime::after(shard_.now(), request_timeout_);
+    shard_.metrics().quorum_requests.add();
     auto reply = co_await channel->call(request, deadline, min_version_of(request));
     if (closed_) co_return;
     raft::Message answer{
         .peer = message.peer, .correlation = message.correlation, .body = raft::Response(), .address = message.address};
     if (reply) {
+        shard_.metrics().quorum_responses.add();
         if (reply->message.error_code == protocol::ErrorCode::inconsistent_cluster_id) channel->reconnect();
         answer.body = raft::Response(std::move(reply->message));
     } else if (reply.error().code == Errc::unsupported) {
@@ -75,7 +79,8 @@ std::shared_ptr<net::Channel> QuorumLinks::channel_to(const raft::Message& reque
                                                       net::RemoteNode{.role = net::NodeRole::controller,
                                                                       .id = request.peer,
                                                                       .endpoint = link.chosen,
-                                                                      .check_cluster = false});
+                                                                      .check_cluster = false,
+                                                                      .is_quorum_link = true});
     return link.channel;
 }
 

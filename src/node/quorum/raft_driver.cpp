@@ -79,6 +79,7 @@ void RaftDriver::pump() {
 // Returns whether there was anything to do.
 bool RaftDriver::obey(raft::Output output) {
     log_events(output);
+    count_records(output);
     if (output.conflict) {
         // The node stops, so this thread may wait for the disk.
         fail_with(record_conflict(options_.disk, options_.directory, *output.conflict));

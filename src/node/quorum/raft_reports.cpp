@@ -1,10 +1,11 @@
-// Log lines of the metadata log's driver: elections, recovery and a lost quorum.
+// Reports of the metadata log's driver: log lines about elections, recovery and a lost quorum, and metrics.
 
 #include <chrono>
 
 #include <fmt/ranges.h>
 
 #include <moldau/base/log.h>
+#include <moldau/metrics/shard_metrics.h>
 #include <moldau/node/raft_driver.h>
 #include <moldau/runtime/endpoint_text.h>
 
@@ -49,6 +50,33 @@ void RaftDriver::log_events(raft::Output& output) {
     for (const std::string& warning : output.warnings)
         events_.add({log::Level::warn, fmt::format("metadata log {}: {}", options_.directory, warning)});
     events_.flush(options_.shard.now());
+}
+
+void RaftDriver::count_records(const raft::Output& output) {
+    metrics::ShardMetrics& metrics = options_.shard.metrics();
+    const bool is_leader = core_.role() == raft::RoleKind::leader;
+    if (!is_leader) uncommitted_batches_.clear();
+    for (const raft::Append& batch : output.persist.appends) {
+        const auto records = static_cast<std::uint64_t>(batch.end_offset - batch.base_offset);
+        (is_leader ? metrics.quorum_appended : metrics.quorum_fetched).add(records);
+        if (is_leader) uncommitted_batches_.emplace_back(batch.end_offset, options_.shard.now());
+    }
+    while (output.apply && !uncommitted_batches_.empty() && uncommitted_batches_.front().first <= output.apply->end) {
+        metrics.quorum_commits.record(options_.shard.now() - uncommitted_batches_.front().second);
+        uncommitted_batches_.pop_front();
+    }
+}
+
+QuorumStatus RaftDriver::status() const {
+    const raft::RoleKind role = core_.role();
+    const bool is_observer = role == raft::RoleKind::follower && !core_.voters().contains(options_.core.self);
+    const bool is_leader = role == raft::RoleKind::leader;
+    return {.role = is_observer ? "observer" : raft::to_string(role),
+            .is_leader = is_leader,
+            .voted_for = is_leader ? options_.core.self.id : core_.voted_for(),
+            .log_end = core_.log_end(),
+            .high_watermark = core_.high_watermark(),
+            .voters = core_.voters().size()};
 }
 
 void RaftDriver::report_progress() {

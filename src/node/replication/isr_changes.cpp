@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <moldau/base/log.h>
+#include <moldau/metrics/shard_metrics.h>
 #include <moldau/protocol/messages/alter_partition.h>
 
 namespace moldau::node {
@@ -29,6 +30,14 @@ protocol::AlterPartitionRequest request_of(const std::map<PartitionKey, replicat
             partition.new_isr_with_epochs.push_back({.broker_id = id, .broker_epoch = epoch});
     }
     return request;
+}
+
+void count_change(metrics::ShardMetrics& metrics, const replication::IsrChange& change) {
+    const auto remaining = static_cast<std::size_t>(std::ranges::count_if(change.isr, [&change](const auto& member) {
+        return std::ranges::count(change.previous_isr, member.first) > 0;
+    }));
+    if (remaining < change.previous_isr.size()) metrics.in_sync_shrinks.add();
+    if (remaining < change.isr.size()) metrics.in_sync_expansions.add();
 }
 
 }  // namespace
@@ -87,8 +96,10 @@ Task<void> IsrChanges::ask(std::map<PartitionKey, replication::IsrChange> change
             const PartitionKey key{topic.topic_id, told.partition_index};
             const auto asked = changes.find(key);
             if (asked == changes.end()) continue;
-            if (told.error_code == ErrorCode::none || told.error_code == ErrorCode::new_leader_elected)
+            if (told.error_code == ErrorCode::none || told.error_code == ErrorCode::new_leader_elected) {
                 log_change(key, asked->second);
+                count_change(shard_.metrics(), asked->second);
+            }
             answered_(key, {.asked_partition_epoch = asked->second.partition_epoch,
                             .error = told.error_code,
                             .partition_epoch = told.partition_epoch,

@@ -249,6 +249,7 @@ runtime::Task<bool> FetchOperation::read_dirty() {
         FetchEntry* entry;
         node::FoundPartition located;
         std::size_t replaced_bytes = 0;
+        bool is_first_read = true;
     };
     std::vector<std::vector<Order>> by_shard;
     const auto of_shard = [&by_shard](const runtime::Shard& shard) -> std::vector<Order>& {
@@ -262,7 +263,9 @@ runtime::Task<bool> FetchOperation::read_dirty() {
     for (FetchEntry* entry : pending) {
         entry->unread = false;
         std::size_t replaced_bytes = 0;
-        if (const auto before = results_by_entry_.find(entry); before == results_by_entry_.end()) {
+        const auto before = results_by_entry_.find(entry);
+        const bool is_first_read = before == results_by_entry_.end();
+        if (is_first_read) {
             order_.push_back(entry);
         } else {
             // It is read anew, with as much room.
@@ -276,7 +279,7 @@ runtime::Task<bool> FetchOperation::read_dirty() {
         node::FoundPartition located = locate(entry->key);
         if (located.partition) {
             std::vector<Order>& orders = of_shard(located.partition->shard());
-            orders.push_back({entry, std::move(located), replaced_bytes});
+            orders.push_back({entry, std::move(located), replaced_bytes, is_first_read});
         } else {
             take(*entry, ReadOutcome{.error = located.error});
         }
@@ -296,6 +299,7 @@ runtime::Task<bool> FetchOperation::read_dirty() {
                     std::clamp<std::int64_t>(order.entry->max_bytes, 0, std::max<std::int64_t>(left, 0)));
                 wanted.at_least_one = nothing_yet;
                 wanted.replaced_bytes = order.replaced_bytes;
+                if (order.is_first_read) order.located.partition->count_fetch_request();
                 outcomes.push_back(order.located.partition->read(wanted, order.entry->waiter));
                 if (outcomes.back().records) {
                     left -= static_cast<std::int64_t>(outcomes.back().records->size_bytes);
@@ -313,6 +317,9 @@ runtime::Task<bool> FetchOperation::read_dirty() {
                 if (outcomes[i].records && outcomes[i].records->size_bytes < wanted_bytes) must_answer_ = true;
                 if (!outcomes[i].records) room_came_back = true;
             }
+            // Apache Kafka counts no other error of a read as a failure.
+            if (outcomes[i].error == ErrorCode::corrupt_message)
+                there.post([partition = orders[i].located.partition] { partition->count_failed_fetch_request(); });
             take(*orders[i].entry, std::move(outcomes[i]));
         }
     }

@@ -40,6 +40,22 @@ constexpr std::size_t usual_compression = 16;
 /// A partition of a Produce takes several times in memory what its element of the decoded request does.
 constexpr std::size_t max_array_bytes = max_request_array_bytes / 8;
 
+/// Whether Apache Kafka counts the outcome of an append among its failed Produce requests.
+bool counts_as_failed_produce(ErrorCode error) {
+    switch (error) {
+        case ErrorCode::none:
+        case ErrorCode::unknown_topic_or_partition:
+        case ErrorCode::not_leader_or_follower:
+        case ErrorCode::message_too_large:
+        case ErrorCode::record_list_too_large:
+        case ErrorCode::corrupt_message:
+        case ErrorCode::kafka_storage_error:
+            return false;
+        default:
+            return error != protocol::unexpected_log_end;
+    }
+}
+
 /// One Produce on its way: lives on the connection's shard; other shards reach it only to append their parts while it
 /// waits for them.
 class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
@@ -243,6 +259,8 @@ void ProduceOperation::append_here(const std::vector<Order>& orders, replication
             part.expected_log_end == no_offset || part.expected_log_end == order.where->log().log_end();
         part.outcome =
             is_allowed ? order.where->append(part.records, how) : AppendOutcome{protocol::unexpected_log_end};
+        order.where->count_produce_request();
+        if (counts_as_failed_produce(part.outcome.error)) order.where->count_failed_produce_request();
     }
 }
 
