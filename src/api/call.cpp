@@ -1,6 +1,7 @@
 #include "call.h"
 
 #include <moldau/base/assert.h>
+#include <moldau/net/remote_nodes.h>
 #include <moldau/protocol/api_table.h>
 #include <moldau/protocol/reader.h>
 
@@ -29,7 +30,9 @@ net::Response end_response(protocol::Writer& writer, protocol::Writer::Frame fra
     }
     const std::vector<protocol::Writer::Splice> splices = writer.splices();
     net::Response response;
-    response.error_code = writer.first_error();
+    // The registry provokes errors to prove that its reads are current. They are no errors of clients.
+    if (writer.first_error() != 0 && request.client_id != net::registry_client_id)
+        response.error_code = writer.first_error();
     if (splices.empty()) {
         response.pieces.emplace_back(writer.take());
         return response;

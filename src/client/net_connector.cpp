@@ -39,7 +39,7 @@ class NetConnection final : public Connection {
 
 Task<Result<std::shared_ptr<Connection>>> NetConnector::connect(runtime::Endpoint endpoint,
                                                                 runtime::TimePoint deadline) {
-    net::ClientOptions options{.credentials = credentials_};
+    net::ClientOptions options{.client_id = client_id_, .credentials = credentials_};
     const bool has_login = credentials_.login != nullptr;
     auto client = co_await net::Client::connect(transport_, shard_, std::move(endpoint), std::move(options), deadline);
     if (!client) co_return std::unexpected(std::move(client).error());

@@ -13,6 +13,7 @@ import integration
 from integration import SHARDS, cli, processes
 
 # isort: split
+import prometheus
 import secured
 import wire
 from schema_registry import Registry, Rejected, avro_record
@@ -51,6 +52,13 @@ class RegistryTest(Case):
     def create_schemas_topic(self, policy):
         done = cli(self.broker, "topic", "create", "_schemas", "--config", f"cleanup.policy={policy}")
         self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_reads_of_the_registry_count_as_no_errors(self):
+        self.assertEqual(self.registry.get("/subjects"), [])  # its Metadata request finds no topic
+        self.registry.register("orders-value", avro_record("Order"))
+        page = prometheus.read_page(f"127.0.0.1:{self.metrics_port}")
+        self.assertIn('moldau_request_duration_seconds_count{api="Metadata"}', page)
+        self.assertNotIn("moldau_request_errors_total{", page)
 
     def test_schemas_of_all_formats_survive_a_kill(self):
         integration.wait_for_log(self.broker, f"schema registry on {self.registry.url}")

@@ -12,6 +12,9 @@ class NetConnector final : public Connector {
                  Advisor advisor = no_advice)
         : shard_(shard), transport_(transport), credentials_(std::move(credentials)), advisor_(advisor) {}
 
+    /// Applies to later connections.
+    void set_client_id(std::string_view id) { client_id_ = id; }
+
     runtime::Task<Result<std::shared_ptr<Connection>>> connect(runtime::Endpoint endpoint,
                                                                runtime::TimePoint deadline) override;
 
@@ -20,6 +23,7 @@ class NetConnector final : public Connector {
     runtime::Transport& transport_;
     net::Credentials credentials_;
     Advisor advisor_;
+    std::string client_id_ = net::ClientOptions().client_id;
 };
 
 }  // namespace moldau::cli

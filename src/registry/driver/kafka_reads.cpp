@@ -1,5 +1,6 @@
 #include <limits>
 
+#include <moldau/net/remote_nodes.h>
 #include <moldau/protocol/message_set.h>
 #include <moldau/protocol/messages/fetch.h>
 #include <moldau/protocol/messages/list_offsets.h>
@@ -52,7 +53,9 @@ KafkaTopic::KafkaTopic(runtime::Shard& shard, runtime::Transport& transport, Bro
     : shard_(shard),
       connector_(shard, transport, std::move(brokers.credentials)),
       session_(shard, connector_, {{brokers.bootstrap}, call_timeout}),
-      admin_(shard, connector_, {{brokers.bootstrap}, call_timeout}) {}
+      admin_(shard, connector_, {{brokers.bootstrap}, call_timeout}) {
+    connector_.set_client_id(net::registry_client_id);
+}
 
 void KafkaTopic::close() {
     is_closed_ = true;
