@@ -1,6 +1,7 @@
 moldau_module(monitor
   SOURCES client_metrics.cpp cluster_metrics.cpp group_metrics.cpp in_sync.cpp leader_offsets.cpp metrics_page.cpp monitor.cpp
-    page.cpp partition_metrics.cpp share_metrics.cpp
+    page.cpp partition_metrics.cpp share_metrics.cpp traffic_totals.cpp
+    kafka/recent_growth.cpp
   USES moldau::http moldau::metrics moldau::node moldau::posix moldau::telemetry
   COLD .
   PRECOMPILED node)

@@ -36,21 +36,37 @@ void add_lags(Page& page, const protocol::DescribeQuorumResponse::PartitionData&
 
 }  // namespace
 
-void add_cluster_metrics(Page& page, const metadata::Image& image, const protocol::DescribeQuorumResponse& quorum,
-                         NodeId self) {
-    const auto& partition = quorum.topics.front().partitions.front();
+runtime::Task<std::optional<QuorumNumbers>> read_quorum(runtime::Shard& home, node::Node& node) {
+    const std::optional<node::QuorumStatus> own = co_await node.quorum_status();
+    if (!own) co_return std::nullopt;
+    protocol::DescribeQuorumResponse described = co_await node.describe_quorum(home, true);
+    co_return QuorumNumbers{*own, std::move(described.topics.front().partitions.front())};
+}
+
+void add_quorum_metrics(Page& page, const std::optional<QuorumNumbers>& quorum) {
     page.add("moldau_active_controller", Type::gauge, "1 if this node's controller is the active one.",
-             partition.leader_id == self ? 1 : 0);
+             quorum && quorum->own.is_leader ? 1 : 0);
+    if (!quorum) return;
+    const auto& partition = quorum->described;
     page.add("moldau_quorum_leader", Type::gauge, "Node whose controller is active; -1 if this node knows none.",
              partition.leader_id.value());
     page.add("moldau_quorum_epoch", Type::gauge, "Epoch of the metadata quorum, which grows with each election.",
              partition.leader_epoch.value());
-    if (partition.leader_id == self) {
-        add_lags(page, partition);
-        page.add("moldau_quorum_voters", Type::gauge, "Controllers that vote.", partition.current_voters.size());
-        page.add("moldau_quorum_high_watermark", Type::gauge, "Offset after the last committed metadata record.",
-                 partition.high_watermark.value());
-    }
+    static constexpr std::string_view role_name = "moldau_quorum_role";
+    page.add(role_name, Type::gauge, "1 for this node's role in the metadata quorum.", 1,
+             [role = quorum->own.role](std::string& out, std::size_t /*at*/) {
+                 metrics::write_sample(out, role_name, metrics::label("role", role), 1);
+             });
+    page.add("moldau_quorum_log_end_offset", Type::gauge, "Offset after this node's last metadata record.",
+             quorum->own.log_end.value());
+    if (!quorum->own.is_leader) return;
+    add_lags(page, partition);
+    page.add("moldau_quorum_voters", Type::gauge, "Controllers that vote.", quorum->own.voters);
+    page.add("moldau_quorum_high_watermark", Type::gauge, "Offset after the last committed metadata record.",
+             quorum->own.high_watermark.value());
+}
+
+void add_broker_counts(Page& page, const metadata::Image& image) {
     const auto active = std::ranges::count_if(image.brokers, [](const auto& each) { return each.second.active(); });
     page.add("moldau_brokers", Type::gauge, "Registered brokers of the cluster.", image.brokers.size());
     page.add("moldau_active_brokers", Type::gauge, "Brokers that serve clients.", active);

@@ -1,15 +1,27 @@
 #pragma once
 // What a node tells of the metadata quorum and of the cluster's brokers.
 
+#include <optional>
+
 #include <moldau/metadata/image.h>
+#include <moldau/node/node.h>
 #include <moldau/protocol/messages/describe_quorum.h>
 
 #include "page.h"
 
 namespace moldau::monitor {
 
-/// `quorum`: as `self` describes it. Only the leader knows of the others' lag.
-void add_cluster_metrics(Page& page, const metadata::Image& image, const protocol::DescribeQuorumResponse& quorum,
-                         NodeId self);
+struct QuorumNumbers {
+    node::QuorumStatus own;
+    /// As this node describes it. Only the leader knows of the others' lag.
+    protocol::DescribeQuorumResponse::PartitionData described;
+};
+
+/// Returns `nullopt` until the node has opened its metadata log. Requires: on `home`, the first shard.
+runtime::Task<std::optional<QuorumNumbers>> read_quorum(runtime::Shard& home, node::Node& node);
+
+void add_quorum_metrics(Page& page, const std::optional<QuorumNumbers>& quorum);
+
+void add_broker_counts(Page& page, const metadata::Image& image);
 
 }  // namespace moldau::monitor

@@ -66,50 +66,51 @@ runtime::Task<std::vector<GroupStatus>> read_groups(runtime::Shard& home, node::
     co_return groups;
 }
 
-void add_group_metrics(Page& page, std::vector<GroupStatus> read_groups,
-                       const std::shared_ptr<const PartitionNumbers>& partitions, LeaderOffsets leader_offsets) {
-    const auto groups = std::make_shared<const std::vector<GroupStatus>>(std::move(read_groups));
-    page.add("moldau_group_members", Type::gauge, "Members of a group.", groups->size(),
-             [groups](std::string& out, std::size_t at) {
-                 const GroupStatus& group = (*groups)[at];
+std::string GroupNumbers::Committed::labels(std::string_view group_key) const {
+    return fmt::format("{},{},partition=\"{}\"", metrics::label(group_key, group->id),
+                       metrics::label("topic", offset->topic), offset->partition);
+}
+
+GroupNumbers::GroupNumbers(std::vector<GroupStatus> statuses, std::shared_ptr<const PartitionNumbers> local,
+                           LeaderOffsets remote)
+    : groups(std::move(statuses)), partitions(std::move(local)), leader_offsets(std::move(remote)) {
+    for (const GroupStatus& group : groups)
+        for (const GroupStatus::Committed& offset : group.offsets) offsets.push_back({&group, &offset});
+}
+
+std::optional<std::int64_t> GroupNumbers::lag(const GroupStatus::Committed& committed) const {
+    const auto* partition = partitions->find(committed.topic, committed.partition);
+    const auto remote = leader_offsets.find({committed.topic, committed.partition});
+    if (partition == nullptr && remote == leader_offsets.end()) return std::nullopt;
+    const Offset end = remote == leader_offsets.end() ? partition->high_watermark : remote->second;
+    return std::max<std::int64_t>(end - committed.offset, 0);
+}
+
+void add_group_metrics(Page& page, const std::shared_ptr<const GroupNumbers>& numbers) {
+    page.add("moldau_group_members", Type::gauge, "Members of a group.", numbers->groups.size(),
+             [numbers](std::string& out, std::size_t at) {
+                 const GroupStatus& group = numbers->groups[at];
                  metrics::write_sample(out, "moldau_group_members", metrics::label("group", group.id), group.members);
              });
-    page.add("moldau_group_state", Type::gauge, "1 for the state that a group is in.", groups->size(),
-             [groups](std::string& out, std::size_t at) {
-                 const GroupStatus& group = (*groups)[at];
+    page.add("moldau_group_state", Type::gauge, "1 for the state that a group is in.", numbers->groups.size(),
+             [numbers](std::string& out, std::size_t at) {
+                 const GroupStatus& group = numbers->groups[at];
                  const std::string labels =
                      metrics::label("group", group.id) + "," + metrics::label("state", group.state);
                  metrics::write_sample(out, "moldau_group_state", labels, 1);
              });
-
-    struct Committed {
-        const GroupStatus* group;
-        const GroupStatus::Committed* offset;
-        std::string labels() const {
-            return fmt::format("{},{},partition=\"{}\"", metrics::label("group", group->id),
-                               metrics::label("topic", offset->topic), offset->partition);
-        }
-    };
-    std::vector<Committed> all;
-    for (const GroupStatus& group : *groups)
-        for (const GroupStatus::Committed& offset : group.offsets) all.push_back({&group, &offset});
-    const auto offsets = std::make_shared<const std::vector<Committed>>(std::move(all));
     page.add("moldau_group_committed_offset", Type::gauge, "Offset that a group has committed for a partition.",
-             offsets->size(), [groups, offsets](std::string& out, std::size_t at) {
-                 const Committed& committed = (*offsets)[at];
-                 metrics::write_sample(out, "moldau_group_committed_offset", committed.labels(),
+             numbers->offsets.size(), [numbers](std::string& out, std::size_t at) {
+                 const GroupNumbers::Committed& committed = numbers->offsets[at];
+                 metrics::write_sample(out, "moldau_group_committed_offset", committed.labels("group"),
                                        committed.offset->offset.value());
              });
     page.add("moldau_group_lag", Type::gauge,
-             "Committed records of a partition from the offset on that a group has committed.", offsets->size(),
-             [groups, offsets, partitions, leaders = std::move(leader_offsets)](std::string& out, std::size_t at) {
-                 const Committed& committed = (*offsets)[at];
-                 const auto* partition = partitions->find(committed.offset->topic, committed.offset->partition);
-                 const auto remote = leaders.find({committed.offset->topic, committed.offset->partition});
-                 if (partition == nullptr && remote == leaders.end()) return;
-                 const Offset end = remote == leaders.end() ? partition->high_watermark : remote->second;
-                 const std::int64_t lag = end - committed.offset->offset;
-                 metrics::write_sample(out, "moldau_group_lag", committed.labels(), std::max<std::int64_t>(lag, 0));
+             "Committed records of a partition from the offset on that a group has committed.", numbers->offsets.size(),
+             [numbers](std::string& out, std::size_t at) {
+                 const GroupNumbers::Committed& committed = numbers->offsets[at];
+                 if (const auto lag = numbers->lag(*committed.offset))
+                     metrics::write_sample(out, "moldau_group_lag", committed.labels("group"), *lag);
              });
 }
 

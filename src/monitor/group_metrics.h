@@ -2,6 +2,9 @@
 // Groups that this node coordinates, at the time of a scrape: members, states, committed offsets and lag.
 
 #include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include <moldau/coordinator/group_machine.h>
@@ -17,8 +20,30 @@ namespace moldau::monitor {
 /// Reads some groups a turn of their shards. Requires: on `home`.
 runtime::Task<std::vector<coordinator::GroupStatus>> read_groups(runtime::Shard& home, node::GroupTable coordinators);
 
-/// Requires: the partitions were read after the groups. Otherwise a group would seem to be ahead of its partitions.
-void add_group_metrics(Page& page, std::vector<coordinator::GroupStatus> groups,
-                       const std::shared_ptr<const PartitionNumbers>& partitions, LeaderOffsets leader_offsets);
+struct GroupNumbers {
+    struct Committed {
+        const coordinator::GroupStatus* group;
+        const coordinator::GroupStatus::Committed* offset;
+
+        /// `group_key`: the name of the group's label.
+        std::string labels(std::string_view group_key) const;
+    };
+
+    /// Requires: the partitions were read after the groups. Otherwise a group would seem to be ahead of its partitions.
+    GroupNumbers(std::vector<coordinator::GroupStatus> statuses, std::shared_ptr<const PartitionNumbers> local,
+                 LeaderOffsets remote);
+    GroupNumbers(const GroupNumbers&) = delete;
+    GroupNumbers& operator=(const GroupNumbers&) = delete;
+
+    /// Returns `nullopt` if the partition's leader did not respond, and this node has no replica.
+    std::optional<std::int64_t> lag(const coordinator::GroupStatus::Committed& committed) const;
+
+    std::vector<coordinator::GroupStatus> groups;
+    std::vector<Committed> offsets;  ///< of all groups
+    std::shared_ptr<const PartitionNumbers> partitions;
+    LeaderOffsets leader_offsets;
+};
+
+void add_group_metrics(Page& page, const std::shared_ptr<const GroupNumbers>& numbers);
 
 }  // namespace moldau::monitor

@@ -36,12 +36,17 @@ void add_process_metrics(Page& page, const posix::ProcessUsage& usage, Timestamp
     page.add("process_max_fds", Type::gauge, "Files and connections that may be open.", usage.max_open_files);
     page.add("process_start_time_seconds", Type::gauge, "Start of this process, since 1970.",
              static_cast<double>(started_at.value()) / 1000);
+    page.add("moldau_disk_read_bytes_total", Type::counter, "Bytes that this process has read from devices.",
+             usage.disk_read_bytes);
+    page.add("moldau_disk_written_bytes_total", Type::counter, "Bytes that this process has written for devices.",
+             usage.disk_written_bytes);
     page.add("moldau_uptime_seconds", Type::gauge, "Time since the start of this process.",
              std::chrono::duration<double>(uptime).count());
 }
 
 void add_directory_metrics(Page& page, std::span<const node::DirectoryReport> directories,
-                           const std::map<std::string, runtime::DiskSpace>& space) {
+                           const std::map<std::string, runtime::DiskSpace>& space,
+                           const std::map<std::string, std::uint64_t>& used) {
     using Samples = std::vector<std::pair<std::string, std::uint64_t>>;  // by path
     const auto add = [&page](std::string_view name, std::string_view help, const Samples& samples) {
         if (samples.empty()) return;
@@ -60,6 +65,7 @@ void add_directory_metrics(Page& page, std::span<const node::DirectoryReport> di
         offline.emplace_back(directory.path, directory.is_offline);
     add("moldau_log_directory_free_bytes", "Free space of the file system that holds the log directory.", free);
     add("moldau_log_directory_total_bytes", "Size of the file system that holds the log directory.", total);
+    add("moldau_log_directory_used_bytes", "Size of the segments in the log directory.", {used.begin(), used.end()});
     add("moldau_log_directory_offline", "1 if the log directory has failed.", offline);
 }
 
@@ -84,9 +90,11 @@ void add_node_info(Page& page, const node::Node& node) {
 
 }  // namespace
 
-Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& control, node::Node& node, bool is_ready,
-                             Timestamp started_at) {
+Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& control, node::Node& node, Phase phase,
+                             Timestamp started_at, ScrapeHistory& history) {
     runtime::Shard& home = world.shard(0);
+    const node::NodeOptions& options = node.options();
+    const bool is_ready = unready_reason(node, home, phase).empty();
     Page page;
     page.add("moldau_build_info", Type::gauge, "Version of the broker.", 1, [](std::string& out, std::size_t /*at*/) {
         metrics::write_sample(out, "moldau_build_info", metrics::label("version", program_version), 1);
@@ -111,7 +119,6 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
         return numbers;
     });
     add_process_metrics(page, system.process, started_at, home.now().time_since_epoch());
-    add_directory_metrics(page, directories, system.space);
     add_tail_metrics(page, system.tails, node.view(home));
 
     const auto snapshot = std::make_shared<metrics::Snapshot>();
@@ -123,14 +130,20 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
 
     // A copy, since the node replaces its view while the shards are read.
     const node::View view = node.view(home);  // NOLINT(performance-unnecessary-copy-initialization)
-    auto groups = co_await read_groups(home, view.groups);
-    const auto partitions = co_await read_partitions(home, view, node.options().id, node.config(*view.image));
-    if (is_ready) add_cluster_metrics(page, *view.image, co_await node.describe_quorum(home, true), node.options().id);
+    const metadata::ConfigView config = node.config(*view.image);
+    auto statuses = co_await read_groups(home, view.groups);
+    const auto partitions = co_await read_partitions(home, view, options.id, config, directories, history.traffic);
+    std::optional<QuorumNumbers> quorum = co_await read_quorum(home, node);
+    add_directory_metrics(page, directories, system.space, partitions->directory_bytes);
+    add_quorum_metrics(page, quorum);
+    if (is_ready) add_broker_counts(page, *view.image);
     add_partition_metrics(page, partitions);
     LeaderOffsets leader_offsets;
     if (is_ready)
-        leader_offsets = co_await fetch_leader_offsets(home, node.links(home), *view.image, node.options().id, groups);
-    add_group_metrics(page, std::move(groups), partitions, std::move(leader_offsets));
+        leader_offsets = co_await fetch_leader_offsets(home, node.links(home), *view.image, options.id, statuses);
+    const auto groups =
+        std::make_shared<const GroupNumbers>(std::move(statuses), partitions, std::move(leader_offsets));
+    add_group_metrics(page, groups);
     if (is_ready) co_await add_share_metrics(page, node, world, home);
     co_return page;
 }

@@ -47,6 +47,7 @@ Monitor::Monitor(const runtime::World& world, runtime::Shard& control, node::Nod
       node_(node),
       started_at_(world.shard(0).clock().wall_time()),
       security_(std::move(security)),
+      history_(std::make_shared<ScrapeHistory>()),
       server_(world.transport, world.shard(0),
               {.tls = security_.tls,
                .handler_timeout = std::chrono::seconds(10),
@@ -87,8 +88,7 @@ Task<Response> Monitor::metrics(const http::Request& request) const {
         if (status == 401) co_return http::ask_for_login(std::move(denial));
         if (status != 200) co_return denial;
     }
-    const bool is_ready = unready_reason(node_, world_.shard(0), phase_).empty();
-    Page page = co_await make_metrics_page(world_, control_, node_, is_ready, started_at_);
+    Page page = co_await make_metrics_page(world_, control_, node_, phase_, started_at_, *history_);
     if (client_metrics_ != nullptr) add_client_metrics(page, *client_metrics_, world_.shard(0).now());
     if (security_.certificate_expiries) add_certificate_metrics(page, security_.certificate_expiries());
     if (collect_more_) {

@@ -21,36 +21,58 @@ namespace {
 constexpr std::size_t partitions_a_turn = 100;
 
 struct Reading {
-    replication::Partition* from;
+    const std::shared_ptr<replication::Partition>* from;  ///< in the view
     Partition* into;
 };
 
 void read(const Reading& reading) {
-    const storage::Log& log = reading.from->log();
+    replication::Partition& partition = **reading.from;
+    const storage::Log& log = partition.log();
     reading.into->log_start = log.log_start();
-    reading.into->high_watermark = reading.from->high_watermark();
+    reading.into->high_watermark = partition.high_watermark();
+    reading.into->last_stable = log.last_stable_offset(partition.high_watermark());
     reading.into->log_end = log.log_end();
     reading.into->size_bytes = log.size_bytes();
-    reading.into->traffic = reading.from->traffic();
+    reading.into->segments = log.segment_count();
+    reading.into->traffic = partition.traffic();
 }
 
-Task<void> read_all(runtime::Shard& home, std::vector<Reading> readings) {
+Task<void> read_all(runtime::Shard& home, std::vector<Reading> readings, PartitionNumbers& numbers,
+                    std::span<const node::DirectoryReport> directories, TrafficTotals& totals) {
     co_await runtime::by_shard(
-        home, std::move(readings), [](const Reading& each) -> runtime::Shard& { return each.from->shard(); },
+        home, readings, [](const Reading& each) -> runtime::Shard& { return (*each.from)->shard(); },
         [](const std::vector<Reading>& of_shard) {
             for (const Reading& each : of_shard) read(each);
         });
+    for (const auto& [from, partition] : readings) {
+        const TopicId& topic = numbers.topics[partition->topic].id;
+        totals.update(topic, *from, partition->traffic);
+        for (const node::DirectoryReport& directory : directories)
+            if (directory.partitions.find(std::pair(topic, partition->index)) != nullptr)
+                numbers.directory_bytes[directory.path] += partition->size_bytes;
+    }
     co_await runtime::yield(home);
 }
 
-void count_led(PartitionNumbers& numbers, const metadata::Partition& partition, std::int64_t min_insync_replicas) {
+void count_partition(PartitionNumbers& numbers, const Partition& partition) {
+    const metadata::Partition& state = *partition.state;
+    const bool is_preferred = state.leader == state.replicas.front();
+    ++numbers.in_cluster;
+    if (state.leader == no_node) ++numbers.leaderless;
+    if (!is_preferred) ++numbers.not_preferred_in_cluster;
+    if (!partition.is_led) return;
     ++numbers.led;
-    if (partition.leader != partition.replicas.front()) ++numbers.not_preferred;
-    if (partition.isr.size() < partition.replicas.size()) ++numbers.under_replicated;
-    const auto minimum =
-        std::min<std::size_t>(std::max<std::int64_t>(min_insync_replicas, 1), partition.replicas.size());
-    if (partition.isr.size() < minimum) ++numbers.under_min_isr;
-    if (partition.isr.size() == minimum) ++numbers.at_min_isr;
+    if (!is_preferred) ++numbers.not_preferred;
+    if (state.isr.size() < state.replicas.size()) ++numbers.under_replicated;
+    if (partition.is_under_minimum()) ++numbers.under_min_isr;
+    if (partition.is_at_minimum()) ++numbers.at_min_isr;
+    if (!state.adding_replicas.empty() || !state.removing_replicas.empty()) ++numbers.moving;
+}
+
+Partition& add_with_labels(std::vector<Partition>& partitions, const Topic& topic, const Partition& partition) {
+    Partition& added = partitions.emplace_back(partition);
+    added.labels = fmt::format("{},partition=\"{}\"", topic.label, partition.index);
+    return added;
 }
 
 enum class ReportedBy : std::uint8_t { replicas, leader };
@@ -70,8 +92,7 @@ void add_for_partitions(Page& page, const Numbers& numbers, std::string_view nam
              [name, numbers, get, by](std::string& out, std::size_t at) {
                  const Partition& partition = numbers->partitions[at];
                  if (by == ReportedBy::leader && !partition.is_led) return;
-                 fmt::format_to(std::back_inserter(out), "{}{{{},partition=\"{}\"}} {}\n", name,
-                                numbers->topics[partition.topic].label, partition.index, get(partition));
+                 metrics::write_sample(out, name, partition.labels, get(partition));
              });
 }
 
@@ -86,40 +107,47 @@ const Partition* PartitionNumbers::find(std::string_view topic, PartitionIndex i
     return found == partitions.end() || place_of(*found) != place ? nullptr : &*found;
 }
 
-Task<Numbers> read_partitions(runtime::Shard& home, node::View view, NodeId self, metadata::ConfigView config) {
+Task<Numbers> read_partitions(runtime::Shard& home, node::View view, NodeId self, metadata::ConfigView config,
+                              std::span<const node::DirectoryReport> directories, TrafficTotals& totals) {
     const auto numbers = std::make_shared<PartitionNumbers>();
+    numbers->image = view.image;
     numbers->partitions.reserve(view.partitions.size());  // what is read into must stay in its place
+    for (const node::DirectoryReport& directory : directories)
+        if (directory.takes_replicas && !directory.is_offline) numbers->directory_bytes[directory.path] = 0;
     std::vector<Reading> due;
     for (const auto& [name, topic] : view.image->topics_by_name) {
-        numbers->topics.push_back({.name = name, .label = metrics::label("topic", name)});
-        const std::int64_t min_insync_replicas =
-            metadata::parse_integer(config.topic_value(name, "min.insync.replicas").value());
+        Topic& entry = numbers->topics.emplace_back(name, metrics::label("topic", name), topic->id);
+        entry.partition_count = topic->partitions.size();
+        const auto min_in_sync = static_cast<std::size_t>(std::max<std::int64_t>(
+            metadata::parse_integer(config.topic_value(name, "min.insync.replicas").value_or("1")), 1));
         auto open = view.partitions.lower_bound(std::pair(topic->id, PartitionIndex(0)));
-        for (const auto& [index, registered] : topic->partitions) {
-            if (registered.leader == no_node) ++numbers->leaderless;
-            if (registered.leader == self) count_led(*numbers, registered, min_insync_replicas);
+        for (const auto& [index, state] : topic->partitions) {
+            const Partition partition{.topic = numbers->topics.size() - 1,
+                                      .index = index,
+                                      .labels = {},
+                                      .state = &state,
+                                      .is_led = state.leader == self,
+                                      .min_in_sync = std::min(min_in_sync, state.replicas.size())};
+            count_partition(*numbers, partition);
             const std::pair key(topic->id, index);
             while (open != view.partitions.end() && open->first < key) ++open;
-            if (open != view.partitions.end() && open->first == key) {
-                numbers->partitions.push_back({.topic = numbers->topics.size() - 1,
-                                               .index = index,
-                                               .is_led = registered.leader == self,
-                                               .replicas = registered.replicas.size(),
-                                               .in_sync = registered.isr.size()});
-                due.push_back({open->second.get(), &numbers->partitions.back()});
-            } else if (std::ranges::find(registered.replicas, self) != registered.replicas.end()) {
+            const bool is_open = open != view.partitions.end() && open->first == key;
+            if (is_open) {
+                entry.has_open_replica = true;
+                due.push_back({&open->second, &add_with_labels(numbers->partitions, entry, partition)});
+            } else if (std::ranges::find(state.replicas, self) != state.replicas.end()) {
                 ++numbers->offline;
             }
-            if (due.size() >= partitions_a_turn) co_await read_all(home, std::exchange(due, {}));
+            if (state.leader == no_node || (partition.is_led && !is_open))
+                add_with_labels(numbers->unserved, entry, partition);
+            if (due.size() >= partitions_a_turn)
+                co_await read_all(home, std::exchange(due, {}), *numbers, directories, totals);
         }
     }
-    co_await read_all(home, std::move(due));
-    for (const Partition& partition : numbers->partitions) {
-        replication::PartitionTraffic& sum = numbers->topics[partition.topic].traffic;
-        sum.received_bytes += partition.traffic.received_bytes;
-        sum.received_records += partition.traffic.received_records;
-        sum.sent_bytes += partition.traffic.sent_bytes;
-    }
+    co_await read_all(home, std::move(due), *numbers, directories, totals);
+    totals.forget_destroyed();
+    for (Topic& topic : numbers->topics) topic.traffic = totals.of_topic(topic.id);
+    numbers->traffic = totals.of_all_topics();
     co_return numbers;
 }
 
@@ -142,6 +170,8 @@ void add_partition_metrics(Page& page, const Numbers& numbers) {
              "Partitions that this node leads and that have exactly min.insync.replicas in sync.", numbers->at_min_isr);
     page.add("moldau_not_preferred_led_partitions", Type::gauge,
              "Partitions that this node leads in place of their preferred leader.", numbers->not_preferred);
+    page.add("moldau_moving_partitions", Type::gauge, "Partitions that this node leads and that are being reassigned.",
+             numbers->moving);
     add_for_topics(page, numbers, "moldau_topic_received_bytes_total", "Bytes of record batches that were appended.",
                    [](const PartitionTraffic& traffic) { return traffic.received_bytes; });
     add_for_topics(page, numbers, "moldau_topic_received_records_total", "Records that were appended.",
@@ -149,19 +179,19 @@ void add_partition_metrics(Page& page, const Numbers& numbers) {
     add_for_topics(page, numbers, "moldau_topic_sent_bytes_total", "Bytes of record batches that clients have fetched.",
                    [](const PartitionTraffic& traffic) { return traffic.sent_bytes; });
     add_for_partitions(page, numbers, "moldau_partition_log_start_offset", "Offset of the first record.",
-                       [](const Partition& partition) { return partition.log_start; });
+                       [](const Partition& partition) { return partition.log_start.value(); });
     add_for_partitions(page, numbers, "moldau_partition_high_watermark", "Offset after the last committed record.",
-                       [](const Partition& partition) { return partition.high_watermark; });
+                       [](const Partition& partition) { return partition.high_watermark.value(); });
     add_for_partitions(page, numbers, "moldau_partition_log_end_offset", "Offset after the last record.",
-                       [](const Partition& partition) { return partition.log_end; });
+                       [](const Partition& partition) { return partition.log_end.value(); });
     add_for_partitions(page, numbers, "moldau_partition_size_bytes", "Size of the partition's segments.",
                        [](const Partition& partition) { return partition.size_bytes; });
     add_for_partitions(
         page, numbers, "moldau_partition_replicas", "Replicas; only the leader reports them.",
-        [](const Partition& partition) { return partition.replicas; }, ReportedBy::leader);
+        [](const Partition& partition) { return partition.state->replicas.size(); }, ReportedBy::leader);
     add_for_partitions(
         page, numbers, "moldau_partition_in_sync_replicas", "In-sync replicas; only the leader reports them.",
-        [](const Partition& partition) { return partition.in_sync; }, ReportedBy::leader);
+        [](const Partition& partition) { return partition.state->isr.size(); }, ReportedBy::leader);
 }
 
 }  // namespace moldau::monitor

@@ -2,7 +2,6 @@
 """What a broker tells monitoring over HTTP: /healthz, /readyz and /metrics, with real clients at work."""
 
 import http.client
-import re
 import time
 import unittest
 import urllib.error
@@ -11,19 +10,7 @@ import urllib.request
 import integration
 import processes
 import wire
-
-SAMPLE = re.compile(r"^([a-z_]+)(?:\{(.*)\})? (\S+)$")
-
-
-def samples(text):
-    """Values by name and labels, such as moldau_partitions or moldau_connections{shard="0"}."""
-    found = {}
-    for line in text.splitlines():
-        if line.startswith("#"):
-            continue
-        name, labels, value = SAMPLE.match(line).groups()
-        found[name + (f"{{{labels}}}" if labels else "")] = float(value)
-    return found
+from prometheus import samples
 
 
 class Monitor(unittest.TestCase):
@@ -96,6 +83,12 @@ class Monitor(unittest.TestCase):
         shards = int(integration.SHARDS) + 1  # the controller's has the name "control"
         for name in ("moldau_shard_busy_seconds_total", "moldau_connections"):
             self.assertEqual(len([each for each in found if each.startswith(name + "{")]), shards)
+        directory = f'{{directory="{self.broker.data}"}}'
+        sizes = [value for series, value in found.items() if series.startswith("moldau_partition_size_bytes")]
+        self.assertEqual(found[f"moldau_log_directory_used_bytes{directory}"], sum(sizes))
+        self.assertEqual(found['moldau_quorum_role{role="leader"}'], 1)
+        self.assertGreater(found["moldau_quorum_appended_records_total"], 50)
+        self.assertGreater(found["moldau_quorum_commit_duration_seconds_count"], 0)
         self.assertGreater(found[f'moldau_log_directory_free_bytes{{directory="{self.broker.data}"}}'], 0)
 
     def test_errors_are_counted_by_api_and_name(self):

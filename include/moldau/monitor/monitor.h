@@ -13,6 +13,8 @@ class SeriesTable;
 
 namespace moldau::monitor {
 
+struct ScrapeHistory;
+
 enum class Phase { starting, serving, stopping };
 
 /// Why clients cannot use the broker now; empty when they can. Requires: on `shard`, the first one.
@@ -60,6 +62,7 @@ class Monitor {
     std::function<runtime::Task<std::string>()> collect_more_;
     telemetry::SeriesTable* client_metrics_ = nullptr;
     Phase phase_ = Phase::starting;
+    const std::shared_ptr<ScrapeHistory> history_;
     http::Server server_;
 };
 
