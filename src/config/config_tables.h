@@ -16,7 +16,7 @@ struct BrokerKey {
 
 // Each in order of name.
 extern const std::array<ConfigDef, 111> coordinator_config_table;
-extern const std::array<ConfigDef, 112> log_config_table;
+extern const std::array<ConfigDef, 114> log_config_table;
 extern const std::array<ConfigDef, 94> security_config_table;
 extern const std::array<ConfigDef, 87> server_config_table;
 extern const std::array<ConfigDef, 39> topic_config_table;

@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 112> log_config_table{{
+const std::array<ConfigDef, 114> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -132,6 +132,10 @@ const std::array<ConfigDef, 112> log_config_table{{
      "Longest time for which a shard under load gathers appends for one sync of the journal; 0 turns that off."},
     {"moldau.leader.confirmation.enable", boolean, "true", any, medium, read_only, works,
      "Whether a leader or coordinator that may have been replaced rejects clients. false: it serves, as Kafka does."},
+    {"moldau.metrics.kafka.exporter.names", boolean, "true", any, low, cluster_wide, works,
+     "Whether Kafka's names include those of kafka_exporter. Set it to false while that program runs."},
+    {"moldau.metrics.kafka.names", boolean, "false", any, medium, cluster_wide, works,
+     "Whether /metrics also has the series of Kafka's JMX exporter and of kafka_exporter."},
     {"moldau.registry.listener", string, "", any, medium, read_only, works,
      "Address of the schema registry, as host:port. Empty: none."},
     {"moldau.shards", integer, "0", between(0, 1024), medium, read_only, works,

@@ -1,6 +1,7 @@
 #include "metrics_page.h"
 
 #include <moldau/base/version.h>
+#include <moldau/config/config_def.h>
 #include <moldau/metrics/snapshot.h>
 #include <moldau/posix/process_usage.h>
 #include <moldau/runtime/async.h>
@@ -8,6 +9,7 @@
 
 #include "cluster_metrics.h"
 #include "group_metrics.h"
+#include "kafka/names.h"
 #include "partition_metrics.h"
 #include "share_metrics.h"
 
@@ -88,6 +90,10 @@ void add_node_info(Page& page, const node::Node& node) {
              [labels](std::string& out, std::size_t /*at*/) { metrics::write_sample(out, name, labels, 1); });
 }
 
+bool is_enabled(const metadata::ConfigView& config, std::string_view setting) {
+    return metadata::parse_boolean(config.broker_value(setting).value_or("false"));
+}
+
 }  // namespace
 
 Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& control, node::Node& node, Phase phase,
@@ -127,6 +133,7 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
     co_await runtime::call_on(home, control,
                               [&control, snapshot] { snapshot->add(control.metrics(), metrics::control_shard); });
     page.add_text([snapshot](std::string& out) { snapshot->write(out); });
+    const runtime::Duration counted_at = home.now().time_since_epoch();
 
     // A copy, since the node replaces its view while the shards are read.
     const node::View view = node.view(home);  // NOLINT(performance-unnecessary-copy-initialization)
@@ -145,6 +152,24 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
         std::make_shared<const GroupNumbers>(std::move(statuses), partitions, std::move(leader_offsets));
     add_group_metrics(page, groups);
     if (is_ready) co_await add_share_metrics(page, node, world, home);
+    if (!is_enabled(config, "moldau.metrics.kafka.names")) co_return page;
+
+    const auto offline = std::ranges::count_if(directories, &node::DirectoryReport::is_offline);
+    const auto scrape = std::make_shared<const Scrape>(
+        Scrape{.self = options.id,
+               .is_broker = options.is_broker,
+               .is_controller = options.is_controller,
+               .phase = phase,
+               .is_ready = is_ready,
+               .process = system.process,
+               .offline_directories = static_cast<std::size_t>(offline),
+               .brokers = node::brokers_at(*view.image, options.inter_broker_listener, node::Fenced::left_out),
+               .quorum = std::move(quorum),
+               .partitions = partitions,
+               .groups = groups,
+               .recent = history.snapshots.add({counted_at, snapshot})});
+    kafka::add_jmx_names(page, scrape);
+    if (is_enabled(config, "moldau.metrics.kafka.exporter.names")) kafka::add_exporter_names(page, scrape);
     co_return page;
 }
 
