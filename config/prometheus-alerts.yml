@@ -30,7 +30,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Cluster {{ $labels.cluster_id }} has {{ $value }} active controllers on ready nodes; a majority of the controllers must run and reach each other"
+          summary: "Cluster {{ $labels.cluster_id }} has {{ $value }} active controllers; a majority of the controllers must run and reach each other"
 
       - alert: MoldauLeaderlessPartitions
         expr: max by (cluster_id) (moldau_node_info * on (job, instance) group_left () (moldau_leaderless_partitions * moldau_ready)) > 0
@@ -52,6 +52,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.instance }} have replicas that are not in sync"
+
+      - alert: MoldauUncleanElection
+        expr: increase(moldau_unclean_elections_total[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The controller on {{ $labels.instance }} has elected a leader that may lack committed records; its log names the partition"
 
       - alert: MoldauLeaderLacksCommittedRecords
         expr: moldau_saved_tails > 0 or moldau_unsaved_tails > 0

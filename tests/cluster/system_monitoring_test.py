@@ -5,8 +5,6 @@ import json
 import pathlib
 import re
 import tempfile
-import urllib.parse
-import urllib.request
 
 import rig
 
@@ -15,39 +13,7 @@ import moldau_broker
 import processes
 from cluster import Cluster
 from ext4_disk import Ext4Disk
-
-CONFIG = moldau_broker.ROOT / "config"
-
-
-class Prometheus:
-    """Its alerts fire after two seconds, not minutes."""
-
-    def __init__(self, directory, targets):
-        rules = (CONFIG / "prometheus-alerts.yml").read_text()
-        (directory / "rules.yml").write_text(re.sub(r"for: \w+", "for: 2s", rules))
-        config = {
-            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
-            "rule_files": ["rules.yml"],
-            "scrape_configs": [{"job_name": "moldau", "static_configs": [{"targets": targets}]}],
-        }
-        (directory / "config.yml").write_text(json.dumps(config))
-        self.address = f"127.0.0.1:{processes.free_ports(1)[0]}"
-        command = ["prometheus", f"--config.file={directory}/config.yml", f"--storage.tsdb.path={directory}/series"]
-        command.append(f"--web.listen-address={self.address}")
-        self.server = processes.Server("prometheus", command, directory / "prometheus.log")
-        processes.wait_until(lambda: "ready to receive" in "".join(self.server.lines()), "Prometheus")
-
-    def query(self, expression):
-        url = f"http://{self.address}/api/v1/query?query={urllib.parse.quote(expression)}"
-        with urllib.request.urlopen(url, timeout=processes.DEADLINE_S) as response:
-            return [float(series["value"][1]) for series in json.load(response)["data"]["result"]]
-
-    def expect(self, expression, *values):
-        processes.wait_until(lambda: self.query(expression) == list(values), f"{expression}: {values}", poll_s=0.2)
-
-
-def count_firing(names):
-    return f'count(ALERTS{{alertstate="firing", alertname=~"Moldau({names})"}})'
+from prometheus import CONFIG, Prometheus, count_firing
 
 
 def read_panels(cluster):
@@ -75,7 +41,7 @@ class MonitoringTest(rig.FaultTest):
         self.enterContext(moldau_broker.MoldauBroker(overrides={"moldau.http.listener": targets[0]}))
         self.cluster.create_topic(rig.TOPIC, rig.PARTITIONS)
         self.addCleanup(rig.Load(self.cluster, "produce").kill)
-        self.prometheus = Prometheus(directory, targets)
+        self.prometheus = Prometheus(directory, {target: {} for target in targets})
         self.addCleanup(self.prometheus.server.kill)
         self.prometheus.expect("sum(moldau_ready)", 4)
         self.panels = read_panels(self.cluster)
@@ -93,13 +59,14 @@ class MonitoringTest(rig.FaultTest):
         expect("sum(moldau_at_min_isr_partitions)", 3)
         expect("sum(moldau_quorum_voters)", 4)
         self.expect_panels({"Ready": 1, "Active brokers": 3, "Active controllers": 1, "Leaderless partitions": 0})
-        for queries in self.panels.values():
+        self.addCleanup(rig.Load(self.cluster, "consume", group="readers").kill)
+        for title, queries in self.panels.items():
             for query in queries:
-                self.prometheus.query(query)  # fails if it is invalid
+                self.prometheus.wait_for(query, lambda values, title=title: values or title == "Errors", "any value")
 
         self.cluster.node(3).kill()
-        self.expect_panels({"Ready": 0, "Missing brokers": 1, "Leaderless partitions": 1, "Under-replicated": 3})
-        expect("sum(moldau_not_preferred_led_partitions)", 1)
+        self.expect_panels({"Ready": 0, "Missing brokers": 1, "Leaderless partitions": 1, "Under-replicated": 6})
+        expect("sum(moldau_not_preferred_led_partitions)", 2)
         expect(count_firing("Down|LeaderlessPartitions"), 2)
         expect('ALERTS{alertname="MoldauNoActiveController"}')
 
