@@ -138,7 +138,7 @@ class KafkaNamesTest(unittest.TestCase):
             strimzi, *confluent = re.findall(r"`(\w+)`", prefixes)
             for name in re.findall(r"`(\w+)`", names):
                 listed |= {strimzi + name, *(prefix + name for prefix in confluent)}
-        listed |= {name.replace("_total", "persec") for name in listed} & set(served)
+        listed |= {re.sub("_total$", "persec", name) for name in listed} & set(served)
         self.assertEqual(listed, set(served))
 
     @unittest.skipUnless(shutil.which("promtool"), "promtool of Debian's package prometheus is not installed")
