@@ -46,8 +46,11 @@ def measure(topic_count):
 
         names = [f"topic-{number:05}" for number in range(topic_count)]
         for first in range(0, topic_count, 500):
-            cli("topic", "create", *names[first : first + 500], "-p", str(PARTITIONS // topic_count))
-        cli("group", "reset-offsets", "readers", "--topic", "topic-.*", "--to-earliest", "--execute")
+            some = names[first : first + 500]
+            cli("topic", "create", *some, "-p", str(PARTITIONS // topic_count))
+            cli(
+                "group", "reset-offsets", "readers", *(f"--topic={name}" for name in some), "--to-earliest", "--execute"
+            )
         title = f"{topic_count:>5} topics of {PARTITIONS // topic_count:>3} partitions"
         report(address, title)
         cli("config", "alter", "--broker-defaults", "--add", "moldau.metrics.kafka.names=true")
