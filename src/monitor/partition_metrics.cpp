@@ -69,6 +69,11 @@ void count_partition(PartitionNumbers& numbers, const Partition& partition) {
     if (!state.adding_replicas.empty() || !state.removing_replicas.empty()) ++numbers.moving;
 }
 
+std::size_t min_in_sync_of(const metadata::ConfigView& config, const metadata::ConfigMap& topic_settings) {
+    const auto value = config.topic_value(topic_settings, "min.insync.replicas");
+    return static_cast<std::size_t>(std::max<std::int64_t>(metadata::parse_integer(value.value_or("1")), 1));
+}
+
 Partition& add_with_labels(std::vector<Partition>& partitions, const Topic& topic, const Partition& partition) {
     Partition& added = partitions.emplace_back(partition);
     added.labels = fmt::format("{},partition=\"{}\"", topic.label, partition.index);
@@ -114,12 +119,14 @@ Task<Numbers> read_partitions(runtime::Shard& home, node::View view, NodeId self
     numbers->partitions.reserve(view.partitions.size());  // what is read into must stay in its place
     for (const node::DirectoryReport& directory : directories)
         if (directory.takes_replicas && !directory.is_offline) numbers->directory_bytes[directory.path] = 0;
+    // Resolved once, because that is slow for thousands of topics.
+    const std::size_t default_min_in_sync = min_in_sync_of(config, {});
     std::vector<Reading> due;
     for (const auto& [name, topic] : view.image->topics_by_name) {
         Topic& entry = numbers->topics.emplace_back(name, metrics::label("topic", name), topic->id);
         entry.partition_count = topic->partitions.size();
-        const auto min_in_sync = static_cast<std::size_t>(std::max<std::int64_t>(
-            metadata::parse_integer(config.topic_value(name, "min.insync.replicas").value_or("1")), 1));
+        const metadata::ConfigMap& own = view.image->configs_of({metadata::ResourceType::topic, name});
+        const std::size_t min_in_sync = own.empty() ? default_min_in_sync : min_in_sync_of(config, own);
         auto open = view.partitions.lower_bound(std::pair(topic->id, PartitionIndex(0)));
         for (const auto& [index, state] : topic->partitions) {
             const Partition partition{.topic = numbers->topics.size() - 1,
