@@ -33,6 +33,7 @@ std::string replica_problem(const node::View& view, NodeId self) {
     for (const auto& [name, topic] : view.image->topics_by_name) {
         for (const auto& [index, partition] : topic->partitions) {
             if (!has_self(partition.replicas) || has_self(partition.adding_replicas)) continue;
+            if (partition.leader == no_node || partition.replicas.size() == 1) continue;
             if (has_self(partition.isr) && view.find(*topic, index, self).partition) continue;
             if (count++ == 0) first = fmt::format("{}-{}", name, index);
         }

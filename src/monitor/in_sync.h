@@ -13,6 +13,7 @@ std::string quorum_problem(const protocol::DescribeQuorumResponse::PartitionData
                            bool is_controller);
 
 /// Returns an empty text if all replicas of this node are open and in sync, apart from those that a move is adding.
+/// A partition without a leader or without other replicas does not count, because waiting cannot bring it in sync.
 std::string replica_problem(const node::View& view, NodeId self);
 
 }  // namespace moldau::monitor

@@ -132,6 +132,20 @@ class ObservationTest(unittest.TestCase):
             for node in (cluster.node(1), cluster.node(4)):
                 run("config", "alter", "--broker-logger", str(node.id), "--add", "root=DEBUG", "-b", address(node))
 
+    def test_probe_waits_for_a_lagging_replica_but_not_for_a_partition_without_leader(self):
+        settings = {"min.insync.replicas": 1, "default.replication.factor": 2, "broker.session.timeout.ms": 20_000}
+        with Cluster(["controller", "broker", "broker"], program=Monitored(), overrides=settings) as cluster:
+            _, follower, leader = cluster.nodes
+            cluster.create_topic("t", 1)
+            follower.stop()
+            wait_until(lambda: cluster.wait_for_leader("t") is leader, "the other replica as the leader")
+            leader.pause()
+            follower.start()
+            wait_for_probe(follower, 503, "not in sync: t-0")
+            leader.kill()
+            wait_for_probe(follower, 200, "in sync")
+            self.assertIn("offline", run("topic", "describe", "t", "-b", address(follower)).stdout)
+
     def test_log_level_changes_at_run_time_and_lines_are_json(self):
         with Cluster(["controller", "broker"], program=Monitored("--log-format", "json")) as cluster:
             for node in cluster.nodes:

@@ -24,7 +24,7 @@ TEST(InSync, ControllerMustBeAVoterThatHasCaughtUp) {
     EXPECT_TRUE(quorum_problem(quorum, NodeId(2), true).starts_with("no quorum"));
 }
 
-TEST(InSync, ReplicasMustBeOpenAndInSyncUnlessAMoveAddsThem) {
+TEST(InSync, ReplicasMustBeOpenAndInSyncUnlessAMoveAddsThemOrNoneLeads) {
     runtime::MemoryDisk disk;
     node::NodeMachine machine(disk);
     ASSERT_TRUE(machine.start());
@@ -32,9 +32,12 @@ TEST(InSync, ReplicasMustBeOpenAndInSyncUnlessAMoveAddsThem) {
     const NodeId self = machine.node().options().id;
     node::View view = machine.node().view(machine.shard());
     EXPECT_EQ(replica_problem(view, self), "");
-    node::View unopened = view;
-    unopened.partitions = {};
-    EXPECT_EQ(replica_problem(unopened, self), "replicas of this node are not in sync: events-0");
+    const auto problem_without_files = [&] {
+        node::View unopened = view;
+        unopened.partitions = {};
+        return replica_problem(unopened, self);
+    };
+    EXPECT_EQ(problem_without_files(), "") << "the only replica cannot be copied from anywhere";
 
     protocol::PartitionChangeRecord change;
     change.topic_id = view.image->find_topic("events")->id;
@@ -45,7 +48,17 @@ TEST(InSync, ReplicasMustBeOpenAndInSyncUnlessAMoveAddsThem) {
         view.image = std::make_shared<metadata::Image>(builder.image());
         return replica_problem(view, self);
     };
-    change.isr.emplace();
+    const NodeId other(self.value() + 1);
+    change.replicas = std::vector{self, other};
+    change.directories = std::vector<Uuid>(2, metadata::migrating_directory);
+    EXPECT_EQ(problem_after_change(), "");
+    EXPECT_EQ(problem_without_files(), "replicas of this node are not in sync: events-0");
+    change.isr = std::vector{other};
+    change.leader = other;
+    EXPECT_EQ(problem_after_change(), "replicas of this node are not in sync: events-0");
+    change.leader = no_node;
+    EXPECT_EQ(problem_after_change(), "");
+    change.leader = other;
     EXPECT_EQ(problem_after_change(), "replicas of this node are not in sync: events-0");
     change.adding_replicas = std::vector{self};
     EXPECT_EQ(problem_after_change(), "");
