@@ -1,5 +1,5 @@
 add_library(moldau_app STATIC broker.cpp broker_command.cpp broker_options.cpp http_listener.cpp listeners.cpp logging.cpp
-  node_security.cpp node_users.cpp service_security.cpp services.cpp)
+  node_security.cpp node_users.cpp provided_stores.cpp service_security.cpp services.cpp)
 target_include_directories(moldau_app PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(moldau_app PUBLIC moldau::api moldau::monitor moldau::posix moldau::net moldau::cli moldau::registry moldau::console spdlog::spdlog CLI11::CLI11)
 moldau_precompiled(moldau_app ASIO node)

@@ -160,6 +160,7 @@ Result<> set_http_options(const Properties& properties, const Properties& told, 
 struct Told {
     Properties properties;              ///< as the user wrote them, with what config providers gave
     std::vector<std::string> warnings;  ///< of config providers
+    ProvidedStores provided_stores;
 };
 
 Result<Told> told_by(const BrokerArguments& arguments) {
@@ -169,8 +170,10 @@ Result<Told> told_by(const BrokerArguments& arguments) {
         told.properties = std::move(read);
     }
     MOLDAU_CHECK(apply_overrides(arguments.overrides, told.properties));
+    const Properties written = told.properties;
     MOLDAU_TRY(warnings, metadata::resolve_variables(told.properties, {environment_variable, content_of}));
     told.warnings = std::move(warnings);
+    told.provided_stores = ProvidedStores(written, told.properties);
     return told;
 }
 
@@ -270,7 +273,10 @@ Result<BrokerOptions> resolve(const BrokerArguments& arguments, const std::strin
     metadata::PropertiesReview review = metadata::review_properties(told->properties);
     review.warnings.insert(review.warnings.begin(), told->warnings.begin(), told->warnings.end());
     auto options = options_of(arguments, default_directory, told->properties, review);
-    if (options) return options;
+    if (options) {
+        options->provided_stores = told->provided_stores;
+        return options;
+    }
     Error error = std::move(options).error();
     // A key that was not understood may be the one that is missed.
     for (const std::string& warning : review.warnings) error.message += "\nwarning: " + warning;

@@ -13,6 +13,7 @@
 #include <moldau/posix/transport.h>
 
 #include "listeners.h"
+#include "provided_stores.h"
 
 namespace moldau::app {
 
@@ -30,6 +31,7 @@ struct ServiceOptions : HttpOptions {
 struct BrokerOptions {
     node::NodeOptions node;
     Listeners listeners;
+    ProvidedStores provided_stores;
     HttpOptions http;
     ServiceOptions registry;
     ServiceOptions console;

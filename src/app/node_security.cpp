@@ -16,9 +16,9 @@ constexpr runtime::Duration audit_interval = std::chrono::milliseconds(250);
 constexpr std::int64_t day_ms = 86'400'000;
 constexpr std::int64_t expiry_warning_ms = 14 * day_ms;
 
-/// Returns the file's settings, with the stores that the metadata sets for this node's listeners.
-Properties with_dynamic_stores(const node::NodeOptions& options, const metadata::Image& image) {
-    Properties properties = options.file;
+/// Returns the stores that the metadata sets for this node's listeners.
+Properties dynamic_stores_of(const node::NodeOptions& options, const metadata::Image& image) {
+    Properties properties;
     for (const auto& [key, value] : image.configs_of({metadata::ResourceType::broker, fmt::to_string(options.id)})) {
         const metadata::ConfigDef* def = metadata::find_broker_config(key);
         if (def != nullptr && key.starts_with("listener.name.") && metadata::is_altered_per_listener(*def))
@@ -45,6 +45,7 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
     std::unique_ptr<NodeSecurity> self(new NodeSecurity());
     node::NodeOptions& node = options.node;
     const security::Host& host = self->host_ = cli::make_security_host();
+    self->provided_stores_ = std::move(options.provided_stores);
     MOLDAU_TRY(settings,
                security::read_node_settings(node.file, node.inter_broker_listener, node.controller_listener, host));
     for (const auto& [name, listener] : settings.listeners) {
@@ -128,6 +129,9 @@ monitor::MonitorSecurity NodeSecurity::for_monitor(api::ApiServices& services) c
             if (const auto certificate = each.context->certificate()) expiries.emplace(name, certificate->expires_at);
         return expiries;
     };
+    result.has_reload_failed = [this](const std::string& name) {
+        return outdated_listeners_.with([&name](const auto& names) { return names.contains(name); });
+    };
     return result;
 }
 
@@ -163,12 +167,25 @@ runtime::Task<void> NodeSecurity::refresh(const node::Node& node, runtime::Shard
     if (listeners_.empty()) co_return;
     while (is_refreshing_) co_await runtime::sleep_until(shard, shard.now() + std::chrono::milliseconds(1));
     is_refreshing_ = true;
-    const Properties properties = with_dynamic_stores(node.options(), *node.view(shard).image);
-    co_await runtime::run_blocking(node.disk(), shard, [this, &properties] { reload(properties); });
+    const Properties stores = dynamic_stores_of(node.options(), *node.view(shard).image);
+    co_await runtime::run_blocking(node.disk(), shard, [this, &node, &stores] { reload(node.options().file, stores); });
     is_refreshing_ = false;
 }
 
-void NodeSecurity::reload(const Properties& properties) {
+Properties NodeSecurity::with_provided_stores(Properties file) {
+    std::vector<std::string> problems = provided_stores_.refresh({host_.variable, host_.read_file});
+    for (const std::string& problem : problems)
+        if (std::ranges::count(provider_problems_, problem) == 0)
+            log::error("a store keeps its former value: {}", problem);
+    provider_problems_ = std::move(problems);
+    for (const auto& [key, value] : provided_stores_.values()) file[key] = value;
+    return file;
+}
+
+void NodeSecurity::reload(const Properties& file, const Properties& dynamic_stores) {
+    Properties properties = with_provided_stores(file);
+    for (const auto& [key, value] : dynamic_stores) properties[key] = value;
+    std::set<std::string> outdated;
     for (auto& [name, listener] : listeners_) {
         const Result<bool> changed =
             security::and_then(security::read_listener_tls(properties, name, *services_->settings.find(name)),
@@ -187,8 +204,10 @@ void NodeSecurity::reload(const Properties& properties) {
             log::info("listener {} has reloaded its stores{}", name,
                       certificate ? "; its certificate is valid until " + utc(certificate->expires_at) : "");
         }
+        if (!changed || !provider_problems_.empty()) outdated.insert(name);
         warn_of_expiry(name, listener);
     }
+    outdated_listeners_.with([&outdated](auto& names) { names = std::move(outdated); });
 }
 
 void NodeSecurity::warn_of_expiry(const std::string& name, Listener& listener) const {

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 
 #include <moldau/api/api_service.h>
 #include <moldau/api/security.h>
@@ -51,13 +52,18 @@ class NodeSecurity {
     /// On any thread.
     std::vector<security::ExpiringCertificate> expiring_certificates() const;
     /// Both wait for the disk.
-    void reload(const Properties& properties);
+    void reload(const Properties& file, const Properties& dynamic_stores);
     void write_audit_log(bool is_last);
+    /// Returns the file's settings with the current values of the providers. Waits for the disk.
+    Properties with_provided_stores(Properties file);
     void warn_of_expiry(const std::string& name, Listener& listener) const;
 
     security::Host host_;
     std::unique_ptr<api::Security> services_;
     std::map<std::string, Listener> listeners_;  ///< those with TLS
+    ProvidedStores provided_stores_;
+    std::vector<std::string> provider_problems_;                  ///< of the last reload
+    runtime::Guarded<std::set<std::string>> outdated_listeners_;  ///< those whose last reload failed
     std::vector<std::string> host_names_;
     std::unique_ptr<runtime::Workers> workers_;
     runtime::Duration reload_interval_{};

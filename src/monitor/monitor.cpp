@@ -14,13 +14,20 @@ constexpr unsigned unavailable = 503;
 
 namespace {
 
-void add_certificate_metrics(Page& page, const std::map<std::string, Timestamp>& expiries) {
+void add_certificate_metrics(Page& page, const MonitorSecurity& security) {
+    const std::map<std::string, Timestamp> expiries = security.certificate_expiries();
     if (expiries.empty()) return;
     static constexpr std::string_view name = "moldau_certificate_expiry_timestamp_seconds";
     page.add(name, metrics::Type::gauge, "When the first certificate in a listener's chain expires.", expiries.size(),
              [expiries](std::string& out, std::size_t at) {
                  const auto& [listener, time] = *std::next(expiries.begin(), static_cast<std::ptrdiff_t>(at));
                  metrics::write_sample(out, name, metrics::label("listener", listener), time.value() / 1000);
+             });
+    static constexpr std::string_view failed = "moldau_certificate_reload_failed";
+    page.add(failed, metrics::Type::gauge, "1 while a listener cannot reload its stores.", expiries.size(),
+             [expiries, has_failed = security.has_reload_failed](std::string& out, std::size_t at) {
+                 const std::string& listener = std::next(expiries.begin(), static_cast<std::ptrdiff_t>(at))->first;
+                 metrics::write_sample(out, failed, metrics::label("listener", listener), has_failed(listener) ? 1 : 0);
              });
 }
 
@@ -90,7 +97,7 @@ Task<Response> Monitor::metrics(const http::Request& request) const {
     const bool is_ready = unready_reason(node_, world_.shard(0), phase_).empty();
     Page page = co_await make_metrics_page(world_, control_, node_, is_ready, started_at_);
     if (client_metrics_ != nullptr) add_client_metrics(page, *client_metrics_, world_.shard(0).now());
-    if (security_.certificate_expiries) add_certificate_metrics(page, security_.certificate_expiries());
+    if (security_.certificate_expiries) add_certificate_metrics(page, security_);
     if (collect_more_) {
         std::string more = co_await collect_more_();
         page.add_text([more = std::move(more)](std::string& out) { out += more; });

@@ -180,6 +180,55 @@ class TlsTest(unittest.TestCase):
         processes.wait_until(lambda: serves(moved), "the store that the metadata names")
         broker.stop()
 
+    def test_stores_from_config_providers_are_renewed_and_bad_ones_are_not(self):
+        mount, port = self.directory / "mount", processes.free_ports(1)[0]
+
+        def publish(name, **changes):
+            self.authority.issue(name, "/CN=node")
+            files = {"key": f"{name}.key", "crt": f"{name}.crt", "ca": "ca.crt"}
+            contents = {key: (self.directory / file).read_bytes() for key, file in files.items()}
+            secured.publish_files(mount, {key: data for key, data in (contents | changes).items() if data is not None})
+
+        def shows(name):
+            return ssl.get_server_certificate(("127.0.0.1", broker.port)) == (self.directory / name).read_text()
+
+        def has_failed():
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=processes.DEADLINE_S) as page:
+                return re.search(r'certificate_reload_failed{listener="PLAINTEXT"} (\d)', page.read().decode())[1] == "1"
+
+        publish("first")
+        broker = self.new_broker(
+            **{
+                "config.providers": "dir",
+                "config.providers.dir.class": "org.apache.kafka.common.config.provider.DirectoryConfigProvider",
+                "ssl.keystore.location": "",
+                "ssl.truststore.location": "",
+                "ssl.keystore.key": f"${{dir:{mount}:key}}",
+                "listener.name.plaintext.ssl.keystore.certificate.chain": f"${{dir:{mount}:crt}}",
+                "ssl.truststore.certificates": f"${{dir:{mount}:ca}}",
+                "moldau.http.listener": f"127.0.0.1:{port}",
+            }
+        ).start()
+        self.assertFalse(has_failed())
+        key, certificate = ((self.directory / f"first.{end}").read_bytes() for end in ("key", "crt"))
+        for changes, line in (
+            ({"key": key}, "no certificate belongs to the private key"),
+            ({"key": key, "crt": certificate[:200]}, "has no END line"),
+            ({"key": key, "crt": certificate, "ca": b""}, "ssl.truststore.certificates: its provider returns an empty"),
+            ({"key": None, "crt": certificate}, "keeps its former value: ssl.keystore.key: "),
+        ):
+            publish("bad", **changes)
+            wait_for_log(broker, line)
+            processes.wait_until(has_failed, "the metric of the failure")
+            self.assertTrue(shows("first.crt"), line)
+        self.assertNotIn("has reloaded", broker.log_path.read_text())
+        publish("second")
+        wait_for_log(broker, "listener PLAINTEXT has reloaded its stores; its certificate is valid until")
+        self.assertTrue(shows("second.crt"))
+        processes.wait_until(lambda: not has_failed(), "the end of the failure")
+        self.assertNotIn(key.splitlines()[1].decode(), broker.log_path.read_text())
+        broker.stop()
+
     def shown_by(self, port, *options):
         """Returns what `openssl s_client` prints of a handshake."""
         return openssl("s_client", "-connect", f"127.0.0.1:{port}", *options, stdin=b"").decode()

@@ -41,6 +41,21 @@ def write_properties(path, settings):
     return str(path)
 
 
+def publish_files(directory, contents):
+    """Replaces all files of a directory at once, as Kubernetes updates a mounted secret: by a swap of the link ..data."""
+    directory.mkdir(parents=True, exist_ok=True)
+    version = pathlib.Path(tempfile.mkdtemp(prefix="..", dir=directory))
+    version.chmod(0o755)
+    for name, content in contents.items():
+        (version / name).parent.mkdir(parents=True, exist_ok=True)
+        (version / name).write_bytes(content)
+    (directory / "..data_tmp").symlink_to(version.name)
+    (directory / "..data_tmp").replace(directory / "..data")
+    for entry in version.iterdir():
+        if not (directory / entry.name).is_symlink():
+            (directory / entry.name).symlink_to(f"..data/{entry.name}")
+
+
 def plain_users(**passwords):
     """Returns a server's JAAS entry. The first user is the node's own."""
     name, password = next(iter(passwords.items()))

@@ -25,6 +25,8 @@ struct MonitorSecurity {
     std::function<runtime::Task<unsigned>(http::Caller)> metrics_guard{};
     /// Returns when the certificate of each listener expires.
     std::function<std::map<std::string, Timestamp>()> certificate_expiries{};
+    /// Returns whether the last reload of a listener's stores failed. Set together with `certificate_expiries`.
+    std::function<bool(const std::string& listener)> has_reload_failed{};
 };
 
 class Monitor {
