@@ -1,45 +1,114 @@
+{{/*
+`helm upgrade --reuse-values` takes the defaults from the release's former chart. So templates must work without the values
+that chart 0.1 lacked: they write (.Values.section).key and repeat the default.
+*/}}
+
 {{- define "moldau.labels" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
-{{- define "moldau.domain" -}}
-{{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{/* Selects the brokers, the controllers, and the pods with the suffixes in .also. */}}
+{{- define "moldau.nodeSelection" -}}
+matchLabels: {app.kubernetes.io/instance: {{ .root.Release.Name | quote }}}
+matchExpressions:
+  - key: app.kubernetes.io/name
+    operator: In
+    values:
+      {{- range concat (list "" "-controller") (.also | default list) }}
+      - {{ $.root.Chart.Name }}{{ . }}
+      {{- end }}
 {{- end }}
 
 {{- define "moldau.controllers" -}}
-{{ min .Values.controllers .Values.nodes }}
+{{ if (.Values.separateControllers).enabled }}{{ int .Values.controllers }}{{ else }}{{ min .Values.controllers .Values.nodes }}{{ end }}
 {{- end }}
 
-{{/* The settings that all nodes share, as YAML. */}}
-{{- define "moldau.settings" -}}
-{{- $voters := list }}
+{{/*
+The groups of pods, each with a StatefulSet: `brokers`, and `controllers` if these are separate. The brokers' selector is
+immutable, so other pods differ in the label app.kubernetes.io/name.
+*/}}
+{{- define "moldau.pools" -}}
+{{- $suffix := printf "%s.svc.%s" .Release.Namespace .Values.clusterDomain }}
+brokers:
+  isBroker: true
+  name: {{ .Release.Name | quote }}
+  service: {{ .Release.Name }}-nodes
+  domain: {{ .Release.Name }}-nodes.{{ $suffix }}
+  labels: {{- include "moldau.labels" . | nindent 4 }}
+  replicas: {{ int .Values.nodes }}
+  firstId: 0
+  {{- pick .Values "resources" "nodeSelector" "tolerations" "affinity" | toYaml | nindent 2 }}
+  claims:
+    {{- range prepend (.Values.storage.additional | default list) (dict "name" "data") }}
+    - name: {{ .name | quote }}
+      path: /var/lib/moldau{{ if ne .name "data" }}-{{ .name }}{{ end }}
+      size: {{ .size | default $.Values.storage.size | toJson }}
+      className: {{ .className | default $.Values.storage.className | toJson }}
+    {{- end }}
+{{- if (.Values.separateControllers).enabled }}
+{{- $own := .Values.separateControllers }}
+controllers:
+  isBroker: false
+  name: {{ .Release.Name }}-controller
+  service: {{ .Release.Name }}-controllers
+  domain: {{ .Release.Name }}-controllers.{{ $suffix }}
+  labels:
+    app.kubernetes.io/name: {{ .Chart.Name }}-controller
+    app.kubernetes.io/instance: {{ .Release.Name | quote }}
+  replicas: {{ int .Values.controllers }}
+  firstId: 1000
+  resources: {{ $own.resources | default dict | toJson }}
+  {{- range list "nodeSelector" "tolerations" "affinity" }}
+  {{ . }}: {{ get $own . | default (get $.Values .) | toJson }}
+  {{- end }}
+  claims:
+    - name: data
+      path: /var/lib/moldau
+      size: {{ ($own.storage).size | default "5Gi" | toJson }}
+      className: {{ ($own.storage).className | default .Values.storage.className | toJson }}
+{{- end }}
+{{- end }}
+
+{{- define "moldau.voters" -}}
+{{- $pools := include "moldau.pools" . | fromYaml }}
+{{- $pool := $pools.controllers | default $pools.brokers }}
 {{- range until (include "moldau.controllers" . | int) }}
-{{- $voters = append $voters (printf "%d@%s-%d.%s:9093" . $.Release.Name . (include "moldau.domain" $)) }}
+{{- if . }},{{ end }}{{ add $pool.firstId . }}@{{ $pool.name }}-{{ . }}.{{ $pool.domain }}:9093
 {{- end }}
-{{- $protocol := ternary "SSL" "PLAINTEXT" (ne .Values.tls.secretName "") }}
-{{- $replicas := min 3 .Values.nodes }}
-controller.quorum.voters: {{ join "," $voters | quote }}
-controller.listener.names: CONTROLLER
-inter.broker.listener.name: NODES
-listener.security.protocol.map: {{ printf "CLIENTS:%[1]s,NODES:%[1]s,CONTROLLER:%[1]s" $protocol | quote }}
-log.dirs: /var/lib/moldau/data
-default.replication.factor: {{ $replicas }}
-offsets.topic.replication.factor: {{ $replicas }}
-transaction.state.log.replication.factor: {{ $replicas }}
-min.insync.replicas: {{ max 1 (sub $replicas 1) }}
-transaction.state.log.min.isr: {{ max 1 (sub $replicas 1) }}
-broker.heartbeat.interval.ms: 500
-broker.session.timeout.ms: 3000
-{{- if .Values.tls.secretName }}
-config.providers: dir
-config.providers.dir.class: org.apache.kafka.common.config.provider.DirectoryConfigProvider
-ssl.keystore.type: PEM
-ssl.keystore.key: ${dir:/etc/moldau/tls:tls.key}
-ssl.keystore.certificate.chain: ${dir:/etc/moldau/tls:tls.crt}
-ssl.truststore.type: PEM
-ssl.truststore.location: /etc/moldau/tls/ca.crt
-listener.name.nodes.ssl.client.auth: required
-listener.name.controller.ssl.client.auth: required
 {{- end }}
+
+{{/* The security protocol of a listener. Takes the root and `tls`, the name of its secret. */}}
+{{- define "moldau.protocol" -}}
+{{ if (.root.Values.auth).secretName }}SASL_{{ end }}{{ if .tls }}SSL{{ else }}PLAINTEXT{{ end }}
+{{- end }}
+
+{{- define "moldau.externalPort" -}}
+{{ if eq .type "NodePort" }}{{ .nodePort | default 30095 | int }}{{ else }}{{ .port | default 9095 | int }}{{ end }}
+{{- end }}
+
+{{/* The fields that the pods of nodes and of the job share. */}}
+{{- define "moldau.podFields" -}}
+{{- $context := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" }}
+{{- $user := .Values.userId | default 999 }}
+{{- if not (kindIs "string" $user) }}
+{{- $context = merge $context (dict "runAsUser" $user "fsGroup" $user) }}
+{{- end -}}
+enableServiceLinks: false
+automountServiceAccountToken: false
+securityContext: {{ mergeOverwrite $context (.Values.podSecurityContext | default dict) | toJson }}
+imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+{{- with .Values.serviceAccountName }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- end }}
+
+{{- define "moldau.containerFields" -}}
+{{- $context := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) "seccompProfile" (dict "type" "RuntimeDefault") -}}
+image: {{ printf "%s:%v" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext: {{ mergeOverwrite $context (.Values.securityContext | default dict) | toJson }}
 {{- end }}

@@ -1,9 +1,12 @@
+{{- range include "moldau.pools" . | fromYaml }}
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "moldau.labels" . | nindent 4 }}
+  name: {{ .name }}
+  labels: {{ toJson .labels }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{- include "moldau.labels" . | nindent 6 }}
+    matchLabels: {{ toJson .labels }}
+{{- end }}

@@ -10,19 +10,43 @@ spec:
   selector: {{- include "moldau.labels" . | nindent 4 }}
   ports:
     - {name: clients, port: 9092}
+{{- range include "moldau.pools" . | fromYaml }}
 ---
 # The names of the nodes. They must resolve before a node is ready, because it needs the others to become so.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-nodes
-  labels: {{- include "moldau.labels" . | nindent 4 }}
+  name: {{ .service }}
+  labels: {{ toJson .labels }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{- include "moldau.labels" . | nindent 4 }}
+  selector: {{ toJson .labels }}
   ports:
+    {{- if .isBroker }}
     - {name: clients, port: 9092}
+    {{- end }}
     - {name: controller, port: 9093}
+    {{- if .isBroker }}
     - {name: nodes, port: 9094}
+    {{- end }}
     - {name: http, port: 9644}
+{{- end }}
+{{- range $name, $port := dict "registry" 8081 "console" 8080 }}
+{{- if (get $.Values $name | default dict).enabled }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $.Release.Name }}-{{ $name }}
+  labels: {{- include "moldau.labels" $ | nindent 4 }}
+spec:
+  {{- if eq $name "console" }}
+  # A login is known to one node only.
+  sessionAffinity: ClientIP
+  {{- end }}
+  selector: {{- include "moldau.labels" $ | nindent 4 }}
+  ports:
+    - {name: {{ $name }}, port: {{ $port }}}
+{{- end }}
+{{- end }}

@@ -1,28 +1,36 @@
+{{- include "moldau.checks" . }}
+{{- range $pool := include "moldau.pools" . | fromYaml }}
+{{- with $ }}
+{{- $context := dict "root" . "pool" $pool }}
+{{- $external := and $pool.isBroker (.Values.external).type }}
+{{- $rackLabel := (.Values.rack).label | default "topology.kubernetes.io/zone" }}
+{{- $secrets := dict "tls" .Values.tls.secretName "auth" (.Values.auth).secretName "external-tls" (and $external .Values.external.tlsSecretName) }}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "moldau.labels" . | nindent 4 }}
+  name: {{ $pool.name }}
+  labels: {{ toJson $pool.labels }}
 spec:
-  serviceName: {{ .Release.Name }}-nodes
-  replicas: {{ .Values.nodes }}
+  serviceName: {{ $pool.service }}
+  replicas: {{ int $pool.replicas }}
   # No node becomes ready before a majority of the controllers runs.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {{- include "moldau.labels" . | nindent 6 }}
+    matchLabels: {{ toJson $pool.labels }}
   template:
     metadata:
-      labels: {{- include "moldau.labels" . | nindent 8 }}
+      labels: {{ merge dict $pool.labels (.Values.podLabels | default dict) | toJson }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
-      enableServiceLinks: false
-      automountServiceAccountToken: false
+      {{- include "moldau.podFields" . | nindent 6 }}
       terminationGracePeriodSeconds: 120
-      securityContext: {runAsNonRoot: true, runAsUser: 999, fsGroup: 999, fsGroupChangePolicy: OnRootMismatch}
-      imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
-      {{- if .Values.affinity }}
-      affinity: {{ toJson .Values.affinity }}
+      nodeSelector: {{ $pool.nodeSelector | default dict | toJson }}
+      tolerations: {{ $pool.tolerations | default list | toJson }}
+      {{- if $pool.affinity }}
+      affinity: {{ toJson $pool.affinity }}
       {{- else }}
       affinity:
         podAntiAffinity:
@@ -31,43 +39,60 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {{- include "moldau.labels" . | nindent 20 }}
+                  matchLabels: {{ toJson $pool.labels }}
+      {{- end }}
+      {{- $zones := and (.Values.rack).enabled (list (dict "maxSkew" 1 "topologyKey" $rackLabel "whenUnsatisfiable" "DoNotSchedule")) }}
+      {{- with .Values.topologySpreadConstraints | default $zones }}
+      topologySpreadConstraints:
+        {{- range . }}
+        - {{ set (deepCopy .) "labelSelector" (.labelSelector | default (dict "matchLabels" $pool.labels)) | toJson }}
+        {{- end }}
       {{- end }}
       containers:
         - name: moldau
-          image: {{ printf "%s:%v" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "moldau.containerFields" . | nindent 10 }}
           command:
             - sh
             - -ec
             - |
-              host=$POD_NAME.{{ include "moldau.domain" . }}
-              export KAFKA_NODE_ID=${POD_NAME##*-} KAFKA_PROCESS_ROLES=broker KAFKA_LISTENERS=CLIENTS://:9092,NODES://:9094
-              export KAFKA_ADVERTISED_LISTENERS=CLIENTS://$host:9092,NODES://$host:9094
-              if [ "$KAFKA_NODE_ID" -lt {{ include "moldau.controllers" . }} ]; then
-                KAFKA_PROCESS_ROLES=broker,controller
-                KAFKA_LISTENERS=$KAFKA_LISTENERS,CONTROLLER://:9093
-                KAFKA_ADVERTISED_LISTENERS=$KAFKA_ADVERTISED_LISTENERS,CONTROLLER://$host:9093
-              fi
-              exec moldau-entrypoint
+              {{- include "moldau.nodeScript" $context | nindent 14 }}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            {{- if $external }}
+            - name: HOST_IP
+              valueFrom: {fieldRef: {fieldPath: status.hostIP}}
+            {{- end }}
+            {{- if and $pool.isBroker (.Values.rack).enabled }}
+            - name: RACK
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ $rackLabel }}']"}}
+            {{- end }}
             - name: CLUSTER_ID
               value: {{ .Values.clusterId | default (printf "%sA" (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 21)) | quote }}
-            {{- range $name, $value := mergeOverwrite (include "moldau.settings" . | fromYaml) .Values.config }}
-            {{- if kindIs "map" $value }}
-            {{- fail (printf "config.%s is a map; escape the dots of a setting, as in --set 'config.num\\.partitions=6'" $name) }}
+            - name: MOLDAU_COMMAND_CONFIG
+              value: /run/moldau/client.properties
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
             {{- end }}
-            - name: KAFKA_CFG_{{ $name | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
-              {{- /* JSON keeps large numbers from being written with an exponent. */}}
-              value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
-            {{- end }}
+            {{- include "moldau.settings" $context | trim | nindent 12 }}
           ports:
+            {{- if $pool.isBroker }}
             - {name: clients, containerPort: 9092}
+            {{- end }}
             - {name: controller, containerPort: 9093}
+            {{- if $pool.isBroker }}
             - {name: nodes, containerPort: 9094}
+            {{- end }}
             - {name: http, containerPort: 9644}
+            {{- if $external }}
+            - {name: external, containerPort: 9095}
+            {{- end }}
+            {{- if and $pool.isBroker (.Values.registry).enabled }}
+            - {name: registry, containerPort: 8081}
+            {{- end }}
+            {{- if and $pool.isBroker (.Values.console).enabled }}
+            - {name: console, containerPort: 8080}
+            {{- end }}
           livenessProbe:
             httpGet: {path: /healthz, port: http}
             timeoutSeconds: 5
@@ -77,21 +102,47 @@ spec:
             httpGet: {path: /syncz, port: http}
             periodSeconds: 5
             timeoutSeconds: 5
-          resources: {{ toJson .Values.resources }}
-          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}, seccompProfile: {type: RuntimeDefault}}
+            failureThreshold: 1
+          resources: {{ $pool.resources | default dict | toJson }}
           volumeMounts:
-            - {name: data, mountPath: /var/lib/moldau}
-            {{- if .Values.tls.secretName }}
-            - {name: tls, mountPath: /etc/moldau/tls, readOnly: true}
-      volumes:
-        - name: tls
-          secret: {secretName: {{ .Values.tls.secretName | quote }}}
+            {{- range $pool.claims }}
+            - {name: {{ quote .name }}, mountPath: {{ .path }}}
             {{- end }}
+            - {name: tmp, mountPath: /tmp}
+            - {name: run, mountPath: /run/moldau}
+            {{- range $name, $secret := $secrets }}
+            {{- if $secret }}
+            - {name: {{ $name }}, mountPath: /etc/moldau/{{ $name }}, readOnly: true}
+            {{- end }}
+            {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+      volumes:
+        - {name: tmp, emptyDir: {}}
+        - {name: run, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
+        {{- range $name, $secret := $secrets }}
+        {{- if $secret }}
+        - name: {{ $name }}
+          secret:
+            secretName: {{ quote $secret }}
+            {{- if eq $name "auth" }}
+            items: [{key: admin-password, path: admin-password}, {key: node-password, path: node-password}]
+            {{- end }}
+        {{- end }}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
   volumeClaimTemplates:
-    - metadata: {name: data}
+    {{- range $pool.claims }}
+    - metadata: {name: {{ quote .name }}}
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
+        {{- with .className }}
         storageClassName: {{ . | quote }}
         {{- end }}
-        resources: {requests: {storage: {{ .Values.storage.size }}}}
+        resources: {requests: {storage: {{ toJson .size }}}}
+    {{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,51 @@
+{{/* Rejects combinations of values that values.schema.json cannot explain. */}}
+{{- define "moldau.checks" -}}
+{{- $nodes := int .Values.nodes }}
+{{- $external := .Values.external | default dict }}
+{{- if $external.type }}
+  {{- if not (or (.Values.auth).secretName $external.allowWithoutLogin) }}
+    {{- fail "external.type opens the cluster to everyone who reaches it; set auth.secretName, or external.allowWithoutLogin=true" }}
+  {{- else if and $external.host $external.hosts }}
+    {{- fail "external.host and external.hosts are both set; remove one" }}
+  {{- else if and $external.hosts (lt (len $external.hosts) $nodes) }}
+    {{- fail (printf "external.hosts needs an entry for each of the %d brokers" $nodes) }}
+  {{- else if and (eq $external.type "LoadBalancer") (not $external.hosts) (not (contains "{id}" ($external.host | default ""))) }}
+    {{- fail "each broker has its own load balancer; set external.host to a name with {id}, or list external.hosts" }}
+  {{- end }}
+{{- end }}
+{{- if and (.Values.rack).names (lt (len ((.Values.rack).names | default list)) $nodes) }}
+  {{- fail (printf "rack.names needs an entry for each of the %d brokers" $nodes) }}
+{{- end }}
+
+{{- $volumes := list "data" "tmp" "run" "tls" "external-tls" "auth" }}
+{{- range concat (.Values.storage.additional | default list) (.Values.extraVolumes | default list) }}
+  {{- if has .name $volumes }}
+    {{- fail (printf "the volume name '%s' is taken; choose another one in storage.additional or extraVolumes" .name) }}
+  {{- end }}
+  {{- $volumes = append $volumes .name }}
+{{- end }}
+
+{{- range (.Values.apply).users }}
+  {{- if not ($.Values.auth).secretName }}
+    {{- fail "apply.users needs auth.secretName" }}
+  {{- else if has .name (list "admin" "node") }}
+    {{- fail (printf "apply.users: '%s' is a super user with a password in auth.secretName; choose another name" .name) }}
+  {{- end }}
+{{- end }}
+{{- if and (or (.Values.apply).schemas (.Values.apply).schemaCompatibility) (not (.Values.registry).enabled) }}
+  {{- fail "apply.schemas needs registry.enabled=true" }}
+{{- end }}
+
+{{- /* Other voters would form a new quorum without the cluster's metadata. */}}
+{{- if not (hasKey (.Values.config | default dict) "controller.quorum.voters") }}
+  {{- $wanted := regexReplaceAll "@[^,]*" (include "moldau.voters" .) "" }}
+  {{- range dig "spec" "template" "spec" "containers" list (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) }}
+    {{- range .env }}
+      {{- $present := regexReplaceAll "@[^,]*" (.value | default "") "" }}
+      {{- if and (eq .name "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS") $present (ne $present $wanted) }}
+        {{- fail (printf "the controllers are the nodes %s and cannot become %s; set `controllers` and `separateControllers.enabled` to match the installation" $present $wanted) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
