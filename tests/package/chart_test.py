@@ -1,29 +1,32 @@
 #!/usr/bin/env python3
-"""The Helm chart passes `helm lint`, and its rendered commands and variables form a cluster.
+"""The Helm chart rejects wrong values and renders right ones, and its rendered commands and variables form a cluster.
 
-Each pod is a process in a network namespace, with its own /etc/hosts and volumes. Needs root, helm and PyYAML.
+Each pod is a process in a network namespace, with its own /etc/hosts and volumes; kubernetes_test.py runs real containers.
+Needs root, PyYAML, and helm or micromamba.
 """
 
 import json
+import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.error
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
+from charts import CHART, CONFIGURATIONS, former_chart
 
+# isort: split
 import aliases
+import control_plane
 import hosts
 import moldau_broker
 import processes
 import secured
 import yaml
+from apache_kafka import Unavailable
 
-CHART = moldau_broker.ROOT / "packaging/helm/moldau"
 NODES = 4
 DOMAIN = "events-nodes.default.svc.cluster.local"
 # Runs in a mount namespace. The overlay lets it add files below /etc and /var/lib without touching the machine's.
@@ -32,6 +35,8 @@ for each in etc var/lib; do
     mkdir -p "$0/upper/$each" "$0/work/$each"
     mount -t overlay overlay -o "lowerdir=/$each,upperdir=$0/upper/$each,workdir=$0/work/$each" "/$each"
 done
+mount -t tmpfs tmpfs /run
+mkdir /run/moldau
 exec "$@"
 """
 
@@ -44,14 +49,123 @@ def is_ready(address, path):
         return False
 
 
-@unittest.skipUnless(shutil.which("helm"), "helm is not installed")
+def setUpModule():
+    global helm_program
+    try:
+        helm_program = shutil.which("helm") or control_plane.helm_program()
+    except Unavailable as reason:
+        raise unittest.SkipTest(str(reason)) from None
+
+
+def helm(*words):
+    environment = os.environ | {"KUBECONFIG": os.devnull}
+    return subprocess.run([helm_program, *words], env=environment, capture_output=True, text=True)
+
+
+def render(*flags, chart=CHART):
+    """Returns the objects by kind and name."""
+    done = helm("template", "events", chart, "--namespace", "default", *flags)
+    assert done.returncode == 0, done.stderr
+    return {(each["kind"], each["metadata"]["name"]): each for each in yaml.safe_load_all(done.stdout) if each}
+
+
+def container_of(objects, name="events"):
+    return objects["StatefulSet", name]["spec"]["template"]["spec"]["containers"][0]
+
+
+def variables_of(container):
+    return {each["name"]: each.get("value") for each in container["env"]}
+
+
+class RenderingTest(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def test_configurations_pass_lint(self):
+        for values in CONFIGURATIONS.values():
+            done = helm("lint", "--strict", CHART, "--values", values)
+            self.assertEqual(done.returncode, 0, done.stdout)
+
+    def test_wrong_values_are_rejected_with_their_name(self):
+        logins = "auth.secretName=a,"
+        for values, message in (
+            ("nodes=0", "nodes"),
+            ("node=3", "node"),
+            ("tls.secretname=a", "secretname"),
+            ("storage.size=20GB", "size"),
+            ("resources.limit.cpu=1", "limit"),
+            ("config.num.partitions=6", "escape the dots"),
+            ("external.type=NodePort", "allowWithoutLogin"),
+            (logins + "external.type=LoadBalancer,external.host=kafka", "{id}"),
+            (logins + "external.type=NodePort,external.hosts={a,b}", "each of the 3 brokers"),
+            (logins + "external.type=NodePort,external.host=a b", "host"),
+            ("rack.enabled=true,rack.names={a,b}", "each of the 3 brokers"),
+            ("storage.additional[0].name=data", "'data' is taken"),
+            ("apply.users[0].name=a,apply.users[0].secretName=a", "needs auth.secretName"),
+            (logins + "apply.users[0].name=node,apply.users[0].secretName=a", "super user"),
+            (logins + "apply.users[0].name=a,apply.users[0].secretName=a,apply.users[0].password=p", "password"),
+            ("apply.schemas[0].subject=a", "registry.enabled"),
+        ):
+            with self.subTest(values):
+                done = helm("template", "events", CHART, "--set", values)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn(message, done.stderr.partition("Error:")[2])
+
+    def test_defaults_of_the_former_chart_give_the_same_objects(self):
+        """`helm upgrade --reuse-values` renders the templates with them."""
+        try:
+            former = former_chart(self.root / "former")
+        except Unavailable as reason:
+            self.skipTest(str(reason))
+        mixed = shutil.copytree(CHART, self.root / "mixed")
+        shutil.copy(former / "values.yaml", mixed)
+        for values in CONFIGURATIONS.values():
+            self.assertEqual(render("--values", values, chart=mixed), render("--values", values))
+
+    def test_packaged_chart_has_the_alerts_of_the_project(self):
+        self.assertEqual(helm("package", CHART, "--destination", self.root).returncode, 0)
+        objects = render("--set", "monitoring.rules=true", chart=next(self.root.glob("*.tgz")))
+        alerts = yaml.safe_load((moldau_broker.ROOT / "config/prometheus-alerts.yml").read_text())
+        self.assertEqual(objects["PrometheusRule", "events"]["spec"], alerts)
+
+    def test_config_extends_the_lists_that_nodes_need_and_spares_controllers(self):
+        config = {"super.users": "User:ops", "config.providers": "env", "moldau.console.listener": ":80"}
+        objects = render("--values", CONFIGURATIONS["secured"], "--set-json", f"config={json.dumps(config)}")
+        broker, controller = (variables_of(container_of(objects, name)) for name in ("events", "events-controller"))
+        self.assertEqual(controller["KAFKA_CFG_SUPER_USERS"], "User:node;User:admin;User:ops")
+        self.assertEqual(controller["KAFKA_CFG_CONFIG_PROVIDERS"], "dir,env")
+        self.assertEqual(broker["KAFKA_CFG_MOLDAU_CONSOLE_LISTENER"], ":80")
+        self.assertNotIn("KAFKA_CFG_MOLDAU_CONSOLE_LISTENER", controller)
+
+    def test_only_declared_sections_can_be_pruned(self):
+        objects = render("--set", "apply.prune=true", "--set-json", "apply.acls=[]")
+        self.assertEqual(objects["ConfigMap", "events-apply"]["data"]["cluster.yaml"], "acls: []\n")
+        self.assertNotIn(("Job", "events-apply"), render("--set", "apply.prune=true"))
+
+    def start_script(self, *flags):
+        """Runs the script of broker 2, with an entry point that prints its variables."""
+        (self.root / "moldau-entrypoint").symlink_to(shutil.which("env"))
+        script = container_of(render(*flags))["command"][-1].replace("/run/moldau", str(self.root))
+        variables = {"PATH": f"{self.root}:/usr/bin:/bin", "POD_NAME": "events-2", "HOST_IP": "fd00::1", "RACK": ""}
+        done = subprocess.run(["sh", "-ec", script], env=variables, capture_output=True, text=True)
+        (self.root / "moldau-entrypoint").unlink()
+        return done.stdout + done.stderr
+
+    def test_broker_finds_its_own_address_and_rack(self):
+        external = "external.allowWithoutLogin=true,external.type="
+        for values, line in (
+            (external + "NodePort", "EXTERNAL://[fd00::1]:30098\n"),
+            (external + "LoadBalancer,external.host=k{id}.example.com", "EXTERNAL://k2.example.com:9095\n"),
+            (external + "LoadBalancer,external.port=443,external.hosts={a,b,c}", "EXTERNAL://c:443\n"),
+            ("rack.enabled=true,rack.names={a,b,c}", "KAFKA_BROKER_RACK=c\n"),
+            ("rack.enabled=true", "this pod lacks the label"),
+        ):
+            self.assertIn(line, self.start_script("--set", values))
+
+
 class ChartTest(unittest.TestCase):
     def render(self, *values):
-        flags = [word for value in (f"nodes={NODES}", *values) for word in ("--set", value)]
-        subprocess.run(["helm", "lint", "--strict", "--quiet", CHART, *flags], check=True)
-        text = subprocess.check_output(["helm", "template", "events", CHART, "--namespace", "default", *flags])
-        objects = {each["kind"]: each for each in yaml.safe_load_all(text)}
-        return objects["StatefulSet"]["spec"]["template"]["spec"]["containers"][0]
+        return container_of(render(*(word for value in (f"nodes={NODES}", *values) for word in ("--set", value))))
 
     def start_pod(self, container, number):
         pod = self.root / f"pod-{number}"

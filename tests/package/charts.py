@@ -1,0 +1,25 @@
+"""What the tests of the Helm chart share: its sample configurations, and chart 0.1, whose releases must upgrade."""
+
+import pathlib
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
+
+from apache_kafka import Unavailable
+from moldau_broker import ROOT
+
+CHART = ROOT / "packaging/helm/moldau"
+CONFIGURATIONS = {path.stem: path for path in sorted((ROOT / "tests/package/chart_values").glob("*.yaml"))}
+LAST_COMMIT_OF_0_1 = "b2099477"
+
+
+def former_chart(directory):
+    """Writes chart 0.1 into a new directory. Raises Unavailable."""
+    tree = f"{LAST_COMMIT_OF_0_1}:packaging/helm/moldau"
+    archive = subprocess.run(["git", "-C", ROOT, "archive", tree], capture_output=True)
+    if archive.returncode != 0:
+        raise Unavailable(f"the history of this checkout lacks {tree}")
+    directory.mkdir()
+    subprocess.run(["tar", "-x", "-C", directory], input=archive.stdout, check=True)
+    return directory
