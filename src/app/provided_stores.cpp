@@ -9,9 +9,10 @@ namespace {
 
 /// Accepts the prefix of a listener.
 bool is_store_setting(std::string_view key) {
-    constexpr std::string_view names[] = {
-        "ssl.key.password",      "ssl.keystore.certificate.chain", "ssl.keystore.key",        "ssl.keystore.location",
-        "ssl.keystore.password", "ssl.truststore.certificates",    "ssl.truststore.location", "ssl.truststore.password"};
+    constexpr std::string_view names[] = {"ssl.key.password",        "ssl.keystore.certificate.chain",
+                                          "ssl.keystore.key",        "ssl.keystore.location",
+                                          "ssl.keystore.password",   "ssl.truststore.certificates",
+                                          "ssl.truststore.location", "ssl.truststore.password"};
     return std::ranges::any_of(names, [key](std::string_view name) { return key.ends_with(name); });
 }
 

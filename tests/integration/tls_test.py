@@ -213,7 +213,7 @@ class TlsTest(unittest.TestCase):
         key, certificate = ((self.directory / f"first.{end}").read_bytes() for end in ("key", "crt"))
         for changes, line in (
             ({"key": key}, "no certificate belongs to the private key"),
-            ({"key": key, "crt": certificate[:200]}, "has no END line"),
+            ({"key": key, "crt": certificate[:200]}, "a certificate is damaged"),
             ({"key": key, "crt": certificate, "ca": b""}, "ssl.truststore.certificates: its provider returns an empty"),
             ({"key": None, "crt": certificate}, "keeps its former value: ssl.keystore.key: "),
         ):

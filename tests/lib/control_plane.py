@@ -60,6 +60,7 @@ class ControlPlane:
         self._url = f"https://127.0.0.1:{ports[2]}"
         authority = secured.Authority(self.folder)
         identity = authority.issue("api")
+        secured.openssl("genrsa", "-out", self.folder / "signing.key", 2048)
         (self.folder / "tokens").write_text(f"{self._token},test,1,system:masters\n")
         cluster = {"server": self._url, "certificate-authority": str(authority.certificate)}
         config = {
@@ -92,8 +93,8 @@ class ControlPlane:
             f"--token-auth-file={self.folder}/tokens",
             "--authorization-mode=RBAC",
             "--service-account-issuer=https://kubernetes.default.svc",
-            f"--service-account-key-file={self.folder}/api.key",
-            f"--service-account-signing-key-file={self.folder}/api.key",
+            f"--service-account-key-file={self.folder}/signing.key",
+            f"--service-account-signing-key-file={self.folder}/signing.key",
             "--service-cluster-ip-range=10.96.0.0/24",
             "--disable-admission-plugins=TaintNodesByCondition",
             "--feature-gates=PodTopologyLabelsAdmission=true",  # the default from 1.35 on
@@ -112,7 +113,11 @@ class ControlPlane:
             name = f"machine-{number}"
             addresses = [{"type": "InternalIP", "address": f"{MACHINE_SUBNET}.{number}"}]
             metadata = {"name": name, "labels": {"kubernetes.io/hostname": name, ZONE_LABEL: zone}}
-            self.call("POST", "/api/v1/nodes", {"metadata": metadata, "status": {"capacity": capacity, "addresses": addresses}})
+            self.call(
+                "POST",
+                "/api/v1/nodes",
+                {"metadata": metadata, "status": {"capacity": capacity, "addresses": addresses}},
+            )
 
     def _add_volumes(self):
         for number in range(VOLUMES):

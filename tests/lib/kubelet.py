@@ -43,7 +43,9 @@ class Pod:
         (self._spec,) = stored["spec"]["containers"]
         assert "initContainers" not in stored["spec"] and "args" not in self._spec
         self.address = next(_addresses)
-        self.host_address = self._api.call("GET", f"/api/v1/nodes/{stored['spec']['nodeName']}")["status"]["addresses"][0]["address"]
+        self.host_address = self._api.call("GET", f"/api/v1/nodes/{stored['spec']['nodeName']}")["status"]["addresses"][
+            0
+        ]["address"]
         self.container, self.log, self.has_ended = None, "", False
         self.directories = {}  # by the volume's name
         self._published = {}
@@ -113,7 +115,9 @@ class Pod:
         (port,) = (each["containerPort"] for each in self._spec["ports"] if each["name"] == target["port"])
         try:
             opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-            opener.open(f"http://{self.address}:{port}{target['path']}", timeout=self._spec[probe]["timeoutSeconds"]).close()
+            opener.open(
+                f"http://{self.address}:{port}{target['path']}", timeout=self._spec[probe]["timeoutSeconds"]
+            ).close()
         except OSError:
             return False
         return True
@@ -195,9 +199,13 @@ class Kubelet:
             time.sleep(SYNC_S)
 
     def _sync_routes(self):
-        services = {each["metadata"]["name"]: each["spec"] for each in self.api.call("GET", f"{self.path}/services")["items"]}
+        services = {
+            each["metadata"]["name"]: each["spec"] for each in self.api.call("GET", f"{self.path}/services")["items"]
+        }
         names, rules = ["127.0.0.1 localhost"], []
-        for each in self.api.call("GET", f"/apis/discovery.k8s.io/v1/namespaces/{self._namespace}/endpointslices")["items"]:
+        for each in self.api.call("GET", f"/apis/discovery.k8s.io/v1/namespaces/{self._namespace}/endpointslices")[
+            "items"
+        ]:
             service = each["metadata"]["labels"]["kubernetes.io/service-name"]
             domain = f"{service}.{self._namespace}.svc.cluster.local"
             for endpoint in each["endpoints"] or []:
@@ -208,7 +216,9 @@ class Kubelet:
                 if "hostname" in endpoint:
                     names.append(f"{address} {endpoint['hostname']}.{domain}")
                 if port := services[service]["ports"][0].get("nodePort"):
-                    rules.append(f"ip daddr {MACHINE_SUBNET}.0/24 tcp dport {port} dnat to {address}:{each['ports'][0]['port']}")
+                    rules.append(
+                        f"ip daddr {MACHINE_SUBNET}.0/24 tcp dport {port} dnat to {address}:{each['ports'][0]['port']}"
+                    )
         if (names, rules) == self._routes:
             return
         self._routes = names, rules
@@ -226,7 +236,9 @@ class Kubelet:
             self.stops.append((stopped.name, [pod.name for pod in others if not pod.passes("readinessProbe")]))
 
     def logs(self):
-        return {f"{pod.name} {pod.uid}": pod.log or (pod.container.log() if pod.container else "") for pod in self.history}
+        return {
+            f"{pod.name} {pod.uid}": pod.log or (pod.container.log() if pod.container else "") for pod in self.history
+        }
 
     def log_ends(self):
         return "".join(f"\n--- {name}\n{log[-1500:]}" for name, log in self.logs().items())
