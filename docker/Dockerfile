@@ -16,7 +16,7 @@ RUN ./dev build release moldau && strip -o /moldau build/release/moldau
 
 FROM $BASE
 RUN apt-get update && apt-get install -y --no-install-recommends \
-      libspdlog1.10 libfmt9 libzstd1 liblz4-1 libsnappy1v5 zlib1g libssl3 libyaml-cpp0.7 libcurl4 libgssapi-krb5-2 \
+      libspdlog1.10 libfmt9 libzstd1 liblz4-1 libsnappy1v5 zlib1g libssl3 libcurl4 libgssapi-krb5-2 \
       ca-certificates netcat-openbsd \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --uid 999 --home /var/lib/moldau --create-home moldau
