@@ -16,10 +16,10 @@ struct BrokerKey {
 
 // Each in order of name.
 extern const std::array<ConfigDef, 111> coordinator_config_table;
-extern const std::array<ConfigDef, 114> log_config_table;
+extern const std::array<ConfigDef, 116> log_config_table;
 extern const std::array<ConfigDef, 94> security_config_table;
 extern const std::array<ConfigDef, 87> server_config_table;
-extern const std::array<ConfigDef, 39> topic_config_table;
+extern const std::array<ConfigDef, 44> topic_config_table;
 extern const std::array<ConfigDef, 27> group_config_table;
 extern const std::array<ConfigDef, 3> client_metrics_config_table;
 extern const std::array<BrokerKey, 32> topic_broker_keys;

@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 114> log_config_table{{
+const std::array<ConfigDef, 116> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -136,6 +136,10 @@ const std::array<ConfigDef, 114> log_config_table{{
      "Whether Kafka's names include those of kafka_exporter. Set it to false while that program runs."},
     {"moldau.metrics.kafka.names", boolean, "false", any, medium, cluster_wide, works,
      "Whether /metrics also has the series of Kafka's JMX exporter and of kafka_exporter."},
+    {"moldau.mirror.allowed.hosts", list, "", elements(), medium, read_only, works,
+     "Sources that a mirror without a file may contact, as host or host:port; * stands for any characters."},
+    {"moldau.mirror.config.dir", string, "", any, medium, read_only, works,
+     "Directory with a file NAME.properties for each mirror, which has the source's address, TLS settings and login."},
     {"moldau.registry.listener", string, "", any, medium, read_only, works,
      "Address of the schema registry, as host:port. Empty: none."},
     {"moldau.shards", integer, "0", between(0, 1024), medium, read_only, works,

@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 39> topic_config_table{{
+const std::array<ConfigDef, 44> topic_config_table{{
     {"cleanup.policy", list, "delete", elements("compact, delete"), medium, cluster_wide, works,
      "Treatment of old segments: delete, compact or both."},
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
@@ -58,6 +58,16 @@ const std::array<ConfigDef, 39> topic_config_table{{
      "Replicas that must be in sync, the leader included, for a partition to accept records with acks=all."},
     {"moldau.durability", string, "disk", one_of("disk, page-cache"), high, cluster_wide, works,
      "When acks=all is answered: after the disk has the record, or the page cache."},
+    {"moldau.mirror.first.own.epoch", integer, nullptr, at_least(0), low, cluster_wide, works,
+     "The first leader epoch in which clients could write to a former copy. Set by the controller.", internal},
+    {"moldau.mirror.name", string, nullptr, non_empty, low, cluster_wide, works,
+     "The mirror that the topic belongs to. Set by 'moldau mirror'.", internal},
+    {"moldau.mirror.source.epoch", integer, nullptr, between(0, 1 << 30), low, cluster_wide, works,
+     "The highest leader epoch of the source topic. Set by the mirror.", internal},
+    {"moldau.mirror.source.id", string, nullptr, non_empty, low, cluster_wide, works,
+     "The id of the source topic. Set by the mirror.", internal},
+    {"moldau.mirror.state", string, nullptr, one_of("mirroring, restoring, paused, promoted, frozen"), low,
+     cluster_wide, works, "The topic's state in its mirror. Set by 'moldau mirror'.", internal},
     {"preallocate", boolean, "false", any, medium, cluster_wide, ignored,
      "Whether segments get their full size at once."},
     {"remote.copy.lag.bytes", long_integer, "-1", at_least(-1), medium, cluster_wide, ignored,

@@ -12,6 +12,7 @@ moldau_module(controller
     invariants.cpp
     isr_control.cpp
     leadership.cpp
+    mirror_control.cpp
     partition_change.cpp
     placement.cpp
     producer_id_control.cpp

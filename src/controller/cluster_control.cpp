@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include <moldau/metadata/mirrors.h>
+
 #include "api_error.h"
 #include "leadership.h"
+#include "mirror_control.h"
 #include "replicas.h"
 
 namespace moldau::controller {
@@ -113,6 +116,9 @@ ErrorCode ClusterControl::check_registration(const protocol::BrokerRegistrationR
             if (std::ranges::any_of(broker.log_dirs, taken)) return ErrorCode::invalid_registration;
         }
     }
+    const auto is_mirror_feature = [](const auto& feature) { return feature.name == metadata::mirror_feature; };
+    if (std::ranges::none_of(request.features, is_mirror_feature) && has_read_only_topic(image))
+        return ErrorCode::unsupported_version;
     return supports_finalized_features(image, request) ? ErrorCode::none : ErrorCode::unsupported_version;
 }
 

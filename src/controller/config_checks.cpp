@@ -3,6 +3,7 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/telemetry/subscriptions.h>
 
@@ -57,7 +58,7 @@ ApiError check_broker(const std::string& name, const Settings& settings) {
     std::vector<std::string> per_broker;
     for (const auto& [key, value] : settings) {
         const ConfigDef* def = metadata::find_broker_config(key);
-        if (def == nullptr && key.starts_with("moldau."))
+        if (def == nullptr && key.starts_with("moldau.") && !metadata::is_mirror_key(key))
             return {ErrorCode::invalid_config, unknown_key("broker config name", metadata::broker_configs(), key)};
         if (def == nullptr) continue;  // other nodes may know it
         const bool of_listener = key.starts_with("listener.name.");

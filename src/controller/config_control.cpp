@@ -8,7 +8,9 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/metadata/image_builder.h>
+#include <moldau/metadata/mirrors.h>
 
+#include "mirror_control.h"
 #include "partition_change.h"
 
 namespace moldau::controller {
@@ -176,6 +178,8 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
     for (const auto& setting : from.configs) {
         if (!setting.value) return null_value(setting.name);
         const std::string key = setting.name.str();
+        if (metadata::is_mirror_key(key))
+            return {ErrorCode::invalid_config, fmt::format("Only 'moldau mirror' changes {}.", key)};
         const std::string value = setting.value->str();
         after[key] = value;
         const auto current = before.find(key);
@@ -184,7 +188,8 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
         }
     }
     for (const auto& [key, value] : before) {
-        if (!after.contains(key)) made.push_back({config_record(resource, key, std::nullopt), 0});
+        if (!after.contains(key) && !metadata::is_mirror_key(key))
+            made.push_back({config_record(resource, key, std::nullopt), 0});
     }
     if (auto error = check_change(image, config, resource, after, after, made, false); error.is_error()) return error;
     std::ranges::move(made, std::back_inserter(records));
@@ -253,8 +258,10 @@ Records settle_min_in_sync(const metadata::Image& image, const metadata::ConfigV
 }
 
 ApiError change_settings(const metadata::Image& image, const metadata::ConfigView& config,
-                         const ConfigResource& resource, const std::vector<ConfigChange>& changes, bool creating,
+                         const ConfigResource& resource, std::vector<ConfigChange> changes, bool creating,
                          Records& records) {
+    Records epochs;
+    if (auto error = apply_mirror_rules(image, resource, creating, changes, epochs); error.is_error()) return error;
     auto after = settings_of(image, resource);
     std::map<std::string, std::string> set;
     Records made;
@@ -289,6 +296,7 @@ ApiError change_settings(const metadata::Image& image, const metadata::ConfigVie
     }
     if (auto error = check_change(image, config, resource, after, set, made, creating); error.is_error()) return error;
     std::ranges::move(made, std::back_inserter(records));
+    std::ranges::move(epochs, std::back_inserter(records));
     return {};
 }
 

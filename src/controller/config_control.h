@@ -25,8 +25,8 @@ ApiError check_settings(const metadata::ConfigView& config, const metadata::Conf
 /// Appends the records that make the changes. Nothing is appended in case of an error. `creating`: a resource that is
 /// not there yet.
 ApiError change_settings(const metadata::Image& image, const metadata::ConfigView& config,
-                         const metadata::ConfigResource& resource, const std::vector<ConfigChange>& changes,
-                         bool creating, Records& records);
+                         const metadata::ConfigResource& resource, std::vector<ConfigChange> changes, bool creating,
+                         Records& records);
 
 /// Appends the records that eligible leader replicas need besides those in `records`. A replica became eligible because
 /// its partition had less than min.insync.replicas in sync. Once that setting changes, the reason may be gone.

@@ -185,8 +185,8 @@ Outcome<protocol::UnregisterControllerResponse> Controller::handle(const protoco
 }
 
 Outcome<protocol::AllocateProducerIdsResponse> Controller::handle(const protocol::AllocateProducerIdsRequest& request,
-                                                                  const Context&) {
-    return allocate_producer_ids(image(), request);
+                                                                  const Context& context) {
+    return allocate_producer_ids(image(), request, context.random);
 }
 
 Outcome<protocol::UpdateFeaturesResponse> Controller::handle(const protocol::UpdateFeaturesRequest& request,

@@ -2,17 +2,24 @@
 
 #include <algorithm>
 
+#include <moldau/metadata/mirrors.h>
+
 #include "cluster_control.h"
 
 namespace moldau::controller {
 
 Outcome<protocol::AllocateProducerIdsResponse> allocate_producer_ids(
-    const metadata::Image& image, const protocol::AllocateProducerIdsRequest& request) {
+    const metadata::Image& image, const protocol::AllocateProducerIdsRequest& request, const RandomBits& random) {
     constexpr std::int32_t block_size = 1000;
     Outcome<protocol::AllocateProducerIdsResponse> outcome;
     outcome.response.error_code = check_broker_epoch(image, request.broker_id, request.broker_epoch);
     if (outcome.response.error_code != protocol::ErrorCode::none) return outcome;
-    const ProducerId first = std::max(image.next_producer_id, ProducerId(0));
+    ProducerId first = std::max(image.next_producer_id, ProducerId(0));
+    if (first < metadata::first_separate_producer_id && metadata::has_mirrors(image)) {
+        constexpr std::uint64_t ranges = (std::uint64_t{1} << 22) - 1;
+        const auto range = static_cast<std::int64_t>(1 + random() % ranges);
+        first = ProducerId(range * metadata::first_separate_producer_id.value());
+    }
     if (first.value() > std::numeric_limits<std::int64_t>::max() - block_size) {
         outcome.response.error_code = protocol::ErrorCode::unknown_server_error;  // no ids are left
         return outcome;

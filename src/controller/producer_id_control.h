@@ -6,6 +6,6 @@
 namespace moldau::controller {
 
 Outcome<protocol::AllocateProducerIdsResponse> allocate_producer_ids(
-    const metadata::Image& image, const protocol::AllocateProducerIdsRequest& request);
+    const metadata::Image& image, const protocol::AllocateProducerIdsRequest& request, const RandomBits& random);
 
 }  // namespace moldau::controller

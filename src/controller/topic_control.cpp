@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/metadata/image_writer.h>
+#include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/topic_name.h>
 
 #include "api_error.h"
@@ -52,6 +53,11 @@ Uuid random_topic_id(const RandomBits& random) {
     }
 }
 
+void set_initial_epochs(const metadata::MirrorTopic& mirror, Partition& partition) {
+    partition.leader_epoch = mirror.initial_epoch();
+    partition.partition_epoch = partition.leader_epoch.value();
+}
+
 /// One topic of a request to create some.
 class TopicCreation {
  public:
@@ -73,6 +79,7 @@ class TopicCreation {
         const std::int32_t min_in_sync = control_.config.topic(own_).min_insync_replicas;
         for (auto& [index, partition] : partitions_) {
             add_eligible_leaders(control_.image, min_in_sync, partition);
+            set_initial_epochs(metadata::mirror_topic_of(own_), partition);
             records.push_back(metadata::versioned(metadata::partition_record(id, index, partition),
                                                   control_.image.metadata_version()));
         }
@@ -385,7 +392,10 @@ ApiError add_partitions_to(const TopicControl& control, const CreatePartitionsTo
         partitions = *std::move(placed);
     }
     const std::int32_t min_in_sync = control.config.topic(std::string_view(topic->name)).min_insync_replicas;
-    for (Partition& partition : partitions) add_eligible_leaders(control.image, min_in_sync, partition);
+    for (Partition& partition : partitions) {
+        add_eligible_leaders(control.image, min_in_sync, partition);
+        set_initial_epochs(metadata::mirror_topic_of(control.image, topic->name), partition);
+    }
     for (std::int32_t i = 0; i < additional; ++i) {
         records.push_back(metadata::versioned(
             metadata::partition_record(topic->id, PartitionIndex(before + i), partitions[static_cast<std::size_t>(i)]),

@@ -4,6 +4,7 @@ moldau_module(metadata
     acl_index.cpp
     config/config_rules.cpp
     config/configs.cpp
+    config/mirrors.cpp
     config/setting_warnings.cpp
     config/single_node.cpp
     directories.cpp

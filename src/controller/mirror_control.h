@@ -1,0 +1,30 @@
+#pragma once
+// The controller's rules for mirrors (ADR 0019). A topic changes its state only as follows:
+//
+//   from               to          command          leader epochs
+//   (new topic)        mirroring                    begin a margin above the source's
+//   none, promoted,
+//   frozen             mirroring   attach           + 1
+//   mirroring        ↔ paused      pause, resume    + 1
+//   mirroring        ↔ restoring   restore          + 1
+//   mirroring          promoted    promote          all rise to one epoch, a margin above both clusters'
+//   none, promoted   ↔ frozen      switch           + 1
+
+#include <string>
+#include <vector>
+
+#include <moldau/controller/controller.h>
+
+#include "config_control.h"
+
+namespace moldau::controller {
+
+/// Checks those `changes` that concern mirrors, and corrects them. `epoch_records` gets the new leader epochs, which
+/// must follow the settings in the same batch.
+ApiError apply_mirror_rules(const metadata::Image& image, const metadata::ConfigResource& resource, bool creating,
+                            std::vector<ConfigChange>& changes, Records& epoch_records);
+
+/// Returns whether a broker that knows nothing of mirrors could let clients write where they must not.
+bool has_read_only_topic(const metadata::Image& image);
+
+}  // namespace moldau::controller
