@@ -161,7 +161,8 @@ void Log::note_appended(const BatchView& batch, std::uint64_t position, Timestam
         epochs_dirty_ |= is_first_of_epoch;
     }
     log_end_ = batch.next_offset();
-    if (const auto completed = producers_.apply(batch, now); completed && completed->aborted) note_aborted(*completed);
+    const auto completed = producers_.apply(batch, now, config_.foreign_end);
+    if (completed && completed->aborted) note_aborted(*completed);
 }
 
 void Log::note_aborted(const CompletedTransaction& transaction) {

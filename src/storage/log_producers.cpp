@@ -54,7 +54,7 @@ Result<> Log::replay_segment(Segment& segment, Offset from) {
             if (read != whole.size()) return fail(Errc::corrupt, segment.path(suffix::log) + " became shorter");
             batch = BatchView(whole);
         }
-        const auto completed = producers_.apply(batch, batch.max_timestamp());
+        const auto completed = producers_.apply(batch, batch.max_timestamp(), config_.foreign_end);
         if (!completed || !completed->aborted) continue;
         MOLDAU_TRY(is_missing, segment.transaction_index().ends_before(completed->last_offset));
         if (!is_missing) continue;

@@ -33,8 +33,7 @@ Result<> Log::begin_truncation(Offset offset, Timestamp now) {
     if (offset == log_end_) {
         // A leader that appended nothing leaves its epoch here. Its successors do not know that epoch: a follower that
         // kept it would name it in every fetch, and be told to truncate to this offset again.
-        // The file may name that epoch, so it must be written before the journal takes further batches.
-        if (epochs_.truncate_from_end(log_end_)) epochs_dirty_ = directory_dirty_ = true;
+        drop_empty_epoch();
         return {};
     }
     if (point.replaces_all_segments) return remove_all_batches(offset, now);
@@ -45,6 +44,11 @@ Result<> Log::begin_truncation(Offset offset, Timestamp now) {
     // Files and memory disagree after half a truncation. Only recovery can repair that.
     if (!removed && !failure_) return broken(std::move(removed).error());
     return removed;
+}
+
+void Log::drop_empty_epoch() {
+    // The file may name that epoch, so it must be written before the journal takes further batches.
+    if (epochs_.truncate_from_end(log_end_)) epochs_dirty_ = directory_dirty_ = true;
 }
 
 Result<> Log::remove_batches_from(std::size_t segment, std::uint64_t position, Offset end, Timestamp now) {

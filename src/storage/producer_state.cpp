@@ -126,7 +126,21 @@ ProducerCheck ProducerState::check(const BatchView& batch, ProducerOrigin origin
     return check_against(entry == nullptr ? ProducerEntry{} : *entry, batch, origin, transaction_version);
 }
 
-std::optional<CompletedTransaction> ProducerState::apply(const BatchView& batch, Timestamp used_at) {
+std::optional<CompletedTransaction> ProducerState::apply(const BatchView& batch, Timestamp used_at,
+                                                         LeaderEpoch foreign_end) {
+    if (foreign_end == LeaderEpoch(0) || !batch.has_producer_id()) return apply_own(batch, used_at);
+    const ProducerEntry* known = find(batch.producer_id());
+    const bool ends_foreign = batch.is_control() && known != nullptr && known->in_transaction() && known->count == 0;
+    const auto completed = apply_own(batch, used_at);
+    const auto producer = producers_.find(batch.producer_id());
+    if (producer == producers_.end() || (batch.partition_leader_epoch() >= foreign_end && !ends_foreign))
+        return completed;
+    producer->second.count = 0;
+    if (!producer->second.in_transaction()) producers_.erase(producer);
+    return completed;
+}
+
+std::optional<CompletedTransaction> ProducerState::apply_own(const BatchView& batch, Timestamp used_at) {
     end_offset_ = std::max(end_offset_, batch.next_offset());
     if (!batch.has_producer_id()) return std::nullopt;
     if (batch.is_control()) return end_transaction(batch, used_at);

@@ -15,6 +15,7 @@
 #include <moldau/node/active_controller.h>
 #include <moldau/node/broker_links.h>
 #include <moldau/node/directory_report.h>
+#include <moldau/node/mirror_port.h>
 #include <moldau/node/quorum_status.h>
 #include <moldau/node/view.h>
 #include <moldau/protocol/messages/describe_quorum.h>
@@ -142,6 +143,13 @@ class Node {
     /// Completes once the log starts that DeleteRecords has moved up are on disk.
     runtime::Task<Result<>> commit_log_starts(runtime::Shard& home,
                                               std::vector<std::shared_ptr<replication::Partition>> moved);
+
+    /// Requires: before the shards run. `mirrors` outlives their work.
+    void set_mirrors(MirrorPort& mirrors);
+    /// Null if there are none.
+    MirrorPort* mirrors() const;
+    /// Truncates copies that this node leads, after saving the records that this removes. Failures are logged.
+    runtime::Task<void> truncate_mirrors(runtime::Shard& home, std::vector<MirrorTruncation> truncations);
 
     /// Returns the state of each directory. Before the node has opened them, only their paths.
     runtime::Task<std::vector<DirectoryReport>> describe_directories(runtime::Shard& home);

@@ -72,6 +72,9 @@ class Followers {
     /// are ignored: another change may have been asked for since.
     void update(const Assignment& assignment);
 
+    /// The leader has truncated its own log to `log_end`. The followers must report their positions again.
+    void restart(Offset log_end);
+
     /// There is no other replica.
     bool is_alone() const { return others_.empty(); }
 

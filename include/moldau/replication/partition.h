@@ -15,6 +15,7 @@
 
 #include <moldau/base/ids.h>
 #include <moldau/base/result.h>
+#include <moldau/metadata/mirror_state.h>
 #include <moldau/protocol/batch_validator.h>
 #include <moldau/protocol/error_code.h>
 #include <moldau/replication/fetch_waiter.h>
@@ -38,6 +39,8 @@ struct PartitionConfig {
     bool verifies_transactions = true;  ///< transaction.partition.verification.enable
     ThrottledPartitions throttled_as_leader = {};
     ThrottledPartitions throttled_as_follower = {};
+    metadata::MirrorState mirror_state = metadata::MirrorState::none;
+    std::string mirror = {};
 };
 
 class Partition;
@@ -189,6 +192,18 @@ struct LeaderState {
     Offset log_start;
 };
 
+/// A leader as the commands for mirrors see it.
+struct MirrorPosition {
+    LeaderEpoch leader_epoch;
+    Offset log_start;
+    Offset log_end;
+    Offset high_watermark;
+    /// All in-sync replicas have confirmed in this epoch that their logs agree up to there; no_offset until then.
+    Offset replicated_end = no_offset;
+    Offset own_start = no_offset;  ///< of a promoted topic: where its own records begin, or the log start
+    std::int32_t open_transactions = 0;
+};
+
 /// What became of one partition of a DeleteRecords.
 struct DeletionOutcome {
     protocol::ErrorCode error = protocol::ErrorCode::none;
@@ -227,13 +242,14 @@ class Partition {
     Result<> append_fetched(ByteView records, LeaderEpoch epoch, const LeaderState& leader);
     /// Where to cut the log, whose last epoch ends before `leaders` in the leader's log, or is not known there.
     Offset divergence(const DivergingEpoch& leaders) const;
-    /// Removes the records from `end` on, unless the replica follows in `epoch` no more: then the next leader tells
-    /// where to cut. An `end` after the log restarts it there. position().is_kept is false until this is on disk.
+    /// Removes the records from `end` on, unless may_truncate_in(epoch) has ended: then the next leader tells where to
+    /// cut. An `end` after the log restarts it there. position().is_kept is false until this is on disk.
     /// Requires: no checkpoint names a record that is removed. Errors: would_block; io.
     Result<> truncate(Offset end, LeaderEpoch epoch);
     bool follows_in(LeaderEpoch epoch) const {
         return closed_ == protocol::ErrorCode::none && epoch == followed_epoch_;
     }
+    bool may_truncate_in(LeaderEpoch epoch) const { return follows_in(epoch) || copies_in(epoch); }
     /// Whether the replica has stopped following, because it cannot save the committed records that it must remove.
     /// Ends with the truncation or the leader epoch. Thread-safe.
     bool has_unsaved_tail() const { return has_unsaved_tail_; }
@@ -243,6 +259,16 @@ class Partition {
     runtime::Duration throttle_time() const;
     /// Calls `on_kept` whenever position().is_kept has become true.
     void notify_when_kept(std::function<void()> on_kept) { on_kept_ = std::move(on_kept); }
+
+    // As the leader of a copy in a mirror. Its log has the leader epochs of the source, all below its own.
+
+    /// Returns whether it leads in `epoch`, and the topic's state lets it fetch from the source.
+    bool copies_in(LeaderEpoch epoch) const;
+    /// Appends the source's batches unchanged, and follows its log start. Requires: copies_in(). Errors: as
+    /// append_fetched().
+    Result<> append_mirrored(ByteView records, Offset source_start);
+    /// Returns `nullopt` unless it leads.
+    std::optional<MirrorPosition> mirror_position() const;
 
     // As a leader.
 
@@ -361,6 +387,16 @@ class Partition {
     void check_invariants() const;
 
  private:
+    /// Appends batches of another log, up to the first one with a later epoch than allowed.
+    Result<> append_copies(ByteView records, LeaderEpoch last_allowed_epoch);
+    /// Goes on as the leader of a copy whose log was truncated.
+    void restart_leadership();
+    AppendOutcome refuse_read_only() const;
+    /// As Log::end_offset_for_epoch(), for a reader at `position`. A copy also knows epochs after its last one.
+    storage::EpochEnd end_of_epoch(LeaderEpoch epoch, Offset position) const;
+    /// Aborts the transactions whose coordinator is in another cluster. Returns false while some are open.
+    bool abort_foreign_transactions();
+    AppendOutcome write_marker(const TransactionEnd& end, bool acks_all = false);
     /// As a follower: how far is committed, and where the log starts.
     void take_over(const LeaderState& leader);
     protocol::ErrorCode check_leading(LeaderEpoch current_leader_epoch) const;
@@ -402,6 +438,8 @@ class Partition {
     SequenceGaps gaps_;
     bool is_internal_;  ///< a topic of the broker's own: the last of the disk is for it
     bool leading_ = false;
+    bool leads_copy_ = false;                ///< its leadership began in an epoch in which all batches are foreign
+    bool has_foreign_transactions_ = false;  ///< perhaps; it leads a promoted topic and has yet to abort them
     LeaderEpoch followed_epoch_ = no_leader_epoch;  ///< none while it leads
     bool lags_ = false;                            ///< it follows, and its leader has committed records that it has not
     LeaderEpoch stamped_epoch_ = no_leader_epoch;  ///< that appended batches bear

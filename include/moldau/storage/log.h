@@ -143,6 +143,8 @@ class Log {
 
     /// Notes that `epoch` begins at the log's end, before its first batch does.
     void assign_epoch(LeaderEpoch epoch, Offset start_offset);
+    /// Forgets the epoch that begins at the log's end, if there is one.
+    void drop_empty_epoch();
 
     /// Finds the bytes to send. Empty when `from` is not below `up_to`.
     /// Errors: not_found when `from` is outside of [log start, log end]; corrupt; io.

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 
+#include <moldau/base/ids.h>
+
 namespace moldau::storage {
 
 struct LogConfig {
@@ -22,6 +24,7 @@ struct LogConfig {
     std::int64_t delete_retention_ms = 86'400'000;        ///< delete.retention.ms, of tombstones
     std::int64_t producer_id_expiration_ms = 86'400'000;  ///< producer.id.expiration.ms, of the broker
     std::int64_t write_back_bytes = 4 << 20;              ///< our own: writeback to the device begins after so many
+    LeaderEpoch foreign_end{0};  ///< batches of earlier epochs were copied from another cluster
 
     /// Limits that a test reaches within a few records.
     static LogConfig tiny() {

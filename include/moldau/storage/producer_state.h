@@ -89,7 +89,10 @@ class ProducerState {
 
     /// Notes a batch that was appended; one without producer moves end_offset() alone. `batch` must be whole where it
     /// is a control batch, its header is enough otherwise. `used_at`: when its producer sent it, by the broker's clock.
-    std::optional<CompletedTransaction> apply(const protocol::BatchView& batch, Timestamp used_at);
+    /// A batch with a leader epoch below `foreign_end` comes from another cluster, whose producer ids mean nothing
+    /// here: of its producer only an open transaction is kept.
+    std::optional<CompletedTransaction> apply(const protocol::BatchView& batch, Timestamp used_at,
+                                              LeaderEpoch foreign_end = LeaderEpoch(0));
 
     const ProducerEntry* find(ProducerId id) const;
     const std::map<ProducerId, ProducerEntry>& producers() const { return producers_; }
@@ -127,6 +130,7 @@ class ProducerState {
         Offset last_offset;
     };
 
+    std::optional<CompletedTransaction> apply_own(const protocol::BatchView& batch, Timestamp used_at);
     std::optional<CompletedTransaction> end_transaction(const protocol::BatchView& batch, Timestamp used_at);
 
     std::map<ProducerId, ProducerEntry> producers_;

@@ -188,6 +188,7 @@ void Node::Life::on_published(const Control::Update& update, const metadata::Ima
         return broker != nullptr && broker->in_controlled_shutdown;
     });
     controller_->on_published(update.end, update.image);
+    if (mirrors_ != nullptr) mirrors_->on_views();
     changed_.notify_all();
 }
 

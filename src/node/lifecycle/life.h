@@ -41,7 +41,9 @@ class Node::Life final {
     runtime::Task<void> stop_coordinating();
     runtime::Task<bool> stop();
 
-    runtime::Task<Result<ProducerId>> next_producer_id() { return producer_ids_->next(); }
+    runtime::Task<Result<ProducerId>> next_producer_id() { return producer_ids_->next(*views_[shard_.index()].image); }
+    void set_mirrors(MirrorPort& mirrors) { mirrors_ = &mirrors; }
+    MirrorPort* mirrors() const { return mirrors_; }
     BrokerLinks& links(const runtime::Shard& shard) { return *links_[shard.index()]; }
     Shares& shares() { return *shares_; }
 
@@ -145,6 +147,7 @@ class Node::Life final {
     std::unique_ptr<GroupCoordinators> groups_;
     std::unique_ptr<TransactionCoordinators> transactions_;
     std::unique_ptr<Shares> shares_;
+    MirrorPort* mirrors_ = nullptr;
 
     std::unique_ptr<BrokerLifecycle> lifecycle_;
     std::unique_ptr<MetadataPublisher> publisher_;

@@ -5,6 +5,7 @@
 
 #include <moldau/base/log.h>
 #include <moldau/config/supported.h>
+#include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/topic_name.h>
 
 #include "coordinators/consumer_group_options.h"
@@ -141,6 +142,10 @@ TopicSettings Node::Life::topic_settings(const metadata::Image& image, std::stri
     log.min_compaction_lag_ms = config.min_compaction_lag_ms;
     log.max_compaction_lag_ms = config.max_compaction_lag_ms;
     log.delete_retention_ms = config.delete_retention_ms;
+    const metadata::MirrorTopic mirror = metadata::mirror_topic_of(image, topic);
+    settings.partition.mirror_state = mirror.state;
+    settings.partition.mirror = mirror.mirror;
+    log.foreign_end = mirror.foreign_end();
     const metadata::BrokerConfig broker = view.broker();
     log.producer_id_expiration_ms = broker.producer_id_expiration_ms;
     settings.partition.verifies_transactions = broker.transaction_verification_enabled;

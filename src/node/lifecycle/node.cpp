@@ -129,6 +129,20 @@ Task<Result<>> Node::commit_log_starts(runtime::Shard& home,
     });
 }
 
+void Node::set_mirrors(MirrorPort& mirrors) {
+    life_->set_mirrors(mirrors);
+}
+
+MirrorPort* Node::mirrors() const {
+    return life_->mirrors();
+}
+
+Task<void> Node::truncate_mirrors(runtime::Shard& home, std::vector<MirrorTruncation> truncations) {
+    return runtime::run_on(home, world_.shard(0), [this, truncations = std::move(truncations)]() mutable {
+        return life_->partitions().truncate_mirrors(std::move(truncations));
+    });
+}
+
 Task<std::vector<DirectoryReport>> Node::describe_directories(runtime::Shard& home) {
     return runtime::call_on(home, world_.shard(0), [this] { return life_->describe_directories(); });
 }

@@ -2,9 +2,16 @@
 
 #include <utility>
 
+#include <moldau/metadata/mirrors.h>
+
 namespace moldau::node {
 
-runtime::Task<Result<ProducerId>> ProducerIdAllocator::next() {
+runtime::Task<Result<ProducerId>> ProducerIdAllocator::next(const metadata::Image& image) {
+    if (next_ < metadata::first_separate_producer_id && metadata::has_mirrors(image)) next_ = end_;
+    return take_next();
+}
+
+runtime::Task<Result<ProducerId>> ProducerIdAllocator::take_next() {
     const auto deadline = runtime::after(shard_.now(), ActiveController::default_patience);
     while (true) {
         while (next_ == end_)

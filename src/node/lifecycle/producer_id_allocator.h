@@ -20,9 +20,10 @@ class ProducerIdAllocator {
           allocated_(shard) {}
 
     /// As Node::next_producer_id().
-    runtime::Task<Result<ProducerId>> next();
+    runtime::Task<Result<ProducerId>> next(const metadata::Image& image);
 
  private:
+    runtime::Task<Result<ProducerId>> take_next();
     /// Gets the next block, or waits for the request that is under way.
     runtime::Task<Result<>> allocate_block(runtime::TimePoint deadline);
 

@@ -1,6 +1,7 @@
 #include "registrations.h"
 
 #include <moldau/metadata/feature_levels.h>
+#include <moldau/metadata/mirrors.h>
 
 namespace moldau::node {
 namespace {
@@ -16,7 +17,9 @@ void add_listeners(const std::vector<metadata::Endpoint>& endpoints, auto& reque
 }
 
 void add_features(auto& request) {
-    for (const metadata::SupportedFeature& supported : metadata::registered_features()) {
+    std::vector<metadata::SupportedFeature> features = metadata::registered_features();
+    features.push_back({std::string(metadata::mirror_feature), 0, 1});
+    for (const metadata::SupportedFeature& supported : features) {
         auto& feature = request.features.emplace_back();
         feature.name = protocol::Text(supported.name);
         feature.min_supported_version = supported.min_version;

@@ -71,12 +71,14 @@ struct LogTruncator::TruncationJob {
     // On the partition's shard.
 
     Result<> check_current() const {
-        if (request.partition->follows_in(request.epoch) && request.partition->log().log_end() == before.next)
+        if (request.partition->may_truncate_in(request.epoch) && request.partition->log().log_end() == before.next)
             return {};
         return fail(Errc::closed, "the replica has another leader");
     }
     Result<> plan() {
-        if (request.partition->follows_in(request.epoch)) before = request.partition->position();
+        if (request.partition->may_truncate_in(request.epoch)) before = request.partition->position();
+        // A new leader does not know yet how much of its log is committed.
+        if (request.partition->copies_in(request.epoch)) before.high_watermark = before.next;
         MOLDAU_CHECK(check_current());
         MOLDAU_TRY(found, request.partition->log().find_truncation_point(request.end));
         point = found;

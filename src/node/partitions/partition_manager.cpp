@@ -119,6 +119,8 @@ Task<void> PartitionManager::apply(const metadata::Delta& delta, const metadata:
             }
         }
     }
+    // The state of a mirror's topic decides what a leadership means, and both may change at once.
+    co_await reconfigure(delta, after);
     co_await assign(std::move(changes));
     // Replicas of a broker that has returned may join the in-sync replicas now, and those of one that is gone leave
     // them. Idle partitions have no other occasion.
@@ -128,7 +130,6 @@ Task<void> PartitionManager::apply(const metadata::Delta& delta, const metadata:
     std::vector<Wanted> again = due_again(after);
     std::erase_if(again, [&in_delta](const Wanted& each) { return in_delta.contains({each.topic, each.index}); });
     std::ranges::move(again, std::back_inserter(missing));
-    co_await reconfigure(delta, after);
     retire_namesakes(missing);
     if (!std::exchange(tidied_up_, true)) co_await tidy_up(after);
     co_await open_all(std::move(missing), after);

@@ -104,6 +104,9 @@ class PartitionManager {
         return truncator_.truncate(home, std::move(truncations));
     }
 
+    /// The same for the leaders of copies in a mirror. Failures are logged.
+    runtime::Task<void> truncate_mirrors(std::vector<Truncation> truncations);
+
     /// Takes all partitions out of the table, because the directory has failed. They stop following at once, and
     /// retire() closes them. Their files stay. No apply() may follow.
     runtime::Task<void> abandon();

@@ -37,6 +37,10 @@ Task<void> PartitionManager::tell_members(const metadata::Image& image) {
         co_await runtime::call_on(shard_, world_.shard(i), [this, i, &members] { fetchers_[i]->set_members(members); });
 }
 
+Task<void> PartitionManager::truncate_mirrors(std::vector<Truncation> truncations) {
+    if (const auto hold = tasks_.enter()) static_cast<void>(co_await truncate(shard_, std::move(truncations)));
+}
+
 void PartitionManager::on_isr_answer(const PartitionKey& key, const replication::IsrAnswer& answer) {
     if (const auto* open = table_.find(key))
         (*open)->shard().post([partition = *open, answer] { partition->on_isr_answer(answer); });

@@ -194,6 +194,17 @@ Task<Result<>> ReplicaStore::commit_log_starts(std::vector<std::shared_ptr<repli
     co_return Result<>{};
 }
 
+Task<void> ReplicaStore::truncate_mirrors(std::vector<MirrorTruncation> truncations) {
+    std::map<std::size_t, std::vector<Truncation>> by_home;
+    for (auto& [partition, epoch, end, reason] : truncations) {
+        const PartitionKey key{*partition->log().topic_id(), partition->log().name().partition};
+        const auto* open = table_.find(key);
+        if (const auto home = home_of(key); home && open != nullptr && *open == partition)
+            by_home[*home].push_back({key, std::move(partition), epoch, end, std::move(reason)});
+    }
+    for (auto& [home, of_home] : by_home) co_await members_[home].manager->truncate_mirrors(std::move(of_home));
+}
+
 void ReplicaStore::on_isr_answer(const PartitionKey& key, const replication::IsrAnswer& answer) {
     if (const auto home = home_of(key)) members_[*home].manager->on_isr_answer(key, answer);
 }

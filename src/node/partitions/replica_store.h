@@ -13,6 +13,7 @@
 
 #include <moldau/metadata/replica_placement.h>
 #include <moldau/node/directory_report.h>
+#include <moldau/node/mirror_port.h>
 
 #include "node_directory.h"
 #include "partition_manager.h"
@@ -51,6 +52,7 @@ class ReplicaStore {
     std::vector<PartitionKey> unreadable() const;
     bool is_taken(ProducerId id) const;
     runtime::Task<Result<>> commit_log_starts(std::vector<std::shared_ptr<replication::Partition>> moved);
+    runtime::Task<void> truncate_mirrors(std::vector<MirrorTruncation> truncations);
     void on_isr_answer(const PartitionKey& key, const replication::IsrAnswer& answer);
     /// Returns the checkpoints of each directory, in their order.
     runtime::Task<std::vector<std::optional<storage::Checkpoints>>> close();

@@ -24,6 +24,14 @@ void Followers::update(const Assignment& assignment) {
     if (assignment.partition_epoch > partition_epoch_) set_replicas(assignment);
 }
 
+void Followers::restart(Offset log_end) {
+    epoch_start_ = log_end;
+    for (Follower& follower : others_) {
+        follower.position = follower.end_at_fetch = no_offset;
+        if (follower.pulse) follower.pulse->is_overtaken = true;
+    }
+}
+
 void Followers::set_replicas(const Assignment& assignment) {
     // A follower that was removed may have lost its disk. It must report its position again before it rejoins, which
     // an idle fetch session does only after a reset.

@@ -107,7 +107,8 @@ void Partition::lead(const Assignment& assignment) {
     if (stamped_epoch_ != epoch)
         log::warn("{}-{} is led with epoch {}, and has records of epoch {}: the metadata is older than they are",
                   log_->name().topic, log_->name().partition, epoch, stamped_epoch_);
-    log_->assign_epoch(stamped_epoch_, log_->log_end());
+    leads_copy_ = metadata::is_copy(config_.mirror_state);
+    leads_copy_ ? log_->drop_empty_epoch() : log_->assign_epoch(stamped_epoch_, log_->log_end());
     followers_.lead(assignment, log_->log_end(), tools_.shard.now());
     core_.become_leader(epoch, log_->log_end(), log_->durable_end(), replicated_end());
     if (!followers_.is_alone() || tools_.brokers->size() > 1) gaps_.on_election(log_->log_end(), tools_.shard.now());
@@ -118,6 +119,8 @@ void Partition::lead(const Assignment& assignment) {
     has_unsaved_tail_ = false;
     if (core_.wants_flush()) tools_.flusher.flush_now(*log_);
     on_progress();
+    has_foreign_transactions_ = !leads_copy_ && log_->config().foreign_end > LeaderEpoch(0);
+    abort_foreign_transactions();
 }
 
 Offset Partition::replicated_end() const {
@@ -132,6 +135,7 @@ void Partition::on_followers() {
 
 void Partition::check_followers() {
     if (!leading_) return;
+    abort_foreign_transactions();
     // A follower that was waited for may have gone since.
     if (!followers_.is_alone()) core_.on_replicated(replicated_end());
     auto change = followers_.take_change(*tools_.brokers, core_.high_watermark(), log_->log_end(), tools_.shard.now(),
@@ -163,7 +167,8 @@ ErrorCode Partition::check_leading(LeaderEpoch current_leader_epoch) const {
 
 ErrorCode Partition::check_serving(LeaderEpoch current_leader_epoch) const {
     const ErrorCode error = check_leading(current_leader_epoch);
-    return error == ErrorCode::none && is_cut_off() ? ErrorCode::not_leader_or_follower : error;
+    const bool is_away = is_cut_off() || config_.mirror_state == metadata::MirrorState::restoring;
+    return error == ErrorCode::none && is_away ? ErrorCode::not_leader_or_follower : error;
 }
 
 ErrorCode Partition::check_reading(const ReadRequest& request) const {
@@ -172,6 +177,7 @@ ErrorCode Partition::check_reading(const ReadRequest& request) const {
         is_client ? check_serving(request.current_leader_epoch) : check_leading(request.current_leader_epoch);
     const bool follows = closed_ == ErrorCode::none && followed_epoch_ != no_leader_epoch;
     if (error != ErrorCode::not_leader_or_follower || !follows || !request.may_follow) return error;
+    if (config_.mirror_state == metadata::MirrorState::restoring) return error;
     // This follower may be cut off from its leader.
     if (tools_.confirms_leaders && tools_.may_be_replaced()) return error;
     return compare_epochs(request.current_leader_epoch, followed_epoch_);
@@ -193,8 +199,12 @@ bool Partition::is_throttled(const ReplicaFetch& fetch) const {
 }
 
 AppendOutcome Partition::append(MutableBytes records, const AppendRequest& request) {
+    if (metadata::is_copy(config_.mirror_state) && leading_) return refuse_read_only();
     if (const ErrorCode error = check_serving(no_leader_epoch); error != ErrorCode::none)
         return refuse_for_now(records, {.error = error});
+    // The settings of a promotion arrive before its leader epoch.
+    if (leads_copy_ || !abort_foreign_transactions())
+        return refuse_for_now(records, {.error = ErrorCode::not_leader_or_follower});
     // It was elected right after a truncation. Clients retry.
     if (log_->has_unsynced_truncation()) return refuse_for_now(records, {.error = ErrorCode::not_leader_or_follower});
     const Offset log_start = log_->log_start();
@@ -233,6 +243,7 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
                 .log_start = log_start,
                 .end = end};
     }
+    if (config_.mirror_state == metadata::MirrorState::frozen && !batch.is_control()) return refuse_read_only();
     // Not for what is here already: producers would take it as not stored, and may send it again as new records.
     if (request.acks_all && !followers_.has_enough(config_.min_insync_replicas))
         return refuse_for_now(records, refuse(ErrorCode::not_enough_replicas,
@@ -303,6 +314,7 @@ runtime::Task<ErrorCode> Partition::acknowledged(Offset end) {
 
 DeletionOutcome Partition::delete_records(Offset before) {
     if (const ErrorCode error = check_serving(no_leader_epoch); error != ErrorCode::none) return {.error = error};
+    if (metadata::is_read_only(config_.mirror_state)) return {.error = ErrorCode::policy_violation};
     if (log_->config().cleanup_compact && !log_->config().cleanup_delete) return {.error = ErrorCode::policy_violation};
     // The high watermark may still be below the one that clients have seen: they try again in a moment.
     if (core_.is_catching_up()) return {.error = ErrorCode::not_leader_or_follower};
@@ -327,7 +339,7 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
     if (const ErrorCode error = check_reading(request); error != ErrorCode::none) return {.error = error};
     // What is not here yet may be at the leader. Consumers that were told that it is nowhere would begin anew.
     if (!request.follower && request.offset > log_->log_end() &&
-        (!leading_ || (!followers_.is_alone() && tools_.may_be_replaced())))
+        (!leading_ || leads_copy_ || (!followers_.is_alone() && tools_.may_be_replaced())))
         return {.error = ErrorCode::not_leader_or_follower};
     const Offset committed = core_.high_watermark();
     ReadOutcome outcome{.high_watermark = committed,
@@ -335,7 +347,7 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
                         .log_start = log_->log_start(),
                         .log_end = log_->log_end()};
     if (request.last_fetched_epoch != no_leader_epoch) {
-        const storage::EpochEnd end = log_->end_offset_for_epoch(request.last_fetched_epoch);
+        const storage::EpochEnd end = end_of_epoch(request.last_fetched_epoch, request.offset);
         // Where the log knows nothing of that epoch, or holds the offset no more, it cannot tell how far they agree.
         if (end.epoch == no_leader_epoch || end.end_offset == no_offset || request.offset < log_->log_start())
             return {.error = ErrorCode::offset_out_of_range};
@@ -404,6 +416,9 @@ OffsetOutcome Partition::find_offset(Timestamp timestamp, LeaderEpoch current_le
     switch (timestamp.value()) {
         case latest_timestamp:
             if (core_.is_catching_up() && !for_follower) return {.error = ErrorCode::offset_not_available};
+            // Consumers may ask where this epoch ends, so the log must know it.
+            if (leads_copy_)
+                return {.offset = end, .leader_epoch = log_->epochs().epoch_of(end).value_or(no_leader_epoch)};
             return {.offset = end, .leader_epoch = core_.leader_epoch()};
         case earliest_timestamp:
         case earliest_local_timestamp:
@@ -432,6 +447,10 @@ OffsetOutcome Partition::find_offset(Timestamp timestamp, LeaderEpoch current_le
 EpochEndOutcome Partition::epoch_end(LeaderEpoch current_leader_epoch, LeaderEpoch requested) const {
     if (const ErrorCode error = check_leading(current_leader_epoch); error != ErrorCode::none) return {.error = error};
     const storage::EpochEnd end = log_->end_offset_for_epoch(requested);
+    // The consumer has read the source further than it is copied.
+    const bool is_ahead = leads_copy_ && requested != no_leader_epoch && end.epoch == no_leader_epoch;
+    if (is_ahead || config_.mirror_state == metadata::MirrorState::restoring)
+        return {.error = ErrorCode::not_leader_or_follower};
     return {.leader_epoch = end.epoch, .end_offset = end.end_offset};
 }
 

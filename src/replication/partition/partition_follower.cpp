@@ -31,6 +31,7 @@ void Partition::follow(LeaderEpoch epoch) {
     lags_ = true;  // until the leader tells
     followed_epoch_ = epoch;
     has_unsaved_tail_ = false;
+    if (metadata::is_copy(config_.mirror_state)) log_->drop_empty_epoch();
     guards_.clear();  // markers of the next leader end them, too
     answer_waiters(protocol::ErrorCode::not_leader_or_follower);
     // The leader hears nothing of this replica before all that it has is kept.
@@ -52,6 +53,13 @@ runtime::Duration Partition::throttle_time() const {
 }
 
 Result<> Partition::append_fetched(ByteView records, LeaderEpoch epoch, const LeaderState& leader) {
+    const Result<> appended = append_copies(records, epoch);
+    // On a full disk the leader may say that records are deleted.
+    if (appended || appended.error().code == Errc::no_space) take_over(leader);
+    return appended;
+}
+
+Result<> Partition::append_copies(ByteView records, LeaderEpoch last_allowed_epoch) {
     std::vector<ByteView> batches;  // of one epoch
     std::size_t size_bytes = 0;
     Offset next = log_->log_end();
@@ -68,13 +76,11 @@ Result<> Partition::append_fetched(ByteView records, LeaderEpoch epoch, const Le
         }
         return appended;
     };
-    if (!tools_.directory->has_room(is_internal_, records.size())) {
-        take_over(leader);  // it may say that records are deleted
+    if (!tools_.directory->has_room(is_internal_, records.size()))
         return fail(Errc::no_space, "the disk is full; free space, and the replica goes on by itself");
-    }
     while (const auto stored = take_stored_batch(records)) {
         const protocol::BatchView batch = stored->view();
-        if (batch.partition_leader_epoch() > epoch) break;
+        if (batch.partition_leader_epoch() > last_allowed_epoch) break;
         if (batch.next_offset() <= next) continue;  // the leader sends whole batches
         // Records were deleted up to the midst of this batch. An empty log, which was to begin there, takes it whole.
         if (batch.base_offset() < next && log_->size_bytes() == 0 && batches.empty()) {
@@ -106,7 +112,6 @@ Result<> Partition::append_fetched(ByteView records, LeaderEpoch epoch, const Le
         if (lags_ && config_.throttled_as_follower.contains(log_->name().partition))
             tools_.throttles->as_follower.record(size_bytes, tools_.shard.now());
     }
-    take_over(leader);
     return {};
 }
 
@@ -128,12 +133,16 @@ Offset Partition::divergence(const DivergingEpoch& leaders) const {
 }
 
 Result<> Partition::truncate(Offset end, LeaderEpoch epoch) {
-    if (!follows_in(epoch)) return {};
+    if (!may_truncate_in(epoch)) return {};
     if (auto truncated = log_->begin_truncation(end, tools_.shard.clock().wall_time()); !truncated) {
         if (log_->failure()) on_durable();
         return truncated;
     }
     has_unsaved_tail_ = false;
+    if (leading_) {
+        restart_leadership();
+        return {};
+    }
     core_.follow(std::min(core_.high_watermark(), log_->log_end()));
     told_committed_ = core_.high_watermark();
     log_->on_high_watermark(told_committed_);  // the log has read its transactions again
