@@ -18,6 +18,7 @@ moldau_module(api
     handlers/admin/describe_cluster.cpp
     handlers/admin/describe_configs.cpp
     handlers/admin/describe_log_dirs.cpp
+    handlers/admin/describe_mirrors.cpp
     handlers/admin/describe_quorum.cpp
     handlers/admin/describe_topic_partitions.cpp
     handlers/admin/describe_user_scram_credentials.cpp

@@ -22,6 +22,7 @@
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/protocol/messages/describe_groups.h>
 #include <moldau/protocol/messages/describe_log_dirs.h>
+#include <moldau/protocol/messages/describe_mirrors.h>
 #include <moldau/protocol/messages/describe_producers.h>
 #include <moldau/protocol/messages/describe_quorum.h>
 #include <moldau/protocol/messages/describe_topic_partitions.h>
@@ -62,6 +63,7 @@
 #include "consumer_group_handlers.h"
 #include "handlers.h"
 #include "handlers/admin/controller_apis.h"
+#include "handlers/admin/mirror_rules.h"
 #include "handlers/security/security_apis.h"
 #include "share_handlers.h"
 #include "streams_group_handlers.h"
@@ -158,6 +160,7 @@ std::vector<ServedApi> all_apis() {
         api<protocol::StreamsGroupHeartbeatRequest, streams_group_heartbeat>(),
         api<protocol::StreamsGroupDescribeRequest, streams_group_describe>(),
         api<protocol::StreamsGroupTopologyDescriptionUpdateRequest, streams_group_topology_description_update>(),
+        api<protocol::DescribeMirrorsRequest, describe_mirrors>(),
     };
     for (const auto& more :
          {controller_apis(), acl_apis(), account_apis(), token_apis(), share_apis(), share_state_apis(), telemetry_apis()})

@@ -58,6 +58,7 @@ Outcome<Appended> outcome_of(const protocol::ProduceResponse& response) {
     if (error == ErrorCode::none) return Appended::committed;
     if (error == protocol::unexpected_log_end) return Appended::conflict;
     const client::Failure failure = client::failure_of(error, "Writing to _schemas", partition.error_message);
+    if (error == ErrorCode::policy_violation) return problem(Code::not_permitted, failure.message);
     if (error == ErrorCode::message_too_large)
         return problem(Code::too_large, failure.message + ". Raise max.message.bytes of the topic.");
     return problem(failure.retriable ? Code::no_leader : Code::store_failed, failure.message);

@@ -16,6 +16,7 @@
 #include "handlers/controller_call.h"
 #include "handlers/refusals.h"
 #include "loggers.h"
+#include "mirror_rules.h"
 
 namespace moldau::api {
 namespace {
@@ -82,6 +83,10 @@ Answer<typename Request::Response> alter(Call& call, Request& request) {
     };
     std::erase_if(request.resources, [&](const auto& resource) {
         if (may_alter(call, resource.resource_type, resource.resource_name)) {
+            if (!may_set_mirror_keys(call, resource.configs)) {
+                refuse(resource, ErrorCode::cluster_authorization_failed, mirrors_need_alter);
+                return true;
+            }
             if constexpr (std::is_same_v<Request, protocol::IncrementalAlterConfigsRequest>) {
                 if (resource.resource_type == static_cast<std::int8_t>(metadata::ResourceType::broker_logger)) {
                     const LoggerOutcome outcome = alter_loggers(call, resource, request.validate_only);

@@ -6,6 +6,7 @@
 #include <moldau/protocol/conditional_append.h>
 #include <moldau/protocol/lease_feature.h>
 #include <moldau/protocol/messages/api_versions.h>
+#include <moldau/protocol/messages/describe_mirrors.h>
 
 #include "announced_features.h"
 #include "client_telemetry.h"
@@ -58,14 +59,15 @@ Answer<protocol::ApiVersionsResponse> api_versions(Call& call, protocol::ApiVers
     peer.client_software_version = request.client_software_version.str();
 
     protocol::ApiVersionsResponse response;
+    const bool is_own_client = peer.client_software_name == protocol::own_software_name;
     for (const ServedApi& api : served_apis())
-        if (is_served_on(api, controller) && !is_disabled_telemetry_api(call.shell.telemetry, api.key))
+        if (is_served_on(api, controller) && !is_disabled_telemetry_api(call.shell.telemetry, api.key) &&
+            (is_own_client || api.key != protocol::DescribeMirrorsRequest::api_key))
             response.api_keys.push_back({api.key, api.advertised_minimum, api.max_version});
     add_features(call.shell.node.view(call.shard()), call.version(), response);
     if (!controller && peer.client_software_name == protocol::registry_software_name)
         response.supported_features.push_back({protocol::Text::borrow(protocol::registry_feature), 1, 1});
-    if (!controller && peer.client_software_name == protocol::own_software_name && call.image().brokers.size() > 1 &&
-        call.shell.node.lacks_lease(call.shard()))
+    if (!controller && is_own_client && call.image().brokers.size() > 1 && call.shell.node.lacks_lease(call.shard()))
         response.supported_features.push_back({protocol::Text::borrow(protocol::lease_ended_feature), 1, 1});
     co_return response;
 }

@@ -9,6 +9,7 @@
 #include "handlers.h"
 #include "handlers/controller_call.h"
 #include "handlers/refusals.h"
+#include "mirror_rules.h"
 #include "mutation_quota.h"
 
 namespace moldau::api {
@@ -24,6 +25,16 @@ Answer<protocol::CreatePartitionsResponse> create_partitions(Call& call, protoco
     std::erase_if(request.topics, [&](const auto& topic) {
         if (call.allows(Operation::alter, ResourceType::topic, topic.name)) return false;
         refuse(topic.name, ErrorCode::topic_authorization_failed);
+        return true;
+    });
+    std::erase_if(request.topics, [&](const auto& topic) {
+        const metadata::MirrorTopic mirror = metadata::mirror_topic_of(call.image(), topic.name);
+        const bool is_allowed = is_of_mirror(call) ? is_copy(mirror.state) && may_manage_mirrors(call)
+                                                   : !is_read_only(mirror.state);
+        if (is_allowed) return false;
+        refuse(topic.name, ErrorCode::policy_violation);
+        refused.results.back().error_message = protocol::error_text(fmt::format(
+            "The topic is {} in mirror '{}', and has the partitions of its source.", name_of(mirror.state), mirror.mirror));
         return true;
     });
     constexpr std::int16_t first_strict_version = 3;

@@ -9,6 +9,7 @@
 #include "handlers.h"
 #include "handlers/controller_call.h"
 #include "handlers/refusals.h"
+#include "mirror_rules.h"
 #include "mutation_quota.h"
 
 namespace moldau::api {
@@ -29,6 +30,11 @@ Answer<protocol::CreateTopicsResponse> create_topics(Call& call, protocol::Creat
             refuse(topic.name, ErrorCode::topic_authorization_failed, "Authorization failed.");
             return true;
         });
+    std::erase_if(request.topics, [&](const auto& topic) {
+        if (may_set_mirror_keys(call, topic.configs)) return false;
+        refuse(topic.name, ErrorCode::cluster_authorization_failed, mirrors_need_alter);
+        return true;
+    });
     constexpr std::int16_t first_strict_version = 6;
     const auto count = [&request](const metadata::Image&, const protocol::CreateTopicsResponse& response) {
         std::int64_t partitions = 0;

@@ -7,6 +7,7 @@
 #include <moldau/api/security.h>
 #include <moldau/base/number.h>
 #include <moldau/metadata/configs.h>
+#include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/messages/describe_configs.h>
 
@@ -156,8 +157,9 @@ Answer<DescribeConfigsResponse> describe_configs(Call& call, DescribeConfigsRequ
             for (const protocol::Text& key : *resource.configuration_keys) keys->insert(key.view());
         }
         result.configs.reserve(keys ? 0 : described.configs.size());
+        // Tools that copy or prune settings must leave those of mirrors alone.
         for (const DescribedConfig& config : described.configs)
-            if (!keys || keys->contains(config.name)) tell(config, request, result);
+            if (keys ? keys->contains(config.name) : !metadata::is_mirror_key(config.name)) tell(config, request, result);
         if (keys && keys->contains(security::expiring_certificates_key) && described.error == ErrorCode::none &&
             static_cast<metadata::ResourceType>(resource.resource_type) == metadata::ResourceType::broker)
             add_expiring_certificates(*call.shell.security, result);

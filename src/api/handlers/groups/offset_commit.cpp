@@ -2,6 +2,7 @@
 
 #include "group_call.h"
 #include "handlers.h"
+#include "handlers/admin/mirror_rules.h"
 #include "handlers/known_partitions.h"
 
 namespace moldau::api {
@@ -33,6 +34,13 @@ Answer<OffsetCommitResponse> offset_commit(Call& call, OffsetCommitRequest& requ
                           [&](const auto& topic, PartitionIndex partition, ErrorCode error) {
                               answer.entry_of(topic).partitions.push_back({partition, error});
                           });
+    // A round of a mirror may have begun before the promotion.
+    if (is_of_mirror(call))
+        std::erase_if(request.topics, [&](const auto& topic) {
+            if (is_copy(metadata::mirror_topic_of(call.image(), topic.name).state)) return false;
+            answer.refuse(topic, ErrorCode::policy_violation);
+            return true;
+        });
     if (request.topics.empty()) co_return response;
     auto answered = co_await ask_group<OffsetCommitResponse>(call, request.group_id, request);
     if (answered) {

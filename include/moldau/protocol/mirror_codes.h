@@ -1,0 +1,31 @@
+#pragma once
+// The numbers in DescribeMirrors.
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+namespace moldau::protocol {
+
+enum class MirrorAction : std::int8_t {
+    report,       ///< the mirrors, their topics, and the partitions that the broker leads
+    check,        ///< tries the source with the request's settings, and lists the topics that they select
+    source_ends,  ///< the present log ends of the mirror's topics at the source
+    synchronize,  ///< completes a round, then reports. NOT_COORDINATOR: another broker runs the rounds
+};
+
+enum class MirrorPhase : std::int8_t {
+    idle,      ///< the topic's state lets nothing be copied
+    waiting,   ///< for the source, or for the comparison with its log
+    copying,   ///< the log agrees with the source's
+    diverged,  ///< the log has records that the source lacks
+    stopped,   ///< for another reason that needs an operator
+};
+
+constexpr std::string_view name_of(MirrorPhase phase) {
+    constexpr std::array<std::string_view, 5> names{"idle", "waiting", "copying", "diverged", "stopped"};
+    const auto index = static_cast<std::size_t>(static_cast<std::uint8_t>(phase));
+    return index < names.size() ? names.at(index) : "unknown";
+}
+
+}  // namespace moldau::protocol
