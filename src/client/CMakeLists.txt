@@ -12,6 +12,11 @@ moldau_module(client
     admin/hanging.cpp
     admin/lag.cpp
     admin/log_offsets.cpp
+    admin/mirror_failback.cpp
+    admin/mirror_problems.cpp
+    admin/mirror_promotion.cpp
+    admin/mirror_steps.cpp
+    admin/mirrors.cpp
     admin/move_requests.cpp
     admin/partition_producers.cpp
     admin/problems.cpp

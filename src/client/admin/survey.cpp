@@ -2,11 +2,13 @@
 
 #include <moldau/client/admin/certificates.h>
 #include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/mirror_problems.h>
 #include <moldau/client/admin/saved_tails.h>
 #include <moldau/client/admin/survey.h>
 #include <moldau/client/features.h>
 #include <moldau/config/quorum_settings.h>
 #include <moldau/config/resource_type.h>
+#include <moldau/protocol/messages/describe_mirrors.h>
 #include <moldau/runtime/all.h>
 
 namespace moldau::client {
@@ -150,6 +152,22 @@ Task<void> survey_moves_and_transactions(const Session& origin, ClusterState& st
     }
 }
 
+Task<void> survey_mirrors(const Session& origin, ClusterState& state) {
+    const auto session = probe_session(origin, active_endpoints(state.brokers));
+    if (!co_await session->open() || !session->offers(protocol::DescribeMirrorsRequest::api_key)) co_return;
+    const Outcome<MirrorOverview> mirrors = co_await fetch_mirrors(*session);
+    if (mirrors) {
+        state.mirror_problems = find_mirror_problems(*mirrors);
+        // The transactions in a copy have their coordinators at the source.
+        std::erase_if(state.hanging_transactions, [&mirrors](const OpenTransaction& each) {
+            const auto topic = mirrors->topics.find(each.partition.topic);
+            return topic != mirrors->topics.end() && is_copy(topic->second.state);
+        });
+    } else {
+        state.failed_checks["the mirrors"] = mirrors.error().message;
+    }
+}
+
 Task<Outcome<>> survey_topics(Session& session, ClusterState& state) {
     CLI_CO_CHECK(co_await session.refresh(std::nullopt));
     state.metadata = session.cluster();
@@ -184,6 +202,7 @@ Task<Outcome<ClusterState>> survey_cluster(const Session& origin) {
     const bool all_respond = co_await probe_brokers(*session, state);
     if (all_respond && state.quorum && !state.metadata.brokers.empty())
         co_await survey_moves_and_transactions(origin, state);
+    if (all_respond && state.has_topics) co_await survey_mirrors(origin, state);
     co_return state;
 }
 

@@ -40,6 +40,7 @@ struct ClusterState {
     std::map<std::string, std::string> failed_checks{};  ///< errors by subject, such as "the moves"
     std::vector<Problem> tail_problems{};
     std::vector<Problem> certificate_problems{};
+    std::vector<Problem> mirror_problems{};
 };
 
 /// Returns causes before their effects: disks, controllers, brokers, partitions.

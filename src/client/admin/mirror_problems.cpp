@@ -1,0 +1,83 @@
+#include <algorithm>
+
+#include <moldau/client/admin/mirror_problems.h>
+
+namespace moldau::client {
+namespace {
+
+constexpr std::int64_t max_healthy_mirror_lag_ms = 60'000;
+
+/// The partitions of one mirror that share a kind of problem, with the reason of the first.
+struct TroubledCopies {
+    std::vector<TopicPartition> partitions;
+    std::string reason;
+
+    void add(TopicPartition name, const std::string& problem) {
+        if (reason.empty()) reason = problem;
+        partitions.push_back(std::move(name));
+    }
+};
+
+void add_copy_problems(const MirrorOverview& overview, const std::string& mirror, std::vector<Problem>& problems) {
+    TroubledCopies diverged;
+    TroubledCopies stopped;
+    TroubledCopies lagging;
+    for (const auto& [name, topic] : overview.topics) {
+        for (std::int32_t index = 0; topic.mirror == mirror && std::cmp_less(index, topic.partitions.size()); ++index) {
+            const MirrorPartition* partition = topic.find(index);
+            if (partition == nullptr) continue;
+            if (partition->needs_operator()) {
+                (partition->phase == protocol::MirrorPhase::diverged ? diverged : stopped)
+                    .add({name, index}, partition->problem);
+            } else if (partition->lag_ms > max_healthy_mirror_lag_ms) {
+                lagging.add({name, index}, partition->problem);
+            }
+        }
+    }
+    const auto report = [&](const TroubledCopies& copies, std::string_view kind, std::string_view what,
+                            std::string remedy) {
+        if (copies.partitions.empty()) return;
+        problems.push_back({.kind = kind,
+                            .message = fmt::format("Partitions of mirror '{}' {}{}{}.", mirror, what,
+                                                   copies.reason.empty() ? "" : ": ", copies.reason),
+                            .remedy = std::move(remedy),
+                            .partitions = copies.partitions});
+    };
+    report(diverged, "mirror-diverged", "have diverged",
+           fmt::format("'moldau mirror restore {}' shows the records that it would save and remove.", mirror));
+    report(
+        stopped, "mirror-stopped", "have stopped",
+        "They keep their records, and go on once the cause is gone. Otherwise fail over, or delete the topics here.");
+    report(lagging, "mirror-lag", "are more than a minute behind the source",
+           "A compacted topic may miss deletions once its lag exceeds delete.retention.ms; copy it again then.");
+}
+
+}  // namespace
+
+std::vector<Problem> find_mirror_problems(const MirrorOverview& overview) {
+    std::vector<Problem> problems;
+    for (const auto& [name, mirror] : overview.mirrors) {
+        add_copy_problems(overview, name, problems);
+        const auto count = std::ranges::count_if(mirror.problems, &RoundProblem::needs_operator);
+        if (count > 0)
+            problems.push_back(
+                {.kind = "mirror-sync",
+                 .message = fmt::format("Mirror '{}': {}{}.", name,
+                                        std::ranges::find_if(mirror.problems, &RoundProblem::needs_operator)->to_text(),
+                                        count > 1 ? fmt::format("; {} more problems", count - 1) : ""),
+                 .remedy = fmt::format("'moldau mirror describe {0}' lists them. If the mirror has done its work, "
+                                       "run 'moldau mirror delete {0}'.",
+                                       name)});
+        const auto is_frozen = [&name](const auto& each) {
+            return each.second.mirror == name && each.second.state == metadata::MirrorState::frozen;
+        };
+        if (const auto frozen = std::ranges::find_if(overview.topics, is_frozen); frozen != overview.topics.end())
+            problems.push_back(
+                {.kind = "mirror-frozen",
+                 .message = fmt::format("A switch has frozen topic '{}', so nobody can write to it.", frozen->first),
+                 .remedy = "Repeat 'moldau mirror switch' on the other cluster, or cancel it with --cancel."});
+    }
+    return problems;
+}
+
+}  // namespace moldau::client
