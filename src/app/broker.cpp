@@ -31,6 +31,7 @@
 #include <moldau/runtime/guarded.h>
 
 #include "logging.h"
+#include "mirror_files.h"
 #include "node_security.h"
 #include "services.h"
 
@@ -59,8 +60,10 @@ class Broker {
           controller_server_({*disk_, transport_, control_}, {&controller_services_.on_shard(0)},
                              options_.controller_server),
           monitor_(world_, shards_.control(), node_, security_->for_monitor(services_)),
-          http_services_(options_, *security_, services_, shards_[0], transport_) {
-        monitor_.add_metrics([this] { return http_services_.metrics(); });
+          http_services_(options_, *security_, services_, shards_[0], transport_),
+          mirrors_(mirror::make_mirrors(
+              world_, node_, mirror_options(options_.node.file, security_->host(), security_->for_services().workers))) {
+        monitor_.add_metrics([this] { return further_metrics(); });
     }
 
     int run();
@@ -71,6 +74,12 @@ class Broker {
         all.reserve(shards_.size());
         for (unsigned i = 0; i < shards_.size(); ++i) all.push_back(&services_.on_shard(i));
         return all;
+    }
+
+    Task<std::string> further_metrics() {
+        std::string text = co_await http_services_.metrics();
+        text += co_await mirrors_->metrics();
+        co_return text;
     }
 
     Task<void> live();
@@ -105,6 +114,7 @@ class Broker {
     net::Server controller_server_;
     monitor::Monitor monitor_;
     Services http_services_;
+    std::unique_ptr<mirror::Mirrors> mirrors_;
 
     std::map<std::string, runtime::Endpoint> bound_;  ///< by the listener's name
 
@@ -187,6 +197,7 @@ Task<void> Broker::live() {
     is_serving_.with([](bool& is_serving) { is_serving = false; });
     monitor_.set_phase(monitor::Phase::stopping);
     co_await http_services_.stop();
+    co_await mirrors_->stop();
     co_await node_.leave();
     co_await node_.stop_coordinating();
     const bool drained = co_await server_.stop(runtime::after(shards_[0].now(), drain_time));
@@ -225,6 +236,7 @@ Task<Result<>> Broker::start() {
     if (auto unfenced = co_await node_.unfence(); !unfenced) co_return unfenced;
     server_.accept();
     if (auto started = co_await http_services_.start(bound_); !started) co_return started;
+    if (options_.node.is_broker) mirrors_->start(http_services_.local_transport());
     monitor_.set_phase(monitor::Phase::serving);
     const auto took = std::chrono::duration_cast<std::chrono::microseconds>(shards_[0].now() - began_);
     for (const auto& [key, value] : options_.node.file) {

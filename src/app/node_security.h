@@ -22,6 +22,7 @@ class NodeSecurity {
     static Result<std::unique_ptr<NodeSecurity>> load(BrokerOptions& options);
 
     api::Security& for_services() { return *services_; }
+    const security::Host& host() const { return host_; }
     /// Returns null for a listener without TLS.
     std::shared_ptr<runtime::Tls> tls_of(const std::string& listener) const;
     /// Returns the TLS by which the console verifies a listener, without the node's certificate. May be null.

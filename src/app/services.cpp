@@ -69,6 +69,10 @@ Services::~Services() {
     while (!running_.empty()) running_.pop_back();
 }
 
+runtime::Transport& Services::local_transport() {
+    return *transport_;
+}
+
 Endpoint Services::advertised(const std::string& listener) const {
     const auto found = std::ranges::find(options_.listeners.all, listener, &ListenerOptions::name);
     MOLDAU_ASSERT(found != options_.listeners.all.end());

@@ -24,6 +24,9 @@ class Services {
     /// Ends the threads. Requires: stop() has completed; not on a shard.
     void join();
 
+    /// Returns a transport that reaches this node's listeners at their bound addresses. Requires: start() was called.
+    runtime::Transport& local_transport();
+
     /// Returns their part of /metrics.
     runtime::Task<std::string> metrics();
 

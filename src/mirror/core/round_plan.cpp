@@ -1,0 +1,65 @@
+#include "round_plan.h"
+
+#include <algorithm>
+#include <array>
+
+#include <moldau/config/config_def.h>
+
+namespace moldau::mirror {
+namespace {
+
+/// These are copied also where the source takes them from its brokers, because the clusters' defaults may differ.
+constexpr std::array<std::string_view, 9> effective_keys{
+    "cleanup.policy",        "delete.retention.ms",    "max.compaction.lag.ms",
+    "max.message.bytes",     "message.timestamp.type", "min.cleanable.dirty.ratio",
+    "min.compaction.lag.ms", "retention.bytes",        "retention.ms"};
+
+}  // namespace
+
+SettingChanges changes_of_settings(const SourceSettings& source, const metadata::ConfigMap& own,
+                                   const Selection& selection) {
+    SettingChanges changes;
+    for (const auto& [key, value] : own)
+        if (selection.has_setting(key)) changes[key] = std::nullopt;
+    for (const auto& [key, setting] : source) {
+        if (!selection.has_setting(key) || (!setting.is_override && std::ranges::count(effective_keys, key) == 0))
+            continue;
+        // Older brokers show a negative retention in hours as a negative number of milliseconds.
+        const std::string value = key == "retention.ms" && setting.value.starts_with('-') ? "-1" : setting.value;
+        if (!metadata::check_value(*metadata::find_config(metadata::topic_configs(), key), value)) continue;
+        const std::string* present = own.find(key);
+        if (present != nullptr && *present == value) {
+            changes.erase(key);
+        } else {
+            changes[key] = value;
+        }
+    }
+    return changes;
+}
+
+metadata::MirrorTopic mirror_topic_in(const SourceSettings& source) {
+    metadata::ConfigMap settings;
+    for (const auto& [key, setting] : source)
+        if (metadata::is_mirror_key(key)) settings.set(key, setting.value);
+    return metadata::mirror_topic_of(settings);
+}
+
+std::string obstacle_to_attachment(const TopicHistory& own, const TopicHistory& source) {
+    if (own.mirror.source_id != source.id && source.mirror.source_id != own.id)
+        return "neither it nor the source's topic is a copy of the other";
+    const LeaderEpoch own_first = own.mirror.first_own_epoch.value_or(LeaderEpoch(0));
+    const LeaderEpoch source_first = source.mirror.first_own_epoch.value_or(LeaderEpoch(0));
+    if (own_first <= source.last_epoch && source_first <= own.last_epoch)
+        return "both clusters have used the same leader epochs, so their records cannot be told apart";
+    return {};
+}
+
+std::optional<Offset> offset_to_commit(const GroupOffsets& offsets, LogRange committed) {
+    if (committed.end < committed.start) return std::nullopt;  // the followers have yet to restart their logs
+    const Offset wanted = std::clamp(offsets.source, committed.start, committed.end);
+    const bool has_moved_back = offsets.source_before && offsets.source < *offsets.source_before;
+    if (!offsets.own || wanted > *offsets.own || (has_moved_back && wanted < *offsets.own)) return wanted;
+    return std::nullopt;
+}
+
+}  // namespace moldau::mirror

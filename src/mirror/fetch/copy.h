@@ -1,0 +1,56 @@
+#pragma once
+// A partition that this broker copies from a source, in one leader epoch. Owned by a Copier, which lends it to the Link
+// to the source's leader. On the partition's shard.
+
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include <moldau/client/topic_partition.h>
+#include <moldau/metadata/mirrors.h>
+#include <moldau/protocol/mirror_codes.h>
+#include <moldau/replication/partition.h>
+
+#include "core/progress.h"
+
+namespace moldau::mirror {
+
+using protocol::MirrorPhase;
+
+/// What all shards share of a mirror. Thread-safe.
+struct MirrorTraffic {
+    replication::Throttle throttle;
+    std::atomic<std::uint64_t> bytes = 0;
+    std::atomic<std::uint64_t> skipped_offsets = 0;
+};
+
+struct Copy {
+    client::TopicPartition name;
+    std::shared_ptr<replication::Partition> partition;  ///< null once the copy is obsolete
+    LeaderEpoch epoch;
+    metadata::MirrorTopic topic;
+    Lag lag;
+
+    MirrorPhase phase = MirrorPhase::waiting;
+    std::string problem{};
+    Offset common_end = no_offset;  ///< if it has diverged
+
+    // Of the Copier.
+    bool is_lent = false;  ///< to a link or to a truncation
+    runtime::TimePoint retry_at{};
+    unsigned failures = 0;  ///< in a row
+
+    // Of the Link.
+    TopicId source_id{};
+    LeaderEpoch source_epoch = no_leader_epoch;
+    bool is_compared = false;
+    bool checks_last_batch = false;  ///< the next fetch begins with the last batch that the log has
+    bool awaits_commit = false;
+    CommitWindow window{};
+
+    bool is_current() const { return partition && partition->copies_in(epoch); }
+};
+using CopyPtr = std::shared_ptr<Copy>;
+
+}  // namespace moldau::mirror

@@ -1,0 +1,62 @@
+#pragma once
+// One connection to a broker of the source. It compares each lent copy with that broker's log, and then fetches as a
+// consumer does. It ends when it has no copies. Owned by its own task; on the copies' shard.
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <moldau/protocol/messages/fetch.h>
+
+#include "core/comparison.h"
+#include "fetch/copier.h"
+
+namespace moldau::mirror {
+
+class Link : public std::enable_shared_from_this<Link> {
+ public:
+    Link(std::shared_ptr<Copier> copier, runtime::Endpoint broker);
+
+    runtime::Task<void> run(std::shared_ptr<Link> self, runtime::Gate::Hold hold);
+    void add(const CopyPtr& copy);
+    void close();
+    bool is_closed() const { return is_closed_; }
+
+ private:
+    using Fetched = protocol::FetchResponse::PartitionData;
+    /// Below Fetch version 13 a response names topics, from then on their ids.
+    using TopicKey = std::pair<std::string, TopicId>;
+
+    runtime::Task<Outcome<>> work();
+    void give_back(const CopyPtr& copy, MirrorPhase phase, std::string problem);
+    void give_back(const CopyPtr& copy, protocol::ErrorCode error);
+    void release(const CopyPtr& copy);
+
+    // Comparing: link_comparison.cpp.
+    runtime::Task<Outcome<>> compare(std::vector<CopyPtr> copies);
+    void continue_from(const CopyPtr& copy, LogRange source, Offset common_end);
+    /// Returns false if `records` begin with another batch than the log ends with.
+    static bool ends_with_first_of(const Copy& copy, ByteView records);
+
+    // Fetching.
+    /// Returns false while the copy must wait for its disk or its followers.
+    bool may_fetch(const CopyPtr& copy);
+    protocol::FetchRequest make_request(const std::vector<CopyPtr>& copies) const;
+    runtime::Task<Outcome<>> fetch(std::vector<CopyPtr> copies);
+    /// `has_room`: no records precede these in the response.
+    void take(const CopyPtr& copy, const Fetched& fetched, runtime::TimePoint asked_at, bool has_room);
+
+    const std::shared_ptr<Copier> copier_;
+    runtime::Shard& shard_;
+    const runtime::Endpoint broker_;
+    SessionPtr session_;
+    std::map<client::TopicPartition, CopyPtr> copies_;
+    /// The first one for which the last response had no room. The next request begins with it.
+    std::optional<client::TopicPartition> starved_;
+    runtime::TimePoint throttled_until_{};  ///< by the source's quota
+    bool is_closed_ = false;
+    runtime::Signal changed_;
+};
+
+}  // namespace moldau::mirror

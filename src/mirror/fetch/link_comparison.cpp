@@ -1,0 +1,110 @@
+// How a link finds out whether a copy's log agrees with the source's.
+
+#include <array>
+
+#include "link.h"
+#include "source_offsets.h"
+
+namespace moldau::mirror {
+
+using protocol::ErrorCode;
+using runtime::Task;
+
+namespace {
+
+LogRange range_of(const storage::Log& log) {
+    return {log.log_start(), log.log_end()};
+}
+
+struct Comparison {
+    CopyPtr copy;
+    CommonEndSearch search;
+    LogRange source{};
+};
+
+}  // namespace
+
+// Each question names the source's leader epoch, so all responses describe one log.
+Task<Outcome<>> Link::compare(std::vector<CopyPtr> copies) {
+    std::map<TopicPartition, Comparison> comparisons;
+    EpochQuestions questions;
+    for (const CopyPtr& copy : copies) {
+        storage::Log& log = copy->partition->log();
+        log.drop_empty_epoch();
+        comparisons.try_emplace(copy->name, copy, CommonEndSearch(log.epochs(), range_of(log), copy->source_epoch));
+        questions[copy->name] = {copy->source_epoch, copy->source_epoch};
+    }
+    const auto is_usable = [&](const TopicPartition& name, const SourceOffset& response) {
+        const auto found = comparisons.find(name);
+        if (found == comparisons.end()) return false;
+        if (response.error == ErrorCode::none && response.offset >= Offset(0)) return true;
+        if (response.error == ErrorCode::none) {
+            give_back(found->second.copy, MirrorPhase::stopped,
+                      "the source does not know the ends of its leader epochs");
+        } else {
+            give_back(found->second.copy, response.error);
+        }
+        comparisons.erase(found);
+        return false;
+    };
+    CLI_CO_TRY(starts, co_await ask_log_starts(*session_, questions));
+    CLI_CO_TRY(ends, co_await ask_epoch_ends(*session_, questions));
+    for (const auto& [name, start] : starts)
+        if (is_usable(name, start) && is_usable(name, ends[name]))
+            comparisons.at(name).source = {start.offset, ends[name].offset};
+    while (true) {
+        questions.clear();
+        for (const auto& [name, each] : comparisons)
+            if (const auto epoch = each.search.question()) questions[name] = {each.copy->source_epoch, *epoch};
+        if (questions.empty()) break;
+        CLI_CO_TRY(responses, co_await ask_epoch_ends(*session_, questions));
+        for (auto& [name, response] : responses) {
+            if (response.epoch < LeaderEpoch(0) || response.epoch > questions[name].asked) response.offset = no_offset;
+            if (is_usable(name, response)) comparisons.at(name).search.on_answer({response.epoch, response.offset});
+        }
+    }
+    for (const auto& [name, each] : comparisons)
+        if (each.copy->is_current() && !is_closed_) continue_from(each.copy, each.source, each.search.common_end());
+    co_return Outcome<>();
+}
+
+void Link::continue_from(const CopyPtr& copy, LogRange source, Offset common_end) {
+    const LogRange own = range_of(copy->partition->log());
+    const Continuation next = continue_copy(own, source, common_end, copy->topic.first_own_epoch.has_value());
+    copy->lag.on_comparison(source.end);
+    copy->common_end = next.kind == Continuation::Kind::diverged ? next.offset : no_offset;
+    if (next.kind == Continuation::Kind::copy) {
+        copy->is_compared = true;
+        copy->checks_last_batch = std::max(own.start, source.start) < own.end;
+        return;
+    }
+    if (next.kind == Continuation::Kind::restart) {
+        if (own.end > Offset(0))
+            copier_->traffic().skipped_offsets += static_cast<std::uint64_t>(next.offset - own.end);
+        copier_->truncate(copy, next.offset, fmt::format("the source's log begins at offset {}", next.offset));
+        return release(copy);
+    }
+    std::string problem = fmt::format("the source lacks the records from offset {} on", next.offset);
+    if (copy->topic.state != metadata::MirrorState::restoring)
+        return give_back(copy, MirrorPhase::diverged, std::move(problem));
+    copier_->truncate(copy, next.offset, std::move(problem));
+    release(copy);
+}
+
+// Sources without topic ids show only by this that a topic was created again.
+bool Link::ends_with_first_of(const Copy& copy, ByteView records) {
+    storage::Log& log = copy.partition->log();
+    const Offset end = log.log_end();
+    const protocol::BatchView theirs = protocol::parse_batch(records).batch;
+    if (theirs.base_offset() >= end || log.log_start() == end) return true;  // compaction or retention has removed it
+    const auto slice = log.read({.from = end - 1, .up_to = end, .at_least_one = true});
+    std::array<std::uint8_t, protocol::batch_layout::header_bytes> header{};
+    if (!slice || !slice->file || slice->file->read_at(header, slice->position) != header.size()) return true;
+    const protocol::BatchView ours{ByteView(header)};
+    if (ours.base_offset() != theirs.base_offset() || ours.last_offset() != theirs.last_offset()) return false;
+    const bool may_be_rewritten =
+        log.config().cleanup_compact || ours.count() != theirs.count() || theirs.has_delete_horizon();
+    return may_be_rewritten || ours.crc() == theirs.crc();
+}
+
+}  // namespace moldau::mirror

@@ -1,0 +1,307 @@
+#include <algorithm>
+
+#include <moldau/base/log.h>
+#include <moldau/mirror/mirrors.h>
+
+#include "fetch/copier.h"
+#include "metrics.h"
+#include "sync/check.h"
+#include "sync/synchronizer.h"
+
+namespace moldau::mirror {
+namespace {
+
+using metadata::MirrorState;
+using protocol::ErrorCode;
+using protocol::MirrorAction;
+using runtime::Task;
+using Response = protocol::DescribeMirrorsResponse;
+using Definitions = std::map<std::string, metadata::MirrorSettings>;
+
+/// A report stays small although one cause may concern every group.
+constexpr std::size_t max_reported_problems = 1000;
+
+bool fetches(MirrorState state) {
+    return state == MirrorState::mirroring || state == MirrorState::restoring;
+}
+
+std::int64_t ms_of(runtime::Duration duration) {
+    return duration / std::chrono::milliseconds(1);
+}
+
+ErrorCode error_code_of(client::FailureKind kind) {
+    if (kind == client::FailureKind::invalid) return ErrorCode::invalid_config;
+    if (kind == client::FailureKind::denied) return ErrorCode::sasl_authentication_failed;
+    return ErrorCode::broker_not_available;
+}
+
+/// The mirrors of one shard. Used on it alone.
+class ShardMirrors {
+ public:
+    ShardMirrors(const runtime::World& world, runtime::Shard& shard, node::Node& node, const MirrorOptions& options)
+        : sessions(world, shard, node, options), tasks(shard), node_(node) {}
+
+    void update(const Definitions& mirrors, const TrafficByMirror& traffic,
+                const std::map<std::string, metadata::MirrorTopic>& topics, const node::View& view) {
+        std::map<std::string, std::map<client::TopicPartition, Copier::Wanted>> wanted;
+        for (const auto& [name, mirror] : topics) {
+            if (!fetches(mirror.state) || !mirrors.contains(mirror.mirror)) continue;
+            const metadata::TopicPtr topic = view.image->find_topic(std::string_view(name));
+            for (const auto& [index, partition] : topic->partitions) {
+                if (partition.leader != node_.options().id) continue;
+                const auto* open = view.partitions.find(std::pair(topic->id, index));
+                if (open != nullptr && &(*open)->shard() == &sessions.shard())
+                    wanted[mirror.mirror].try_emplace({name, index.value()}, *open, partition.leader_epoch, mirror);
+            }
+        }
+        std::erase_if(copiers_, [&wanted](const auto& each) {
+            if (wanted.contains(each.first)) return false;
+            each.second->close();
+            return true;
+        });
+        for (auto& [name, partitions] : wanted) {
+            std::shared_ptr<Copier>& copier = copiers_[name];
+            if (!copier) copier = std::make_shared<Copier>(name, node_, sessions, tasks, traffic.at(name));
+            copier->update(mirrors.at(name), std::move(partitions));
+        }
+    }
+
+    /// Adds the partitions of this shard that this broker leads.
+    void report(const node::View& view, Response::TopicReport& topic) const {
+        const auto copier = copiers_.find(topic.mirror.str());
+        const bool is_fetched = fetches(metadata::parse_mirror_state(topic.state).value_or(MirrorState::none));
+        for (std::int32_t index = 0; std::cmp_less(index, topic.leader_epochs.size()); ++index) {
+            const auto* open = view.partitions.find(std::pair(topic.topic_id, PartitionIndex(index)));
+            if (open == nullptr || &(*open)->shard() != &sessions.shard()) continue;
+            const auto position = (*open)->mirror_position();
+            if (!position) continue;
+            Response::PartitionReport& partition = topic.partitions.emplace_back(report_of(*position));
+            partition.partition_index = PartitionIndex(index);
+            partition.phase = static_cast<std::int8_t>(is_fetched ? MirrorPhase::waiting : MirrorPhase::idle);
+            Copy* copy = copier == copiers_.end() ? nullptr : copier->second->find({topic.name.str(), index});
+            if (copy == nullptr || copy->partition != *open || copy->epoch != position->leader_epoch) continue;
+            copy->lag.on_committed(position->high_watermark);
+            partition.phase = static_cast<std::int8_t>(copy->phase);
+            partition.source_end = copy->lag.source_end();
+            partition.common_end = copy->common_end;
+            partition.lag_ms = ms_of(copy->lag.at(sessions.shard().now()));
+            partition.problem = protocol::error_text(copy->problem);
+        }
+    }
+
+    Task<void> stop() {
+        for (const auto& [name, copier] : std::exchange(copiers_, {})) copier->close();
+        sessions.close();
+        co_await tasks.close();
+    }
+
+    Sessions sessions;
+    runtime::Gate tasks;
+
+ private:
+    static Response::PartitionReport report_of(const replication::MirrorPosition& position) {
+        Response::PartitionReport report;
+        report.leader_epoch = position.leader_epoch;
+        report.log_start = position.log_start;
+        report.log_end = position.log_end;
+        report.high_watermark = position.high_watermark;
+        report.replicated_end = position.replicated_end;
+        report.own_start = position.own_start;
+        report.open_transactions = position.open_transactions;
+        return report;
+    }
+
+    node::Node& node_;
+    std::map<std::string, std::shared_ptr<Copier>> copiers_;
+};
+
+class BrokerMirrors final : public Mirrors {
+ public:
+    BrokerMirrors(const runtime::World& world, node::Node& node, MirrorOptions options)
+        : first_(world.shard(0)), node_(node), options_(std::move(options)), updates_(first_) {
+        for (runtime::Shard* shard : world.shards)
+            shards_.push_back(std::make_unique<ShardMirrors>(world, *shard, node, options_));
+        node.set_mirrors(*this);
+    }
+
+    void start(runtime::Transport& local) override {
+        local_ = &local;
+        on_views();
+    }
+
+    Task<void> stop() override {
+        local_ = nullptr;
+        co_await updates_.close();
+        applied_ = {};
+        for (const auto& [name, synchronizer] : std::exchange(synchronizers_, {})) synchronizer->close();
+        for (const auto& each : shards_)
+            co_await runtime::run_on(first_, each->sessions.shard(), [&each] { return each->stop(); });
+    }
+
+    void on_views() override {
+        if (is_outdated() && !std::exchange(is_updating_, true)) runtime::spawn(first_, update(updates_.enter()));
+    }
+
+    Task<Response> describe(runtime::Shard& home, const protocol::DescribeMirrorsRequest& request) override {
+        return runtime::run_on(home, first_, [this, &request] { return serve(request); });
+    }
+
+    Task<std::string> metrics() override {
+        if (traffic_.empty()) co_return std::string();
+        const Response response = co_await report();
+        co_return mirror_metrics(response, traffic_);
+    }
+
+ private:
+    bool is_outdated() const {
+        const node::View& view = node_.view(first_);
+        if (local_ == nullptr || (traffic_.empty() && !metadata::has_mirrors(*view.image))) return false;
+        return view.image != applied_.image || view.partitions != applied_.partitions;
+    }
+
+    Task<void> update(runtime::Gate::Hold hold) {
+        while (hold && is_outdated()) {
+            applied_ = {node_.view(first_).image, node_.view(first_).partitions, {}, {}};
+            const Definitions mirrors = metadata::mirrors_of(*applied_.image);
+            const auto topics = metadata::mirror_topics_of(*applied_.image);
+            update_traffic(mirrors);
+            update_synchronizers(mirrors);
+            for (const auto& each : shards_)
+                co_await runtime::call_on(first_, each->sessions.shard(),
+                                          [&] { each->update(mirrors, traffic_, topics, applied_); });
+        }
+        if (traffic_.empty()) applied_ = {};
+        is_updating_ = false;
+    }
+
+    void update_traffic(const Definitions& mirrors) {
+        std::erase_if(traffic_, [&mirrors](const auto& each) { return !mirrors.contains(each.first); });
+        for (const auto& [name, settings] : mirrors) {
+            std::shared_ptr<MirrorTraffic>& traffic = traffic_[name];
+            if (!traffic) traffic = std::make_shared<MirrorTraffic>();
+            traffic->throttle.set_rate(settings.throttle_bytes);
+        }
+    }
+
+    void update_synchronizers(const Definitions& mirrors) {
+        const auto& brokers = applied_.image->brokers;
+        const auto lowest = std::ranges::find_if(brokers, [](const auto& each) { return each.second.active(); });
+        const bool is_chosen = lowest != brokers.end() && lowest->first == node_.options().id;
+        std::erase_if(synchronizers_, [&](const auto& each) {
+            if (is_chosen && mirrors.contains(each.first)) return false;
+            each.second->close();
+            return true;
+        });
+        if (!is_chosen) return;
+        ShardMirrors& own = *shards_.front();
+        for (const auto& [name, settings] : mirrors) {
+            const auto [entry, is_new] = synchronizers_.try_emplace(name);
+            if (is_new)
+                entry->second =
+                    std::make_shared<Synchronizer>(name, node_, own.sessions, *local_, options_.round_interval);
+            entry->second->update(settings);
+            if (!is_new) continue;
+            log::info("mirror {}: this broker synchronises its topics and groups", name);
+            runtime::spawn(first_, entry->second->run(entry->second, own.tasks.enter()));
+        }
+    }
+
+    Task<Response> serve(const protocol::DescribeMirrorsRequest& request) {
+        Response response;
+        Sessions& sessions = shards_.front()->sessions;
+        Outcome<> outcome = client::failed(client::FailureKind::invalid, "the action is unknown");
+        switch (static_cast<MirrorAction>(request.action)) {
+            case MirrorAction::report:
+                co_return co_await report();
+            case MirrorAction::synchronize:
+                co_return co_await synchronize(request.mirror.str());
+            case MirrorAction::check:
+                outcome = co_await check_source(sessions, node_.view(first_).image, request, response);
+                break;
+            case MirrorAction::source_ends:
+                outcome = co_await list_source_ends(sessions, node_.view(first_).image, request.mirror.str(), response);
+                break;
+        }
+        if (outcome) co_return response;
+        response = {};
+        response.error_code = error_code_of(outcome.error().code);
+        response.error_message = protocol::error_text(outcome.error().message);
+        co_return response;
+    }
+
+    Task<Response> synchronize(std::string mirror) {
+        const auto found = synchronizers_.find(mirror);
+        const std::shared_ptr<Synchronizer> synchronizer = found == synchronizers_.end() ? nullptr : found->second;
+        Response response;
+        if (synchronizer && co_await synchronizer->complete_round()) {
+            response.mirrors.push_back(report_of(mirror, *node_.view(first_).image, synchronizer.get()));
+        } else {
+            response.error_code = ErrorCode::not_coordinator;
+        }
+        co_return response;
+    }
+
+    static Response::MirrorReport report_of(const std::string& name, const metadata::Image& image,
+                                            const Synchronizer* synchronizer) {
+        Response::MirrorReport report;
+        report.name = name;
+        for (const auto& [key, value] : metadata::stored_mirror_settings(image, name))
+            report.settings.push_back({key, value});
+        if (synchronizer == nullptr) return report;
+        report.round_age_ms = ms_of(synchronizer->age());
+        std::map<std::string_view, std::size_t> counts;
+        for (const auto& [kind, subject, message] : synchronizer->problems())
+            if (kind == client::round_problems::incomplete || ++counts[kind] <= max_reported_problems)
+                report.problems.push_back({kind, subject, protocol::error_text(message)});
+        report.active_groups.assign(synchronizer->active_groups().begin(), synchronizer->active_groups().end());
+        return report;
+    }
+
+    Task<Response> report() {
+        const node::View view{node_.view(first_).image, node_.view(first_).partitions, {}, {}};
+        Response response;
+        response.metadata_offset = view.image->provenance.last_offset;
+        for (const auto& [name, settings] : metadata::mirrors_of(*view.image)) {
+            const auto found = synchronizers_.find(name);
+            response.mirrors.push_back(
+                report_of(name, *view.image, found == synchronizers_.end() ? nullptr : found->second.get()));
+        }
+        for (const auto& [name, mirror] : metadata::mirror_topics_of(*view.image)) {
+            const metadata::TopicPtr topic = view.image->find_topic(std::string_view(name));
+            Response::TopicReport& entry = response.topics.emplace_back();
+            entry.name = name;
+            entry.topic_id = topic->id;
+            entry.mirror = mirror.mirror;
+            entry.state = protocol::Text::borrow(name_of(mirror.state));
+            entry.source_id = mirror.source_id.value_or(TopicId());
+            entry.was_writable = mirror.first_own_epoch.has_value();
+            for (const auto& [index, partition] : topic->partitions)
+                entry.leader_epochs.push_back(partition.leader_epoch);
+        }
+        if (response.topics.empty()) co_return response;
+        for (const auto& each : shards_)
+            co_await runtime::call_on(first_, each->sessions.shard(), [&] {
+                for (Response::TopicReport& topic : response.topics) each->report(view, topic);
+            });
+        co_return response;
+    }
+
+    runtime::Shard& first_;
+    node::Node& node_;
+    const MirrorOptions options_;
+    std::vector<std::unique_ptr<ShardMirrors>> shards_;
+    runtime::Transport* local_ = nullptr;  ///< set between start() and stop()
+    node::View applied_;                   ///< its image and partitions, by the last update()
+    TrafficByMirror traffic_;              ///< of all mirrors
+    std::map<std::string, std::shared_ptr<Synchronizer>> synchronizers_;
+    bool is_updating_ = false;
+    runtime::Gate updates_;
+};
+
+}  // namespace
+
+std::unique_ptr<Mirrors> make_mirrors(const runtime::World& world, node::Node& node, MirrorOptions options) {
+    return std::make_unique<BrokerMirrors>(world, node, std::move(options));
+}
+
+}  // namespace moldau::mirror

@@ -1,0 +1,200 @@
+// The part of a round that copies the offsets of groups, and the start offsets of share groups.
+
+#include <algorithm>
+#include <span>
+
+#include <moldau/protocol/messages/offset_commit.h>
+#include <moldau/protocol/messages/offset_fetch.h>
+#include <moldau/runtime/all.h>
+
+#include "sync/round.h"
+
+namespace moldau::mirror {
+
+using client::PartitionOffsets;
+using client::TopicPartition;
+using protocol::ErrorCode;
+using runtime::Task;
+namespace round_problems = client::round_problems;
+
+namespace {
+
+/// Hides the distance to the source.
+constexpr std::size_t groups_at_once = 64;
+constexpr std::int16_t last_offsets_by_name = 9;
+
+struct SourceGroup {
+    PartitionOffsets offsets;
+    std::map<TopicPartition, std::string> metadata{};
+};
+
+/// The group reads here already, or its name is taken by a group of another kind.
+bool is_in_local_use(ErrorCode error) {
+    return error == ErrorCode::unknown_member_id || error == ErrorCode::illegal_generation ||
+           error == ErrorCode::rebalance_in_progress || error == ErrorCode::stale_member_epoch ||
+           error == ErrorCode::group_id_not_found;
+}
+
+class OffsetRound {
+ public:
+    OffsetRound(Round& round, LocalGroups& local, std::map<std::string, GroupMemory>& memory)
+        : round_(round), local_(local), memory_(memory), source_groups_(round.source, [](const std::string&) {}) {
+        source_groups_.set_patience(std::chrono::seconds(2));
+    }
+
+    Task<Outcome<>> run() {
+        CLI_CO_TRY(listed, co_await source_groups_.list({}, {}));
+        std::erase_if(listed, [this](const auto& group) { return !round_.selection.has_group(group.id); });
+        std::erase_if(memory_, [&listed](const auto& each) {
+            return !std::ranges::binary_search(listed, each.first, {}, &client::ListedGroup::id);
+        });
+        for (std::span<const client::ListedGroup> rest = listed; !rest.empty();) {
+            const auto part = rest.first(std::min(rest.size(), groups_at_once));
+            rest = rest.subspan(part.size());
+            std::vector<Task<Outcome<>>> tasks;
+            for (const client::ListedGroup& group : part) tasks.push_back(synchronize(group));
+            const std::vector<Outcome<>> outcomes = co_await runtime::all(round_.local.shard(), std::move(tasks));
+            for (std::size_t i = 0; i < part.size(); ++i)
+                if (!outcomes[i]) round_.report(round_problems::offsets, part[i].id, outcomes[i].error().message);
+        }
+        for (const std::string& topic : incomplete_)
+            round_.report(round_problems::incomplete, topic, "the offsets of its groups are not all copied yet");
+        co_return Outcome<>();
+    }
+
+ private:
+    /// Null unless the mirror copies that topic now.
+    const client::MirroredTopic* find_copy(const std::string& name) const {
+        const auto found = round_.overview.topics.find(name);
+        const bool is_copied = found != round_.overview.topics.end() && found->second.mirror == round_.mirror &&
+                               found->second.state == metadata::MirrorState::mirroring;
+        return is_copied ? &found->second : nullptr;
+    }
+
+    Task<Outcome<SourceGroup>> ask_source(const client::ListedGroup& group) {
+        if (group.type == "share") {
+            CLI_CO_TRY(shared, co_await source_groups_.share_offsets(group.id));
+            std::erase_if(shared.starts, [this](const auto& each) { return find_copy(each.first.topic) == nullptr; });
+            co_return SourceGroup{std::move(shared.starts)};
+        }
+        protocol::OffsetFetchRequest request;
+        request.group_id = protocol::Text::borrow(group.id);
+        request.topics = std::nullopt;
+        request.groups.emplace_back().group_id = request.group_id;
+        request.groups.back().topics = std::nullopt;
+        // Otherwise the last round before a promotion could miss the offsets of a transaction that is just committing.
+        request.require_stable = round_.is_awaited;
+        const client::CallOptions options{.node = group.coordinator, .max_version = last_offsets_by_name};
+        CLI_CO_TRY(answer, co_await round_.source.call(request, options));
+        const ErrorCode error = answer->groups.empty() ? answer->error_code : answer->groups.front().error_code;
+        if (error != ErrorCode::none && error != ErrorCode::group_id_not_found)
+            co_return std::unexpected(client::failure_of(error, "its offsets at the source"));
+        co_return answer->groups.empty() ? offsets_in(answer->topics) : offsets_in(answer->groups.front().topics);
+    }
+
+    SourceGroup offsets_in(const auto& topics) {
+        SourceGroup group;
+        for (const auto& topic : topics) {
+            if (find_copy(topic.name.str()) == nullptr) continue;
+            for (const auto& partition : topic.partitions) {
+                if (partition.error_code != ErrorCode::none) incomplete_.insert(topic.name.str());
+                if (partition.error_code != ErrorCode::none || partition.committed_offset < Offset(0)) continue;
+                const TopicPartition name{topic.name.str(), partition.partition_index.value()};
+                group.offsets[name] = partition.committed_offset;
+                if (partition.metadata) group.metadata[name] = partition.metadata->str();
+            }
+        }
+        return group;
+    }
+
+    Task<Outcome<PartitionOffsets>> ask_local(const client::ListedGroup& group) {
+        if (group.type != "share") co_return co_await local_.groups.committed(group.id);
+        Outcome<client::ShareOffsets> shared = co_await local_.groups.share_offsets(group.id);
+        if (!shared && shared.error().code != client::FailureKind::not_found) co_return std::unexpected(shared.error());
+        co_return shared ? std::move(shared->starts) : PartitionOffsets();
+    }
+
+    Task<Outcome<>> synchronize(const client::ListedGroup& group) {
+        CLI_CO_TRY(theirs, co_await ask_source(group));
+        if (theirs.offsets.empty()) co_return Outcome<>();
+        if (!group.state.empty() && group.state != "Empty" && group.state != "Dead")
+            round_.active_groups.push_back(group.id);
+        const GroupMemory before = memory_[group.id];
+        if (before.is_settled && before.offsets == theirs.offsets && !round_.is_full) co_return Outcome<>();
+        CLI_CO_TRY(own, co_await ask_local(group));
+        const auto find = [](const PartitionOffsets& offsets, const TopicPartition& name) {
+            const auto found = offsets.find(name);
+            return found == offsets.end() ? std::nullopt : std::optional(found->second);
+        };
+        GroupMemory after{before.offsets, true};
+        PartitionOffsets commits;
+        for (const auto& [name, offset] : theirs.offsets) {
+            const client::MirrorPartition* copy = find_copy(name.topic)->find(name.partition);
+            // The offsets of a log that may have diverged mean other records.
+            const bool is_copying = copy != nullptr && copy->phase == protocol::MirrorPhase::copying;
+            if (!is_copying || copy->high_watermark < offset) after.is_settled = false;
+            if (!is_copying || copy->high_watermark < std::min(offset, copy->source_end))
+                incomplete_.insert(name.topic);
+            if (!is_copying) continue;
+            after.offsets[name] = offset;
+            if (const auto wanted = offset_to_commit({offset, find(before.offsets, name), find(own, name)},
+                                                     {copy->log_start, copy->high_watermark}))
+                commits[name] = *wanted;
+        }
+        if (!commits.empty()) CLI_CO_CHECK(co_await commit(group, std::move(commits), theirs));
+        memory_[group.id] = std::move(after);
+        co_return Outcome<>();
+    }
+
+    Task<Outcome<>> commit(const client::ListedGroup& group, PartitionOffsets offsets, const SourceGroup& theirs) {
+        if (group.type == "share") co_return co_await set_share_starts(group.id, std::move(offsets));
+        // Without a leader epoch, because the source's may be above this cluster's last one.
+        protocol::OffsetCommitRequest request;
+        request.group_id = protocol::Text::borrow(group.id);
+        for (const auto& [name, offset] : offsets) {
+            if (request.topics.empty() || request.topics.back().name != name.topic)
+                request.topics.emplace_back().name = protocol::Text::borrow(name.topic);
+            auto& partition = request.topics.back().partitions.emplace_back();
+            partition.partition_index = PartitionIndex(name.partition);
+            partition.committed_offset = offset;
+            if (const auto text = theirs.metadata.find(name); text != theirs.metadata.end())
+                partition.committed_metadata = protocol::Text::borrow(text->second);
+        }
+        const auto error_of = [](const protocol::OffsetCommitResponse& response) {
+            for (const auto& topic : response.topics)
+                for (const auto& partition : topic.partitions)
+                    if (partition.error_code != ErrorCode::none && partition.error_code != ErrorCode::policy_violation)
+                        return partition.error_code;
+            return ErrorCode::none;
+        };
+        CLI_CO_TRY(answer, co_await local_.coordinators.ask(group.id, request, error_of,
+                                                            {.max_version = last_offsets_by_name}));
+        const ErrorCode error = error_of(answer.message);
+        if (error == ErrorCode::none || is_in_local_use(error)) co_return Outcome<>();
+        co_return std::unexpected(client::failure_of(error, "committing its offsets here"));
+    }
+
+    Task<Outcome<>> set_share_starts(std::string group, PartitionOffsets offsets) {
+        CLI_CO_TRY(info, co_await local_.groups.describe_share_group(group));
+        if (info && !info->members.empty()) co_return Outcome<>();
+        CLI_CO_TRY(errors, co_await local_.groups.alter_share_offsets(group, std::move(offsets)));
+        for (const auto& [name, error] : errors)
+            if (error != ErrorCode::none) co_return std::unexpected(client::failure_of(error, to_text(name)));
+        co_return Outcome<>();
+    }
+
+    Round& round_;
+    LocalGroups& local_;
+    std::map<std::string, GroupMemory>& memory_;
+    client::GroupClient source_groups_;
+    std::set<std::string> incomplete_;  ///< topics
+};
+
+}  // namespace
+
+Task<Outcome<>> synchronize_offsets(Round& round, LocalGroups& local, std::map<std::string, GroupMemory>& memory) {
+    OffsetRound offsets(round, local, memory);
+    co_return co_await offsets.run();
+}
+
+}  // namespace moldau::mirror

@@ -1,0 +1,58 @@
+#pragma once
+// Runs the rounds of one mirror, one after the other, on the active broker with the lowest id. Owned by the mirrors and
+// by its own task; on the first shard.
+
+#include <memory>
+#include <string>
+
+#include "sync/round.h"
+
+namespace moldau::mirror {
+
+class Synchronizer {
+ public:
+    Synchronizer(std::string mirror, const node::Node& node, Sessions& sessions, runtime::Transport& local,
+                 runtime::Duration interval);
+
+    runtime::Task<void> run(std::shared_ptr<Synchronizer> self, runtime::Gate::Hold hold);
+    /// Begins a round soon if the settings differ from those of the last one.
+    void update(const metadata::MirrorSettings& settings);
+    void close();
+
+    /// Completes after a full round that began after the call; with false if the rounds have ended.
+    runtime::Task<bool> complete_round();
+
+    /// Returns the time since the last round that reached the source, or since this broker began to run them.
+    runtime::Duration age() const { return shard_.now() - succeeded_at_; }
+    const std::vector<client::RoundProblem>& problems() const { return problems_; }
+    const std::vector<std::string>& active_groups() const { return active_groups_; }
+
+ private:
+    runtime::Task<Outcome<>> run_round(bool is_full, bool is_awaited);
+    runtime::Task<Outcome<>> reach_source();
+    runtime::Task<Outcome<>> run_steps(Round& round);
+    void set_problems(std::vector<client::RoundProblem> problems);
+
+    const std::string mirror_;
+    const node::Node& node_;
+    Sessions& sessions_;
+    runtime::Shard& shard_;
+    const runtime::Duration interval_;
+    const SessionPtr local_;
+    LocalGroups local_groups_{*local_};
+    SessionPtr source_;
+    metadata::MirrorSettings settings_;
+    bool has_new_settings_ = false;
+
+    std::map<std::string, GroupMemory> memory_;
+    std::vector<client::RoundProblem> problems_;
+    std::vector<std::string> active_groups_;
+    runtime::TimePoint succeeded_at_;
+    std::uint64_t begun_rounds_ = 0;
+    std::uint64_t ended_rounds_ = 0;
+    std::uint64_t awaited_round_ = 0;
+    bool is_closed_ = false;
+    runtime::Signal changed_;
+};
+
+}  // namespace moldau::mirror
