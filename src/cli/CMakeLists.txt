@@ -12,6 +12,7 @@ moldau_module(cli
     arguments/group_values.cpp
     arguments/log.cpp
     arguments/migrate.cpp
+    arguments/mirror.cpp
     arguments/moves.cpp
     arguments/perf.cpp
     arguments/produce_and_consume.cpp
@@ -99,6 +100,10 @@ moldau_module(cli
     migration/check.cpp
     migration/findings.cpp
     migration/status.cpp
+    mirrors/commands.cpp
+    mirrors/definition.cpp
+    mirrors/operations.cpp
+    mirrors/reports.cpp
     moves/directory_moves.cpp
     moves/move_file.cpp
     moves/move_watch.cpp
@@ -159,5 +164,5 @@ moldau_module(cli
     transactions/txn_list.cpp
   USES moldau::client moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
     moldau::tls CLI11::CLI11 moldau_yaml
-  COLD "^(arguments|cluster|completion|container|declared|groups|kafka_tools|migration|moves|schemas|security|storage|topics|transactions)/"
+  COLD "^(arguments|cluster|completion|container|declared|groups|kafka_tools|migration|mirrors|moves|schemas|security|storage|topics|transactions)/"
   PRECOMPILED client)

@@ -22,6 +22,7 @@
 
 #include "declared/plans.h"
 #include "kafka_tools/plans.h"
+#include "mirrors/plans.h"
 #include "moves/plans.h"
 #include "schemas/plans.h"
 #include "security/plans.h"
@@ -394,7 +395,7 @@ using Command =
                  TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck,
                  StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand,
                  SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck,
-                 MigrateStatus, SchemaCommand, Apply, Export>;
+                 MigrateStatus, SchemaCommand, Apply, Export, MirrorCommand>;
 
 struct Plan {
     ConnectOptions connect;

@@ -11,6 +11,7 @@
 #include "kafka_tools/dispatch.h"
 #include "kafka_tools/waiting.h"
 #include "migration/commands.h"
+#include "mirrors/commands.h"
 #include "moves/commands.h"
 #include "schemas/commands.h"
 #include "security/commands.h"
@@ -66,6 +67,7 @@ CommandTask begin(const Context& context, const Command& command) {
                           [&](const MigrateCheck& asked) { return migrate_check(context, asked); },
                           [&](const MigrateStatus& asked) { return migrate_status(context, asked); },
                           [&](const Apply& asked) { return apply_declaration(context, asked); },
+                          [&](const MirrorCommand& asked) { return mirror_command(context, asked); },
                           [&](const Export&) { return export_state(context); },
                           [&](const SecurityCommand& asked) {
                               return std::visit([&](const auto& each) { return run_command(context, each); }, asked);
@@ -121,6 +123,7 @@ Outcome<ClientSecurity> prepare(Plan& plan, Environment& environment) {
         if (const Outcome<> checked = check_node_files(environment, *asked); !checked)
             return std::unexpected(checked.error());
     if (auto* asked = std::get_if<Apply>(&plan.command)) MOLDAU_CHECK(read_files_to_apply(environment, *asked));
+    if (auto* asked = std::get_if<MirrorCommand>(&plan.command)) MOLDAU_CHECK(read_source_config(*asked));
     if (auto* asked = std::get_if<AddController>(&plan.command)) {
         Outcome<NewController> controller = read_new_controller(environment, asked->config);
         if (!controller) return std::unexpected(std::move(controller).error());

@@ -228,6 +228,7 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
     define_log(root, plan);
     define_storage(root, plan);
     define_migrate(root, plan);
+    define_mirrors(root, plan);
     define_declared(root, plan);
     std::string generated;
     define_completion(root, generated);

@@ -1,0 +1,146 @@
+// The commands for mirrors.
+
+#include <fmt/ranges.h>
+
+#include <moldau/runtime/endpoint_text.h>
+
+#include "arguments/definitions.h"
+#include "topics/topic_pattern.h"
+
+namespace moldau::cli {
+namespace {
+
+using MirrorVerb = MirrorCommand::Verb;
+using AskedMirror = std::shared_ptr<MirrorCommand>;
+
+/// Turns names and patterns as other commands take them into the regular expressions of a mirror's setting.
+Result<std::string> mirror_patterns(std::string_view text) {
+    if (text.empty()) return "";
+    MOLDAU_TRY(entries, parse_topics(text));
+    std::vector<std::string> expressions;
+    for (const std::string& entry : entries) {
+        if (entry.contains(','))
+            return fail(Errc::invalid, fmt::format("'{}': a mirror's patterns cannot hold commas", entry));
+        std::string& expression = expressions.emplace_back();
+        for (const char character : entry)
+            expression += character == '.' && !is_pattern(entry) ? "\\." : std::string(1, character);
+    }
+    return fmt::format("{}", fmt::join(expressions, ","));
+}
+
+Result<std::string> mirror_servers(std::string_view text) {
+    MOLDAU_TRY(endpoints, parse_endpoints(text));
+    std::vector<std::string> servers;
+    for (const runtime::Endpoint& endpoint : endpoints) servers.push_back(to_text(endpoint));
+    return fmt::format("{}", fmt::join(servers, ","));
+}
+
+Result<std::string> mirror_rate(std::string_view text) {
+    if (text == "0") return "";
+    MOLDAU_TRY(bytes, parse_size(text));
+    return std::to_string(bytes);
+}
+
+void add_mirror_settings(CLI::App& command, const AskedMirror& asked) {
+    const auto add = [&](const char* flag, const char* key, Result<std::string> (*parse)(std::string_view),
+                         const char* help) {
+        const auto set = [=](const std::vector<std::string>& texts) {
+            const std::string value = or_throw(flag, parse(fmt::format("{}", fmt::join(texts, ","))));
+            const bool is_default = value.empty() && parse == mirror_rate;
+            asked->settings[key] = is_default ? std::nullopt : std::optional(value);
+        };
+        return command.add_option_function<std::vector<std::string>>(flag, set, help)
+            ->transform(without_carriage_return)
+            ->allow_extra_args(false)
+            ->type_name("");
+    };
+    const auto as_typed = [](std::string_view text) -> Result<std::string> { return std::string(text); };
+    add("--source", "bootstrap.servers", mirror_servers,
+        "Brokers of the source, as host:port; not needed if the brokers have a file for the mirror");
+    add("--topics", "topics.include", mirror_patterns, "Names and patterns such as 'logs-.*', with commas between")
+        ->required(asked->verb == MirrorVerb::create);
+    add("--exclude-topics", "topics.exclude", mirror_patterns, "Topics to leave out (default '__.*')");
+    add("--groups", "groups.include", mirror_patterns, "Groups whose offsets are copied (default: all)");
+    add("--exclude-groups", "groups.exclude", mirror_patterns, "Groups to leave out");
+    add("--exclude-settings", "topic.properties.exclude", mirror_patterns,
+        "Settings of topics that this cluster decides itself");
+    add("--acls", "acls.principals", mirror_patterns,
+        "Principals whose ACLs are copied, such as 'User:app-.*' (default: none)");
+    add("--throttle", "throttle.bytes", mirror_rate, "Bytes a second for each broker, such as 50MiB; 0: no limit");
+    add("--connections", "connections", as_typed,
+        "Connections from each shard to each broker of the source (default 1)");
+}
+
+void add_switch_options(CLI::App& command, const AskedMirror& asked) {
+    add_parsed<std::vector<runtime::Endpoint>>(
+        command, "--source", asked->source_bootstrap, parse_endpoints,
+        "Brokers of the source (default: those of the file, or else of the mirror)");
+    command.add_option("--source-command-config", asked->source_config, "Settings for TLS and the login at the source")
+        ->type_name("FILE");
+    command.add_option("--back", asked->back, "The source's mirror of this cluster, if it has several");
+    command.add_flag("--cancel", asked->cancels, "Make the source writable again after a switch that has not ended");
+}
+
+struct MirrorVerbRow {
+    MirrorVerb verb;
+    const char* name;
+    const char* help;
+    const char* example;
+};
+
+constexpr std::array<MirrorVerbRow, 12> mirror_verbs{{
+    {MirrorVerb::create, "create", "Copy topics and group offsets of another cluster",
+     "dr --source old1:9092 --topics '.*' --execute"},
+    {MirrorVerb::list, "list", "List the mirrors with their lag", ""},
+    {MirrorVerb::describe, "describe", "Show a mirror's topics, lag and problems", "dr --partitions"},
+    {MirrorVerb::alter, "alter", "Change the settings of a mirror", "dr --throttle 50MiB --execute"},
+    {MirrorVerb::pause, "pause", "Stop copying for a while", "dr --topics 'logs-.*' --execute"},
+    {MirrorVerb::resume, "resume", "Go on copying", "dr --execute"},
+    {MirrorVerb::promote, "promote", "Make copies writable once they have all records; stop the source's clients first",
+     "dr --execute"},
+    {MirrorVerb::failover, "failover", "Make copies writable at once, because the source is lost", "dr --execute"},
+    {MirrorVerb::switch_roles, "switch", "Exchange the roles of two Moldau clusters, losing no record",
+     "dr --source a1:9092 --execute"},
+    {MirrorVerb::attach, "attach", "Make a former source a copy of its promoted copy", "back --execute"},
+    {MirrorVerb::restore, "restore", "Save and remove the records that the source lacks, and go on copying",
+     "back --execute"},
+    {MirrorVerb::remove, "delete", "Delete a mirror whose topics are all promoted; they remain", "dr --execute"},
+}};
+
+void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
+    const auto asked = std::make_shared<MirrorCommand>(row.verb);
+    CLI::App& command = *group.add_subcommand(row.name, row.help);
+    const bool defines = row.verb == MirrorVerb::create || row.verb == MirrorVerb::alter;
+    const bool shows = row.verb == MirrorVerb::list || row.verb == MirrorVerb::describe;
+    const bool is_for_topics = !defines && row.verb != MirrorVerb::list && row.verb != MirrorVerb::remove;
+    if (row.verb != MirrorVerb::list)
+        command.add_option("name", asked->name, "The mirror")
+            ->required()
+            ->transform(without_carriage_return)
+            ->option_text(" ");
+    if (defines) add_mirror_settings(command, asked);
+    if (is_for_topics)
+        add_repeated(command, "--topics", asked->topics, parse_topics,
+                     "Only these: names and patterns, with commas between");
+    if (row.verb == MirrorVerb::describe)
+        command.add_flag("--partitions", asked->shows_partitions, "Show every partition");
+    if (row.verb == MirrorVerb::switch_roles) add_switch_options(command, asked);
+    if (is_for_topics && !shows)
+        add_duration(command, "--wait", asked->wait, parse_timeout, "How long to wait for the end (default 10m)");
+    if (!shows) command.add_flag("--execute", asked->executes, "Make the change; otherwise it is only shown");
+    add_connect_options(command, plan);
+    command.footer(
+        fmt::format("Examples:\n  moldau mirror {}{}{}", row.name, *row.example == '\0' ? "" : " ", row.example));
+    command.callback([asked, &plan] { plan.command = *asked; });
+}
+
+}  // namespace
+
+void define_mirrors(CLI::App& root, Plan& plan) {
+    CLI::App& group =
+        *root.add_subcommand("mirror", "Copy topics from another cluster at their offsets, and take over from it");
+    group.require_subcommand(1);
+    for (const MirrorVerbRow& row : mirror_verbs) define_mirror_verb(group, plan, row);
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,68 @@
+#include "commands.h"
+
+#include <algorithm>
+
+#include "../security/commands.h"
+#include "../topics/topic_pattern.h"
+
+namespace moldau::cli {
+namespace {
+
+MirrorTask run_mirror_command(const Context& context, const MirrorCommand& asked) {
+    using enum MirrorCommand::Verb;
+    CLI_CO_TRY(overview, co_await fetch_mirrors(context.session));
+    if (asked.verb == list) {
+        list_mirrors(context, overview);
+        co_return Outcome<>();
+    }
+    if (asked.verb != create && !overview.mirrors.contains(asked.name))
+        co_return failed(FailureKind::not_found,
+                         fmt::format("there is no mirror '{}'; 'moldau mirror list' shows what there is", asked.name));
+    if (asked.verb == create || asked.verb == alter || asked.verb == remove)
+        co_return co_await define_mirror(context, asked, overview);
+    if (asked.verb != describe) co_return co_await operate_mirror(context, asked, overview);
+    std::vector<std::string> names;
+    for (const auto& [name, topic] : overview.topics)
+        if (topic.mirror == asked.name) names.push_back(name);
+    CLI_CO_TRY(topics, select_mirror_topics(asked, std::move(names), "of the mirror"));
+    describe_mirror(context, asked, overview, topics);
+    co_return Outcome<>();
+}
+
+}  // namespace
+
+Outcome<> read_source_config(MirrorCommand& asked) {
+    if (asked.verb != MirrorCommand::Verb::switch_roles) return {};
+    ConnectOptions source{.bootstrap = asked.source_bootstrap,
+                          .command_config = asked.source_config,
+                          .is_bootstrap_default = asked.source_bootstrap.empty()};
+    Outcome<ClientSecurity> security = load_client_security(source);
+    if (!security) return std::unexpected(std::move(security).error());
+    asked.source_bootstrap = std::move(source.bootstrap);
+    asked.source_security = std::make_shared<const ClientSecurity>(std::move(*security));
+    return {};
+}
+
+Outcome<std::vector<std::string>> select_mirror_topics(const MirrorCommand& asked, std::vector<std::string> candidates,
+                                                       std::string_view what) {
+    if (asked.topics.empty()) return candidates;
+    std::vector<TopicMatcher> matchers;
+    for (const std::string& pattern : asked.topics) {
+        Result<TopicMatcher> matcher = matcher_of(pattern);
+        if (!matcher) return failed(FailureKind::invalid, matcher.error().message);
+        if (std::ranges::none_of(candidates, *matcher))
+            return failed(FailureKind::not_found, fmt::format("'{}' matches no topic {}", pattern, what));
+        matchers.push_back(std::move(*matcher));
+    }
+    std::erase_if(candidates, [&matchers](const std::string& name) {
+        return std::ranges::none_of(matchers, [&name](const TopicMatcher& matches) { return matches(name); });
+    });
+    return candidates;
+}
+
+CommandTask mirror_command(const Context& context, const MirrorCommand& asked) {
+    const Outcome<> outcome = co_await run_mirror_command(context, asked);
+    co_return outcome ? ExitCode::ok : context.report(outcome.error());
+}
+
+}  // namespace moldau::cli

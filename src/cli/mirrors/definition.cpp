@@ -1,0 +1,113 @@
+// mirror create, alter and delete.
+
+#include <algorithm>
+
+#include <moldau/base/json.h>
+#include <moldau/metadata/mirrors.h>
+
+#include "../output/table.h"
+#include "commands.h"
+
+namespace moldau::cli {
+namespace {
+
+constexpr runtime::Duration definition_poll = std::chrono::milliseconds(50);
+
+void print_source(const Context& context, const MirrorCommand& asked, const SourceInfo& source) {
+    Table table({{"TOPIC"}, {"PARTITIONS", Align::right}, {"NOTE"}});
+    Json json;
+    json.begin_object().field("name", asked.name).field("executed", asked.executes);
+    json.field("source_cluster_id", source.cluster_id).field("groups", source.groups).key("topics").begin_array();
+    for (const auto& [name, topic] : source.topics) {
+        table.add({visible(name), std::to_string(topic.log_ends.size()), topic.note});
+        json.begin_object()
+            .field("name", name)
+            .field("partitions", topic.log_ends.size())
+            .field("note", topic.note)
+            .end_object();
+    }
+    if (context.json()) return context.print(json.end_array().end_object().take() + "\n");
+    context.print(fmt::format("Source:  cluster {}\nTopics:  {}\nGroups:  {}\n{}", visible(source.cluster_id),
+                              source.topics.size(), source.groups, table.empty() ? "" : "\n" + table.text()));
+    if (source.topics.empty() || source.groups == 0)
+        context.note(
+            "moldau: no {} of the source matches so far. If some should, the mirror's user lacks Describe on them",
+            source.topics.empty() ? "topic" : "group");
+}
+
+/// Waits until a round has used the new settings, and shows its problems.
+MirrorTask await_first_round(const Context& context, const MirrorCommand& asked, const MirrorChanges& changes) {
+    const auto has_changes = [&changes](const MirrorInfo& mirror) {
+        return std::ranges::all_of(changes, [&mirror](const auto& change) {
+            const auto found = mirror.settings.find(change.first);
+            return found == mirror.settings.end() ? !change.second : found->second == change.second;
+        });
+    };
+    runtime::Shard& shard = context.session.shard();
+    const runtime::TimePoint deadline = context.session.deadline();
+    while (true) {
+        const Outcome<MirrorInfo> round = co_await synchronize_mirror(context.session, asked.name);
+        if (round && has_changes(*round)) {
+            for (const RoundProblem& problem : round->problems)
+                if (problem.needs_operator()) context.note("moldau: {}", problem.to_text());
+            co_return Outcome<>();
+        }
+        if (shard.now() >= deadline)
+            co_return failed(
+                FailureKind::timed_out,
+                fmt::format("the mirror is saved, but its first round has not ended; see 'moldau mirror describe {}'",
+                            asked.name));
+        co_await runtime::sleep_until(shard, shard.now() + definition_poll);
+    }
+}
+
+MirrorTask save_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview) {
+    MirrorChanges changes = asked.settings;
+    const auto existing = overview.mirrors.find(asked.name);
+    if (asked.verb == MirrorCommand::Verb::create && existing != overview.mirrors.end())
+        for (const auto& [key, value] : changes)
+            if (const auto found = existing->second.settings.find(key);
+                found == existing->second.settings.end() || found->second != value)
+                co_return failed(FailureKind::exists,
+                                 fmt::format("mirror '{}' exists with another {}; 'moldau mirror alter' changes it",
+                                             asked.name, key));
+    if (const Result<> valid = metadata::check_mirror_name(asked.name); !valid)
+        co_return failed(FailureKind::invalid, valid.error().message);
+    CLI_CO_CHECK(co_await change_mirror(context.session, asked.name, changes, true));
+    CLI_CO_TRY(source, co_await check_mirror(context.session, asked.name, changes));
+    if (!source.cluster_id.empty()) changes["source.cluster.id"] = source.cluster_id;
+    if (asked.executes) CLI_CO_CHECK(co_await change_mirror(context.session, asked.name, changes, false));
+    print_source(context, asked, source);
+    if (!asked.executes) {
+        context.note("Nothing was changed; --execute saves the mirror.");
+        co_return Outcome<>();
+    }
+    CLI_CO_CHECK(co_await await_first_round(context, asked, changes));
+    context.note("Mirror '{0}' is saved; 'moldau mirror describe {0}' shows its progress.", asked.name);
+    co_return Outcome<>();
+}
+
+MirrorTask delete_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview) {
+    MirrorChanges changes;
+    for (const auto& [key, value] : overview.mirrors.at(asked.name).settings) changes[key] = std::nullopt;
+    CLI_CO_CHECK(co_await change_mirror(context.session, asked.name, changes, !asked.executes));
+    if (context.json())
+        context.print(
+            Json().begin_object().field("name", asked.name).field("executed", asked.executes).end_object().take() +
+            "\n");
+    if (asked.executes) {
+        context.note("Mirror '{}' is deleted. Its topics remain.", asked.name);
+    } else {
+        context.note("Nothing was changed; --execute deletes the mirror. Its topics remain.");
+    }
+    co_return Outcome<>();
+}
+
+}  // namespace
+
+MirrorTask define_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview) {
+    return asked.verb == MirrorCommand::Verb::remove ? delete_mirror(context, asked, overview)
+                                                     : save_mirror(context, asked, overview);
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,245 @@
+// mirror pause, resume, promote, failover, switch, attach and restore.
+
+#include <algorithm>
+
+#include <moldau/base/json.h>
+#include <moldau/client/admin/mirror_operations.h>
+#include <moldau/client/net_connector.h>
+#include <moldau/config/quorum_settings.h>
+
+#include "../output/table.h"
+#include "../security/commands.h"
+#include "commands.h"
+
+namespace moldau::cli {
+namespace {
+
+using metadata::MirrorState;
+using Verb = MirrorCommand::Verb;
+
+constexpr runtime::Duration quiet_time = std::chrono::seconds(2);
+
+/// Returns the states of the topics that a command is for, and the state in which it leaves them.
+std::pair<std::vector<MirrorState>, MirrorState> states_for(const MirrorCommand& asked) {
+    using enum MirrorState;
+    switch (asked.verb) {
+        case Verb::pause:
+            return {{mirroring, paused}, paused};
+        case Verb::resume:
+            return {{mirroring, paused}, mirroring};
+        case Verb::restore:
+            return {{mirroring, restoring}, mirroring};
+        default:
+            return {{mirroring, paused, restoring, promoted},
+                    asked.cancels || asked.verb == Verb::attach ? mirroring : promoted};
+    }
+}
+
+class MirrorRun {
+ public:
+    MirrorRun(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview)
+        : context_(context),
+          asked_(asked),
+          overview_(overview),
+          operation_{context.session,
+                     asked.name,
+                     {},
+                     runtime::after(context.session.shard().now(), asked.wait),
+                     [this](const std::string& reason) { show_waiting(reason); }},
+          shown_at_(context.session.shard().now()) {}
+
+    MirrorTask run() {
+        CLI_CO_CHECK(co_await select());
+        json_.begin_object().field("name", asked_.name).field("executed", asked_.executes);
+        if (asked_.verb == Verb::restore) {
+            CLI_CO_CHECK(co_await show_tails());
+        } else {
+            show_topics();
+        }
+        CLI_CO_CHECK(co_await (asked_.verb == Verb::switch_roles ? switch_with_source() : execute()));
+        if (context_.json()) context_.print(json_.end_object().take() + "\n");
+        context_.note("{}", asked_.executes ? "Done." : "Nothing was changed; --execute does it.");
+        co_return Outcome<>();
+    }
+
+ private:
+    MirrorTask select() {
+        std::vector<std::string> candidates;
+        if (asked_.verb == Verb::attach) {
+            CLI_CO_TRY(source, co_await check_mirror(context_.session, asked_.name, {}));
+            for (const auto& [name, topic] : source.topics)
+                if (topic.is_attachable) candidates.push_back(name);
+        } else {
+            for (const auto& [name, topic] : overview_.topics)
+                if (topic.mirror == asked_.name && std::ranges::count(states_for(asked_).first, topic.state) > 0)
+                    candidates.push_back(name);
+        }
+        const std::string_view what = asked_.verb == Verb::attach ? "that both clusters have, as a source and its copy"
+                                                                  : "of the mirror that is in a state for this command";
+        CLI_CO_TRY(topics, select_mirror_topics(asked_, std::move(candidates), what));
+        if (topics.empty()) co_return failed(FailureKind::not_found, fmt::format("there is no topic {}", what));
+        operation_.topics = std::move(topics);
+        co_return Outcome<>();
+    }
+
+    void show_topics() {
+        Table table({{"TOPIC"},
+                     {"STATE"},
+                     {"NEW STATE"},
+                     {"LAG RECORDS", Align::right},
+                     {"LAG", Align::right},
+                     {"OPEN TRANSACTIONS", Align::right}});
+        json_.key("topics").begin_array();
+        for (const std::string& name : operation_.topics) {
+            const auto found = overview_.topics.find(name);
+            const MirroredTopic topic = found == overview_.topics.end() ? MirroredTopic{} : found->second;
+            const MirrorState next =
+                asked_.cancels && topic.state == MirrorState::promoted ? topic.state : states_for(asked_).second;
+            std::int64_t transactions = 0;
+            for (const auto& partition : topic.partitions) transactions += partition ? partition->open_transactions : 0;
+            // A leader that has never reached the source does not know how far it is behind.
+            const bool is_known = std::ranges::all_of(
+                topic.partitions, [](const auto& each) { return each && each->source_end != no_offset; });
+            const auto lag = is_known && topic.lag_ms() ? std::optional(topic.lag_records()) : std::nullopt;
+            table.add({name, std::string(name_of(topic.state)), std::string(name_of(next)),
+                       lag ? std::to_string(*lag) : "-", mirror_lag_text(lag ? topic.lag_ms() : std::nullopt),
+                       std::to_string(transactions)});
+            json_.begin_object()
+                .field("name", name)
+                .field("state", name_of(topic.state))
+                .field("new_state", name_of(next));
+            json_.field("lag_records", lag).field("lag_ms", lag ? topic.lag_ms() : std::nullopt);
+            json_.field("open_transactions", transactions).end_object();
+        }
+        json_.end_array();
+        if (!context_.json()) context_.print(table.text());
+        if (asked_.verb == Verb::failover)
+            context_.note(
+                "Records that the source took after its last response stay there, and open transactions are aborted.");
+    }
+
+    MirrorTask show_tails() {
+        CLI_CO_TRY(tails, co_await find_diverged_tails(operation_));
+        CLI_CO_TRY(groups, co_await find_groups_in_tails(context_.session, tails));
+        Table table(
+            {{"TOPIC"}, {"PARTITION", Align::right}, {"FIRST OFFSET", Align::right}, {"OFFSETS", Align::right}});
+        json_.key("tails").begin_array();
+        for (const auto& [name, tail] : tails) {
+            table.add({name.topic, std::to_string(name.partition), fmt::to_string(tail.first),
+                       std::to_string(tail.end - tail.first)});
+            json_.begin_object().field("topic", name.topic).field("partition", name.partition);
+            json_.field("first", tail.first.value()).field("end", tail.end.value()).end_object();
+        }
+        json_.end_array().key("groups").begin_array();
+        std::string text =
+            table.empty()
+                ? "No partition has diverged.\n"
+                : table.text() +
+                      "\nThe brokers save these records before they remove them; see 'moldau storage tails --help'.\n";
+        for (const OffsetInTail& each : groups) {
+            text += visible(each.has_members
+                                ? fmt::format("Group '{}' reads these partitions, and must stop first.\n", each.group)
+                                : fmt::format("Group '{}' moves back to where the logs agree.\n", each.group));
+            json_.begin_object().field("group", each.group).field("has_members", each.has_members).end_object();
+        }
+        json_.end_array();
+        if (!context_.json()) context_.print(text);
+        co_return Outcome<>();
+    }
+
+    MirrorTask execute() {
+        if (!asked_.executes) co_return Outcome<>();
+        switch (asked_.verb) {
+            case Verb::pause:
+                co_return co_await pause_copies(operation_);
+            case Verb::resume:
+                co_return co_await resume_copies(operation_);
+            case Verb::failover:
+                co_return co_await fail_over(operation_);
+            case Verb::attach:
+                co_return co_await attach_topics(operation_);
+            case Verb::restore:
+                co_return co_await restore_copies(operation_);
+            default:
+                break;
+        }
+        CLI_CO_TRY(groups, co_await promote_copies(operation_));
+        for (const std::string& group : groups)
+            context_.note(
+                "moldau: group '{}' still has members at the source. What they commit from now on is read again here",
+                group);
+        co_return Outcome<>();
+    }
+
+    Outcome<std::vector<runtime::Endpoint>> source_endpoints() const {
+        std::vector<runtime::Endpoint> endpoints = asked_.source_bootstrap;
+        // A login goes only to an address that the user has named.
+        const auto& settings = overview_.mirrors.at(asked_.name).settings;
+        if (const auto stored = settings.find("bootstrap.servers");
+            endpoints.empty() && asked_.source_config.empty() && stored != settings.end())
+            for (const auto& server :
+                 metadata::parse_bootstrap_servers(stored->second, "").value_or(std::vector<metadata::Endpoint>()))
+                endpoints.push_back({server.host, server.port});
+        if (endpoints.empty()) return failed(FailureKind::invalid, "name the source's brokers with --source");
+        return endpoints;
+    }
+
+    /// Returns the source's mirror that leads back to this cluster.
+    runtime::Task<Outcome<std::string>> find_mirror_back(Session& source) {
+        CLI_CO_TRY(theirs, co_await fetch_mirrors(source));
+        const std::string& own_id = context_.session.cluster().id;
+        std::vector<std::string> names;
+        for (auto& [name, mirror] : theirs.mirrors)
+            if (mirror.settings["source.cluster.id"] == own_id && (asked_.back.empty() || asked_.back == name))
+                names.push_back(name);
+        if (names.size() == 1) co_return names.front();
+        co_return failed(
+            FailureKind::invalid,
+            names.empty() ? "the source has no mirror of this cluster; run 'moldau mirror create' there first"
+                          : fmt::format("the source has several mirrors of this cluster ({}); choose one with --back",
+                                        joined(names)));
+    }
+
+    MirrorTask switch_with_source() {
+        CLI_CO_TRY(endpoints, source_endpoints());
+        NetConnector connector(context_.world.shard, context_.world.transport, asked_.source_security->credentials());
+        Session source(context_.world.shard, connector, {std::move(endpoints), context_.session.timeout()});
+        if (const Outcome<> opened = co_await source.open(); !opened)
+            co_return failed(opened.error().code, "the source: " + opened.error().message);
+        CLI_CO_TRY(name, co_await find_mirror_back(source));
+        const MirrorOperation back{source, name, operation_.topics, operation_.deadline, operation_.on_waiting};
+        if (asked_.cancels) {
+            if (asked_.executes) CLI_CO_CHECK(co_await cancel_switch(operation_, back));
+            co_return Outcome<>();
+        }
+        CLI_CO_CHECK(co_await check_mirror(source, name, {}));
+        context_.note("The source's topics become copies in its mirror '{}'.", name);
+        if (asked_.executes) CLI_CO_CHECK(co_await switch_roles(operation_, back));
+        co_return Outcome<>();
+    }
+
+    void show_waiting(const std::string& reason) {
+        const runtime::TimePoint now = context_.session.shard().now();
+        if (now - shown_at_ < quiet_time || reason == shown_) return;
+        context_.note("moldau: waiting: {}", reason);
+        shown_ = reason;
+        shown_at_ = now;
+    }
+
+    const Context& context_;
+    const MirrorCommand& asked_;
+    const MirrorOverview& overview_;
+    MirrorOperation operation_;
+    Json json_;
+    std::string shown_;
+    runtime::TimePoint shown_at_;
+};
+
+}  // namespace
+
+MirrorTask operate_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview) {
+    MirrorRun command(context, asked, overview);
+    co_return co_await command.run();
+}
+
+}  // namespace moldau::cli
