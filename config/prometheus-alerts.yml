@@ -6,14 +6,47 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Broker {{ $labels.instance }} does not answer: it is down, unreachable, or blocked by a disk that hangs"
+          summary: "Node {{ $labels.instance }} does not respond: it is down, unreachable, or blocked by a disk that hangs"
+
+      # Service discovery drops a target without setting `up` to 0, for example while its pod is pending.
+      # This alert and the next three do not depend on the series of the missing nodes.
+      - alert: MoldauClusterVanished
+        expr: group by (cluster_id) (last_over_time(moldau_node_info[1h])) unless group by (cluster_id) (moldau_node_info)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node of cluster {{ $labels.cluster_id }} reports metrics; this alert ends after an hour, even if none returns"
+
+      - alert: MoldauBrokersMissing
+        expr: max by (cluster_id) (moldau_node_info * on (job, instance) group_left () (moldau_brokers - moldau_active_brokers)) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} registered brokers of cluster {{ $labels.cluster_id }} are not active; run 'moldau cluster health'"
+
+      - alert: MoldauVotersMissing
+        expr: >
+          max by (cluster_id) (moldau_node_info * on (job, instance) group_left () moldau_quorum_voters)
+          - count by (cluster_id) (moldau_node_info and on (job, instance) moldau_quorum_role{role=~"leader|follower"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} voters of cluster {{ $labels.cluster_id }} are down, outside the quorum or not scraped; run 'moldau cluster quorum'"
+
+      # An idle cluster appends two records a second. The controller lists a removed broker for five more minutes.
+      - alert: MoldauMetadataLags
+        expr: max by (cluster_id, node) (moldau_quorum_lag_records * on (job, instance) group_left (cluster_id) moldau_node_info) > 100
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} of cluster {{ $labels.cluster_id }} is {{ $value }} metadata records behind; run 'moldau cluster quorum'"
 
       - alert: MoldauNotReady
         expr: moldau_ready == 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "Broker {{ $labels.instance }} is up but not ready; its /readyz tells why"
+          summary: "Node {{ $labels.instance }} is up but not ready; its /readyz gives the reason"
 
       - alert: MoldauOfflinePartitions
         expr: moldau_offline_partitions > 0
@@ -39,6 +72,13 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of cluster {{ $labels.cluster_id }} have no leader; run 'moldau cluster health'"
 
+      - alert: MoldauPartitionsCutOff
+        expr: moldau_cut_off_partitions > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not serve {{ $value }} partitions, because it reaches neither the controller nor their followers"
+
       - alert: MoldauPartitionsBelowMinimum
         expr: moldau_under_min_isr_partitions > 0
         for: 1m
@@ -53,8 +93,9 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.instance }} have replicas that are not in sync"
 
+      # increase() misses an election between a node's start and its first scrape.
       - alert: MoldauUncleanElection
-        expr: increase(moldau_unclean_elections_total[15m]) > 0
+        expr: increase(moldau_unclean_elections_total[15m]) > 0 or (moldau_unclean_elections_total > 0 and moldau_uptime_seconds < 900)
         labels: {severity: critical}
         annotations:
           summary: "The controller on {{ $labels.instance }} has elected a leader that may lack committed records; its log names the partition"
@@ -97,6 +138,19 @@ groups:
         annotations:
           summary: "A certificate of listener {{ $labels.listener }} of {{ $labels.instance }} has expired, or will within 14 days"
 
+      - alert: MoldauCertificateReloadFails
+        expr: moldau_certificate_reload_failed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Listener {{ $labels.listener }} of {{ $labels.instance }} cannot reload its certificates and uses the former ones; its log names the cause"
+
+      - alert: MoldauAuditEventsLost
+        expr: increase(moldau_audit_lost_events_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Events are missing in the audit log of {{ $labels.instance }}, because the file could not be written in time"
+
       - alert: MoldauRegistryDisconnected
         expr: moldau_registry_connected == 0
         for: 5m
@@ -118,8 +172,33 @@ groups:
         annotations:
           summary: "Shard {{ $labels.shard }} of {{ $labels.instance }} is busy {{ $value | humanizePercentage }} of the time"
 
+      # While a coordinator moves, two nodes may report a partition, or none: `max` counts it once, and `last_over_time` bridges the gap.
       - alert: MoldauConsumerGroupFallsBehind
-        expr: min_over_time(sum by (instance, group, topic) (moldau_group_lag)[15m:1m]) > 10000
+        expr: >
+          last_over_time(
+            sum by (cluster_id, group, topic) (
+              max by (cluster_id, group, topic, partition) (moldau_group_lag * on (job, instance) group_left (cluster_id) moldau_node_info)
+            )[2m:30s]
+          ) > 10000
+        for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Group {{ $labels.group }} is {{ $value }} records behind on {{ $labels.topic }}"
+          summary: "Group {{ $labels.group }} of cluster {{ $labels.cluster_id }} is {{ $value }} records behind on {{ $labels.topic }}"
+
+      - alert: MoldauShareGroupFallsBehind
+        expr: >
+          last_over_time(
+            sum by (cluster_id, group, topic) (
+              max by (cluster_id, group, topic, partition) (moldau_share_group_lag * on (job, instance) group_left (cluster_id) moldau_node_info)
+            )[2m:30s]
+          ) > 10000
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Share group {{ $labels.group }} of cluster {{ $labels.cluster_id }} has {{ $value }} unfinished records of {{ $labels.topic }}"
+
+      - alert: MoldauDeadLettersLost
+        expr: increase(moldau_share_lost_dead_letters_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has given up records of a share group without dead letters, because their topic rejected them"

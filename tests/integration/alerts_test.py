@@ -17,7 +17,13 @@ DAY_S = 86_400
 HEALTHY = {
     "up": "1x30",
     "moldau_ready": "1x30",
+    "moldau_uptime_seconds": f"{DAY_S}+60x30",
     "moldau_active_controller": "1x30",
+    "moldau_brokers": "3x30",
+    "moldau_active_brokers": "3x30",
+    "moldau_quorum_voters": "1x30",
+    "moldau_quorum_lag_records": "2x24 120+120x5",  # a removed broker
+    "moldau_cut_off_partitions": "0x30",
     "moldau_offline_partitions": "0x30",
     "moldau_leaderless_partitions": "0x30",
     "moldau_under_min_isr_partitions": "0x30",
@@ -30,14 +36,23 @@ HEALTHY = {
     "moldau_stalled": "0x30",
     "moldau_flush_failures_total": "0x30",
     "moldau_certificate_expiry_timestamp_seconds": f"{15 * DAY_S}x30",
+    "moldau_certificate_reload_failed": "0x30",
+    "moldau_audit_lost_events_total": "1x30",
     "moldau_registry_connected": "1x30",
     "process_open_fds": "80x30",
     "process_max_fds": "100x30",
     "moldau_shard_busy_seconds_total": "0+50x30",
     "moldau_group_lag": "20000x19 0 20000x9",
+    "moldau_share_group_lag": "20000x19 0 20000x9",
+    "moldau_share_lost_dead_letters_total": "1x30",
 }
 CAUSES = {
     "MoldauDown": {"up": "0x30"},
+    "MoldauClusterVanished": dict.fromkeys([*HEALTHY, "moldau_node_info"], "1x5 stale"),
+    "MoldauBrokersMissing": {"moldau_active_brokers": "2x30"},
+    "MoldauVotersMissing": {"moldau_quorum_voters": "2x30"},
+    "MoldauMetadataLags": {"moldau_quorum_lag_records": "0+120x30"},
+    "MoldauPartitionsCutOff": {"moldau_cut_off_partitions": "61x30"},
     "MoldauNotReady": {"moldau_ready": "0x30"},
     "MoldauOfflinePartitions": {"moldau_offline_partitions": "1x30"},
     "MoldauNoActiveController": {"moldau_active_controller": "0x30"},
@@ -51,28 +66,45 @@ CAUSES = {
     "MoldauStalled": {"moldau_stalled": "1x30"},
     "MoldauFlushesFail": {"moldau_flush_failures_total": "0x28 1x1"},
     "MoldauCertificateExpires": {"moldau_certificate_expiry_timestamp_seconds": f"{13 * DAY_S}x30"},
+    "MoldauCertificateReloadFails": {"moldau_certificate_reload_failed": "1x30"},
+    "MoldauAuditEventsLost": {"moldau_audit_lost_events_total": "0x20 1x9"},
     "MoldauRegistryDisconnected": {"moldau_registry_connected": "0x30"},
     "MoldauFewFileDescriptors": {"process_open_fds": "95x30"},
     "MoldauShardOverloaded": {"moldau_shard_busy_seconds_total": "0+58x30"},
     "MoldauConsumerGroupFallsBehind": {"moldau_group_lag": "20000x30"},
+    "MoldauShareGroupFallsBehind": {"moldau_share_group_lag": "20000x30"},
+    "MoldauDeadLettersLost": {"moldau_share_lost_dead_letters_total": "0x20 1x9"},
+}
+LAG_ALERTS = {
+    "MoldauConsumerGroupFallsBehind": "moldau_group_lag",
+    "MoldauShareGroupFallsBehind": "moldau_share_group_lag",
 }
 
 
-def cluster_series(cluster_id, values):
-    target = f'job="moldau", instance="{cluster_id}-1"'
-    series = [{"series": f"{name}{{{target}}}", "values": each} for name, each in values.items()]
-    return [*series, {"series": f'moldau_node_info{{{target}, cluster_id="{cluster_id}"}}', "values": "1x30"}]
+def node_series(cluster_id, node, values, role="leader"):
+    labels = {"moldau_node_info": f', cluster_id="{cluster_id}"', "moldau_quorum_role": f', role="{role}"'}
+    target = f'job="moldau", instance="{cluster_id}-{node}"'
+    return [
+        {"series": f"{name}{{{target}{labels.get(name, '')}}}", "values": each}
+        for name, each in (dict.fromkeys(labels, "1x30") | values).items()
+    ]
 
 
-def make_case(changes, alerts):
-    """One Prometheus scrapes a healthy cluster, and one with `changes`."""
+def make_case(changes, alerts, second_node=()):
+    """One Prometheus scrapes a healthy cluster, and one with `changes`. Each of `alerts` fires once."""
     expected = [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in alerts]
     firing = 'count by (alertname) (ALERTS{alertstate="firing"})'
+    series = [*node_series("healthy", 1, HEALTHY), *node_series("other", 1, HEALTHY | changes), *second_node]
     return {
         "interval": "1m",
-        "input_series": cluster_series("healthy", HEALTHY) + cluster_series("other", HEALTHY | changes),
+        "input_series": series,
         "promql_expr_test": [{"expr": firing, "eval_time": "30m", "exp_samples": expected}],
     }
+
+
+def make_move(metric, former, current, alerts):
+    """A group's coordinator moves to a second node."""
+    return make_case({metric: former}, alerts, node_series("other", 2, {metric: current}, "observer"))
 
 
 class AlertsTest(unittest.TestCase):
@@ -85,14 +117,41 @@ class AlertsTest(unittest.TestCase):
         manual = (integration.ROOT / "docs/operations/monitoring.md").read_text()
         self.assertEqual(used - set(re.findall(r"`(\w+)`", manual)), set())
 
-    @unittest.skipUnless(shutil.which("promtool"), "promtool of Debian's package prometheus is not installed")
-    def test_each_cause_fires_its_alert_and_no_other(self):
-        cases = [make_case({}, []), *(make_case(changes, [name]) for name, changes in CAUSES.items())]
+
+@unittest.skipUnless(shutil.which("promtool"), "promtool of Debian's package prometheus is not installed")
+class FiringTest(unittest.TestCase):
+    def check(self, *cases):
         with tempfile.TemporaryDirectory() as directory:
             path = pathlib.Path(directory) / "cases.yml"
             path.write_text(json.dumps({"rule_files": [str(RULES)], "tests": cases}))
             checked = subprocess.run(["promtool", "test", "rules", path], capture_output=True, text=True)
         self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
+
+    def test_each_cause_fires_its_alert_and_no_other(self):
+        self.check(make_case({}, []), *(make_case(changes, [name]) for name, changes in CAUSES.items()))
+
+    def test_lag_of_new_or_deleted_group_is_silent(self):
+        for metric in LAG_ALERTS.values():
+            self.check(make_case({metric: "_x25 20000x5"}, []), make_case({metric: "20000x25 stale"}, []))
+
+    def test_lag_fires_once_across_a_move_of_the_coordinator(self):
+        for alert, metric in LAG_ALERTS.items():
+            self.check(make_move(metric, "20000x24 stale", "_x26 20000x4", [alert]))
+
+    def test_lag_that_two_nodes_report_counts_once(self):
+        for metric in LAG_ALERTS.values():
+            self.check(make_move(metric, "6000x30", "6000x30", []))
+
+    def test_follower_counts_as_voter_and_observer_does_not(self):
+        two_voters = CAUSES["MoldauVotersMissing"]
+        self.check(
+            make_case(two_voters, [], node_series("other", 2, {}, "follower")),
+            make_case(two_voters, ["MoldauVotersMissing"], node_series("other", 2, {}, "observer")),
+        )
+
+    def test_unclean_election_before_the_first_scrape_fires(self):
+        started = {"moldau_unclean_elections_total": "_x25 1x5", "moldau_uptime_seconds": "_x25 10+60x5"}
+        self.check(make_case(started, ["MoldauUncleanElection"]))
 
 
 if __name__ == "__main__":
