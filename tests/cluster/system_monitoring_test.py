@@ -31,7 +31,7 @@ class MonitoringTest(rig.FaultTest):
         self.disk = Ext4Disk(directory)
         self.addCleanup(self.disk.remove)
         self.disk.insert_new()
-        self.cluster = Cluster(overrides=rig.SHORT_SESSIONS)
+        self.cluster = Cluster(overrides=rig.SHORT_SESSIONS | {"share.coordinator.state.topic.num.partitions": 3})
         targets = [f"127.0.0.1:{port}" for port in processes.free_ports(4)]
         for node in self.cluster.nodes:
             node.own_settings = {"moldau.http.listener": targets[node.id]}
@@ -59,20 +59,31 @@ class MonitoringTest(rig.FaultTest):
         expect("sum(moldau_at_min_isr_partitions)", 3)
         expect("sum(moldau_quorum_voters)", 4)
         self.expect_panels({"Ready": 1, "Active brokers": 3, "Active controllers": 1, "Leaderless partitions": 0})
+        for query in self.panels["Partitions at risk"]:
+            expect(query, 0)
+        expect('ALERTS{alertname=~"Moldau(BrokersMissing|VotersMissing|ClusterVanished)"}')
         self.addCleanup(rig.Load(self.cluster, "consume", group="readers").kill)
+        moldau_broker.run("consume", rig.TOPIC, "--share-group", "workers", "-n", "1", "-b", self.cluster.bootstrap)
         for title, queries in self.panels.items():
             for query in queries:
                 self.prometheus.wait_for(query, lambda values, title=title: values or title == "Errors", "any value")
 
         self.cluster.node(3).kill()
-        self.expect_panels({"Ready": 0, "Missing brokers": 1, "Leaderless partitions": 1, "Under-replicated": 6})
-        expect("sum(moldau_not_preferred_led_partitions)", 2)
-        expect(count_firing("Down|LeaderlessPartitions"), 2)
+        self.expect_panels({"Ready": 0, "Missing brokers": 1, "Leaderless partitions": 1, "Under-replicated": 9})
+        expect("sum(moldau_not_preferred_led_partitions)", 3)
+        expect(count_firing("Down|LeaderlessPartitions|BrokersMissing|VotersMissing"), 4)
+        self.prometheus.wait_for('moldau_quorum_lag_records{node="3"} > 4', bool, "a lag without any change")
         expect('ALERTS{alertname="MoldauNoActiveController"}')
 
         self.cluster.node(2).kill()
-        expect(count_firing("NoActiveController"), 1)
+        expect(count_firing("NoActiveController|PartitionsCutOff"), 2)
         self.expect_panels({"Active controllers": 0})
+        self.prometheus.wait_for(self.panels["Cut-off partitions"][0], any, "more than 0")
+        for unknown in ("Leaderless partitions", "Below minimum"):
+            expect(self.panels[unknown][0])
+
+        self.cluster.node(1).kill()
+        expect(count_firing("ClusterVanished"), 1)
 
     def test_frozen_disk_raises_an_alert(self):
         self.disk.freeze()
