@@ -23,7 +23,7 @@ BARS = (
     ("pinned", "fetch 1 KiB, hot", "fetch from memory", True),
     ("pinned", "fetch 1 KiB, cold", "fetch from disk", True),
     ("pinned", "Java's consumer, 1 KiB, hot", "Java's consumer", True),
-    ("pinned", "end to end, 5,000 records/s, p99", "end-to-end latency at 5,000 records/s, p99", False),
+    ("pinned", "end to end, 1,000 records/s, p99", "end-to-end latency at 1,000 records/s, p99", False),
     ("pinned", "resident, idle", "idle memory", False),
 )
 WIDTH, AXIS_X, TOP, ROW_HEIGHT, PIXELS_PER_DOUBLING = 860, 580, 56, 24, 40
