@@ -194,7 +194,8 @@ class TlsTest(unittest.TestCase):
 
         def has_failed():
             with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=processes.DEADLINE_S) as page:
-                return re.search(r'certificate_reload_failed{listener="PLAINTEXT"} (\d)', page.read().decode())[1] == "1"
+                text = page.read().decode()
+            return re.search(r'certificate_reload_failed{listener="PLAINTEXT"} (\d)', text)[1] == "1"
 
         publish("first")
         broker = self.new_broker(

@@ -42,7 +42,7 @@ def write_properties(path, settings):
 
 
 def publish_files(directory, contents):
-    """Replaces all files of a directory at once, as Kubernetes updates a mounted secret: by a swap of the link ..data."""
+    """Replaces all files of a directory at once by a swap of the link ..data, as Kubernetes updates a secret."""
     directory.mkdir(parents=True, exist_ok=True)
     version = pathlib.Path(tempfile.mkdtemp(prefix="..", dir=directory))
     version.chmod(0o755)
