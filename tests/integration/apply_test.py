@@ -150,6 +150,20 @@ class ApplyTest(unittest.TestCase):
         self.assertIn("t", [each["name"] for each in told(self.node.broker, "topic", "list")])
         self.assertIn("name the registry", self.node.run(*arguments, status=USAGE))
 
+    def test_linked_directories_are_read_once(self):
+        files, other = (self.node.broker.directory / name for name in ("declared", "other"))
+        for directory, topic in ((files / "..data/team", "a"), (other, "b")):
+            directory.mkdir(parents=True)
+            (directory / "topics.yaml").write_text(f"topics: [{{name: {topic}}}]")
+        for name, target in {"team": "..data/team", "other": other, "b.yaml": other / "topics.yaml", "up": "."}.items():
+            (files / name).symlink_to(target)
+        arguments = ("apply", "-f", str(files), "--execute", "--prune")
+        self.node.run(*arguments)
+        self.assertEqual(self.node.topics(), {"a", "b"})
+        (files / "..data").rename(files / "..gone")
+        self.assertIn("declared/team: No such file", self.node.run(*arguments, status=1))
+        self.assertEqual(self.node.topics(), {"a", "b"})
+
 
 class SecuredApplyTest(unittest.TestCase):
     def setUp(self):
@@ -190,6 +204,20 @@ class SecuredApplyTest(unittest.TestCase):
         self.assertEqual(self.produce_as_alice("second").returncode, DENIED)
         self.assertIn("admin", self.cluster.run("user", "list").stdout)
         self.cluster.wait_until_healthy()
+
+    def test_password_for_a_super_user_is_warned_about_or_rejected(self):
+        resources = """kind: List
+items:
+- {kind: KafkaUser, metadata: {name: admin}, spec: {authentication: {type: scram-sha-512}}}
+- {kind: Secret, metadata: {name: admin}, stringData: {password: first}}
+"""
+        rejected = self.apply(resources, "--execute", check=False)
+        self.assertEqual(rejected.returncode, USAGE)
+        self.assertIn("standard input:3: user admin is in super.users", rejected.stderr)
+        self.assertNotIn("admin", self.cluster.run("user", "list").stdout)
+        users = "users: [{name: admin, passwordEnv: ALICE_PASSWORD}, {name: alice, passwordEnv: ALICE_PASSWORD}]"
+        warnings = self.apply(users, "--execute", password="first").stderr
+        self.assertEqual(re.findall(r"warning: .* user (\w+) is in super.users", warnings), ["admin"])
 
 
 if __name__ == "__main__":

@@ -18,7 +18,8 @@ void define_declared(CLI::App& root, Plan& plan) {
         ->type_name("FILE");
     apply.add_flag("--execute", asked->executes, "Make the changes; otherwise they are only shown");
     apply.add_flag("--prune", asked->prunes,
-                   "Also delete undeclared objects and settings, in the sections that the files have");
+                   "Also delete undeclared objects and settings, in the sections that the files have. Deleted topics "
+                   "lose their records, and so may those whose retention.ms or cleanup.policy is reset");
     add_connect_options(apply, plan);
     add_registry_option(apply, plan);
     apply.footer(

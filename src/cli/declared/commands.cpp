@@ -32,7 +32,8 @@ runtime::Task<void> keep_privileged_users(const Context& context, Declaration& d
     if (context.security != nullptr && !context.security->settings.user.empty())
         declaration.kept.privileged_users.insert(context.security->settings.user);
     for (const std::string& principal : co_await fetch_super_users(context.session))
-        if (principal.starts_with("User:")) declaration.kept.privileged_users.insert(principal.substr(5));
+        if (principal.starts_with("User:")) declaration.super_users.insert(principal.substr(5));
+    declaration.kept.privileged_users.insert(declaration.super_users.begin(), declaration.super_users.end());
 }
 
 /// Prints the first failures, and returns the exit code of the first.
@@ -108,6 +109,7 @@ CommandTask apply_declaration(const Context& context, const Apply& asked) {
     if (!refusals.empty()) co_return report_refusals(context, refusals, "nothing was changed");
 
     for (const std::string& warning : pattern_warnings(changes.new_acls)) context.note("moldau: warning: {}", warning);
+    for (const std::string& warning : report.warnings()) context.note("moldau: warning: {}", warning);
     if (!context.json()) context.print(report.text());
     if (asked.executes) refusals = co_await make_changes(context.session, changes, schemas ? &*schemas : nullptr);
     if (!refusals.empty()) {

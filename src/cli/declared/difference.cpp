@@ -35,6 +35,12 @@ bool is_same_setting(const ConfigDef* def, std::string_view declared, std::strin
     }
 }
 
+/// Returns whether the setting of a topic or of the cluster decides when records are deleted.
+bool is_retention_setting(std::string_view name) {
+    if (name.starts_with("log.")) name.remove_prefix(4);
+    return name.starts_with("retention.") || name == "cleanup.policy";
+}
+
 template <class Key, class State>
 const State& state_or_empty(const std::map<Key, State>& states, const Key& key) {
     static const State empty{};
@@ -44,7 +50,8 @@ const State& state_or_empty(const std::map<Key, State>& states, const Key& key) 
 
 class BrokerComparison {
  public:
-    BrokerComparison(const KeptNames& kept, DifferenceReport& report) : kept_(kept), report_(report) {}
+    BrokerComparison(const Declaration& declaration, DifferenceReport& report)
+        : kept_(declaration.kept), super_users_(declaration.super_users), report_(report) {}
 
     BrokerChanges compare(const ClusterState& declared, const ClusterState& present) {
         if (declared.config) compare_settings({{ConfigEntity::Kind::broker, ""}}, *declared.config, *present.config);
@@ -90,8 +97,12 @@ class BrokerComparison {
             if (declared.contains(name) || !setting.value || is_throttle_setting(name) ||
                 (is_cluster && name == "min.insync.replicas"))
                 continue;
-            if (report_.prune(kind, change.entity.name, fmt::format("{} {} -> (default)", name, *setting.value)))
-                change.removed.push_back(name);
+            if (!report_.prune(kind, change.entity.name, fmt::format("{} {} -> (default)", name, *setting.value)))
+                continue;
+            change.removed.push_back(name);
+            if (is_retention_setting(name))
+                report_.warn(fmt::format("--prune resets {} of {}, which may delete records", name,
+                                         is_cluster ? "the cluster" : "topic " + change.entity.name));
         }
         if (!change.set.empty() || !change.removed.empty()) changes_.settings.push_back(std::move(change));
     }
@@ -164,8 +175,21 @@ class BrokerComparison {
                                             name));
             return;
         }
+        const bool is_super_user = super_users_.contains(name);
+        if (is_super_user && declared.is_kafka_user) {
+            report_.problem(declared.place,
+                            fmt::format("user {} is in super.users, so no ACL would limit it; rename the KafkaUser, or "
+                                        "declare a super user under 'users'",
+                                        name));
+            return;
+        }
         const bool is_same = declared.password == present.password;
         if (is_same && std::ranges::includes(present.mechanisms, declared.mechanisms)) return;
+        if (is_super_user)
+            report_.warn(at_place(declared.place,
+                                  fmt::format("user {} is in super.users, so this password has all rights at every "
+                                              "listener with SCRAM, and --prune does not remove it",
+                                              name)));
         PasswordChange change{name, {*declared.password}, {}};
         for (const auto mechanism : declared.mechanisms) change.password.mechanisms.emplace_back(name_of(mechanism));
         // These credentials are removed unless they are replaced, because they hold the old password.
@@ -233,6 +257,7 @@ class BrokerComparison {
     }
 
     const KeptNames& kept_;
+    const std::set<std::string>& super_users_;
     DifferenceReport& report_;
     BrokerChanges changes_;
     std::map<std::string, std::string> new_names_;  // of topics, by their collision keys
@@ -242,7 +267,7 @@ class BrokerComparison {
 
 BrokerChanges find_broker_changes(const Declaration& declaration, const ClusterState& present,
                                   DifferenceReport& report) {
-    return BrokerComparison(declaration.kept, report).compare(declaration.state, present);
+    return BrokerComparison(declaration, report).compare(declaration.state, present);
 }
 
 }  // namespace moldau::cli

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
+#include <set>
 
 #include <moldau/posix/private_files.h>
 
@@ -18,22 +19,42 @@ namespace {
 bool is_yaml_name(const std::filesystem::path& path) {
     std::string extension = path.extension();
     std::ranges::transform(extension, extension.begin(), [](unsigned char c) { return std::tolower(c); });
-    return (extension == ".yaml" || extension == ".yml") && !path.filename().string().starts_with('.');
+    return extension == ".yaml" || extension == ".yml";
+}
+
+/// Adds the YAML files at or below `path`. It follows links, because --prune would delete the objects of a skipped
+/// file. `visited` has the canonical paths, so that a cycle ends and no file is read twice.
+Outcome<> collect_yaml_files(const std::filesystem::path& path, std::set<std::filesystem::path>& visited,
+                             std::vector<std::string>& files) {
+    std::error_code error;
+    const auto failure = [&] {
+        return failed(FailureKind::other, fmt::format("{}: {}", path.string(), error.message()));
+    };
+    const std::filesystem::path target = std::filesystem::canonical(path, error);
+    if (error) return failure();
+    if (!std::filesystem::is_directory(target, error)) {
+        if (is_yaml_name(path) && visited.insert(target).second) files.push_back(path);
+        return {};
+    }
+    if (!visited.insert(target).second) return {};
+    std::set<std::filesystem::path> children;
+    using Listing = std::filesystem::directory_iterator;
+    for (Listing entry(path, error); !error && entry != Listing(); entry.increment(error)) {
+        // Such as .git, and the directories in which Kubernetes keeps the versions of a mounted ConfigMap.
+        if (!entry->path().filename().string().starts_with('.')) children.insert(entry->path());
+    }
+    if (error) return failure();
+    for (const std::filesystem::path& child : children) MOLDAU_CHECK(collect_yaml_files(child, visited, files));
+    return {};
 }
 
 Outcome<std::vector<std::string>> files_at(const std::string& path) {
     std::error_code error;
     if (!std::filesystem::is_directory(path, error)) return std::vector{path};
     std::vector<std::string> files;
-    using Walk = std::filesystem::recursive_directory_iterator;
-    for (Walk entry(path, error); !error && entry != Walk(); entry.increment(error)) {
-        // Such as .git, and the directories in which Kubernetes keeps the versions of a mounted ConfigMap.
-        if (entry->path().filename().string().starts_with('.')) entry.disable_recursion_pending();
-        if (is_yaml_name(entry->path())) files.push_back(entry->path());
-    }
-    if (error) return failed(FailureKind::other, fmt::format("{}: {}", path, error.message()));
+    std::set<std::filesystem::path> visited;
+    MOLDAU_CHECK(collect_yaml_files(path, visited, files));
     if (files.empty()) return failed(FailureKind::not_found, path + " has no .yaml or .yml file");
-    std::ranges::sort(files);
     return files;
 }
 

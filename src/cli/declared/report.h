@@ -27,9 +27,12 @@ class DifferenceReport {
     bool prune(std::string kind, std::string name, std::string detail = {});
     /// Reports a reason why the declaration cannot be applied.
     void problem(const Place& place, std::string_view message) { problems_.push_back(at_place(place, message)); }
+    /// Reports a consequence of a change that its line does not show.
+    void warn(std::string message) { warnings_.push_back(std::move(message)); }
 
     const std::vector<DifferenceLine>& lines() const { return lines_; }
     const std::vector<std::string>& problems() const { return problems_; }
+    const std::vector<std::string>& warnings() const { return warnings_; }
 
     /// Returns one line for each change.
     std::string text() const;
@@ -42,6 +45,7 @@ class DifferenceReport {
     std::vector<DifferenceLine> lines_;
     std::vector<DifferenceLine> undeclared_;  // that stay without --prune
     std::vector<std::string> problems_;
+    std::vector<std::string> warnings_;
 };
 
 }  // namespace moldau::cli

@@ -46,6 +46,7 @@ struct GroupState {
 struct UserState {
     std::optional<std::string> password{};  ///< `nullopt`: the user must exist, and keeps the password
     std::set<security::ScramMechanism> mechanisms{};
+    bool is_kafka_user = false;  ///< a resource of Strimzi, which lists all rights of the user
     Place place{};
 };
 
@@ -102,7 +103,8 @@ struct KeptNames {
 struct Declaration {
     ClusterState state{};
     KeptNames kept{};
-    std::vector<std::string> notes{};  ///< about parts of the files that are skipped
+    std::set<std::string> super_users{};  ///< of the cluster; filled in before the comparison
+    std::vector<std::string> notes{};     ///< about parts of the files that are skipped
 };
 
 /// Stands for the name of a default quota, as in Kafka's tools.

@@ -12,16 +12,23 @@ namespace {
 
 using metadata::AclResource;
 
-/// Returns the entries of a list. `key: []` declares the section; a key without a value does not, because it remains
-/// when all entries are commented out.
+/// Returns whether the value declares its section. A key without a value does not, because it remains when all entries
+/// are commented out.
+bool declares_section(const YamlValue& value, std::string_view empty_value) {
+    if (value.is_named() && !value.is_set())
+        value.warn(fmt::format("{0} has no value and is skipped; to let --prune remove all entries, write '{0}: {1}'",
+                               value.key(), empty_value));
+    return value.is_set();
+}
+
 template <class Section>
 std::vector<YamlValue> section_entries(const YamlValue& list, std::optional<Section>& section) {
-    if (list.is_set()) declare_section(section);
+    if (declares_section(list, "[]")) declare_section(section);
     return list.items();
 }
 
 void read_cluster_settings(const YamlValue& config, ClusterState& state) {
-    if (!config.is_set()) return;
+    if (!declares_section(config, "{}")) return;
     declare_section(state.config);
     const SettingStates settings = read_settings(config);
     for (const YamlValue& entry : config.entries())
@@ -165,16 +172,24 @@ void read_subject(const YamlValue& entry, const DocumentSources& sources, Schema
     declare_once(schemas.subjects, name, std::move(subject), entry, "subject " + name);
 }
 
+/// Rejects a pattern that would match nothing, because --prune would delete the objects that it was meant to protect.
+std::string read_kept_pattern(const YamlValue& list, std::string_view pattern, bool is_topic) {
+    // A regular expression "logs.*" matches more than the prefix "logs." does, so that reading is the safe one.
+    const std::size_t wildcard_bytes = pattern.ends_with(".*") ? 2 : pattern.ends_with('*') ? 1 : 0;
+    const std::string stem(pattern.substr(0, pattern.size() - wildcard_bytes));
+    if (stem.find_first_of(is_topic ? "*?^[|\\+$({, " : "*?^[|") != std::string::npos || stem.contains(".+") ||
+        stem.contains("\\.") || stem.ends_with('\\'))
+        list.reject(fmt::format("'{}' is neither a name nor a prefix such as 'logs-*'", pattern));
+    return wildcard_bytes > 0 ? stem + "*" : stem;
+}
+
 void read_kept_names(const YamlValue& keep, KeptNames& kept) {
     keep.allow_keys({"topics", "users", "subjects"});
     for (const auto& [key, patterns] :
          {std::pair("topics", &kept.topics), std::pair("users", &kept.users), std::pair("subjects", &kept.subjects)}) {
         if (!keep[key].is_set()) continue;
-        for (const std::string& pattern : keep[key].names()) {
-            // A pattern that matches nothing would let --prune delete the objects that it was meant to protect.
-            if (pattern.find_first_of("*?^[|") < pattern.size() - (pattern.ends_with('*') ? 1 : 0) ||
-                (patterns == &kept.topics && pattern.find_first_of(", ") != std::string::npos))
-                keep[key].reject(fmt::format("'{}' is neither a name nor a prefix such as 'logs-*'", pattern));
+        for (const std::string& text : keep[key].names()) {
+            const std::string pattern = read_kept_pattern(keep[key], text, patterns == &kept.topics);
             patterns->push_back(patterns == &kept.users && pattern.starts_with("User:") ? pattern.substr(5) : pattern);
         }
     }

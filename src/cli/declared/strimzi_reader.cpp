@@ -8,6 +8,18 @@
 #include "declared/entries.h"
 
 namespace moldau::cli {
+namespace {
+
+bool has_annotation(const YamlValue& metadata, std::string_view name, std::string_view value) {
+    const YamlValue annotation = metadata["annotations"][name];
+    return annotation.is_set() && annotation.choice({"true", "false"}) == value;
+}
+
+bool is_paused_resource(const YamlValue& metadata) {
+    return has_annotation(metadata, "strimzi.io/pause-reconciliation", "true");
+}
+
+}  // namespace
 
 void StrimziReader::read(const YamlValue& resource) {
     const std::string kind = resource["kind"].name();
@@ -46,8 +58,7 @@ void StrimziReader::check_cluster_label(const YamlValue& metadata) {
 void StrimziReader::read_topic(const YamlValue& metadata, const YamlValue& spec) {
     spec.allow_keys({"topicName", "partitions", "replicas", "config"});
     const YamlValue name = spec["topicName"].is_set() ? spec["topicName"] : metadata["name"];
-    const YamlValue managed = metadata["annotations"]["strimzi.io/managed"];
-    if (managed.is_set() && managed.choice({"true", "false"}) == "false")
+    if (has_annotation(metadata, "strimzi.io/managed", "false") || is_paused_resource(metadata))
         declaration_.kept.topics.push_back(name.name());
     else
         declare_topic(name, spec, declaration_);
@@ -55,20 +66,26 @@ void StrimziReader::read_topic(const YamlValue& metadata, const YamlValue& spec)
 
 void StrimziReader::read_user(const YamlValue& metadata, const YamlValue& spec) {
     spec.allow_keys({"authentication", "authorization", "quotas", "template"});
+    std::string user = metadata["name"].name();
+    if (is_paused_resource(metadata)) {
+        const YamlValue type = spec["authentication"]["type"];
+        declaration_.kept.users.push_back(type.is_set() && type.text().starts_with("tls") ? "CN=" + user : user);
+        return;
+    }
     ClusterState& state = declaration_.state;
     // A right that was removed from the last user who had one must still be pruned.
     declare_section(state.users);
     declare_section(state.acls);
     declare_section(state.quotas);
 
-    std::string user = metadata["name"].name();
     if (const YamlValue login = spec["authentication"]; login.is_set()) {
         login.allow_keys({"type", "password", "validityDays", "renewalDays"});
         if (login["type"].choice({"scram-sha-512", "tls", "tls-external"}) == "scram-sha-512") {
             const YamlValue source = login["password"]["valueFrom"]["secretKeyRef"];
             password_keys_[user] = login["password"].is_set() ? SecretKey(source["name"].name(), source["key"].name())
                                                               : SecretKey(user, "password");
-            declare_once(state.users, user, UserState{.mechanisms = {security::ScramMechanism::sha512}},
+            declare_once(state.users, user,
+                         UserState{.mechanisms = {security::ScramMechanism::sha512}, .is_kafka_user = true},
                          metadata["name"], "user " + user);
         } else {
             user = "CN=" + user;

@@ -44,6 +44,10 @@ void YamlValue::reject(std::string_view message) const {
     if (!reading_->mistake) reading_->mistake = at_place(place(), message);
 }
 
+void YamlValue::warn(std::string_view message) const {
+    reading_->notes.push_back(at_place(place(), fmt::format("warning: {}", message)));
+}
+
 bool YamlValue::has_kind(YamlNode::Kind kind) const {
     if (!is_set()) return false;
     if (node_->kind == kind) return true;
@@ -110,10 +114,7 @@ std::string YamlValue::name() const {
         reject(key_ + " begins or ends with a typographic quote or space; type the line again");
     // U+0300 to U+033F. Some programs store an accent apart from its letter, and a denial would then match nothing.
     if (name.contains('\xCC'))
-        reading_->notes.push_back(at_place(
-            place(),
-            fmt::format("warning: '{}' has a separate accent mark (NFD), and brokers compare names by their bytes",
-                        name)));
+        warn(fmt::format("'{}' has a separate accent mark (NFD), and brokers compare names by their bytes", name));
     return name;
 }
 

@@ -34,6 +34,8 @@ class YamlValue {
 
     /// Records a mistake at this value's line.
     void reject(std::string_view message) const;
+    /// Records a warning at this value's line.
+    void warn(std::string_view message) const;
 
     /// Returns the value of a key in a map. Keys match regardless of case, hyphens and underscores.
     YamlValue operator[](std::string_view key) const;

@@ -30,6 +30,7 @@ std::expected<Declaration, std::string> read_declared(std::string_view text) {
             read_state_document(document, sources, declaration);
     }
     if (reading.mistake) return std::unexpected(*reading.mistake);
+    declaration.notes.insert(declaration.notes.end(), reading.notes.begin(), reading.notes.end());
     if (const Result<> finished = strimzi.finish(); !finished) return std::unexpected(finished.error().message);
     return declaration;
 }
@@ -90,6 +91,8 @@ TEST(DeclaredTest, MistakeNamesLineAndCause) {
              {"acls:\n- {principal: a, cluster: false, operations: Alter}\n", "f:2: cluster is 'false'"},
              {"quotas:\n- {user: a, limits: {producer_byte_rate: 1MB}}\n", "f:2: producer_byte_rate is '1MB'"},
              {"keep: {topics: ['a*b']}\n", "f:1: 'a*b' is neither a name nor a prefix"},
+             {"keep: {topics: ['a-.+']}\n", "f:1: 'a-.+' is neither a name nor a prefix"},
+             {"keep: {subjects: ['a\\..*']}\n", "f:1: 'a\\..*' is neither a name nor a prefix"},
              {"apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopik\n", "f:2: unknown kind 'KafkaTopik'"},
          })
         EXPECT_EQ(rewritten(text).substr(0, message.size()), message) << text;
@@ -187,6 +190,44 @@ acls: [{principal: a, topic: a, operations: Read}]
     EXPECT_TRUE(kept.report.summary(false).contains("no file declares: 3."));
     EXPECT_EQ(compare_files(declared, present, true).report.text(),
               "- config: log.retention.ms 5 -> (default)\n- topic a: retention.ms -1 -> (default)\n- topic old\n");
+}
+
+TEST(DeclaredTest, PruneWarnsOnlyAboutResetSettingsThatDeleteRecords) {
+    const char* declared = "config: {}\ntopics: [{name: a}]";
+    const char* present =
+        "config: {log.retention.ms: -1}\ntopics: [{name: a, config: {cleanup.policy: compact, segment.ms: 5}}]";
+    EXPECT_TRUE(compare_files(declared, present, false).report.warnings().empty());
+    EXPECT_EQ(compare_files(declared, present, true).report.warnings(),
+              (std::vector<std::string>{"--prune resets log.retention.ms of the cluster, which may delete records",
+                                        "--prune resets cleanup.policy of topic a, which may delete records"}));
+}
+
+TEST(DeclaredTest, KeepTakesARegularExpressionForAPrefix) {
+    const char* present = "topics: [{name: connect-offsets}, {name: logs.a}, {name: old}]";
+    EXPECT_EQ(compare_files("topics: []\nkeep: {topics: ['connect-.*', 'logs.*']}", present, true).report.text(),
+              "- topic old\n");
+}
+
+TEST(DeclaredTest, SectionWithoutValueIsSkippedWithAWarning) {
+    const Declaration declaration = read_declared("topics: []\nacls:\n").value();
+    EXPECT_FALSE(declaration.state.acls.has_value());
+    ASSERT_EQ(declaration.notes.size(), 1U);
+    EXPECT_TRUE(declaration.notes[0].starts_with("f:2: warning: acls has no value")) << declaration.notes[0];
+}
+
+TEST(DeclaredTest, PausedResourcesAreNeitherChangedNorPruned) {
+    const char* declared = R"(kind: List
+items:
+- kind: KafkaTopic
+  metadata: {name: a, annotations: &paused {strimzi.io/pause-reconciliation: "true"}}
+  spec: {partitions: 9}
+- {kind: KafkaUser, metadata: {name: u, annotations: *paused}, spec: {authentication: {type: tls}}}
+---
+{topics: [], acls: []}
+)";
+    const char* present =
+        "topics: [{name: a, partitions: 1}, {name: old}]\nacls: [{principal: CN=u, topic: a, operations: Read}]";
+    EXPECT_EQ(compare_files(declared, present, true).report.text(), "- topic old\n");
 }
 
 TEST(DeclaredTest, DenialsAreAddedFirstAndRemovedLast) {
