@@ -193,7 +193,8 @@ class ContainerTest(unittest.TestCase):
     def test_tools_do_the_usual_work(self):
         self.start(self.variables("KAFKA_CFG_"))
         keyed = "--property parse.key=true --property key.separator=:"
-        self.shell(f"printf 'k:1\\nk:2\\n' | kafka-console-producer --broker-list $BROKER --topic new {keyed}")
+        acks = "--producer-property acks=all --request-required-acks 1"
+        self.shell(f"printf 'k:1\\nk:2\\n' | kafka-console-producer --broker-list $BROKER --topic new {keyed} {acks}")
         self.assertEqual(self.tool("topics", "--list"), "new\n")
         self.assertRegex(self.tool("broker-api-versions.sh", ""), r"\(id: 1 rack: null.*\n\tProduce\(0\): ")
         reading = "--topic new --from-beginning --property print.key=true"

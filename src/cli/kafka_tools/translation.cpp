@@ -87,6 +87,12 @@ Result<Words> translate_configs(ToolFlags flags) {
 }
 
 Result<Words> translate_producer(ToolFlags flags) {
+    ToolProperties client(flags.take({"--producer-property", "--command-property"}));
+    // As in Kafka's tool, a flag wins over its property.
+    if (flags.has({"--request-required-acks"})) client.take("acks");
+    if (flags.has({"--compression-codec"})) client.take("compression.type");
+    if (flags.has({"--batch-size"})) client.take("batch.size");
+    if (flags.has({"--timeout"})) client.take("linger.ms");
     flags.pass({"--topic", "--batch-size"});
     flags.rename({"--producer.config"}, "--command-config");
     flags.rename({"--request-required-acks"}, "--acks");
@@ -104,7 +110,6 @@ Result<Words> translate_producer(ToolFlags flags) {
         flags.add("--null", doubled(marker, "\\"));
     MOLDAU_CHECK(reader.finish());
 
-    ToolProperties client(flags.take({"--producer-property", "--command-property"}));
     client.rename("acks", flags, "--acks");
     client.rename("compression.type", flags, "--compression");
     client.rename("batch.size", flags, "--batch-size");
