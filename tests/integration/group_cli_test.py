@@ -161,7 +161,7 @@ class GroupCommandLine(unittest.TestCase):
             reset("--topic", "t:0", "--by-duration", "PT1H", "--execute")
             self.assertEqual(read(20), {0: list(range(20)), 1: []})
             late = reset("--topic", "t", "--to-datetime", "2999-01-01T00:00:00.000", "--execute")
-            self.assertIn("no record is as late; taking its end, 20", late.stderr)
+            self.assertIn("or a later one; using the end offset 20", late.stderr)
             plan = pathlib.Path(directory, "plan.csv")
             plan.write_text(reset("--all-topics", "--shift-by", "-5", "--export").stdout)
             self.assertEqual(plan.read_text(), "t,0,15\nt,1,15\n")

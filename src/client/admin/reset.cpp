@@ -35,8 +35,8 @@ ResetStep step_at_time(const ResetInput& input) {
     ResetStep step{input.partition, input.committed, input.at_time, {}};
     if (input.at_time == no_offset) {
         step.offset = input.log_end;
-        step.notice =
-            fmt::format("{}: no record is as late; taking its end, {}", to_text(input.partition), input.log_end);
+        step.notice = fmt::format("{}: no record has that time or a later one; using the end offset {}",
+                                  to_text(input.partition), input.log_end);
     }
     return step;
 }

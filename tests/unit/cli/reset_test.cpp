@@ -94,7 +94,8 @@ TEST(Reset, TakesTheEndWhereNoRecordIsAsLate) {
     ResetInput input = input_of(Offset(30));
     for (const Target kind : {Target::time, Target::ago}) {
         input.at_time = no_offset;
-        expect_resets({{"none", {kind, 7}, 50, "partition 3 of topic 't': no record is as late; taking its end, 50"}},
+        expect_resets({{"none", {kind, 7}, 50,
+                        "partition 3 of topic 't': no record has that time or a later one; using the end offset 50"}},
                       input);
         input.at_time = Offset(12);
         expect_resets({{"some", {kind, 7}, 12, ""}}, input);
