@@ -1,7 +1,7 @@
-"""Stands in for kubelet, cluster DNS and kube-proxy: runs the pods of one namespace in containers, as the API server has them.
+"""Stands in for kubelet, cluster DNS and kube-proxy: runs the pods of one namespace in containers.
 
-It knows the fields that Moldau's chart uses. Names and node ports follow the EndpointSlices; a service's name leads directly
-to its pods. Resource limits and network policies are not enforced.
+It knows the fields that Moldau's chart uses. Names and node ports follow the EndpointSlices; a service's name leads
+directly to its pods. Resource limits and network policies are not enforced.
 """
 
 import base64

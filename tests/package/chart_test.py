@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """The Helm chart rejects wrong values and renders right ones, and its rendered commands and variables form a cluster.
 
-Each pod is a process in a network namespace, with its own /etc/hosts and volumes; kubernetes_test.py runs real containers.
-Needs root, PyYAML, and helm or micromamba.
+Each pod is a process in a network namespace, with its own /etc/hosts and volumes; kubernetes_test.py runs real
+containers. Needs root, PyYAML, and helm or micromamba.
 """
 
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -105,6 +106,15 @@ class RenderingTest(unittest.TestCase):
             (logins + "apply.users[0].name=node,apply.users[0].secretName=a", "super user"),
             (logins + "apply.users[0].name=a,apply.users[0].secretName=a,apply.users[0].password=p", "password"),
             ("apply.schemas[0].subject=a", "registry.enabled"),
+            ("image.digest=latest", "digest"),
+            (logins + "external.type=NodePort,external.sourceRanges={192.0.2.0/24}", "only to a LoadBalancer"),
+            (r"config.log\.dirs={/var/lib/moldau/a,/tmp/b}", "/tmp/b is on no volume"),
+            (r"config.log\.dirs=,config.log\.dir=/var/lib/moldau2", "config.log.dir: "),
+            (r"config.metadata\.log\.dir=/var/lib/moldau/../a", "is on no volume"),
+            (r"tls.secretName=a,config.moldau\.http\.security=clients", "networkPolicy.monitoring"),
+            ("config.listeners=PLAINTEXT://:9092", "use `external`"),
+            (r"config.advertised\.listeners={CLIENTS://a:9092,NODES://a:9094}", "use `external`"),
+            (logins + r"config.sasl\.enabled\.mechanisms=SCRAM-SHA-512", "lacks PLAIN"),
         ):
             with self.subTest(values):
                 done = helm("template", "events", CHART, "--set", values)
@@ -137,6 +147,40 @@ class RenderingTest(unittest.TestCase):
         self.assertEqual(broker["KAFKA_CFG_MOLDAU_CONSOLE_LISTENER"], ":80")
         self.assertNotIn("KAFKA_CFG_MOLDAU_CONSOLE_LISTENER", controller)
 
+    def test_config_takes_lists_and_the_directories_and_listeners_that_work(self):
+        config = {
+            "log.cleanup.policy": ["compact", "delete"],
+            "super.users": ["User:a", "User:b"],
+            "log.dirs": "/var/lib/moldau/a, /var/lib/moldau",
+            "log.dir": "/ignored",
+            "advertised.listeners": "CLIENTS://localhost:9092,NODES://localhost:9094",
+        }
+        variables = variables_of(container_of(render("--set", "nodes=1", "--set-json", f"config={json.dumps(config)}")))
+        self.assertEqual(variables["KAFKA_CFG_LOG_CLEANUP_POLICY"], "compact,delete")
+        self.assertEqual(variables["KAFKA_CFG_SUPER_USERS"], "User:a;User:b")
+        self.assertEqual(variables["KAFKA_CFG_LOG_DIRS"], config["log.dirs"])
+
+    def test_digest_pins_the_image(self):
+        digest = "sha256:" + "0" * 64
+        container = container_of(render("--set", f"image.tag=1,image.digest={digest}"))
+        self.assertEqual(container["image"], f"moldau:1@{digest}")
+
+    def test_job_runs_neither_after_a_rollback_nor_long_after_its_timeout(self):
+        job = render("--set", "apply.topics[0].name=a,apply.timeoutSeconds=10")["Job", "events-apply"]
+        self.assertEqual(job["metadata"]["annotations"]["helm.sh/hook"], "post-install,post-upgrade")
+        self.assertEqual(job["spec"]["activeDeadlineSeconds"], 130)
+
+    def test_notes_warn_about_logins_without_tls_and_an_ignored_directory(self):
+        external = "auth.secretName=a,external.type=NodePort"
+        for values, warnings in (
+            (external, ["the external listener has no TLS"]),
+            (external + ",external.tlsSecretName=a", []),
+            (r"config.log\.dir=/a", ["config.log.dir has no effect"]),
+        ):
+            done = helm("install", "events", CHART, "--dry-run=client", "--set", values)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual(re.findall("WARNING: ([^,]*)", done.stdout), warnings)
+
     def test_only_declared_sections_can_be_pruned(self):
         objects = render("--set", "apply.prune=true", "--set-json", "apply.acls=[]")
         self.assertEqual(objects["ConfigMap", "events-apply"]["data"]["cluster.yaml"], "acls: []\n")
@@ -168,7 +212,7 @@ class ChartTest(unittest.TestCase):
         return container_of(render(*(word for value in (f"nodes={NODES}", *values) for word in ("--set", value))))
 
     def start_pod(self, container, number):
-        pod = self.root / f"pod-{number}"
+        pod = pathlib.Path(tempfile.mkdtemp(dir=self.root))
         shutil.copytree(self.root / "etc", pod / "upper/etc")
         variables = {each["name"]: each.get("value", f"events-{number}") for each in container["env"]}
         variables |= {"PATH": self.path, "MOLDAU_CONFIG": str(pod / "server.properties")}
@@ -208,6 +252,32 @@ class ChartTest(unittest.TestCase):
         run = self.check_cluster(self.render(r"config.log\.retention\.bytes=10000000000"))
         setting = json.loads(run("config", "describe", "--broker", "3", "log.retention.bytes"))
         self.assertEqual(setting[0]["value"], "10000000000")
+
+    def run_job(self, flags):
+        """Returns the log of the job, which must succeed."""
+        objects = render(*flags)
+        (self.root / "etc/moldau/apply/cluster.yaml").write_text(
+            objects["ConfigMap", "events-apply"]["data"]["cluster.yaml"]
+        )
+        job = self.start_pod(objects["Job", "events-apply"]["spec"]["template"]["spec"]["containers"][0], 1)
+        self.assertEqual(job.process.wait(processes.DEADLINE_S), 0, job.tail())
+        return job.tail()
+
+    def test_job_logs_in_at_the_registry_without_tls_and_prunes_an_empty_section(self):
+        for name in ("auth/admin-password", "auth/node-password", "users/0", "apply/cluster.yaml"):
+            path = self.root / "etc/moldau" / name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(f'\ufeff {name} "a" \\ $HOME:%s\r\n')
+        (self.root / "etc/hosts").write_text(f"{self.hosts.address(1)} events events-registry events-0.{DOMAIN}\n")
+        flags = ["--set", "nodes=1,auth.secretName=a,registry.enabled=true,apply.prune=true,apply.timeoutSeconds=60"]
+        self.start_pod(container_of(render(*flags)), 0)
+        state = {
+            "users": [{"name": "alice", "secretName": "a"}],
+            "schemas": [{"subject": "orders-value", "type": "AVRO", "schema": '"string"'}],
+        }
+        log = self.run_job([*flags, *(f"--set-json=apply.{key}={json.dumps(value)}" for key, value in state.items())])
+        self.assertIn("orders-value", log)
+        self.assertIn("- user alice", self.run_job([*flags, "--set-json=apply.users=[]"]))
 
     def test_nodes_form_a_cluster_with_tls_from_a_secret(self):
         secret = self.root / "etc/moldau/tls"

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """A real control plane accepts the Helm chart, and its pods form clusters in real containers.
 
-No kubelet runs: tests/lib/kubelet.py starts the pods. Needs what tests/lib/containers.py needs, and micromamba, nft and kcat.
+No kubelet runs: tests/lib/kubelet.py starts the pods. Needs what tests/lib/containers.py needs, and micromamba, nft
+and kcat.
 """
 
 import base64
@@ -180,7 +181,8 @@ class SecuredTest(RunningRelease):
         self.assertTrue(all(zone in brokers for zone in control_plane.ZONES))
         self.assertIn("86400000000", self.moldau("config", "describe", "--topic", "orders", "retention.ms"))
         self.assertIn("alice", self.moldau("quota", "list"))
-        self.assertIn("orders-value", self.moldau("schema", "list", "--registry", f"https://{RELEASE}-registry:8081"))
+        self.assertIn("orders-value", self.moldau("schema", "list"))
+        self.assertIn("orders-value", self.moldau("export"))
         self.kubelet.pods[f"{RELEASE}-0"].container.run("nc", "-z", f"{RELEASE}-console", "8080")
 
     def check_rights(self):
@@ -213,6 +215,8 @@ class SecuredTest(RunningRelease):
         self.helm("upgrade", "--reuse-values")
         self.assertEqual(self.kcat("alice", "-P", "-t", "orders", password="Al1ce's second", stdin="x\n").returncode, 0)
         self.assertIn("Authentication failed", self.kcat("alice", "-L", "-m", "3").stderr)
+        self.helm("upgrade", "--reuse-values", "--set", r"apply.config.min\.insync\.replicas=3")
+        self.assertIn("min.insync.replicas: 3", self.moldau("export"))
         mistake = ("--set-json", 'apply.topics=[{"name": "t", "config": {"retension.ms": 1}}]')
         self.assertNotEqual(self.helm("upgrade", "--reuse-values", *mistake, check=False).returncode, 0)
         self.assertIn("retension.ms", self.kubelet.history[-1].log)
@@ -263,21 +267,43 @@ class UpgradeTest(RunningRelease):
             rejected = self.helm("upgrade", "--reuse-values", "--set", value, check=False)
             self.assertIn("the controllers are the nodes 0,1,2", rejected.stderr)
         self.check_rollout_passes_a_partition_without_leader()
+        self.check_size_of_volumes_changes_without_restart()
+        self.check_volume_can_be_added()
         self.check_logins_can_be_turned_on()
 
     def check_rollout_passes_a_partition_without_leader(self):
-        """The rollout adds a volume, as the manual describes it."""
         self.moldau("topic", "create", "lost", "--partitions", "1", "--replication-factor", "1")
         self.moldau("partition", "move", "lost:0", "--replicas", "2", "--execute")
         self.kubelet.after_stop = lambda pod: pod.name.endswith("2") and shutil.rmtree(pod.directories["data"] / "data")
-        self.kubectl("delete", "statefulset", RELEASE, "--cascade=orphan")
-        self.helm("upgrade", "--reuse-values", "--set", "storage.additional[0].name=disk2")
+        self.helm("upgrade", "--reuse-values", "--set", "podLabels.rollout=second")
         self.wait_for_rollout()
         self.kubelet.after_stop = None
         self.assert_rolled_one_at_a_time()
         described = json.dumps(json.loads(self.moldau("topic", "describe", "lost", "-o", "json")))
         self.assertIn('"leader": -1', described)
-        self.assertTrue((self.kubelet.pods[f"{RELEASE}-0"].directories["disk2"] / "data/meta.properties").exists())
+        self.assert_records_remain()
+
+    def change_claims(self, value):
+        self.kubectl("delete", "statefulset", RELEASE, "--cascade=orphan")
+        self.helm("upgrade", "--reuse-values", "--set", value)
+
+    def check_size_of_volumes_changes_without_restart(self):
+        """Leaves out the manual's first step, because directories cannot be expanded."""
+        self.change_claims("storage.size=30Gi")
+        self.wait_for_rollout()
+        self.assertEqual(self.kubelet.stops, [])
+
+    def check_volume_can_be_added(self):
+        """Kubernetes does not roll pods that lack a volume, and recreates a pod only once the lower ones have it."""
+        self.change_claims("storage.additional[0].name=disk2")
+        names = [f"{RELEASE}-{number}" for number in range(3)]
+        for name in names:
+            self.kubectl("delete", "pod", name)
+            self.kubectl("wait", "--for=create", f"pod/{name}", f"--timeout={processes.DEADLINE_S}s")
+            self.kubectl("wait", "--for=condition=Ready", f"pod/{name}", f"--timeout={processes.DEADLINE_S}s")
+            self.assertTrue((self.kubelet.pods[name].directories["disk2"] / "data/meta.properties").exists())
+        self.wait_for_rollout()
+        self.assertEqual(self.kubelet.stops, [(name, []) for name in names])
         self.assert_records_remain()
 
     def check_logins_can_be_turned_on(self):

@@ -3,6 +3,7 @@
 image:
   repository: moldau
   tag: ""  # default: the chart's appVersion
+  digest: ""  # such as sha256:…; it wins over the tag
   pullPolicy: IfNotPresent
   pullSecrets: []
 
@@ -47,7 +48,7 @@ auth:
 apply:
   # Takes the sections of its file: config, topics, groups, users, acls, quotas, schemaCompatibility, schemas and keep.
   # A user is written as {name: alice, secretName: alice}; optional are key (default: password) and mechanisms.
-  # `prune` deletes the undeclared objects of the sections that are present, topics too.
+  # `prune` deletes the undeclared objects of the sections that are present, topics too. To remove all users, write `users: []`.
   prune: false
   timeoutSeconds: 240
   resources: {}
@@ -65,6 +66,7 @@ external:
   nodePort: 30095
   # Of the services. In values, {id} stands for the node id or for "bootstrap".
   annotations: {}
+  # LoadBalancer: the networks that may connect.
   sourceRanges: []
   trafficPolicy: Cluster
   # A secret with tls.crt and tls.key for this listener. Default: tls.secretName.
@@ -77,7 +79,7 @@ rack:
   enabled: false
   # The label of machines that names the zone. Kubernetes 1.35 and later copy this one to pods.
   label: topology.kubernetes.io/zone
-  # For pods without that label: the rack of each broker.
+  # For pods without that label: the rack of each broker. It places no pod, so it must name the zone of the broker's volume.
   names: []
 
 registry:
@@ -101,7 +103,8 @@ networkPolicy:
   clients: []     # port 9092, registry and console
   monitoring: []  # metrics
 
-# Further settings by their names in server.properties. For a password, use extraEnv and a config provider.
+# Further settings by their names in server.properties; Helm cannot check these names. For a password, use extraEnv and a config
+# provider. After the installation, min.insync.replicas changes only by apply.config.
 config: {}
 
 resources: {}

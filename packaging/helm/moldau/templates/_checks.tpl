@@ -11,6 +11,8 @@
     {{- fail (printf "external.hosts needs an entry for each of the %d brokers" $nodes) }}
   {{- else if and (eq $external.type "LoadBalancer") (not $external.hosts) (not (contains "{id}" ($external.host | default ""))) }}
     {{- fail "each broker has its own load balancer; set external.host to a name with {id}, or list external.hosts" }}
+  {{- else if and (eq $external.type "NodePort") $external.sourceRanges }}
+    {{- fail "Kubernetes applies external.sourceRanges only to a LoadBalancer; remove it, and limit the node ports by a firewall" }}
   {{- end }}
 {{- end }}
 {{- if and (.Values.rack).names (lt (len ((.Values.rack).names | default list)) $nodes) }}
@@ -45,6 +47,51 @@
       {{- if and (eq .name "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS") $present (ne $present $wanted) }}
         {{- fail (printf "the controllers are the nodes %s and cannot become %s; set `controllers` and `separateControllers.enabled` to match the installation" $present $wanted) }}
       {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Rejects entries of `config` that defeat the chart. Takes the root, a pool, and all its settings. */}}
+{{- define "moldau.checkSettings" -}}
+{{- $values := .root.Values }}
+{{- $settings := .settings }}
+
+{{- $mounts := list }}
+{{- range .pool.claims }}{{ $mounts = append $mounts .path }}{{ end }}
+{{- range $values.extraVolumeMounts }}{{ $mounts = clean .mountPath | append $mounts }}{{ end }}
+{{- range $name := list (get $settings "log.dirs" | empty | ternary "log.dir" "log.dirs") "metadata.log.dir" }}
+  {{- range $directory := get $settings $name | default "" | toString | nospace | splitList "," | compact }}
+    {{- $isMounted := false }}
+    {{- range $mounts }}{{ $isMounted = or $isMounted (hasPrefix (print . "/") (print (clean $directory) "/")) }}{{ end }}
+    {{- if not $isMounted }}
+      {{- fail (printf "config.%s: %s is on no volume, so its data would be lost with the pod; remove the setting, or choose a directory in %s" $name $directory (join " or " $mounts)) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- with get $settings "moldau.http.security" }}
+  {{- $hasTls := get $settings "listener.security.protocol.map" | nospace | regexMatch (printf "(?i)(^|,)%s:(SASL_)?SSL" (toString . | regexQuoteMeta)) }}
+  {{- if or $hasTls ($values.auth).secretName }}
+    {{- fail "config.moldau.http.security would lock out the probes or the PodMonitor; remove it, and limit port 9644 by networkPolicy.monitoring" }}
+  {{- end }}
+{{- end }}
+
+{{- range $name := list "listeners" "advertised.listeners" }}
+  {{- with get $settings $name | default "" | toString }}
+    {{- $lacksNodes := not (contains (printf "%s://" (get $settings "inter.broker.listener.name") | upper) (upper .)) }}
+    {{- /* A variable or an empty host differs from pod to pod. */}}
+    {{- $isShared := and (ne $name "listeners") (gt (int $values.nodes) 1) (not (regexMatch "\\$|://:" .)) }}
+    {{- if or $lacksNodes $isShared ($values.external).type ($values.separateControllers).enabled }}
+      {{- fail (printf "config.%s replaces the listeners that the chart sets for each pod; remove it, and use `external` for clients outside" $name) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- if ($values.auth).secretName }}
+  {{- range $name, $value := $settings }}
+    {{- if and (regexMatch "^(listener\\.name\\.(clients|nodes|controller)\\.)?sasl\\.enabled\\.mechanisms$" $name) (not (contains "PLAIN" (toString $value))) }}
+      {{- fail (printf "config.%s lacks PLAIN, by which admin and the nodes log in; add it, or remove the setting: users have SCRAM anyway" $name) }}
     {{- end }}
   {{- end }}
 {{- end }}

@@ -87,6 +87,16 @@ controllers:
 {{ if eq .type "NodePort" }}{{ .nodePort | default 30095 | int }}{{ else }}{{ .port | default 9095 | int }}{{ end }}
 {{- end }}
 
+{{/* The variables by which commands in a pod find the cluster and its registry. */}}
+{{- define "moldau.clientVariables" -}}
+- name: MOLDAU_COMMAND_CONFIG
+  value: /run/moldau/client.properties
+{{- if (.Values.registry).enabled }}
+- name: MOLDAU_REGISTRY
+  value: http{{ if .Values.tls.secretName }}s{{ end }}://{{ .Release.Name }}-registry:8081
+{{- end }}
+{{- end }}
+
 {{/* The fields that the pods of nodes and of the job share. */}}
 {{- define "moldau.podFields" -}}
 {{- $context := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" }}
@@ -108,7 +118,7 @@ priorityClassName: {{ quote . }}
 
 {{- define "moldau.containerFields" -}}
 {{- $context := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) "seccompProfile" (dict "type" "RuntimeDefault") -}}
-image: {{ printf "%s:%v" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+image: {{ list (printf "%s:%v" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion)) .Values.image.digest | compact | join "@" | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext: {{ mergeOverwrite $context (.Values.securityContext | default dict) | toJson }}
 {{- end }}

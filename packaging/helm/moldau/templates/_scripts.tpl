@@ -3,15 +3,22 @@ Writes the file by which commands in the container reach the cluster. Requires t
 Passwords go from the mounted secret to files in memory, and appear in no argument and no variable of another process.
 */}}
 {{- define "moldau.clientScript" -}}
+{{- /* Without TLS, commands send a login to the registry only if a setting asks for it. */}}
+{{- $registryLogin := and (.Values.auth).secretName (.Values.registry).enabled (not .Values.tls.secretName) }}
 {{- if (.Values.auth).secretName -}}
-# Prints the first line of a password file, escaped for JAAS.
+# Prints the first line of a password file.
+first_line() { sed -n '1{s/^\xef\xbb\xbf//;s/\r.*//;p}' "/etc/moldau/auth/$1"; }
+# Prints it escaped for JAAS.
 password() {
-  sed -n '1{s/^\xef\xbb\xbf//;s/\r.*//;s/[\\"]/\\&/g;p}' "/etc/moldau/auth/$1" | grep -a . ||
+  first_line "$1" | sed 's/[\\"]/\\&/g' | grep -a . ||
     { echo "moldau: the first line of $1 in the secret of auth.secretName is empty" >&2; exit 1; }
 }
 plain='org.apache.kafka.common.security.plain.PlainLoginModule required'
 admin=$(password admin-password)
 printf '%s username="admin" password="%s";' "$plain" "$admin" >/run/moldau/admin.jaas
+{{- if $registryLogin }}
+printf 'admin:%s' "$(first_line admin-password)" >/run/moldau/admin.basic
+{{- end }}
 {{ end -}}
 printf '%s\n' "bootstrap.servers=$bootstrap" >/run/moldau/client.properties \
   {{- if .Values.tls.secretName }}
@@ -20,6 +27,9 @@ printf '%s\n' "bootstrap.servers=$bootstrap" >/run/moldau/client.properties \
   {{- if (.Values.auth).secretName }}
   config.providers=dir config.providers.dir.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider \
   sasl.mechanism=PLAIN 'sasl.jaas.config=${dir:/run/moldau:admin.jaas}' \
+  {{- end }}
+  {{- if $registryLogin }}
+  'basic.auth.user.info=${dir:/run/moldau:admin.basic}' \
   {{- end }}
   security.protocol={{ include "moldau.protocol" (dict "root" . "tls" .Values.tls.secretName) }}
 {{- end }}

@@ -74,6 +74,11 @@ moldau.console.read.only: {{ $values.console.readOnly | default false }}
 {{- end }}
 {{- end }}
 
+{{/* A value as a setting has it. JSON keeps large numbers from being written with an exponent. */}}
+{{- define "moldau.settingText" -}}
+{{ kindIs "string" . | ternary . (toJson .) }}
+{{- end }}
+
 {{/* The variables with the chart's settings and those of `config`. */}}
 {{- define "moldau.settings" -}}
 {{- $settings := include "moldau.defaultSettings" . | fromYaml }}
@@ -81,17 +86,22 @@ moldau.console.read.only: {{ $values.console.readOnly | default false }}
 {{- $separators := dict "config.providers" "," "super.users" ";" }}
 {{- range $name, $value := .root.Values.config }}
 {{- $separator := get $separators $name }}
+{{- if kindIs "slice" $value }}
+{{- $texts := list }}
+{{- range $value }}{{ $texts = include "moldau.settingText" . | append $texts }}{{ end }}
+{{- $value = join ($separator | default ",") $texts }}
+{{- end }}
 {{- if kindIs "map" $value }}
 {{- fail (printf "config.%s is a map; escape the dots of a setting, as in --set 'config.num\\.partitions=6'" $name) }}
 {{- else if and $separator (hasKey $settings $name) }}
 {{- $_ := printf "%s%s%s" (get $settings $name) $separator $value | splitList $separator | compact | uniq | join $separator | set $settings $name }}
-{{- else if or $.pool.isBroker (not (regexMatch "^moldau\\.(registry|console)\\." $name)) }}
+{{- else if or $.pool.isBroker (not (regexMatch "^(moldau\\.(registry|console)\\.|log\\.dirs$)" $name)) }}
 {{- $_ := set $settings $name $value }}
 {{- end }}
 {{- end }}
+{{- include "moldau.checkSettings" (dict "root" .root "pool" .pool "settings" $settings) }}
 {{- range $name, $value := $settings }}
 - name: KAFKA_CFG_{{ $name | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
-  {{- /* JSON keeps large numbers from being written with an exponent. */}}
-  value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+  value: {{ include "moldau.settingText" $value | quote }}
 {{- end }}
 {{- end }}

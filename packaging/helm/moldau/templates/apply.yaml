@@ -22,11 +22,14 @@ metadata:
   name: {{ .Release.Name }}-apply
   labels: {{ toJson $labels }}
   annotations:
-    helm.sh/hook: post-install,post-upgrade,post-rollback
+    # Not after a rollback, because `prune` would delete the topics of the later revision.
+    helm.sh/hook: post-install,post-upgrade
     # The job stays until the next run, because its log shows what it has changed.
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
   backoffLimit: 0
+  # A pod that waits for a secret must not apply an outdated state later. The margin lets the script end first, with a log.
+  activeDeadlineSeconds: {{ add $timeout 120 }}
   ttlSecondsAfterFinished: 86400
   template:
     metadata:
@@ -51,17 +54,14 @@ spec:
               deadline=$(($(date +%s) + {{ $timeout }}))
               while :; do
                 brokers=$(moldau cluster api-versions 2>/dev/null | grep -c 'isFenced: false') || true
-                moldau apply -f /etc/moldau/apply/cluster.yaml --execute
-                  {{- if $apply.prune }} --prune{{ end }}
-                  {{- if (.Values.registry).enabled }} --registry http{{ if .Values.tls.secretName }}s{{ end }}://{{ .Release.Name }}-registry:8081{{ end }} && exit || status=$?
+                moldau apply -f /etc/moldau/apply/cluster.yaml --execute{{ if $apply.prune }} --prune{{ end }} && exit || status=$?
                 # Exit code 2 means a mistake in the file, unless brokers are still starting or restarting.
                 [ $status != 2 ] || [ "$brokers" -lt {{ int .Values.nodes }} ] || exit $status
                 [ "$(date +%s)" -lt $deadline ] || exit $status
                 sleep 3
               done
           env:
-            - name: MOLDAU_COMMAND_CONFIG
-              value: /run/moldau/client.properties
+            {{- include "moldau.clientVariables" . | nindent 12 }}
           resources: {{ $apply.resources | default dict | toJson }}
           volumeMounts:
             - {name: run, mountPath: /run/moldau}

@@ -69,8 +69,7 @@ spec:
             {{- end }}
             - name: CLUSTER_ID
               value: {{ .Values.clusterId | default (printf "%sA" (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 21)) | quote }}
-            - name: MOLDAU_COMMAND_CONFIG
-              value: /run/moldau/client.properties
+            {{- include "moldau.clientVariables" . | nindent 12 }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
