@@ -56,6 +56,9 @@ class ImageTest(unittest.TestCase):
         tool = ("kafka-topics", "--bootstrap-server", "localhost:9092", "--topic", "a")
         node.run(*tool, "--create")
         self.assertIn("PartitionCount: 3", node.run(*tool, "--describe").stdout)
+        node.run("cub", "kafka-ready", "-b", "localhost:9092", "1", "60")
+        self.assertIn("partitions: 3", node.run("moldau", "export").stdout)
+        self.assertIn("--allow-principal", node.run("kafka-acls", "--help").stdout)
 
     def test_bitnami_variables_form_a_cluster_with_logins(self):
         self.engine.podman("network", "create", "bitnami")
