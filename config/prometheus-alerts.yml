@@ -202,3 +202,30 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has given up records of a share group without dead letters, because their topic rejected them"
+
+      - alert: MoldauMirrorFallsBehind
+        expr: moldau_mirror_lag_seconds > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Topic {{ $labels.topic }} of mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} behind its source on {{ $labels.instance }}"
+
+      - alert: MoldauMirrorStopped
+        expr: moldau_mirror_stopped_partitions > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Partitions of {{ $labels.topic }} are not copied; 'moldau mirror describe {{ $labels.mirror }}' names the cause"
+
+      - alert: MoldauMirrorSkippedRecords
+        expr: increase(moldau_mirror_skipped_offsets_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The source of mirror {{ $labels.mirror }} has deleted records before {{ $labels.instance }} copied them"
+
+      - alert: MoldauMirrorNotSynchronised
+        expr: moldau_mirror_sync_age_seconds > 60 or moldau_mirror_sync_problems > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Topics, group offsets or ACLs are not copied; 'moldau mirror describe {{ $labels.mirror }}' names the cause"

@@ -18,6 +18,7 @@ moldau_module(console
     api/group_survey.cpp
     api/groups.cpp
     api/log_figures.cpp
+    api/mirrors.cpp
     api/moves.cpp
     api/produce.cpp
     api/reading.cpp

@@ -32,7 +32,8 @@ TEST(ApiTable, is_kafkas) {
     ASSERT_FALSE(expected.empty());
 
     std::map<std::int16_t, std::string> found;
-    for (const ApiInfo& api : all_apis()) found[api.key] = describe(api);
+    for (const ApiInfo& api : all_apis())
+        if (api.name != "DescribeMirrors") found[api.key] = describe(api);  // Moldau's own
     EXPECT_EQ(found, expected);
 }
 

@@ -45,6 +45,11 @@ HEALTHY = {
     "moldau_group_lag": "20000x19 0 20000x9",
     "moldau_share_group_lag": "20000x19 0 20000x9",
     "moldau_share_lost_dead_letters_total": "1x30",
+    "moldau_mirror_lag_seconds": "50x30",
+    "moldau_mirror_stopped_partitions": "0x30",
+    "moldau_mirror_skipped_offsets_total": "1x30",
+    "moldau_mirror_sync_age_seconds": "5x30",
+    "moldau_mirror_sync_problems": "0x30",
 }
 CAUSES = {
     "MoldauDown": {"up": "0x30"},
@@ -74,6 +79,10 @@ CAUSES = {
     "MoldauConsumerGroupFallsBehind": {"moldau_group_lag": "20000x30"},
     "MoldauShareGroupFallsBehind": {"moldau_share_group_lag": "20000x30"},
     "MoldauDeadLettersLost": {"moldau_share_lost_dead_letters_total": "0x20 1x9"},
+    "MoldauMirrorFallsBehind": {"moldau_mirror_lag_seconds": "0+60x30"},
+    "MoldauMirrorStopped": {"moldau_mirror_stopped_partitions": "1x30"},
+    "MoldauMirrorSkippedRecords": {"moldau_mirror_skipped_offsets_total": "0x20 1x9"},
+    "MoldauMirrorNotSynchronised": {"moldau_mirror_sync_age_seconds": "0+60x30"},
 }
 LAG_ALERTS = {
     "MoldauConsumerGroupFallsBehind": "moldau_group_lag",

@@ -572,6 +572,7 @@ class ConsoleTest(unittest.TestCase):
         self.log_in({"User": "alice", "Password": PASSWORD})
         for view in (
             "moves",
+            "mirrors",
             "users",
             "acls",
             "topics/payments",

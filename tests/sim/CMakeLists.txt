@@ -39,11 +39,16 @@ target_link_libraries(moldau_sim_scenarios PUBLIC moldau_sim_workload moldau::me
 moldau_precompiled(moldau_sim_scenarios ASIO)
 
 add_library(moldau_sim_broker STATIC broker/real_broker.cpp)
-target_link_libraries(moldau_sim_broker PUBLIC moldau_sim_scenarios moldau::api moldau::net moldau::node)
+target_link_libraries(moldau_sim_broker PUBLIC moldau_sim_scenarios moldau::api moldau::mirror moldau::net moldau::node)
 moldau_precompiled(moldau_sim_broker ASIO node)
 
+add_library(moldau_sim_mirror STATIC mirror/clients.cpp mirror/history.cpp mirror/operator.cpp mirror/scenario.cpp)
+target_link_libraries(moldau_sim_mirror PUBLIC moldau_sim_scenarios moldau::client)
+moldau_precompiled(moldau_sim_mirror ASIO)
+moldau_cold(moldau_sim_mirror)
+
 add_executable(moldau_sim main.cpp $<TARGET_OBJECTS:moldau_sim_world> ${MOLDAU_HOT_OBJECTS})
-target_link_libraries(moldau_sim PRIVATE moldau_sim_broker CLI11::CLI11)
+target_link_libraries(moldau_sim PRIVATE moldau_sim_broker moldau_sim_mirror CLI11::CLI11)
 moldau_precompiled(moldau_sim ASIO)
 moldau_cold(moldau_sim)
 

@@ -20,7 +20,7 @@ ClusterFaults::ClusterFaults(Simulation& simulation, Network& network, Model& mo
       model_(model),
       deployment_(deployment),
       nodes_(deployment.nodes()),
-      random_(simulation.split("faults")),
+      random_(simulation.split(deployment.site() + "faults")),
       longest_gap_(random_.coin() ? seconds(2) : seconds(10)) {
     for (const Feature kind : features_named("basic"))
         if (features.decide(kind, random_.coin())) kinds_.push_back(kind);

@@ -62,7 +62,7 @@ Deployment::Deployment(Simulation& simulation, Network& network, SimRandom& rand
     : simulation_(simulation),
       network_(network),
       plan_(std::move(plan)),
-      random_(simulation.split("deployment")),
+      random_(simulation.split(plan_.site + "deployment")),
       settings_(plan_.program.draw_settings(random)) {
     for (unsigned i = 1; i <= plan_.brokers; ++i) add_machine(fmt::format("broker{}", i), random);
     if (plan_.features.has(Feature::separate_controllers))
@@ -79,12 +79,12 @@ Deployment::Deployment(Simulation& simulation, Network& network, SimRandom& rand
     draw_distances();
 }
 
-void Deployment::add_machine(std::string host, SimRandom& random) {
+void Deployment::add_machine(const std::string& host, SimRandom& random) {
     DiskOptions disk;
     if (random.chance(200)) disk.sync.longest = std::chrono::milliseconds(20);
     const unsigned shards = plan_.shards.value_or(1 + static_cast<unsigned>(random.below(2)));
     auto node = std::make_unique<SimNode>(simulation_, network_,
-                                          NodeOptions{.host = std::move(host), .shards = shards, .disk = disk});
+                                          NodeOptions{.host = plan_.site + host, .shards = shards, .disk = disk});
     if (random.coin()) node->clock().set_drift(static_cast<std::int64_t>(random.below(100'000)) - 50'000);
     nodes_.push_back(node.get());
     machines_.push_back({.node = std::move(node)});

@@ -25,6 +25,7 @@ class Deployment {
         std::optional<unsigned> shards;  ///< drawn if absent
         /// Called between two events, after a process has ended by itself.
         std::function<void(SimNode&, Incarnation, Exit)> exited;
+        std::string site = {};  ///< begins the names of its hosts, if there are several clusters
     };
 
     /// Draws machines and settings from `random`. Starts nothing.
@@ -41,6 +42,8 @@ class Deployment {
 
     /// Changes a setting of all nodes, from their next start on.
     void set(std::string_view key, std::uint64_t value) { settings_[std::string(key)] = std::to_string(value); }
+    void set_text(std::string_view key, std::string value) { settings_[std::string(key)] = std::move(value); }
+    const std::string& site() const { return plan_.site; }
     std::uint64_t setting(const std::string& key) const { return std::stoull(settings_.at(key)); }
 
     /// Formats the volume if it is empty, and starts the process.
@@ -69,7 +72,7 @@ class Deployment {
         std::map<std::string, std::int64_t> replaced_ends = {};  ///< of the logs on those volumes, by directory
     };
 
-    void add_machine(std::string host, SimRandom& random);
+    void add_machine(const std::string& host, SimRandom& random);
     void draw_timing(SimRandom& random);
     void draw_limits();
     void draw_distances();

@@ -29,6 +29,7 @@ struct Options {
     unsigned brokers = 1;
     std::vector<std::string> with;
     std::vector<std::string> without;
+    bool mirrors = false;
     bool keep_going = false;
     bool log = false;
     bool verbose = false;
@@ -91,6 +92,7 @@ std::string arguments_of(const Options& options, std::uint64_t seed) {
     std::string arguments = fmt::format("--seed {}", seed);
     if (options.shards != "draw") arguments += " --shards " + options.shards;
     if (options.brokers != 1) arguments += fmt::format(" --brokers {}", options.brokers);
+    if (options.mirrors) arguments += " --mirrors";
     if (!options.without.empty()) arguments += fmt::format(" --without {}", fmt::join(options.without, ","));
     if (!options.with.empty()) arguments += fmt::format(" --with {}", fmt::join(options.with, ","));
     return arguments;
@@ -118,8 +120,9 @@ bool run_seed(sim::Scenario& scenario, const Options& options, std::uint64_t see
 }
 
 int run(const Options& options) {
-    const auto scenario = options.brokers == 1 ? sim::single_broker_scenario(program_of(options))
-                                               : sim::cluster_scenario(program_of(options), options.brokers);
+    const auto scenario = options.mirrors        ? sim::mirror_scenario(program_of(options))
+                          : options.brokers == 1 ? sim::single_broker_scenario(program_of(options))
+                                                 : sim::cluster_scenario(program_of(options), options.brokers);
     const auto [first, last] = range_of(options);
     const std::clock_t begun = std::clock();
     std::map<std::string, std::uint64_t, std::less<>> coverage;
@@ -147,6 +150,7 @@ int main(int argc, char** argv) {
     app.add_option("--shards", options.shards, "Shards of a broker")->check(CLI::IsMember({"1", "2", "4", "draw"}));
     app.add_option("--brokers", options.brokers, "Brokers of a cluster: 3 to 5; 1: a single one")
         ->check(CLI::IsMember({1, 3, 4, 5}));
+    app.add_flag("--mirrors", options.mirrors, "Two clusters of three brokers that mirror a topic");
     app.add_option("--with", options.with, "Features and faults that every run of a cluster has")
         ->delimiter(',')
         ->check(CLI::IsMember(sim::feature_names()));

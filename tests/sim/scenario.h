@@ -109,4 +109,7 @@ std::unique_ptr<Scenario> single_broker_scenario(BrokerProgram program);
 /// `brokers` of them in one cluster, with the features and faults of cluster_features.h.
 std::unique_ptr<Scenario> cluster_scenario(BrokerProgram program, unsigned brokers);
 
+/// Two clusters of three brokers that mirror a topic, under an operator who switches, fails over and restores.
+std::unique_ptr<Scenario> mirror_scenario(BrokerProgram program);
+
 }  // namespace moldau::sim

@@ -100,7 +100,9 @@ MigrationFindings judge_migration(const MigrationFacts& facts) {
     MigrationFindings findings;
     const auto version = facts.features.find(std::string(metadata::metadata_version_feature));
     if (version == facts.features.end() || version->second.finalized == 0) {
-        findings.obstacles.emplace_back("the cluster uses ZooKeeper. Migrate it to KRaft with Apache Kafka 3.9 first");
+        findings.obstacles.emplace_back(
+            "the cluster uses ZooKeeper. Migrate it to KRaft with Apache Kafka 3.9 first, or copy it into a new "
+            "cluster with 'moldau mirror' (docs/MIRRORING.md)");
         return findings;
     }
     constexpr std::int16_t metadata_version_3_7 = 19;

@@ -11,6 +11,7 @@ std::span<const Route> api_routes() {
         {get, "/api/history", get_history},
         {get, "/api/configs", get_configs},
         {change, "/api/configs/change", change_config},
+        {get, "/api/mirrors", get_mirrors},
         {get, "/api/moves", get_moves},
         {query, "/api/moves/plan", plan_moves},
         {change, "/api/moves/start", start_moves},

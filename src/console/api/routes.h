@@ -34,6 +34,8 @@ Reply plan_group_reset(Call& call);
 Reply reset_group(Call& call);
 Reply delete_group(Call& call);
 Reply delete_group_offsets(Call& call);
+// mirrors.cpp
+Reply get_mirrors(Call& call);
 // moves.cpp
 Reply get_moves(Call& call);
 Reply plan_moves(Call& call);

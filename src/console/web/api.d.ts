@@ -41,6 +41,11 @@ interface Setting { name: string; value: string | null; source: string; is_read_
 interface Totals { time: number; partitions: number; records: string; bytes?: number; sized_partitions?: number }
 interface RateHistory { step_ms: number; steps: { time: number; records: number }[] }
 
+interface MirroredTopic {
+  name: string; mirror: string; state: string; partitions: number; stopped: number; lag_records: number; lag_ms: number | null;
+}
+interface Mirrors { problems: { message: string; remedy: string }[]; topics: MirroredTopic[] }
+
 interface Move extends PartitionName { from: number[]; to: number[]; bytes: number; missing_bytes?: number }
 interface RunningMoves { moves: Move[]; misled: number; throttle: string | null }
 interface BrokerLoad { id: number; replicas: number; new_replicas: number; leaders: number; new_leaders: number }

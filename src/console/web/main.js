@@ -13,6 +13,7 @@ import { clusterPage } from './pages/cluster.js';
 import { groupPage } from './pages/group.js';
 import { groupsPage } from './pages/groups.js';
 import { brand, loginPage } from './pages/login.js';
+import { mirrorsPage } from './pages/mirrors.js';
 import { movesPage } from './pages/moves.js';
 import { schemasPage } from './pages/schemas.js';
 import { subjectPage } from './pages/subject.js';
@@ -31,6 +32,7 @@ const sections = [
   { part: 'groups', label: 'Groups', symbol: 'groups', list: groupsPage, item: groupPage },
   { part: 'schemas', label: 'Schemas', symbol: 'schemas', list: schemasPage, item: subjectPage },
   { part: 'moves', label: 'Moves', symbol: 'moves', list: movesPage },
+  { part: 'mirrors', label: 'Mirrors', symbol: 'mirrors', list: mirrorsPage },
   { part: 'users', label: 'Users', symbol: 'user', list: usersPage },
   { part: 'acls', label: 'ACLs', symbol: 'shield', list: aclsPage },
 ];

@@ -133,7 +133,7 @@ void Copier::lend(const CopyPtr& copy) {
         return give_back(copy, MirrorPhase::stopped, std::move(obstacle));
     const auto partition = topic->partitions.find(copy->name.partition);
     if (partition == topic->partitions.end())
-        return give_back(copy, MirrorPhase::waiting, "the source does not have the partition");
+        return give_back(copy, MirrorPhase::stopped, "the source lacks this partition; add partitions there");
     const auto leader = source_->cluster().brokers.find(partition->second.leader);
     if (leader == source_->cluster().brokers.end())
         return give_back(copy, MirrorPhase::waiting, "the partition has no leader at the source");

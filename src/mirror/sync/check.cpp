@@ -82,8 +82,6 @@ Task<Outcome<>> check_source(Sessions& sessions, std::shared_ptr<const metadata:
     client::GroupClient groups(*source, [](const std::string&) {});
     groups.set_patience({});
     CLI_CO_TRY(listed, co_await groups.list({}, {}));
-    if (!selection->principals.empty())
-        CLI_CO_CHECK(co_await client::fetch_acls(*source, std::vector<metadata::AclFilter>(1)));
     CLI_CO_TRY(ends, co_await ask_log_ends(*source, topics));
 
     response.source_cluster_id = source->cluster().id;
@@ -97,6 +95,11 @@ Task<Outcome<>> check_source(Sessions& sessions, std::shared_ptr<const metadata:
         response.source_topics.push_back({name, ends[name], note_about(*image, mirror, name, *of_topic),
                                           is_attachable(*image, name, source->topic(name)->id, *of_topic)});
     }
+    if (selection->principals.empty()) co_return Outcome<>();
+    const auto acls = co_await client::fetch_acls(*source, std::vector<metadata::AclFilter>(1));
+    if (!acls && acls.error().code == FailureKind::denied)
+        co_return client::failed(FailureKind::denied, "the mirror's user lacks Describe on the cluster, to read ACLs");
+    CLI_CO_CHECK(acls);
     co_return Outcome<>();
 }
 

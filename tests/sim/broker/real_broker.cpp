@@ -8,6 +8,7 @@
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 #include <moldau/metadata/feature_levels.h>
+#include <moldau/mirror/mirrors.h>
 #include <moldau/net/server.h>
 #include <moldau/node/node.h>
 #include <moldau/protocol/writer.h>
@@ -82,6 +83,7 @@ class RealBroker final : public BrokerProcess {
           controller_services_(node_, control_, authorizer_),
           controller_server_({world_.disk, world_.transport, control_}, {&controller_services_.on_shard(0)},
                              server_options()),
+          mirrors_(mirror::make_mirrors(world_, node_, {.round_interval = std::chrono::seconds(1)})),
           stop_(world_.shard(0)) {
         if (!start.voters.empty()) format_member(world_.disk, start);
         if (start.has_second_directory) format_second_directory(world_.disk, start);
@@ -163,6 +165,7 @@ class RealBroker final : public BrokerProcess {
                 co_return std::unexpected(std::move(bound).error());
         if (auto unfenced = co_await node_.unfence(); !unfenced) co_return unfenced;
         server_.accept();
+        if (node_.options().is_broker) mirrors_->start(world_.transport);
         serving_ = true;
         co_return Result<>{};
     }
@@ -179,6 +182,7 @@ class RealBroker final : public BrokerProcess {
             self.stopping_ = true;
         }
         while (!self.stopping_) co_await self.stop_.wait();
+        co_await self.mirrors_->stop();
         co_await self.node_.leave();
         co_await self.node_.stop_coordinating();
         co_await self.server_.stop(runtime::after(self.world_.shard(0).now(), drain_time));
@@ -203,6 +207,7 @@ class RealBroker final : public BrokerProcess {
     const std::array<runtime::Shard*, 1> control_;
     api::ApiServices controller_services_;
     net::Server controller_server_;
+    std::unique_ptr<mirror::Mirrors> mirrors_;
     runtime::Signal stop_;
     bool serving_ = false;
     bool stopping_ = false;

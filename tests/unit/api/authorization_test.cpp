@@ -42,6 +42,7 @@
 #include <moldau/protocol/messages/describe_delegation_token.h>
 #include <moldau/protocol/messages/describe_groups.h>
 #include <moldau/protocol/messages/describe_log_dirs.h>
+#include <moldau/protocol/messages/describe_mirrors.h>
 #include <moldau/protocol/messages/describe_producers.h>
 #include <moldau/protocol/messages/describe_quorum.h>
 #include <moldau/protocol/messages/describe_share_group_offsets.h>
@@ -276,6 +277,10 @@ void Authorization::ask_about_the_cluster() {
     };
     expect_refusal(protocol::DescribeQuorumRequest(), "describe");
     expect_refusal(protocol::DescribeLogDirsRequest(), "describe");
+    protocol::DescribeMirrorsRequest mirrors;
+    expect_refusal(mirrors, "describe");
+    mirrors.action = 1;
+    expect_refusal(mirrors, "alter");
     expect_refusal(protocol::DescribeAclsRequest(), "describe");
     expect_refusal(protocol::DescribeUserScramCredentialsRequest(), "describe");
     expect_refusal(protocol::ListConfigResourcesRequest(), "describe configs");

@@ -6,6 +6,7 @@ moldau_unit_test(controller
     elections_test.cpp
     eligible_leaders_test.cpp
     isr_test.cpp
+    mirrors_test.cpp
     random_operations_test.cpp
     reassignments_test.cpp
     sessions_test.cpp

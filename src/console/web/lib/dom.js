@@ -75,6 +75,7 @@ const iconPaths = {
   left: 'M14.5 6l-6 6 6 6',
   lock: 'M5 10.5h14V20H5zM8 10.5V8a4 4 0 0 1 8 0v2.5',
   logout: 'M10 4H5v16h5M10 12h10M16 8l4 4-4 4',
+  mirrors: 'M9 9h11.5v11.5H9zM15 9V3.5H3.5V15H9',
   moves: 'M4 8h15M15.5 4l4 4-4 4M20 16H5M8.5 12l-4 4 4 4',
   play: 'M7 4.5v15L19 12z',
   plus: 'M12 5v14M5 12h14',

@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+"""Two clusters of three nodes: one is lost, the other takes over, and they change back, while nodes are killed.
+
+MOLDAU_KILLS is the number of kills. With MOLDAU_DISTANCE_MS the nodes run on hosts with slow links (root, wirefilter).
+"""
+
+import os
+import threading
+import unittest
+
+import rig
+
+# isort: split
+import hosts
+import processes
+import replicas
+import slow_hosts
+from cluster import Cluster
+from mirrors import Site
+
+KILLS = int(os.environ.get("MOLDAU_KILLS", "4"))
+DISTANCE_MS = int(os.environ.get("MOLDAU_DISTANCE_MS", "0"))
+TOPIC = rig.TOPIC
+
+
+class SecondHalf:
+    """Hosts 4 to 6 of a network, as hosts 1 to 3."""
+
+    def __init__(self, network):
+        self.address = lambda number: network.address(number + 3)
+        self.prefix = lambda number: network.prefix(number + 3)
+
+
+class Writer:
+    """Writes numbers in small transactions until the topic is read-only or it is stopped."""
+
+    def __init__(self, site, name):
+        self.acknowledged = []
+        self._is_stopped = threading.Event()
+        self._thread = threading.Thread(target=self._write, args=(site, name), daemon=True)
+        self._thread.start()
+
+    def _write(self, site, name):
+        for number in range(10**6):
+            values = [f"{name}-{number}-{index}" for index in range(30)]
+            lines = "".join(f"{value}:{value}\n" for value in values)
+            done = site.attempt("produce", TOPIC, "--key-separator", ":", "--transactional", name, stdin=lines)
+            if done.returncode == 0:
+                self.acknowledged += values
+            if self._is_stopped.wait(0.02) or "read-only" in done.stderr:
+                return
+
+    def wait_for_progress(self):
+        count = len(self.acknowledged)
+        processes.wait_until(lambda: len(self.acknowledged) > count + 30, "acknowledged records")
+
+    def stop(self):
+        self._is_stopped.set()
+        self._thread.join()
+        return self.acknowledged
+
+
+class MirrorTest(unittest.TestCase):
+    def start_clusters(self):
+        places = (None, None)
+        if DISTANCE_MS:
+            try:
+                self.network = slow_hosts.SlowHosts(6)
+            except hosts.NotPermitted as reason:
+                self.skipTest(str(reason))
+            self.network.slow_down(delay_ms=DISTANCE_MS // 2)
+            places = (self.network, SecondHalf(self.network))
+        settings = {**rig.SHORT_SESSIONS, "moldau.mirror.allowed.hosts": "*"}
+        return [self.enterContext(Cluster(overrides=settings, hosts=place)) for place in places]
+
+    def kill_nodes(self, clusters, writer, count):
+        for turn in range(count):
+            cluster = clusters[turn % 2]
+            node = self.random.choice(cluster.nodes)
+            node.kill()
+            writer.wait_for_progress()
+            node.start()
+            cluster.wait_until_complete()
+            cluster.wait_until_in_sync()
+
+    def wait_until_copied(self, site, mirror, source):
+        expected = set(source.read(TOPIC))
+        processes.wait_until(lambda: expected <= set(site.read(TOPIC)), f"the records of mirror {mirror}")
+
+    def test_lose_one_fail_over_go_back_and_switch(self):
+        self.random = rig.random_from_seed()
+        first, second = clusters = self.start_clusters()
+        a, b = Site(first.bootstrap), Site(second.bootstrap)
+        first.create_topic(TOPIC, rig.PARTITIONS)
+        b.run("mirror", "create", "dr", "--source", a.bootstrap, "--topics", ".*", "--execute")
+        writer = Writer(a, "first")
+        self.kill_nodes(clusters, writer, KILLS // 2)
+        kept = writer.stop()
+        self.wait_until_copied(b, "dr", a)
+
+        b.run("mirror", "pause", "dr", "--execute")
+        a.write(TOPIC, ["diverged"], "--partition", 0)
+        first.close()
+        b.run("mirror", "failover", "dr", "--execute")
+        writer = Writer(b, "second")
+        writer.wait_for_progress()
+
+        for node in first.nodes:
+            node.start()
+        first.wait_until_complete()
+        a.run("mirror", "create", "back", "--source", b.bootstrap, "--topics", ".*", "--execute")
+        a.run("mirror", "attach", "back", "--execute")
+        a.run("mirror", "restore", "back", "--execute")
+        self.kill_nodes(clusters, writer, KILLS - KILLS // 2)
+        a.run("mirror", "switch", "back", "--execute")
+        kept += writer.stop()
+        a.write(TOPIC, ["last"])
+
+        self.wait_until_copied(b, "dr", a)
+        values = a.read(TOPIC)
+        self.assertEqual(len(values), len(set(values)), "records are stored twice")
+        self.assertFalse(set(kept) - set(values), "acknowledged records are missing")
+        self.assertNotIn("diverged", values)
+        for index in range(rig.PARTITIONS):
+            replicas.wait_until_equal([node.data / f"{TOPIC}-{index}" for node in (*first.nodes, *second.nodes)])
+        tails = [path for path in first.directory.rglob("moldau-tail-*") if path.is_file()]
+        self.assertTrue(any(b"diverged" in path.read_bytes() for path in tails), "the diverged record is saved")
+        b.run("cluster", "health", "--wait", "60s")
+        self.assertIn("moldau storage tails list", a.attempt("cluster", "health").stdout)
+        print(f"{len(kept)} acknowledged records, {KILLS} kills")
+
+
+if __name__ == "__main__":
+    rig.main()
