@@ -280,11 +280,12 @@ class Leader final : public Role {
             followers_->note_contact(context, {request.replica_id, asked.replica_directory_id}, now);
             partition.size = found->second;
             partition.position = asked.position;
-            return rpc::reply(context, *this, message, std::move(response),
-                              SnapshotRead{.id = id,
-                                           .position = asked.position,
-                                           .max_bytes = std::clamp(request.max_bytes, 1,
-                                                                   context.options().fetch_snapshot_max_bytes)});
+            // The driver allocates that much, and the setting may be 2 GiB.
+            const auto limit = static_cast<std::int32_t>(
+                std::min<std::int64_t>(context.options().fetch_snapshot_max_bytes, found->second - asked.position));
+            return rpc::reply(
+                context, *this, message, std::move(response),
+                SnapshotRead{.id = id, .position = asked.position, .max_bytes = std::clamp(request.max_bytes, 1, limit)});
         }
         rpc::reply(context, *this, message, std::move(response));
     }

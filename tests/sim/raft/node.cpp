@@ -205,7 +205,8 @@ void Node::fill(raft::Message& message, const raft::LogRead& read) const {
 void Node::fill(raft::Message& message, const raft::SnapshotRead& read) const {
     const Bytes& content = disk_.snapshots().at(read.id);
     const auto begin = content.begin() + read.position;
-    const auto size = std::min<std::int64_t>(read.max_bytes, content.end() - begin);
+    const std::int64_t size = read.max_bytes;
+    MOLDAU_ASSERT(size <= content.end() - begin);
     auto& response = std::get<protocol::FetchSnapshotResponse>(std::get<raft::Response>(message.body));
     response.topics.front().partitions.front().unaligned_records = protocol::Records::own(Bytes(begin, begin + size));
 }
