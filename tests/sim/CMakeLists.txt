@@ -77,6 +77,7 @@ function(run_brokers name)
 endfunction()
 if(MOLDAU_SANITIZE)
   run_brokers(single_broker --seeds 1..10)
+  run_brokers(mirrors --mirrors --seed 1)
   foreach(seeds IN ITEMS 1..2 3..4)
     run_brokers(cluster_seeds_${seeds} --brokers 3 --seeds ${seeds})
   endforeach()
@@ -90,6 +91,7 @@ else()
     run_brokers(cluster_of_3_seeds_${seeds} --brokers 3 --seeds ${seeds})
   endforeach()
   run_brokers(cluster_of_5 --brokers 5 --seeds 1..20)
+  run_brokers(mirrors --mirrors --seeds 1..12)
   # The features of deployments, without other faults.
   foreach(features IN ITEMS separate-controllers,dynamic-voters,internal-listener,stop lost-volume lost-volume,full-stop
           lost-volume,full-stop,dynamic-voters restored-volume,full-stop undeclared-copy deleted-quorum-state,kill
