@@ -58,7 +58,8 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
         if (!context) return std::unexpected(std::move(context).error().within("listener " + name));
         self->warn_of_expiry(name, self->listeners_[name] = {std::move(*context)});
     }
-    if (node.file.contains(mirror_directory_key) && !self->workers_) self->workers_ = posix::make_workers(login_threads);
+    if (node.file.contains(mirror_directory_key) && !self->workers_)
+        self->workers_ = posix::make_workers(login_threads);
     if (!settings.audit_file.empty())
         if (Result<> opened = posix::append_private(settings.audit_file, {}); !opened)
             return std::unexpected(std::move(opened).error().within("moldau.audit.file"));

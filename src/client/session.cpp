@@ -151,8 +151,8 @@ Task<Outcome<std::shared_ptr<Session::Link>>> Session::make_link(std::optional<N
     for (const runtime::Endpoint& candidate : candidates) {
         if (closed_) co_return std::unexpected(closed_here());
         const bool is_last = &candidate == &candidates.back();
-        link = co_await connect(candidate,
-                                is_last ? options_.timeout : std::min(options_.timeout, patience_with_one_of_several));
+        link = co_await connect(
+            candidate, is_last ? options_.timeout : std::min(options_.timeout, patience_with_one_of_several), node);
         if (link && !node) last_bootstrap_ = candidate;
         if (link) break;
     }
@@ -173,7 +173,8 @@ Task<Outcome<std::shared_ptr<Session::Link>>> Session::make_link(std::optional<N
     co_return link;
 }
 
-Task<Outcome<std::shared_ptr<Session::Link>>> Session::connect(runtime::Endpoint endpoint, runtime::Duration timeout) {
+Task<Outcome<std::shared_ptr<Session::Link>>> Session::connect(runtime::Endpoint endpoint, runtime::Duration timeout,
+                                                               std::optional<NodeId> node) {
     Result<std::shared_ptr<Connection>> connection = co_await reach(endpoint, runtime::after(shard_.now(), timeout));
     if (closed_) co_return std::unexpected(closed_here());
     if (!connection && connection.error().code == Errc::invalid)
@@ -184,12 +185,15 @@ Task<Outcome<std::shared_ptr<Session::Link>>> Session::connect(runtime::Endpoint
     auto link = std::make_shared<Link>();
     link->connection = std::move(*connection);
     negotiating_.insert(link->connection);
-    const Outcome<> negotiated = co_await negotiate(*link, runtime::after(shard_.now(), timeout));
+    const Outcome<> negotiated = co_await negotiate(*link, runtime::after(shard_.now(), timeout), node);
     negotiating_.erase(link->connection);
     if (closed_) co_return std::unexpected(closed_here());
     if (negotiated) co_return link;
     const Failure& why = negotiated.error();
     if (why.code == FailureKind::timed_out) co_return std::unexpected(why);
+    if (why.code == FailureKind::not_found)
+        co_return std::unexpected(
+            Failure{FailureKind::unreachable, fmt::format("{} leads to another broker", to_text(endpoint)), true});
     co_return std::unexpected(
         Failure{FailureKind::unreachable,
                 fmt::format("{} does not answer as a broker does: {}", to_text(endpoint), why.message), true});
@@ -205,7 +209,7 @@ Task<Result<std::shared_ptr<Connection>>> Session::reach(runtime::Endpoint endpo
     co_return std::move(*connecting->connection);
 }
 
-Task<Outcome<>> Session::negotiate(Link& link, TimePoint deadline) {
+Task<Outcome<>> Session::negotiate(Link& link, TimePoint deadline, std::optional<NodeId> node) {
     using protocol::ApiVersionsRequest;
     // The highest version first; a broker that does not know it answers in version 0 with UNSUPPORTED_VERSION.
     for (const std::int16_t version : {ApiVersionsRequest::max_version, std::int16_t{0}}) {
@@ -213,6 +217,10 @@ Task<Outcome<>> Session::negotiate(Link& link, TimePoint deadline) {
         ApiVersionsRequest request;
         request.client_software_name = protocol::Text::borrow(protocol::own_software_name);
         request.client_software_version = protocol::Text::borrow(program_version);
+        if (node && !cluster_.id.empty()) {
+            request.cluster_id = cluster_.id;
+            request.node_id = *node;
+        }
         request.encode(writer, version);
         Result<net::Answer> reply =
             co_await link.connection->call(Call{ApiVersionsRequest::api_key, version, writer.take(), deadline, true});
@@ -225,6 +233,7 @@ Task<Outcome<>> Session::negotiate(Link& link, TimePoint deadline) {
         const auto answer = protocol::ApiVersionsResponse::decode(reader, version);
         if (const Result<> whole = reader.finish("ApiVersionsResponse"); !whole)
             co_return std::unexpected(failure_of(whole.error()));
+        if (answer.error_code == ErrorCode::rebootstrap_required) co_return failed(FailureKind::not_found, "");
         if (answer.error_code != ErrorCode::none)
             co_return std::unexpected(failure_of(answer.error_code, "the versions of its APIs"));
         for (const auto& api : answer.api_keys)

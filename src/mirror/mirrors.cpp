@@ -214,7 +214,9 @@ class BrokerMirrors final : public Mirrors {
             case MirrorAction::report:
                 co_return co_await report();
             case MirrorAction::synchronize:
-                co_return co_await synchronize(request.mirror.str());
+                co_return co_await synchronize(request.mirror.str(), false);
+            case MirrorAction::define:
+                co_return co_await synchronize(request.mirror.str(), true);
             case MirrorAction::check:
                 outcome = co_await check_source(sessions, node_.view(first_).image, request, response);
                 break;
@@ -229,11 +231,11 @@ class BrokerMirrors final : public Mirrors {
         co_return response;
     }
 
-    Task<Response> synchronize(std::string mirror) {
+    Task<Response> synchronize(std::string mirror, bool is_defining) {
         const auto found = synchronizers_.find(mirror);
         const std::shared_ptr<Synchronizer> synchronizer = found == synchronizers_.end() ? nullptr : found->second;
         Response response;
-        if (synchronizer && co_await synchronizer->complete_round()) {
+        if (synchronizer && co_await synchronizer->complete_round(is_defining)) {
             response.mirrors.push_back(report_of(mirror, *node_.view(first_).image, synchronizer.get()));
         } else {
             response.error_code = ErrorCode::not_coordinator;

@@ -4,6 +4,7 @@
 MOLDAU_KILLS is the number of kills. With MOLDAU_DISTANCE_MS the nodes run on hosts with slow links (root, wirefilter).
 """
 
+import contextlib
 import os
 import threading
 import unittest
@@ -16,7 +17,8 @@ import processes
 import replicas
 import slow_hosts
 from cluster import Cluster
-from mirrors import Site
+from mirrors import ANY_LOOPBACK_PORT, Site
+from moldau_broker import MoldauBroker
 
 KILLS = int(os.environ.get("MOLDAU_KILLS", "4"))
 DISTANCE_MS = int(os.environ.get("MOLDAU_DISTANCE_MS", "0"))
@@ -128,6 +130,48 @@ class MirrorTest(unittest.TestCase):
         b.run("cluster", "health", "--wait", "60s")
         self.assertIn("moldau storage tails list", a.attempt("cluster", "health").stdout)
         print(f"{len(kept)} acknowledged records, {KILLS} kills")
+
+    def test_restore_brings_back_values_that_compaction_removed_for_the_tail(self):
+        first = self.enterContext(Cluster(overrides={**ANY_LOOPBACK_PORT, "log.cleaner.backoff.ms": 100}))
+        second = self.enterContext(MoldauBroker(overrides=ANY_LOOPBACK_PORT))
+        a, b = Site(first.bootstrap), Site(second.address)
+        settings = ("cleanup.policy=compact", "segment.ms=1", "min.cleanable.dirty.ratio=0.01")
+        a.run("topic", "create", TOPIC, *(f"--config={each}" for each in settings))
+        a.write(TOPIC, ["1:old-value", "2:other"], "-k", ":")
+        b.run("mirror", "create", "dr", "--source", a.bootstrap, "--topics", TOPIC, "--execute")
+        b.run("mirror", "promote", "dr", "--execute")
+        directories = [node.data / f"{TOPIC}-0" for node in first.nodes]
+
+        def is_compacted():
+            a.write(TOPIC, ["1:new"], "-k", ":")
+            with contextlib.suppress(FileNotFoundError):
+                return not any(b"old-value" in batch for each in directories for _, batch in replicas.batches(each))
+
+        processes.wait_until(is_compacted, "the compaction of all replicas")
+        late = next(node for node in first.nodes if node is not first.wait_for_leader(TOPIC))
+        late.stop()
+        a.run("mirror", "create", "back", "--source", b.bootstrap, "--topics", TOPIC, "--execute")
+        a.run("mirror", "attach", "back", "--execute")
+        a.run("mirror", "restore", "back", "--execute")
+        a.run("mirror", "switch", "back", "--execute")
+        self.assertEqual(a.read(TOPIC), ["old-value", "other"])
+        late.start()
+        replicas.wait_until_equal([*directories, second.data / f"{TOPIC}-0"])
+
+    def test_promotion_waits_for_records_that_only_the_sources_leader_has(self):
+        source = self.enterContext(Cluster(nodes=["broker,controller", "broker"]))
+        target = self.enterContext(MoldauBroker(overrides=ANY_LOOPBACK_PORT))
+        leader = f"127.0.0.1:{source.node(1).port}"
+        a, b = Site(leader), Site(target.address)
+        a.run("topic", "create", TOPIC, "--replica-assignment", "1:2")
+        source.wait_until_in_sync(TOPIC)
+        b.run("mirror", "create", "dr", "--source", leader, "--topics", TOPIC, "--execute")
+        source.node(2).pause()
+        a.write(TOPIC, ["uncommitted"], "--acks", 1)
+        self.assertIn(f"{TOPIC}-0", b.rejects("mirror", "promote", "dr", "--wait", "1s", "--execute"))
+        source.node(2).resume()
+        b.run("mirror", "promote", "dr", "--execute")
+        self.assertEqual(b.read(TOPIC), ["uncommitted"])
 
 
 if __name__ == "__main__":

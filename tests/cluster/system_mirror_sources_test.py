@@ -95,11 +95,12 @@ class MirrorSourcesTest(unittest.TestCase):
         record = b"\0" + SCHEMA_ID.to_bytes(4, "big") + wire.varint(33)
         subprocess.run(["kcat", "-b", source.bootstrap, "-P", "-t", "users"], input=record, check=True, timeout=60)
 
-    def move_in(self, address, *source_flags):
+    def move_in(self, address, *source_flags, prepare=lambda: None):
         source = Site(address)
         source.run("topic", "create", "orders", "--partitions", PARTITIONS, "--config", "retention.ms=-1")
         source.run("topic", "create", "ledger", "users")
         source.run("topic", "create", "_schemas", "--config", "cleanup.policy=compact")
+        prepare()
         self.write_transactions(address)
         self.write_avro(source)
         readers = [Reader(client, self.directory) for client in CLIENTS]
@@ -182,6 +183,16 @@ class MirrorSourcesTest(unittest.TestCase):
         }
         secured.write_properties(self.directory / "old.properties", login)
         self.move_in(self.enterContext(broker).address)
+
+    def test_from_source_with_high_leader_epochs(self):
+        source = self.enterContext(MoldauBroker(overrides=ONE_BROKER))
+
+        def elect_often():
+            for _ in range(50):
+                source.stop()
+                source.start()
+
+        self.move_in(source.address, "--source", source.address, prepare=elect_often)
 
     def test_kafka_opens_promoted_topics_and_moldau_opens_them_again(self):
         source = Site(self.enterContext(MoldauBroker()).address)

@@ -14,6 +14,7 @@ CONFIG = ROOT / "src/config"
 # These name settings to define, validate or report them.
 NOT_READERS = re.compile(
     r"src/cli|config/(\w+_configs|config_def|config_rules|setting_warnings)\.cpp|(config_checks|tiered_topics)\.cpp"
+    r"|mirror/sync/check\.cpp"
 )
 NAME = r"[a-z][a-z0-9.]*"
 

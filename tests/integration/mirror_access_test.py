@@ -83,6 +83,16 @@ class AccessTest(unittest.TestCase):
         self.assertIn("User:app", acls)
         self.assertNotIn("User:mirror", acls)
 
+        # After a failover the source decides no rights, even while the mirror copies another topic.
+        target.run("mirror", "failover", "dr", "--execute")
+        target.run("acl", "revoke", "app", "--all")
+        source.run("topic", "create", "u")
+        source.run("acl", "grant", "mirror", "--operation", "All", "--topic", "u")
+        for _ in range(2):
+            target.run("mirror", "alter", "dr", "--topics", "t,u", "--execute")
+            target.wait_for("dr", "u", phase="copying")
+        self.assertNotIn("User:app", target.run("acl", "list"))
+
     def test_only_right_to_alter_cluster_changes_keys_of_mirrors(self):
         source = Site(self.enterContext(integration.broker()).address)
         source.run("topic", "create", "t")
@@ -94,7 +104,7 @@ class AccessTest(unittest.TestCase):
         app = Site(admin.bootstrap, "--command-config", self.login("app", "app"))
         for command in (
             "config alter --brokers --add moldau.mirror.dr.topics.include=.*",
-            "mirror alter dr --throttle 1MB --execute",
+            "mirror alter dr --throttle 1MiB --execute",
             "config alter --topic t --add moldau.mirror.state=promoted",
             "config alter --topic t --delete moldau.mirror.state",
             "topic create u --config moldau.mirror.name=dr --config moldau.mirror.state=mirroring",

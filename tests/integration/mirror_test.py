@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Mirrors between two nodes: copying, promotion, failover and the way back."""
 
-import signal
 import struct
 import subprocess
 import unittest
@@ -10,6 +9,7 @@ import integration
 from integration import processes
 
 # isort: split
+import moldau_broker
 import replicas
 import wire
 from mirrors import ANY_LOOPBACK_PORT, Site
@@ -63,15 +63,25 @@ class TwoNodes(unittest.TestCase):
         with wire.Connection(node.port) as connection:
             return connection.committed(group, "t", 1)[0][1]
 
-    def leave_transaction_open(self):
+    def end_source_at(self, offset, keeps_segments):
+        """Gives the source an empty last segment."""
+        self.a.read("t")
+        self.node_a.stop()
+        directory = self.node_a.data / "t-0"
+        for path in () if keeps_segments else directory.glob("0*"):
+            path.unlink()
+        (directory / f"{offset:020}.log").touch()
+        self.node_a.start()
+
+    def open_transaction(self):
         command = ["kcat", "-b", self.a.bootstrap, "-P", "-t", "t", "-X", "transactional.id=w", "-X", "linger.ms=0"]
         writer = subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)
         writer.stdin.write(b"open\n" * 20000)  # kcat reads large pieces.
         writer.stdin.flush()
+        self.addCleanup(writer.communicate)
+        self.addCleanup(writer.kill)
         self.b.wait_for("dr", "t", open_transactions=1)
-        writer.send_signal(signal.SIGKILL)
-        writer.wait()
-        writer.stdin.close()
+        return writer
 
 
 class CopyingTest(TwoNodes):
@@ -121,12 +131,16 @@ class CopyingTest(TwoNodes):
     def test_empty_source_gives_its_end_to_first_own_record(self):
         self.start()
         self.a.run("topic", "create", "t")
-        self.a.write("t", numbers(0, 50))
-        self.a.run("topic", "trim", "t", "--all", "--execute")
+        self.end_source_at(5_000_000_000, keeps_segments=False)
         self.mirror()
         self.b.run("mirror", "promote", "dr", "--execute")
         with wire.Connection(self.node_b.port) as connection:
-            self.assertEqual(connection.produce("t", wire.record_batch([b"own"])), 50)
+            self.assertEqual(connection.produce("t", wire.record_batch([b"own"])), 5_000_000_000)
+
+    def test_promotion_names_partition_whose_last_batches_are_compacted_away(self):
+        self.start_with_copy()
+        self.end_source_at(20, keeps_segments=True)
+        self.assertIn("t-0", self.b.rejects("mirror", "promote", "dr", "--wait", "2s", "--execute"))
 
     def test_recreated_source_stops_partition_and_deletes_nothing(self):
         self.start_with_copy()
@@ -156,7 +170,7 @@ class CopyingTest(TwoNodes):
 class FailoverTest(TwoNodes):
     def test_failover_aborts_open_transaction_that_holds_promotion_back(self):
         self.start_with_copy()
-        self.leave_transaction_open()
+        self.open_transaction().kill()
         self.assertIn("transaction", self.b.rejects("mirror", "promote", "dr", "--wait", "1s", "--execute"))
         self.node_a.kill()
         self.b.run("mirror", "failover", "dr", "--execute")
@@ -199,6 +213,54 @@ class FailoverTest(TwoNodes):
         self.assertEqual(caught.exception.code, POLICY_VIOLATION)
         self.a.write("t", numbers(20, 30))
         self.b.wait_for("dr", "t", high_watermark=30)
+        self.assert_equal_logs()
+
+    def test_drill_leaves_equal_logs_and_offsets(self):
+        self.start_with_copy()
+        self.commit(self.node_a, "readers", 2)
+        for own in ([], ["drill"]):
+            self.b.run("mirror", "failover", "dr", "--execute")
+            self.b.write("t", own)
+            self.commit(self.node_b, "readers", 9)
+            self.a.write("t", ["source"])
+            self.b.run("mirror", "attach", "dr", "--execute")
+            self.assertEqual(len(self.b.json("mirror", "restore", "dr", "--execute")["tails"]), len(own))
+            self.assert_equal_logs()
+            processes.wait_until(lambda: self.committed(self.node_b, "readers") == 2, "the source's offset")
+
+    def test_source_brings_back_no_topic_that_was_deleted_after_failover(self):
+        self.start_with_copy()
+        self.a.run("topic", "create", "gone")
+        self.mirror()
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.b.run("topic", "delete", "gone")
+        processes.wait_until(lambda: "'gone'" in self.b.run("mirror", "describe", "dr"), "the round's problem")
+        self.assertEqual(self.b.states("dr"), {"t": "promoted"})
+        self.b.run("mirror", "alter", "dr", "--execute")
+        self.b.wait_for("dr", "gone", phase="copying")
+
+    def test_late_round_moves_no_offset_after_promotion(self):
+        self.start_with_copy()
+        self.b.run("mirror", "promote", "dr", "--execute")
+        self.commit(self.node_b, "readers", 8)
+        with wire.Connection(self.node_b.port) as connection:
+            header = wire.header(wire.OFFSET_COMMIT, wire.OFFSET_COMMIT_VERSION, 1, client_id="moldau-mirror")
+            connection.socket.sendall(wire.sized(header + wire.commit_body("readers", "t", [3])))
+            self.assertEqual(connection.answer(1)[-2:], struct.pack(">h", POLICY_VIOLATION))
+        self.assertEqual(self.committed(self.node_b, "readers"), 8)
+
+    def test_transaction_that_commits_during_freeze_is_whole_after_switch(self):
+        self.start_with_copy()
+        self.mirror_back()
+        command = [moldau_broker.binary(), "produce", "t", "--transactional", "-b", self.a.bootstrap]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, bufsize=0) as writer:
+            writer.stdin.write(b"late\n")
+            self.b.wait_for("dr", "t", open_transactions=1)
+            self.assertIn("transaction", self.b.rejects("mirror", "switch", "dr", "--wait", "1s", "--execute"))
+            self.assertEqual(self.a.states("back"), {"t": "frozen"})
+        self.assertEqual(writer.returncode, 0)
+        self.b.run("mirror", "switch", "dr", "--execute")
+        self.assertEqual(self.b.read("t"), [*numbers(0, 10), "late"])
         self.assert_equal_logs()
 
     def test_producer_returns_after_two_switches(self):

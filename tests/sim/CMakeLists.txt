@@ -92,6 +92,7 @@ else()
   endforeach()
   run_brokers(cluster_of_5 --brokers 5 --seeds 1..20)
   run_brokers(mirrors --mirrors --seeds 1..12)
+  run_brokers(mirrors_with_exchanged_addresses --mirrors --seeds 1..3 --without all --with exchanged-addresses)
   # The features of deployments, without other faults.
   foreach(features IN ITEMS separate-controllers,dynamic-voters,internal-listener,stop lost-volume lost-volume,full-stop
           lost-volume,full-stop,dynamic-voters restored-volume,full-stop undeclared-copy deleted-quorum-state,kill

@@ -179,10 +179,12 @@ class Session {
     runtime::Task<bool> leave_outdated_broker();
     /// Lists the bootstrap brokers and all others that are known, beginning after the one that was connected to last.
     std::vector<runtime::Endpoint> bootstrap_candidates() const;
-    runtime::Task<Outcome<std::shared_ptr<Link>>> connect(runtime::Endpoint endpoint, runtime::Duration timeout);
+    /// With `node`, another broker at that address rejects the connection if it can tell (KIP-1242).
+    runtime::Task<Outcome<std::shared_ptr<Link>>> connect(runtime::Endpoint endpoint, runtime::Duration timeout,
+                                                          std::optional<NodeId> node = {});
     /// Waits until the endpoint is connected to, has failed, or the session is closed.
     runtime::Task<Result<std::shared_ptr<Connection>>> reach(runtime::Endpoint endpoint, runtime::TimePoint deadline);
-    runtime::Task<Outcome<>> negotiate(Link& link, runtime::TimePoint deadline);
+    runtime::Task<Outcome<>> negotiate(Link& link, runtime::TimePoint deadline, std::optional<NodeId> node = {});
     /// Whoever comes next connects anew.
     void drop_link(Pending& pending);
     Outcome<std::int16_t> choose_version(const Link& link, std::int16_t api_key, const CallOptions& options) const;

@@ -12,6 +12,7 @@ enum class MirrorAction : std::int8_t {
     check,        ///< tries the source with the request's settings, and lists the topics that they select
     source_ends,  ///< the present log ends of the mirror's topics at the source
     synchronize,  ///< completes a round, then reports. NOT_COORDINATOR: another broker runs the rounds
+    define,       ///< the same after a change of the mirror. It takes new topics even if all others are promoted
 };
 
 enum class MirrorPhase : std::int8_t {

@@ -37,7 +37,7 @@ Result<std::string> mirror_servers(std::string_view text) {
 
 Result<std::string> mirror_rate(std::string_view text) {
     if (text == "0") return "";
-    MOLDAU_TRY(bytes, parse_size(text));
+    MOLDAU_TRY(bytes, parse_rate(text));
     return std::to_string(bytes);
 }
 

@@ -102,11 +102,6 @@ void define_elect(CLI::App& partition, Plan& plan) {
 }  // namespace
 
 std::array<CLI::Option*, 3> add_move_options(CLI::App& command, MoveOptions& options) {
-    const auto parse_rate = [](std::string_view text) -> Result<std::size_t> {
-        MOLDAU_TRY(rate, parse_size(text.ends_with("/s") ? text.substr(0, text.size() - 2) : text));
-        if (rate < 1024) return fail(Errc::invalid, fmt::format("'{}' bytes a second are too few; write 50MiB", text));
-        return rate;
-    };
     return {command.add_flag("--execute", options.execute, "Carry out the plan"),
             add_parsed<std::size_t>(command, "--throttle", options.throttle_bytes, parse_rate,
                                     "Bytes a second that each broker may copy (default: no limit)")

@@ -143,6 +143,12 @@ std::optional<KnownOffset> parse_known_offset(std::string_view text) {
     return std::nullopt;
 }
 
+Result<std::size_t> parse_rate(std::string_view text) {
+    MOLDAU_TRY(rate, parse_size(text.ends_with("/s") ? text.substr(0, text.size() - 2) : text));
+    if (rate < 1024) return fail(Errc::invalid, fmt::format("'{}' bytes a second are too few; write 50MiB", text));
+    return rate;
+}
+
 Result<std::size_t> parse_size(std::string_view text) {
     static constexpr Unit units[] = {{"", 1},        {"B", 1},         {"KiB", 1 << 10},
                                      {"k", 1 << 10}, {"MiB", 1 << 20}, {"m", 1 << 20}, {"GiB", 1 << 30}};

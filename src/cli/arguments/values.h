@@ -49,6 +49,8 @@ std::optional<KnownOffset> parse_known_offset(std::string_view text);
 
 /// "64KiB", "1MiB", "1000": a number of bytes.
 Result<std::size_t> parse_size(std::string_view text);
+/// Bytes a second: a size of at least 1KiB, with or without "/s".
+Result<std::size_t> parse_rate(std::string_view text);
 
 /// "1,2,3", or with another separator.
 Result<BrokerIds> parse_broker_ids(std::string_view text, char separator = ',');

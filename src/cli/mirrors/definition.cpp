@@ -46,7 +46,8 @@ MirrorTask await_first_round(const Context& context, const MirrorCommand& asked,
     runtime::Shard& shard = context.session.shard();
     const runtime::TimePoint deadline = context.session.deadline();
     while (true) {
-        const Outcome<MirrorInfo> round = co_await synchronize_mirror(context.session, asked.name);
+        const Outcome<MirrorInfo> round =
+            co_await synchronize_mirror(context.session, asked.name, protocol::MirrorAction::define);
         if (round && has_changes(*round)) {
             for (const RoundProblem& problem : round->problems)
                 if (problem.needs_operator()) context.note("moldau: {}", problem.to_text());

@@ -57,6 +57,7 @@ class MirrorRun {
             show_topics();
         }
         CLI_CO_CHECK(co_await (asked_.verb == Verb::switch_roles ? switch_with_source() : execute()));
+        if (asked_.executes && (asked_.verb == Verb::restore || asked_.cancels)) CLI_CO_CHECK(co_await check_result());
         if (context_.json()) context_.print(json_.end_object().take() + "\n");
         context_.note("{}", asked_.executes ? "Done." : "Nothing was changed; --execute does it.");
         co_return Outcome<>();
@@ -74,8 +75,10 @@ class MirrorRun {
                 if (topic.mirror == asked_.name && std::ranges::count(states_for(asked_).first, topic.state) > 0)
                     candidates.push_back(name);
         }
-        const std::string_view what = asked_.verb == Verb::attach ? "that both clusters have, as a source and its copy"
-                                                                  : "of the mirror that is in a state for this command";
+        const std::string_view what = asked_.verb == Verb::attach
+                                          ? "that both clusters have, as a source and its copy"
+                                          : "of the mirror that is in a state for this command. Is this the right "
+                                            "cluster, and has a former source been attached?";
         CLI_CO_TRY(topics, select_mirror_topics(asked_, std::move(candidates), what));
         if (topics.empty()) co_return failed(FailureKind::not_found, fmt::format("there is no topic {}", what));
         operation_.topics = std::move(topics);
@@ -116,6 +119,11 @@ class MirrorRun {
         if (asked_.verb == Verb::failover)
             context_.note(
                 "Records that the source took after its last response stay there, and open transactions are aborted.");
+        if (asked_.verb == Verb::attach)
+            context_.note(
+                "These topics become read-only here, in cluster {}, so their producers must use the other "
+                "cluster. 'moldau mirror failover' undoes that.",
+                context_.session.cluster().id);
     }
 
     MirrorTask show_tails() {
@@ -171,6 +179,24 @@ class MirrorRun {
         co_return Outcome<>();
     }
 
+    /// Fails for what restore or a cancellation could not change.
+    MirrorTask check_result() {
+        CLI_CO_TRY(overview, co_await fetch_mirrors(context_.session));
+        for (const std::string& name : operation_.topics) {
+            const MirroredTopic& topic = overview.topics[name];
+            if (topic.state == MirrorState::promoted)
+                co_return failed(FailureKind::other, fmt::format("topic '{}' is promoted already, so the source stays "
+                                                                 "read-only; repeat the switch without --cancel",
+                                                                 name));
+            for (std::int32_t index = 0; !asked_.cancels && std::cmp_less(index, topic.partitions.size()); ++index)
+                if (const MirrorPartition* partition = topic.find(index);
+                    partition != nullptr && partition->needs_operator())
+                    co_return failed(FailureKind::other,
+                                     fmt::format("{}-{} is still not copied: {}", name, index, partition->problem));
+        }
+        co_return Outcome<>();
+    }
+
     Outcome<std::vector<runtime::Endpoint>> source_endpoints() const {
         std::vector<runtime::Endpoint> endpoints = asked_.source_bootstrap;
         // A login goes only to an address that the user has named.
@@ -180,7 +206,9 @@ class MirrorRun {
             for (const auto& server :
                  metadata::parse_bootstrap_servers(stored->second, "").value_or(std::vector<metadata::Endpoint>()))
                 endpoints.push_back({server.host, server.port});
-        if (endpoints.empty()) return failed(FailureKind::invalid, "name the source's brokers with --source");
+        if (endpoints.empty())
+            return failed(FailureKind::invalid,
+                          "name the source's brokers with --source, or in the file of --source-command-config");
         return endpoints;
     }
 
@@ -206,15 +234,29 @@ class MirrorRun {
         Session source(context_.world.shard, connector, {std::move(endpoints), context_.session.timeout()});
         if (const Outcome<> opened = co_await source.open(); !opened)
             co_return failed(opened.error().code, "the source: " + opened.error().message);
+        const auto& settings = overview_.mirrors.at(asked_.name).settings;
+        if (const auto id = settings.find("source.cluster.id");
+            id != settings.end() && id->second != source.cluster().id)
+            co_return failed(FailureKind::invalid,
+                             fmt::format("the address leads to cluster {}, but the mirror's source is {}",
+                                         source.cluster().id, id->second));
         CLI_CO_TRY(name, co_await find_mirror_back(source));
         const MirrorOperation back{source, name, operation_.topics, operation_.deadline, operation_.on_waiting};
         if (asked_.cancels) {
+            context_.note("The source's frozen topics become writable again.");
             if (asked_.executes) CLI_CO_CHECK(co_await cancel_switch(operation_, back));
             co_return Outcome<>();
         }
         CLI_CO_CHECK(co_await check_mirror(source, name, {}));
         context_.note("The source's topics become copies in its mirror '{}'.", name);
-        if (asked_.executes) CLI_CO_CHECK(co_await switch_roles(operation_, back));
+        if (!asked_.executes) co_return Outcome<>();
+        CLI_CO_CHECK(co_await switch_roles(operation_, back));
+        MirrorOperation briefly = back;
+        briefly.deadline = source.shard().now() + quiet_time;
+        if (const auto tails = co_await find_diverged_tails(briefly); tails && !tails->empty())
+            context_.note(
+                "moldau: {} partitions of the former source have diverged; run 'moldau mirror restore {}' there",
+                tails->size(), name);
         co_return Outcome<>();
     }
 

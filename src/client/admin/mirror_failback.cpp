@@ -103,7 +103,8 @@ MirrorStep restore_once(const MirrorOperation& operation, const MirrorOverview& 
         if (mirrored_topic(overview, name).state == MirrorState::restoring) changed.topics.push_back(name);
     if (changed.topics.empty()) co_return "";
     std::string reason = first_partition_reason(overview, changed.topics, [](const MirrorPartition& partition) {
-        const bool is_unconfirmed = partition.phase == MirrorPhase::copying && partition.replicated_end == no_offset;
+        const bool is_unconfirmed =
+            partition.phase == MirrorPhase::copying && partition.replicated_end < partition.high_watermark;
         return is_unconfirmed ? "its followers have not removed the diverged records yet"
                               : reason_not_copying(partition);
     });

@@ -65,8 +65,8 @@ std::vector<Problem> find_mirror_problems(const MirrorOverview& overview) {
                  .message = fmt::format("Mirror '{}': {}{}.", name,
                                         std::ranges::find_if(mirror.problems, &RoundProblem::needs_operator)->to_text(),
                                         count > 1 ? fmt::format("; {} more problems", count - 1) : ""),
-                 .remedy = fmt::format("'moldau mirror describe {0}' lists them. If the mirror has done its work, "
-                                       "run 'moldau mirror delete {0}'.",
+                 .remedy = fmt::format("'moldau mirror describe {0}' lists them. After a move, run 'moldau mirror "
+                                       "delete {0}'. After a failover, keep it and go back (docs/MIRRORING.md).",
                                        name)});
         const auto is_frozen = [&name](const auto& each) {
             return each.second.mirror == name && each.second.state == metadata::MirrorState::frozen;
@@ -74,7 +74,8 @@ std::vector<Problem> find_mirror_problems(const MirrorOverview& overview) {
         if (const auto frozen = std::ranges::find_if(overview.topics, is_frozen); frozen != overview.topics.end())
             problems.push_back(
                 {.kind = "mirror-frozen",
-                 .message = fmt::format("A switch has frozen topic '{}', so nobody can write to it.", frozen->first),
+                 .message = fmt::format("A switch has frozen {} topics, such as '{}', so nobody can write to them.",
+                                        std::ranges::count_if(overview.topics, is_frozen), frozen->first),
                  .remedy = "Repeat 'moldau mirror switch' on the other cluster, or cancel it with --cancel."});
     }
     return problems;

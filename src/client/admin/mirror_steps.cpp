@@ -105,8 +105,11 @@ Outcome<> check_none_stopped(const MirrorOverview& overview, const std::vector<s
         const auto& partitions = mirrored_topic(overview, name).partitions;
         for (std::size_t index = 0; index < partitions.size(); ++index)
             if (const auto& partition = partitions[index]; partition && partition->needs_operator())
-                return failed(FailureKind::other, fmt::format("{}-{} has {}: {}", name, index,
-                                                              name_of(partition->phase), partition->problem));
+                return failed(
+                    FailureKind::other,
+                    fmt::format(
+                        "{}-{} has {}: {}{}", name, index, name_of(partition->phase), partition->problem,
+                        partition->phase == protocol::MirrorPhase::diverged ? "; see 'moldau mirror restore'" : ""));
     }
     return {};
 }

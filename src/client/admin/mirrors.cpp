@@ -225,8 +225,8 @@ Task<Outcome<SourceInfo>> fetch_source_ends(Session& session, std::string mirror
     co_return source_info_of(answer.message);
 }
 
-Task<Outcome<MirrorInfo>> synchronize_mirror(Session& session, std::string mirror) {
-    CLI_CO_TRY(answer, co_await ask_any_about_mirrors(session, mirrors_request(MirrorAction::synchronize, mirror)));
+Task<Outcome<MirrorInfo>> synchronize_mirror(Session& session, std::string mirror, MirrorAction action) {
+    CLI_CO_TRY(answer, co_await ask_any_about_mirrors(session, mirrors_request(action, mirror)));
     if (answer->mirrors.empty()) co_return failed(FailureKind::other, "the broker has not reported the round");
     co_return mirror_info_of(answer->mirrors.front());
 }

@@ -57,8 +57,8 @@ std::string obstacle_to_attachment(const TopicHistory& own, const TopicHistory& 
 std::optional<Offset> offset_to_commit(const GroupOffsets& offsets, LogRange committed) {
     if (committed.end < committed.start) return std::nullopt;  // the followers have yet to restart their logs
     const Offset wanted = std::clamp(offsets.source, committed.start, committed.end);
-    const bool has_moved_back = offsets.source_before && offsets.source < *offsets.source_before;
-    if (!offsets.own || wanted > *offsets.own || (has_moved_back && wanted < *offsets.own)) return wanted;
+    const bool has_moved = offsets.source_before && offsets.source != *offsets.source_before;
+    if (!offsets.own || wanted > *offsets.own || (has_moved && wanted < *offsets.own)) return wanted;
     return std::nullopt;
 }
 

@@ -45,7 +45,7 @@ struct GroupOffsets {
 };
 
 /// Returns the offset to commit here, if any. `committed`: the copy's log start and high watermark. An offset moves
-/// back only with the source's, because the group may already read here.
+/// back only if the source's has moved, because otherwise the group may already read here.
 std::optional<Offset> offset_to_commit(const GroupOffsets& offsets, LogRange committed);
 
 }  // namespace moldau::mirror

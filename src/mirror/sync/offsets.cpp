@@ -37,8 +37,12 @@ bool is_in_local_use(ErrorCode error) {
 
 class OffsetRound {
  public:
-    OffsetRound(Round& round, LocalGroups& local, std::map<std::string, GroupMemory>& memory)
-        : round_(round), local_(local), memory_(memory), source_groups_(round.source, [](const std::string&) {}) {
+    OffsetRound(Round& round, LocalGroups& local, OffsetMemory& memory)
+        : round_(round),
+          local_(local),
+          memory_(memory.groups),
+          attached_(memory.attached_topics),
+          source_groups_(round.source, [](const std::string&) {}) {
         source_groups_.set_patience(std::chrono::seconds(2));
     }
 
@@ -137,8 +141,11 @@ class OffsetRound {
                 incomplete_.insert(name.topic);
             if (!is_copying) continue;
             after.offsets[name] = offset;
-            if (const auto wanted = offset_to_commit({offset, find(before.offsets, name), find(own, name)},
-                                                     {copy->log_start, copy->high_watermark}))
+            std::optional<Offset> former = find(before.offsets, name);
+            // A drill may have moved the group here. It counts as a move of the source's offset.
+            if (!former && attached_.contains(name.topic)) former = no_offset;
+            if (const auto wanted =
+                    offset_to_commit({offset, former, find(own, name)}, {copy->log_start, copy->high_watermark}))
                 commits[name] = *wanted;
         }
         if (!commits.empty()) CLI_CO_CHECK(co_await commit(group, std::move(commits), theirs));
@@ -186,13 +193,22 @@ class OffsetRound {
     Round& round_;
     LocalGroups& local_;
     std::map<std::string, GroupMemory>& memory_;
+    const std::set<std::string>& attached_;
     client::GroupClient source_groups_;
     std::set<std::string> incomplete_;  ///< topics
 };
 
 }  // namespace
 
-Task<Outcome<>> synchronize_offsets(Round& round, LocalGroups& local, std::map<std::string, GroupMemory>& memory) {
+void OffsetMemory::on_attachment(const std::string& topic) {
+    attached_topics.insert(topic);
+    for (auto& [id, group] : groups) {
+        const auto of_topic = [&topic](const auto& each) { return each.first.topic == topic; };
+        if (std::erase_if(group.offsets, of_topic) > 0) group.is_settled = false;
+    }
+}
+
+Task<Outcome<>> synchronize_offsets(Round& round, LocalGroups& local, OffsetMemory& memory) {
     OffsetRound offsets(round, local, memory);
     co_return co_await offsets.run();
 }

@@ -46,7 +46,8 @@ void Synchronizer::close() {
     changed_.notify_all();
 }
 
-Task<bool> Synchronizer::complete_round() {
+Task<bool> Synchronizer::complete_round(bool is_defining) {
+    is_next_round_defining_ |= is_defining;
     const std::uint64_t round = awaited_round_ = begun_rounds_ + 1;
     changed_.notify_all();
     while (!is_closed_ && ended_rounds_ < round) co_await changed_.wait();
@@ -57,11 +58,14 @@ Task<void> Synchronizer::run(std::shared_ptr<Synchronizer> /*self*/, runtime::Ga
     while (hold && !is_closed_) {
         const bool is_awaited = awaited_round_ == ++begun_rounds_;
         const bool is_new = std::exchange(has_new_settings_, false);
-        if (is_new) source_ = nullptr;
+        // A name may have led to another broker for a while, and sources before Kafka 4.4 do not notice that.
+        const bool may_be_misled = begun_rounds_ % rounds_per_full_round == 0 && !problems_.empty();
+        if (is_new || may_be_misled) source_ = nullptr;
         // Otherwise a problem that only a full round sees would vanish for a while.
         const bool has_problems = std::ranges::any_of(problems_, &client::RoundProblem::needs_operator);
         const bool is_full = is_awaited || is_new || has_problems || begun_rounds_ % rounds_per_full_round == 0;
-        if (const Outcome<> outcome = co_await run_round(is_full, is_awaited); !outcome && !is_closed_) {
+        const bool is_defining = std::exchange(is_next_round_defining_, false);
+        if (const Outcome<> outcome = co_await run_round(is_full, is_awaited, is_defining); !outcome && !is_closed_) {
             source_ = nullptr;
             set_problems({{std::string(round_problems::round), "", outcome.error().message}});
         }
@@ -81,12 +85,12 @@ Task<Outcome<>> Synchronizer::reach_source() {
     co_return co_await refresh_source(*source_, settings_.source_cluster_id, std::nullopt);
 }
 
-Task<Outcome<>> Synchronizer::run_round(bool is_full, bool is_awaited) {
+Task<Outcome<>> Synchronizer::run_round(bool is_full, bool is_awaited, bool is_defining) {
     Result<Selection> selection = Selection::compile(settings_);
     if (!selection) co_return std::unexpected(client::failure_of(selection.error()));
     if (Outcome<> reached = co_await reach_source(); !reached) co_return std::unexpected(from_source(reached.error()));
-    Round round{mirror_, settings_, std::move(*selection), node_.view(shard_).image, *source_, *local_,
-                is_full, is_awaited};
+    Round round{mirror_,    settings_,  std::move(*selection), node_.view(shard_).image, *source_, *local_, is_full,
+                is_awaited, is_defining};
     if (is_closed_) co_return Outcome<>();
     CLI_CO_CHECK(co_await run_steps(round));
     succeeded_at_ = shard_.now();
@@ -101,15 +105,15 @@ Task<Outcome<>> Synchronizer::run_steps(Round& round) {
         CLI_CO_CHECK(co_await client::change_mirror(round.local, mirror_, {{"source.cluster.id", id}}, false));
     CLI_CO_TRY(overview, co_await client::fetch_mirrors(round.local));
     round.overview = std::move(overview);
-    CLI_CO_CHECK(co_await synchronize_topics(round));
+    const Outcome<> topics = co_await synchronize_topics(round);
+    for (const std::string& topic : round.attached_topics) memory_.on_attachment(topic);
+    CLI_CO_CHECK(topics);
     // After a promotion this cluster's groups and ACLs are its own.
-    const bool has_copies = std::ranges::any_of(round.overview.topics, [this](const auto& each) {
-        return each.second.mirror == mirror_ && each.second.state == metadata::MirrorState::mirroring;
-    });
-    if (!has_copies) co_return Outcome<>();
+    if (!round.has_topic_in([](metadata::MirrorState state) { return state == metadata::MirrorState::mirroring; }))
+        co_return Outcome<>();
     if (const Outcome<> offsets = co_await synchronize_offsets(round, local_groups_, memory_); !offsets)
         round.report(round_problems::offsets, "", offsets.error().message);
-    if (!round.is_full || round.selection.principals.empty()) co_return Outcome<>();
+    if (!round.is_full || round.selection.principals.empty() || round.has_own_topic()) co_return Outcome<>();
     if (const Outcome<> acls = co_await synchronize_acls(round); !acls)
         round.report(round_problems::acls, "", acls.error().message);
     co_return Outcome<>();

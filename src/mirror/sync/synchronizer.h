@@ -20,7 +20,7 @@ class Synchronizer {
     void close();
 
     /// Completes after a full round that began after the call; with false if the rounds have ended.
-    runtime::Task<bool> complete_round();
+    runtime::Task<bool> complete_round(bool is_defining);
 
     /// Returns the time since the last round that reached the source, or since this broker began to run them.
     runtime::Duration age() const { return shard_.now() - succeeded_at_; }
@@ -28,7 +28,7 @@ class Synchronizer {
     const std::vector<std::string>& active_groups() const { return active_groups_; }
 
  private:
-    runtime::Task<Outcome<>> run_round(bool is_full, bool is_awaited);
+    runtime::Task<Outcome<>> run_round(bool is_full, bool is_awaited, bool is_defining);
     runtime::Task<Outcome<>> reach_source();
     runtime::Task<Outcome<>> run_steps(Round& round);
     void set_problems(std::vector<client::RoundProblem> problems);
@@ -43,8 +43,9 @@ class Synchronizer {
     SessionPtr source_;
     metadata::MirrorSettings settings_;
     bool has_new_settings_ = false;
+    bool is_next_round_defining_ = false;
 
-    std::map<std::string, GroupMemory> memory_;
+    OffsetMemory memory_;
     std::vector<client::RoundProblem> problems_;
     std::vector<std::string> active_groups_;
     runtime::TimePoint succeeded_at_;

@@ -49,7 +49,9 @@ struct Pair {
 
 class TopicRound {
  public:
-    explicit TopicRound(Round& round) : round_(round) {}
+    explicit TopicRound(Round& round)
+        : round_(round),
+          has_taken_over_(!round.is_defining && round.has_own_topic() && !round.has_topic_in(metadata::is_copy)) {}
 
     Task<Outcome<>> run() {
         std::vector<Pair> pairs;
@@ -99,6 +101,9 @@ class TopicRound {
             if (is_own_copy) round_.report(round_problems::topic, pair.name, "the source's topic is a copy too");
         } else if (is_own_copy) {
             plan_changes(pair, settings, theirs);
+        } else if (!pair.own && has_taken_over_) {
+            round_.report(round_problems::topic, pair.name,
+                          "it is not copied, because all other topics are promoted; 'moldau mirror alter' copies it");
         } else if (!pair.own) {
             plan_creation(pair, settings);
         } else if (is_ours(pair) && pair.mirror.state == MirrorState::promoted) {
@@ -141,7 +146,10 @@ class TopicRound {
         }
         SettingChanges changes = changes_of_settings(
             settings, round_.image->configs_of({metadata::ResourceType::topic, pair.name}), round_.selection);
-        if (is_attached) changes[std::string(mirror_keys::source_id)] = pair.source.id.to_string();
+        if (is_attached) {
+            changes[std::string(mirror_keys::source_id)] = pair.source.id.to_string();
+            round_.attached_topics.push_back(pair.name);
+        }
         if (is_attached || needs_raise(pair))
             changes[std::string(mirror_keys::source_epoch)] = fmt::to_string(source_epoch);
         if (!changes.empty())
@@ -194,6 +202,8 @@ class TopicRound {
     }
 
     Round& round_;
+    /// A source that returns after a failover must not bring back topics that were deleted here.
+    const bool has_taken_over_;
     std::vector<protocol::CreateTopicsRequest> creations_;
     std::size_t new_partitions_ = 0;  ///< in the last of them
     std::vector<client::MirrorTopicChange> changes_;

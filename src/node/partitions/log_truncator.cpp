@@ -39,10 +39,11 @@ struct LogTruncator::TruncationJob {
     Truncation request;
     replication::FollowerPosition before{};
     storage::TruncationPoint point{};
-    Result<> outcome{};  ///< Errc::closed: the truncation is obsolete
+    Offset tail_start = no_offset;  ///< where the records begin that the leader lacks
+    Result<> outcome{};             ///< Errc::closed: the truncation is obsolete
 
     const storage::TopicPartition& name() const { return request.partition->log().name(); }
-    Offset first_removed() const { return std::max(point.end, before.log_start); }
+    Offset first_removed() const { return std::max(tail_start, before.log_start); }
     /// False for a log that restarts after its end: the leader has deleted these records on purpose.
     bool removes_committed_records() const { return first_removed() < before.high_watermark; }
 
@@ -82,7 +83,18 @@ struct LogTruncator::TruncationJob {
         MOLDAU_CHECK(check_current());
         MOLDAU_TRY(found, request.partition->log().find_truncation_point(request.end));
         point = found;
+        tail_start = found.end;
+        if (!may_lack_older_values()) return {};
+        MOLDAU_TRY(whole, request.partition->log().find_truncation_point(before.log_start));
+        point = whole;
         return {};
+    }
+    /// Compaction may have removed older values in favour of the tail's. A mirrored topic then copies its log again.
+    bool may_lack_older_values() const {
+        const storage::Log& log = request.partition->log();
+        return log.config().cleanup_compact && log.config().foreign_end > LeaderEpoch(0) &&
+               tail_start > before.log_start && tail_start < log.active_segment_base() &&
+               tail_start < std::max(before.high_watermark, log.first_dirty());
     }
     Result<> apply() const {
         MOLDAU_CHECK(check_current());

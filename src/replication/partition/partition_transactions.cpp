@@ -115,9 +115,9 @@ bool Partition::comes_early(const BatchView& batch) {
 AppendOutcome Partition::append_marker(const TransactionEnd& end) {
     // A needless marker would make the log differ from its counterpart in the other cluster.
     const ProducerEntry* known = log_->producers().find(end.producer_id);
-    const bool is_needless = metadata::is_copy(config_.mirror_state) ||
-                             (config_.mirror_state == metadata::MirrorState::frozen &&
-                              (known == nullptr || !known->in_transaction()));
+    const bool is_needless =
+        metadata::is_copy(config_.mirror_state) ||
+        (config_.mirror_state == metadata::MirrorState::frozen && (known == nullptr || !known->in_transaction()));
     if (!is_needless || check_leading(no_leader_epoch) != ErrorCode::none) return write_marker(end, true);
     // In a frozen topic an earlier try may have written it, and that one may not be committed yet.
     if (metadata::is_copy(config_.mirror_state)) return {.end = core_.acknowledged_end()};
@@ -130,7 +130,9 @@ AppendOutcome Partition::write_marker(const TransactionEnd& end, bool acks_all) 
         {.producer_id = end.producer_id, .producer_epoch = end.producer_epoch},
         {.commit = end.commit, .coordinator_epoch = end.coordinator_epoch}, tools_.shard.clock().wall_time());
     // Alone, only acks=all waits for the disk. With followers it would fail below min.insync.replicas.
-    return append(marker, {.acks_all = acks_all || followers_.is_alone(), .origin = AppendOrigin::coordinator, .transaction_version = end.transaction_version});
+    return append(marker, {.acks_all = acks_all || followers_.is_alone(),
+                           .origin = AppendOrigin::coordinator,
+                           .transaction_version = end.transaction_version});
 }
 
 AppendOutcome Partition::refuse_producer(ProducerVerdict verdict, const BatchView& batch, Offset log_start) const {

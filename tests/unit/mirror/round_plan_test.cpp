@@ -38,12 +38,13 @@ TEST(MirrorRound, CopiesOverridesAndEffectiveRetentionButNotSettingsOfReplicatio
               (SettingChanges{{"flush.ms", std::nullopt}, {"retention.ms", "-1"}, {"segment.ms", "5000"}}));
 }
 
-TEST(MirrorRound, OffsetStaysInCopyAndMovesBackOnlyWithSource) {
+TEST(MirrorRound, OffsetStaysInCopyAndMovesBackOnlyIfSourcesMoves) {
     const LogRange committed{Offset(10), Offset(50)};
     EXPECT_EQ(offset_to_commit({Offset(70), {}, {}}, committed), Offset(50));
     EXPECT_EQ(offset_to_commit({Offset(3), {}, {}}, committed), Offset(10));
     EXPECT_EQ(offset_to_commit({Offset(20), Offset(20), Offset(30)}, committed), std::nullopt);
     EXPECT_EQ(offset_to_commit({Offset(20), Offset(30), Offset(30)}, committed), Offset(20));
+    EXPECT_EQ(offset_to_commit({Offset(20), Offset(15), Offset(30)}, committed), Offset(20));
 }
 
 TEST(MirrorRound, AttachesOnlyRelatedTopicsWithSeparateEpochs) {

@@ -4,6 +4,7 @@ moldau_unit_test(replication
     partition_confirmation_test.cpp
     partition_core_test.cpp
     partition_files_test.cpp
+    partition_mirror_test.cpp
     partition_producers_test.cpp
     partition_replicas_test.cpp
     partition_test.cpp

@@ -105,7 +105,8 @@ runtime::Task<Outcome<SourceInfo>> check_mirror(Session& session, std::string mi
 /// Returns the present log ends of the source, for the mirror's copies.
 runtime::Task<Outcome<SourceInfo>> fetch_source_ends(Session& session, std::string mirror);
 /// Completes after a whole round, with its problems.
-runtime::Task<Outcome<MirrorInfo>> synchronize_mirror(Session& session, std::string mirror);
+runtime::Task<Outcome<MirrorInfo>> synchronize_mirror(
+    Session& session, std::string mirror, protocol::MirrorAction action = protocol::MirrorAction::synchronize);
 
 /// Creates, changes or deletes a mirror's definition.
 runtime::Task<Outcome<>> change_mirror(Session& session, std::string mirror, MirrorChanges changes, bool is_dry_run);
