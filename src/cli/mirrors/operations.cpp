@@ -232,7 +232,7 @@ class MirrorRun {
         CLI_CO_TRY(endpoints, source_endpoints());
         NetConnector connector(context_.world.shard, context_.world.transport, asked_.source_security->credentials());
         Session source(context_.world.shard, connector, {std::move(endpoints), context_.session.timeout()});
-        if (const Outcome<> opened = co_await source.open(); !opened)
+        if (const Outcome<> opened = co_await source.refresh(std::vector<std::string>()); !opened)
             co_return failed(opened.error().code, "the source: " + opened.error().message);
         const auto& settings = overview_.mirrors.at(asked_.name).settings;
         if (const auto id = settings.find("source.cluster.id");
