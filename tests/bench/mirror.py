@@ -82,6 +82,7 @@ def start_mirror_maker(stack, source, target, topic):
         "clusters": "a, b",
         "a.bootstrap.servers": source.bootstrap,
         "b.bootstrap.servers": target.bootstrap,
+        "replication.factor": 1,
         "a->b.enabled": "true",
         "a->b.topics": topic,
         "b.producer.compression.type": "lz4",
@@ -92,8 +93,8 @@ def start_mirror_maker(stack, source, target, topic):
         "emit.checkpoints.interval.seconds": 1,
         "sync.group.offsets.interval.seconds": 1,
     }
-    for own in ("", "checkpoints.topic.", "offset-syncs.topic.", "offset.storage.", "config.storage.", "status.storage."):
-        settings[f"{own}replication.factor"] = 1
+    for own in ("checkpoints.topic", "offset-syncs.topic", "offset.storage", "config.storage", "status.storage"):
+        settings[f"{own}.replication.factor"] = 1
     properties = target.broker.directory / "mirror-maker.properties"
     properties.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
     jars = apache_kafka.jars(apache_kafka.INTEROP / "connect/pom.xml")
@@ -183,11 +184,12 @@ def latency(_, rounds):
 def seconds_of(site, *words):
     begun = time.monotonic()
     site.run("mirror", *words, "--execute")
+    site.write("t", ["first"], "--partition", MANY_PARTITIONS - 1)
     return time.monotonic() - begun
 
 
 def change_roles(stack):
-    """The commands end when all partitions are in their new state, so their times are upper bounds."""
+    """The times reach from the start of a command to the first record of the last partition."""
     a, b = Node(stack), Node(stack)
     a.run("topic", "create", "t", "--partitions", MANY_PARTITIONS)
     a.fill("t", 200)
@@ -254,6 +256,10 @@ def copy_from_far(target, address, ends):
     return {"one partition at 100 ms, MB/s": (ends[0] - copied) / 1000 / (time.monotonic() - begun)}
 
 
+def describe(values):
+    return f"{statistics.median(values):,.2f} ({min(values):,.2f} to {max(values):,.2f})"
+
+
 def main():
     rows = {row.__name__: row for row in (backlog, latency, roles, distance)}
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
@@ -267,7 +273,7 @@ def main():
                 for work, value in figures.items():
                     results.setdefault(work, {}).setdefault(name, []).append(value)
         for work, by_name in results.items():
-            cells = [f"{name} {statistics.median(v):,.2f} ({min(v):,.2f} to {max(v):,.2f})" for name, v in by_name.items()]
+            cells = [f"{name} {describe(values)}" for name, values in by_name.items()]
             print(f"{work}: {'; '.join(cells)}", flush=True)
 
 

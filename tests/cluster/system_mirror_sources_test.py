@@ -134,7 +134,7 @@ class MirrorSourcesTest(unittest.TestCase):
             reader.server.stop()
             self.assertEqual(set(reader.seen.values()), {1}, f"records that {reader.client} has read twice")
         self.assertEqual(target.read("ledger"), [str(number) for number in (*range(10), *range(20, 30))])
-        decoded = target.run("consume", "users", "--from-beginning", "--exit-at-end", "--decode", "--registry", registry)
+        decoded = target.run("consume", "users", "--from-beginning", "-e", "--decode", "--registry", registry)
         self.assertEqual(json.loads(decoded), {"age": 33})
         target.run("cluster", "health", "--wait", "30s")
         target.run("mirror", "delete", "old", "--execute")

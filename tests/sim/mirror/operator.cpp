@@ -4,6 +4,7 @@
 #include <moldau/client/admin/mirror_operations.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/client/group_client.h>
+#include <moldau/client/offsets.h>
 #include <moldau/protocol/messages/create_topics.h>
 #include <moldau/protocol/messages/delete_records.h>
 #include <moldau/runtime/endpoint_text.h>
@@ -266,7 +267,11 @@ class MirrorOperator {
     Task<Outcome<>> read_site(unsigned site) {
         std::vector<PartitionValues> partitions(static_cast<std::size_t>(mirror_.partitions));
         for (std::int32_t index = 0; index < mirror_.partitions; ++index) {
-            for (Page page{{}, Offset(0), no_offset}; page.next != page.end;) {
+            // A new leader's Fetch may name an older high watermark; its ListOffsets does not.
+            client::Outage outage(shard_);
+            CLI_CO_TRY(ends, co_await client::list_offsets(sites_[site], mirrored_topic_name, {index},
+                                                           client::latest_offset, false, outage));
+            for (Page page{{}, Offset(0), no_offset}; page.next != page.end || page.next < ends.at(index);) {
                 CLI_CO_TRY(next, co_await read_page(sites_[site], index, page.next, true));
                 if (next.next == page.next && next.next != next.end)
                     co_return client::failed(client::FailureKind::other,
