@@ -142,6 +142,24 @@ class CopyingTest(TwoNodes):
         self.end_source_at(20, keeps_segments=True)
         self.assertIn("t-0", self.b.rejects("mirror", "promote", "dr", "--wait", "2s", "--execute"))
 
+    def test_promotion_waits_for_group_that_would_skip_or_repeat_records(self):
+        self.start_with_copy()
+        self.commit(self.node_a, "early", 2)
+        self.b.run("mirror", "alter", "dr", "--execute")
+        self.commit(self.node_b, "early", 10)
+        promote = ("mirror", "promote", "dr", "--wait", "1s", "--execute")
+        self.assertIn("group 'early' is at offset 10", self.b.rejects(*promote))
+        self.b.run("group", "delete", "early")
+
+        with wire.Connection(self.node_b.port) as connection:
+            connection.join_consumer_group("busy", "member", ["other"])
+        self.commit(self.node_a, "busy", 5)
+        self.assertIn("group 'busy' has members here", self.b.rejects(*promote))
+
+    def test_cluster_does_not_mirror_itself(self):
+        self.start_with_copy()
+        self.assertIn("itself", self.a.rejects("mirror", "create", "me", "--source", self.a.bootstrap, "--topics", "t"))
+
     def test_recreated_source_stops_partition_and_deletes_nothing(self):
         self.start_with_copy()
         self.a.run("topic", "delete", "t")

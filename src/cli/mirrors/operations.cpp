@@ -171,11 +171,37 @@ class MirrorRun {
             default:
                 break;
         }
+        CLI_CO_CHECK(co_await await_quiet_source());
         CLI_CO_TRY(groups, co_await promote_copies(operation_));
+        if (const Outcome<MirrorInfo> round = co_await synchronize_mirror(context_.session, asked_.name))
+            for (const RoundProblem& problem : round->problems)
+                if (problem.needs_operator()) context_.note("moldau: {}", problem.to_text());
         for (const std::string& group : groups)
             context_.note(
                 "moldau: group '{}' still has members at the source. What they commit from now on is read again here",
                 group);
+        co_return Outcome<>();
+    }
+
+    /// A copy keeps up with a slow producer, so equal ends alone do not show that it has stopped.
+    MirrorTask await_quiet_source() {
+        runtime::Shard& shard = context_.session.shard();
+        Outcome<SourceInfo> before = co_await fetch_source_ends(context_.session, asked_.name);
+        while (before && !before->topics.empty()) {
+            co_await runtime::sleep_until(shard, shard.now() + quiet_time);
+            Outcome<SourceInfo> after = co_await fetch_source_ends(context_.session, asked_.name);
+            if (!after) break;
+            const auto growing = std::ranges::find_if(operation_.topics, [&](const std::string& name) {
+                return before->topics[name].log_ends != after->topics[name].log_ends;
+            });
+            if (growing == operation_.topics.end()) break;
+            const std::string reason =
+                fmt::format("topic '{}' still grows at the source, whose producers must stop", *growing);
+            if (shard.now() >= operation_.deadline)
+                co_return failed(FailureKind::timed_out, "not done in time: " + reason);
+            show_waiting(reason);
+            before = std::move(after);
+        }
         co_return Outcome<>();
     }
 

@@ -73,6 +73,10 @@ Task<Outcome<>> check_source(Sessions& sessions, std::shared_ptr<const metadata:
     const std::string mirror = request.mirror.str();
     CLI_CO_TRY(source, co_await sessions.open_source(mirror, *settings));
     CLI_CO_CHECK(co_await refresh_source(*source, settings->source_cluster_id, std::nullopt));
+    // Containers often share the id of their cluster, but not those of their topics.
+    for (const auto& [name, topic] : source->cluster().topics)
+        if (const metadata::TopicPtr own = image->find_topic(std::string_view(name)); own && own->id == topic.id)
+            co_return client::failed(FailureKind::invalid, "the address leads to this cluster itself");
     std::vector<std::string> topics;
     for (const auto& [name, topic] : source->cluster().topics)
         if (topic.error == protocol::ErrorCode::none && selection->has_topic(name)) topics.push_back(name);

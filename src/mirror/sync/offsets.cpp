@@ -150,6 +150,35 @@ class OffsetRound {
         }
         if (!commits.empty()) CLI_CO_CHECK(co_await commit(group, std::move(commits), theirs));
         memory_[group.id] = std::move(after);
+        if (round_.is_awaited && !round_.is_defining) co_return co_await compare_offsets(group, theirs.offsets);
+        co_return Outcome<>();
+    }
+
+    /// Holds a promotion back if the group would repeat or skip records. Only the operator knows where it has read.
+    Task<Outcome<>> compare_offsets(const client::ListedGroup& group, const PartitionOffsets& theirs) {
+        CLI_CO_TRY(own, co_await ask_local(group));
+        for (const auto& [name, offset] : theirs) {
+            const client::MirroredTopic& topic = *find_copy(name.topic);
+            const client::MirrorPartition* copy = topic.find(name.partition);
+            if (copy == nullptr || copy->phase != protocol::MirrorPhase::copying ||
+                copy->high_watermark < copy->log_start)
+                continue;
+            const Offset here = own.contains(name) ? own.at(name) : no_offset;
+            const Offset wanted = std::clamp(offset, copy->log_start, copy->high_watermark);
+            if (here < wanted) {
+                round_.report(
+                    round_problems::incomplete, name.topic,
+                    fmt::format("group '{}' has members here, so its offsets cannot be copied; stop them", group.id));
+            } else if (here > std::max(wanted, offset) && !topic.was_writable) {
+                round_.report(
+                    round_problems::incomplete, name.topic,
+                    fmt::format(
+                        "group '{}' is at offset {} of partition {} here, and at {} at the source. If it has read "
+                        "these records, leave it out with 'moldau mirror alter --exclude-groups'; otherwise run "
+                        "'moldau group delete-offsets' here",
+                        group.id, here, name.partition, offset));
+            }
+        }
         co_return Outcome<>();
     }
 
