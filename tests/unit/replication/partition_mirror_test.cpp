@@ -17,11 +17,19 @@ class MirroredPartition : public PartitionFixture {
         partition->lead({.leader_epoch = own_epoch + 1});
         settle();
     }
-    ReadOutcome read(std::int64_t offset, LeaderEpoch last_fetched_epoch = no_leader_epoch) {
+    ReadOutcome read(std::int64_t offset) {
+        return partition->read({.offset = Offset(offset), .max_bytes = 4096, .isolation = Isolation::read_committed},
+                               nullptr);
+    }
+    ReadOutcome fetch_as_follower(std::int64_t offset, LeaderEpoch last_fetched_epoch) {
+        partition->lead({.leader_epoch = own_epoch + 2,
+                         .leader = NodeId(1),
+                         .replicas = {NodeId(1), NodeId(2)},
+                         .isr = {NodeId(1)}});
         return partition->read({.offset = Offset(offset),
                                 .last_fetched_epoch = last_fetched_epoch,
                                 .max_bytes = 4096,
-                                .isolation = Isolation::read_committed},
+                                .follower = ReplicaFetch{.replica = NodeId(2)}},
                                nullptr);
     }
 
@@ -72,7 +80,7 @@ TEST_F(MirroredPartition, ReplicaThatIsAheadOfCopyDivergesAtItsEnd) {
     open_as(metadata::MirrorState::mirroring);
     ASSERT_TRUE(append(3, {.leader_epoch = LeaderEpoch(50)}));
     lead();
-    const DivergingEpoch diverging = read(5, LeaderEpoch(51)).diverging.value();
+    const DivergingEpoch diverging = fetch_as_follower(5, LeaderEpoch(51)).diverging.value();
     EXPECT_EQ(diverging.epoch, LeaderEpoch(50));
     EXPECT_EQ(diverging.end_offset, Offset(3));
 }
@@ -80,7 +88,7 @@ TEST_F(MirroredPartition, ReplicaThatIsAheadOfCopyDivergesAtItsEnd) {
 TEST_F(MirroredPartition, ReplicaThatIsAheadOfEmptyCopyDivergesAtItsStart) {
     open_as(metadata::MirrorState::mirroring);
     lead();
-    EXPECT_EQ(read(5, LeaderEpoch(51)).diverging.value().end_offset, Offset(0));
+    EXPECT_EQ(fetch_as_follower(5, LeaderEpoch(51)).diverging.value().end_offset, Offset(0));
 }
 
 }  // namespace
