@@ -149,7 +149,7 @@ std::string java_double_text(double value) {
     std::array<char, 32> buffer{};
     char* const end =
         std::to_chars(buffer.data(), buffer.data() + buffer.size(), value, std::chars_format::scientific).ptr;
-    const std::string text(buffer.data(), end);
+    std::string text(buffer.data(), end);
     const std::size_t mark = text.find('e');
     if (mark == std::string::npos) return text;
     return fmt::format("{}E{}", with_point(text.substr(0, mark)), std::stoi(text.substr(mark + 1)));

@@ -168,6 +168,7 @@ Task<Outcome<>> cancel_switch(MirrorOperation operation, MirrorOperation back) {
     // The controller promotes no paused topic, so after this step none becomes writable by a late request.
     CLI_CO_CHECK(co_await reach_mirror_states(
         operation, mirror_transition(MirrorState::mirroring, MirrorState::paused, {MirrorState::promoted})));
+    // NOLINTNEXTLINE(*-capturing-lambda-coroutines): the lambda outlives the awaited call.
     const auto keep_paused = [&](const MirrorOverview& overview) -> MirrorStep {
         CLI_CO_CHECK(co_await check_switch_partners(operation, back, overview));
         const auto paused =

@@ -80,6 +80,7 @@ Task<Outcome<>> reach_mirror_states(const MirrorOperation& operation, NextMirror
         operation, [&](const MirrorOverview& overview) { return change_mirror_states(operation, overview, next); }));
     MirrorOperation briefly = operation;
     briefly.deadline = operation.session.shard().now() + mirror_leader_timeout;
+    // NOLINTNEXTLINE(*-capturing-lambda-coroutines): the lambda outlives the awaited call.
     const auto await_leaders = [&](const MirrorOverview& overview) -> MirrorStep {
         co_return first_partition_reason(overview, operation.topics, [](const MirrorPartition&) { return ""; });
     };

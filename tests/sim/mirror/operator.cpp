@@ -42,6 +42,7 @@ class MirrorOperator {
         co_await insist("catching up", [this] { return check_caught_up(); });
         mirror_.has_converged = true;
         while (!may_promote) co_await rest(shard_, random_, 200ms);
+        // NOLINTNEXTLINE(*-capturing-lambda-coroutines): the lambda outlives the awaited call.
         co_await insist("promote", [this]() -> Task<Outcome<>> {
             CLI_CO_CHECK(co_await client::promote_copies(at(copy())));
             co_return Outcome<>();
