@@ -211,9 +211,9 @@ class ChartTest(unittest.TestCase):
     def render(self, *values):
         return container_of(render(*(word for value in (f"nodes={NODES}", *values) for word in ("--set", value))))
 
-    def start_pod(self, container, number):
-        pod = pathlib.Path(tempfile.mkdtemp(dir=self.root))
-        shutil.copytree(self.root / "etc", pod / "upper/etc")
+    def start_pod(self, container, number, volume=None):
+        pod = volume or pathlib.Path(tempfile.mkdtemp(dir=self.root))
+        shutil.copytree(self.root / "etc", pod / "upper/etc", dirs_exist_ok=True)
         variables = {each["name"]: each.get("value", f"events-{number}") for each in container["env"]}
         variables |= {"PATH": self.path, "MOLDAU_CONFIG": str(pod / "server.properties")}
         command = [*self.hosts.prefix(number + 1), "unshare", "--mount", "sh", "-ec", POD, pod, *container["command"]]
@@ -221,9 +221,17 @@ class ChartTest(unittest.TestCase):
         self.addCleanup(server.kill)
         return server
 
-    def check_cluster(self, container, *flags):
+    def name_pods(self):
         names = [f"{self.hosts.address(number + 1)} events-{number}.{DOMAIN}\n" for number in range(NODES)]
-        (self.root / "etc/hosts").write_text("".join(["127.0.0.1 localhost\n", *names]))
+        service = f"{self.hosts.address(1)} events\n"
+        (self.root / "etc/hosts").write_text("".join(["127.0.0.1 localhost\n", service, *names]))
+
+    def run_in(self, pod, *words):
+        inside = ["nsenter", "-t", str(pod.process.pid), "-n", "-m", "env", f"PATH={self.path}", "moldau"]
+        return subprocess.check_output([*inside, *words, "-b", f"events-0.{DOMAIN}:9092", "-o", "json"], text=True)
+
+    def check_cluster(self, container, *flags):
+        self.name_pods()
         pods = [self.start_pod(container, number) for number in range(NODES)]
         for number, pod in enumerate(pods, 1):
             for probe in ("livenessProbe", "readinessProbe"):
@@ -231,8 +239,7 @@ class ChartTest(unittest.TestCase):
                 processes.wait_until(lambda target=target: is_ready(*target), probe, server=pod)
 
         def run(*words):
-            inside = ["nsenter", "-t", str(pods[0].process.pid), "-n", "-m", "env", f"PATH={self.path}", "moldau"]
-            return subprocess.check_output([*inside, *words, "-b", f"events-0.{DOMAIN}:9092", "-o", "json", *flags])
+            return self.run_in(pods[0], *words, *flags)
 
         run("cluster", "health", "--wait")
         measured = json.loads(run("perf", "--records", "1000"))
@@ -252,6 +259,46 @@ class ChartTest(unittest.TestCase):
         run = self.check_cluster(self.render(r"config.log\.retention\.bytes=10000000000"))
         setting = json.loads(run("config", "describe", "--broker", "3", "log.retention.bytes"))
         self.assertEqual(setting[0]["value"], "10000000000")
+
+    def start_ready_pods(self, container, numbers, volumes=None):
+        pods = {number: self.start_pod(container, number, (volumes or {}).get(number)) for number in numbers}
+        for number, pod in pods.items():
+            processes.wait_until(lambda at=self.hosts.address(number + 1): is_ready(at, "/syncz"), "sync", server=pod)
+        return pods
+
+    def test_growth_without_a_check_by_helm_keeps_the_controller(self):
+        self.name_pods()
+        volume = pathlib.Path(tempfile.mkdtemp(dir=self.root))
+        first = self.start_ready_pods(self.render("nodes=1"), [0], {0: volume})[0]
+        self.run_in(first, "topic", "create", "orders")
+        # Kubernetes starts the new pods, and then replaces the old one.
+        grown = self.render("nodes=3")
+        added = self.start_ready_pods(grown, [1, 2])
+        self.assertIn("the controllers are the nodes 0 and cannot become 0,1,2", added[1].tail(1000))
+        first.stop()
+        first = self.start_ready_pods(grown, [0], {0: volume})[0]
+        self.run_in(first, "cluster", "health", "--wait")
+        described = json.loads(self.run_in(first, "cluster", "describe"))
+        self.assertEqual([broker["id"] for broker in described["brokers"] if not broker["fenced"]], [0, 1, 2])
+        self.assertIn("orders", self.run_in(added[2], "topic", "list"))
+
+    def test_hook_stops_the_removal_of_controllers_and_of_brokers_with_replicas(self):
+        def check(nodes):
+            job = render("--set", f"nodes={nodes}")["Job", "events-check"]["spec"]["template"]["spec"]["containers"][0]
+            pod = self.start_pod(job, 0)
+            return pod.process.wait(processes.DEADLINE_S), pod.tail()
+
+        self.name_pods()
+        self.assertEqual(check(3)[0], 0)
+        first = self.start_ready_pods(self.render(), range(NODES))[0]
+        self.run_in(first, "topic", "create", "orders", "--partitions", "4")
+        self.assertEqual(check(NODES), (0, ""))
+        for nodes, message in ((2, "remove the controllers 2;"), (3, "moldau cluster decommission 3 --execute")):
+            status, log = check(nodes)
+            self.assertEqual(status, 1, log)
+            self.assertIn(message, log)
+        self.run_in(first, "cluster", "decommission", "3", "--execute")
+        self.assertEqual(check(3), (0, ""))
 
     def run_job(self, flags):
         """Returns the log of the job, which must succeed."""

@@ -116,6 +116,62 @@ priorityClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 
+{{/*
+The pod of a job that is a client of the cluster. Takes the root, `name`, `script`, and further `sources` of files below /etc/moldau.
+All jobs have the labels of `apply`, which the network policy lets in.
+*/}}
+{{- define "moldau.jobPod" -}}
+{{- $job := . }}
+{{- with .root -}}
+metadata:
+  labels: {{ merge dict (include "moldau.jobLabels" . | fromJson) (.Values.podLabels | default dict) | toJson }}
+  {{- with .Values.podAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+spec:
+  {{- include "moldau.podFields" . | nindent 2 }}
+  restartPolicy: Never
+  nodeSelector: {{ toJson .Values.nodeSelector }}
+  tolerations: {{ toJson .Values.tolerations }}
+  containers:
+    - name: {{ $job.name }}
+      {{- include "moldau.containerFields" . | nindent 6 }}
+      command:
+        - sh
+        - -ec
+        - |
+          bootstrap={{ .Release.Name }}:9092
+          {{- include "moldau.clientScript" . | nindent 10 }}
+          {{- include $job.script . | nindent 10 }}
+      env:
+        {{- include "moldau.clientVariables" . | nindent 8 }}
+      resources: {{ (.Values.apply).resources | default dict | toJson }}
+      volumeMounts:
+        - {name: run, mountPath: /run/moldau}
+        - {name: files, mountPath: /etc/moldau, readOnly: true}
+  {{- /* Neither the nodes' key nor their password. */}}
+  {{- $sources := $job.sources }}
+  {{- with .Values.tls.secretName }}
+  {{- $sources = include "moldau.fileSource" (list "secret" . "ca.crt" "tls/ca.crt") | fromJson | append $sources }}
+  {{- end }}
+  {{- with (.Values.auth).secretName }}
+  {{- $sources = include "moldau.fileSource" (list "secret" . "admin-password" "auth/admin-password") | fromJson | append $sources }}
+  {{- end }}
+  volumes:
+    - {name: run, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
+    - {name: files, projected: {sources: {{ toJson $sources }}}}
+{{- end }}
+{{- end }}
+
+{{- define "moldau.jobLabels" -}}
+{{ dict "app.kubernetes.io/name" (printf "%s-apply" .Chart.Name) "app.kubernetes.io/instance" .Release.Name | toJson }}
+{{- end }}
+
+{{/* A file of a projected volume. Takes a list: the kind of object, its name, the key and the path. */}}
+{{- define "moldau.fileSource" -}}
+{{ dict (index . 0) (dict "name" (index . 1 | toString) "items" (list (dict "key" (index . 2) "path" (index . 3)))) | toJson }}
+{{- end }}
+
 {{- define "moldau.containerFields" -}}
 {{- $context := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) "seccompProfile" (dict "type" "RuntimeDefault") -}}
 image: {{ list (printf "%s:%v" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion)) .Values.image.digest | compact | join "@" | quote }}

@@ -34,6 +34,35 @@ printf '%s\n' "bootstrap.servers=$bootstrap" >/run/moldau/client.properties \
   security.protocol={{ include "moldau.protocol" (dict "root" . "tls" .Values.tls.secretName) }}
 {{- end }}
 
+{{/*
+Sets `voters` to the ids of the cluster's controllers. Other ones would found a second cluster, and a tool that only renders the
+chart cannot notice that the values have changed. So a volume keeps the ids that it knows, and a new one asks the first broker.
+*/}}
+{{- define "moldau.votersScript" -}}
+{{- $pools := include "moldau.pools" . | fromYaml }}
+{{- $pool := $pools.controllers | default $pools.brokers -}}
+voters={{ regexReplaceAll "@[^,]*" (include "moldau.voters" .) "" }}
+{{- if not (hasKey (.Values.config | default dict) "controller.quorum.voters") }}
+state=${KAFKA_CFG_METADATA_LOG_DIR:-${KAFKA_CFG_LOG_DIRS%%,*}}/__cluster_metadata-0/quorum-state
+present=$(
+  if [ -e "$state" ]; then
+    grep -o '"voterId":[0-9]*' "$state" | cut -d: -f2
+  else
+    moldau cluster quorum --bootstrap {{ .Release.Name }}-0.{{ $pools.brokers.domain }}:9092 --timeout 5s 2>/dev/null |
+      awk '$2 == "leader" || $2 == "voter" { print $1 }'
+  fi | sort -n | paste -sd,
+)
+if [ "${present:-$voters}" != "$voters" ]; then
+  echo "moldau: the controllers are the nodes $present and cannot become $voters; set 'controllers' and" \
+    "'separateControllers.enabled' to match the installation" >&2
+  [ "${present%%,*}" = {{ int $pool.firstId }} ] || exit 1
+  voters=$present
+  KAFKA_CFG_CONTROLLER_QUORUM_VOTERS=$(echo "$voters" | tr , '\n' |
+    awk '{ print $1 "@{{ $pool.name }}-" ($1 - {{ int $pool.firstId }}) ".{{ $pool.domain }}:9093" }' | paste -sd,)
+fi
+{{- end }}
+{{- end }}
+
 {{/* Starts a node of .pool with the settings that differ from pod to pod. */}}
 {{- define "moldau.nodeScript" -}}
 {{- $values := .root.Values -}}
@@ -46,6 +75,7 @@ node=$(password node-password)
 printf '%s username="node" password="%s" user_node="%s" user_admin="%s";' "$plain" "$node" "$node" "$admin" >/run/moldau/nodes.jaas
 printf '%s user_admin="%s";' "$plain" "$admin" >/run/moldau/clients.jaas
 {{- end }}
+{{ include "moldau.votersScript" .root }}
 export KAFKA_NODE_ID=$((number + {{ .pool.firstId }}))
 {{- if not .pool.isBroker }}
 export KAFKA_PROCESS_ROLES=controller KAFKA_LISTENERS=CONTROLLER://:9093 KAFKA_ADVERTISED_LISTENERS=CONTROLLER://$host:9093
@@ -53,7 +83,7 @@ export KAFKA_PROCESS_ROLES=controller KAFKA_LISTENERS=CONTROLLER://:9093 KAFKA_A
 export KAFKA_PROCESS_ROLES=broker KAFKA_LISTENERS=CLIENTS://:9092,NODES://:9094
 export KAFKA_ADVERTISED_LISTENERS=CLIENTS://$host:9092,NODES://$host:9094
 {{- if not ($values.separateControllers).enabled }}
-if [ "$number" -lt {{ include "moldau.controllers" .root }} ]; then
+if [ "$number" -le "${voters##*,}" ]; then
   KAFKA_PROCESS_ROLES=broker,controller
   KAFKA_LISTENERS=$KAFKA_LISTENERS,CONTROLLER://:9093
   KAFKA_ADVERTISED_LISTENERS=$KAFKA_ADVERTISED_LISTENERS,CONTROLLER://$host:9093
@@ -80,4 +110,33 @@ export KAFKA_BROKER_RACK="$RACK"
 {{- end }}
 {{- end }}
 exec moldau-entrypoint
+{{- end }}
+
+{{- define "moldau.applyScript" -}}
+deadline=$(($(date +%s) + {{ .Values.apply.timeoutSeconds | default 240 | int }}))
+while :; do
+  brokers=$(moldau cluster api-versions 2>/dev/null | grep -c 'isFenced: false') || true
+  moldau apply -f /etc/moldau/apply/cluster.yaml --execute{{ if .Values.apply.prune }} --prune{{ end }} && exit || status=$?
+  # Exit code 2 means a mistake in the file, unless brokers are still starting or restarting.
+  [ $status != 2 ] || [ "$brokers" -lt {{ int .Values.nodes }} ] || exit $status
+  [ "$(date +%s)" -lt $deadline ] || exit $status
+  sleep 3
+done
+{{- end }}
+
+{{/* Fails if a running pod that `nodes` would remove is a controller or has replicas. */}}
+{{- define "moldau.removalScript" -}}
+# The cluster may not exist yet, or need this very upgrade.
+nodes=$(moldau cluster describe --timeout 10s) || { echo "moldau: the cluster does not respond, so nothing is checked"; exit 0; }
+leaving() { echo "$nodes" | awk '$1 >= {{ int .Values.nodes }} && $2 ~ /^{{ .Release.Name }}-[0-9]/ && $4 == "active" && $5 ~ /'$1'/ { print $1 }' | xargs; }
+brokers=$(leaving .)
+[ -n "$brokers" ] || exit 0
+if [ -n "$(leaving controller)" ]; then
+  echo "moldau: 'nodes' would remove the controllers $(leaving controller); they cannot change after the installation" >&2
+  exit 1
+fi
+moldau cluster decommission $brokers --output json 2>/dev/null | grep -q '"partitions": *\[\]' || {
+  echo "moldau: 'nodes' would remove brokers that have replicas; first run: moldau cluster decommission $brokers --execute" >&2
+  exit 1
+}
 {{- end }}
