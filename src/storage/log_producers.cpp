@@ -20,7 +20,18 @@ Result<> Log::rebuild_producers(Timestamp now, bool replay_without_snapshot, Off
     if (loaded || had_snapshot || replay_without_snapshot) MOLDAU_CHECK(replay_producers(producers_.end_offset()));
     producers_.set_end_offset(log_end_);
     producers_.on_recovered(now, config_.producer_id_expiration_ms);
+    forget_deleted_transactions();
     return {};
+}
+
+void Log::set_config(const LogConfig& config) {
+    config_ = config;
+    forget_deleted_transactions();
+}
+
+// A log without a mirror keeps them, as in Apache Kafka, because its coordinator ends each transaction.
+void Log::forget_deleted_transactions() {
+    if (config_.foreign_end > LeaderEpoch(0)) producers_.forget_deleted_transactions(log_start_);
 }
 
 Offset Log::last_stable_offset(Offset high_watermark) const {

@@ -162,6 +162,7 @@ bool Log::advance_log_start(Offset offset) {
     if (offset <= log_start_) return false;
     log_start_ = offset;
     if (epochs_.truncate_from_start(offset)) epochs_dirty_ = true;
+    forget_deleted_transactions();
     return true;
 }
 

@@ -30,13 +30,27 @@ ProducerSnapshot::ProducerEntry base_entry(ProducerId id, const ProducerEntry& e
     return out;
 }
 
-void restore(ProducerEntry& entry, const ProducerSnapshot::ProducerEntry& from) {
+/// Returns the number of offsets that an open transaction without batches spans; 0 if it is unknown.
+std::int32_t foreign_span(const ProducerEntry& entry) {
+    if (!entry.in_transaction()) return 0;
+    const std::int64_t span = entry.foreign_last_offset - entry.current_txn_first_offset + 1;
+    return std::in_range<std::int32_t>(span) ? static_cast<std::int32_t>(span) : 0;
+}
+
+void restore(ProducerEntry& entry, const ProducerSnapshot::ProducerEntry& from, Offset end) {
     entry.take_epoch(from.epoch);
     entry.coordinator_epoch = from.coordinator_epoch;
     entry.last_timestamp = entry.last_used = from.timestamp;
     entry.current_txn_first_offset =
         from.current_txn_first_offset.value() >= 0 ? from.current_txn_first_offset : no_offset;
-    if (from.last_offset.value() < 0) return;
+    if (from.last_offset.value() < 0) {
+        const std::int64_t spanned = end - entry.current_txn_first_offset;
+        if (entry.in_transaction())
+            entry.foreign_last_offset = from.offset_delta > 0 && from.offset_delta < spanned
+                                            ? entry.current_txn_first_offset + (from.offset_delta - 1)
+                                            : end - 1;
+        return;
+    }
     entry.add({.last_sequence = from.last_sequence,
                .offset_delta = from.offset_delta,
                .last_offset = from.last_offset,
@@ -49,7 +63,8 @@ Bytes ProducerState::encode_snapshot() const {
     ProducerSnapshot snapshot;
     for (const auto& [id, entry] : producers_) {
         const std::span<const ProducerBatch> batches = entry.batches();
-        if (batches.empty()) snapshot.producer_entries.push_back(base_entry(id, entry));
+        if (batches.empty())
+            snapshot.producer_entries.emplace_back(base_entry(id, entry)).offset_delta = foreign_span(entry);
         for (std::size_t i = 0; i < batches.size(); ++i) {
             ProducerSnapshot::ProducerEntry& out = snapshot.producer_entries.emplace_back(base_entry(id, entry));
             out.last_sequence = batches[i].last_sequence;
@@ -83,7 +98,7 @@ Result<> ProducerState::decode_snapshot(ByteView file, Offset end) {
         return fail(Errc::corrupt, "the CRC of a producer snapshot is wrong");
     clear(end);
     for (const ProducerSnapshot::ProducerEntry& entry : snapshot.producer_entries)
-        restore(producers_[entry.producer_id], entry);
+        restore(producers_[entry.producer_id], entry, end);
     for (const auto& [id, entry] : producers_)
         if (entry.in_transaction()) open_transactions_[entry.current_txn_first_offset] = id;
     return {};

@@ -85,6 +85,7 @@ bool note_data(ProducerEntry& entry, const BatchView& batch) {
                .last_offset = batch.last_offset(),
                .timestamp = batch.max_timestamp()});
     entry.last_timestamp = batch.max_timestamp();
+    entry.foreign_last_offset = no_offset;
     if (!batch.is_transactional() || entry.in_transaction()) return false;
     entry.current_txn_first_offset = batch.base_offset();
     return true;
@@ -94,7 +95,7 @@ void note_marker(ProducerEntry& entry, const BatchView& batch, const Marker& mar
     entry.take_epoch(batch.producer_epoch());
     entry.coordinator_epoch = marker.content.coordinator_epoch;
     entry.last_timestamp = marker.timestamp;
-    entry.current_txn_first_offset = no_offset;
+    entry.current_txn_first_offset = entry.foreign_last_offset = no_offset;
 }
 
 }  // namespace
@@ -136,6 +137,7 @@ std::optional<CompletedTransaction> ProducerState::apply(const BatchView& batch,
     if (producer == producers_.end() || (batch.partition_leader_epoch() >= foreign_end && !ends_foreign))
         return completed;
     producer->second.count = 0;
+    producer->second.foreign_last_offset = batch.last_offset();
     if (!producer->second.in_transaction()) producers_.erase(producer);
     return completed;
 }
@@ -174,6 +176,20 @@ void ProducerState::remove_expired(Timestamp now, std::int64_t expiration_ms) {
     std::erase_if(producers_, [&](const auto& item) {
         return !item.second.in_transaction() && now - item.second.last_used >= expiration_ms;
     });
+}
+
+void ProducerState::forget_deleted_transactions(Offset log_start) {
+    for (auto open = open_transactions_.begin(); open != open_transactions_.end() && open->first < log_start;) {
+        const auto producer = producers_.find(open->second);
+        ProducerEntry& entry = producer->second;
+        if ((entry.count == 0 ? entry.foreign_last_offset : entry.batches().back().last_offset) >= log_start) {
+            ++open;
+            continue;
+        }
+        entry.current_txn_first_offset = no_offset;
+        if (entry.count == 0) producers_.erase(producer);
+        open = open_transactions_.erase(open);
+    }
 }
 
 void ProducerState::on_recovered(Timestamp now, std::int64_t expiration_ms) {

@@ -113,7 +113,7 @@ class Log {
     const std::string& directory() const { return directory_; }
     const std::optional<TopicId>& topic_id() const { return topic_id_; }
     const LogConfig& config() const { return config_; }
-    void set_config(const LogConfig& config) { config_ = config; }
+    void set_config(const LogConfig& config);
 
     Offset log_start() const { return log_start_; }
     Offset log_end() const { return log_end_; }
@@ -303,6 +303,7 @@ class Log {
     /// `indexed_end`: before it each aborted transaction is in its segment's index.
     Result<> rebuild_producers(Timestamp now, bool replay_without_snapshot, Offset indexed_end);
     Result<> replay_producers(Offset from);
+    void forget_deleted_transactions();
     Result<> replay_segment(Segment& segment, Offset from);
     Result<> remove_segments_from(std::size_t index);
     Result<> remove_all_batches(Offset start, Timestamp now);

@@ -36,6 +36,7 @@ struct ProducerEntry {
     Timestamp last_timestamp = no_timestamp;
     Timestamp last_used = no_timestamp;           ///< by the broker's clock; in no snapshot (see on_recovered())
     Offset current_txn_first_offset = no_offset;  ///< no_offset: no transaction is open
+    Offset foreign_last_offset = no_offset;       ///< of an open transaction that has no entry in `batch`
     std::uint8_t count = 0;
     std::array<ProducerBatch, retained_batches> batch = {};  ///< the first `count`, oldest first
 
@@ -104,6 +105,9 @@ class ProducerState {
     /// Forgets producers without open transaction that have been silent for `expiration_ms`, whatever times their
     /// records bear: those of old records (a mirror's, a backfill's) are still there for a retry.
     void remove_expired(Timestamp now, std::int64_t expiration_ms);
+    /// Forgets the open transactions whose records are all before `log_start`. Another cluster writes no marker for a
+    /// transaction that it has never seen.
+    void forget_deleted_transactions(Offset log_start);
     /// After snapshots and batches were read, which tell the times of records alone: a producer counts as used when its
     /// newest record was made, but none is forgotten within recovery_grace_ms, so that what was on its way when the
     /// broker went down is known when it comes again.

@@ -1,5 +1,4 @@
-// What a partition's leader does for a mirror: it appends the source's batches, and ends their transactions once it is
-// promoted (ADR 0019).
+// The leader of a copy appends the source's batches, and ends their transactions once it is promoted (ADR 0019).
 
 #include <algorithm>
 
@@ -97,8 +96,7 @@ bool Partition::abort_foreign_transactions() {
     for (const auto& [id, producer] : log_->producers().producers()) {
         if (!producer.in_transaction()) continue;
         // Foreign batches leave no sequences. Own ones may date from before the topic was attached.
-        const Offset last = producer.count == 0 ? no_offset : producer.batches().back().last_offset;
-        if (last >= log_->log_start() && log_->epochs().epoch_of(last) >= first_own) continue;
+        if (producer.count > 0 && log_->epochs().epoch_of(producer.batches().back().last_offset) >= first_own) continue;
         aborts.push_back({.producer_id = id,
                           .producer_epoch = producer.epoch,
                           .coordinator_epoch = std::max(producer.coordinator_epoch, 0)});

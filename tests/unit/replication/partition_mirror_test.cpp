@@ -65,6 +65,31 @@ TEST_F(MirroredPartition, NextLeaderKeepsOwnTransactionWhoseFirstRecordIsDeleted
     EXPECT_EQ(partition->mirror_position().value().open_transactions, 1);
 }
 
+TEST_F(MirroredPartition, CopyForgetsOpenTransactionOnceAllItsRecordsAreDeleted) {
+    open_as(metadata::MirrorState::mirroring);
+    write_in_transaction(ProducerId(1));
+    write_in_transaction(ProducerId(1));
+    ASSERT_TRUE(append(3));
+    flush();
+    ASSERT_TRUE(log->close());
+    open();
+    ASSERT_TRUE(log->advance_log_start(Offset(1)));
+    EXPECT_EQ(log->last_stable_offset(Offset(5)), Offset(1));
+    ASSERT_TRUE(log->advance_log_start(Offset(2)));
+    EXPECT_EQ(log->last_stable_offset(Offset(5)), Offset(5));
+}
+
+TEST_F(MirroredPartition, AttachedLogForgetsOwnTransactionWhoseRecordsAreDeleted) {
+    open();
+    write_in_transaction(ProducerId(1));
+    ASSERT_TRUE(append(3));
+    ASSERT_TRUE(log->advance_log_start(Offset(1)));
+    EXPECT_EQ(log->last_stable_offset(Offset(4)), Offset(1));
+    config.foreign_end = LeaderEpoch(INT32_MAX);
+    log->set_config(config);
+    EXPECT_EQ(log->last_stable_offset(Offset(4)), Offset(4));
+}
+
 TEST_F(MirroredPartition, ConsumerThatIsAheadOfCopyRetries) {
     open_as(metadata::MirrorState::mirroring);
     ASSERT_TRUE(append(3, {.leader_epoch = LeaderEpoch(50)}));
