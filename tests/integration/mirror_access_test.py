@@ -93,6 +93,26 @@ class AccessTest(unittest.TestCase):
             target.wait_for("dr", "u", phase="copying")
         self.assertNotIn("User:app", target.run("acl", "list"))
 
+    def test_group_that_the_source_hides_holds_promotion_back(self):
+        source = self.start_secured()
+        target = self.start_secured(**{"moldau.mirror.config.dir": self.directory})
+        self.login("dr.properties", "mirror", **{"bootstrap.servers": source.bootstrap})
+        source.run("topic", "create", "t")
+        source.write("t", ["a", "b"])
+        source.run("consume", "t", "--group", "readers", "--from-beginning", "--max-messages", 1)
+        source.run("acl", "grant", "mirror", "--operation", "All", "--topic", "t")
+        describe = ("mirror", "--operation", "Describe", "--group", "readers")
+        source.run("acl", "grant", *describe)
+        target.run("mirror", "create", "dr", "--topics", "t", "--execute")
+        processes.wait_until(lambda: "readers" in target.run("group", "list"), "the copied offset")
+
+        source.run("acl", "revoke", *describe)
+        processes.wait_until(lambda: "may not describe" in target.run("mirror", "describe", "dr"), "the problem")
+        self.assertIn("'readers'", target.rejects("mirror", "promote", "dr", "--wait", "1s", "--execute"))
+        source.run("group", "delete", "readers")
+        source.run("acl", "grant", *describe)
+        target.run("mirror", "promote", "dr", "--execute")
+
     def test_only_right_to_alter_cluster_changes_keys_of_mirrors(self):
         source = Site(self.enterContext(integration.broker()).address)
         source.run("topic", "create", "t")

@@ -50,7 +50,7 @@ std::string obstacle_to_attachment(const TopicHistory& own, const TopicHistory& 
     const LeaderEpoch own_first = own.mirror.first_own_epoch.value_or(LeaderEpoch(0));
     const LeaderEpoch source_first = source.mirror.first_own_epoch.value_or(LeaderEpoch(0));
     if (own_first <= source.last_epoch && source_first <= own.last_epoch)
-        return "both clusters have used the same leader epochs, so their records cannot be told apart";
+        return "both clusters have used the same leader epochs, so the origin of their records is unknown";
     return {};
 }
 
@@ -60,6 +60,13 @@ std::optional<Offset> offset_to_commit(const GroupOffsets& offsets, LogRange com
     const bool has_moved = offsets.source_before && offsets.source != *offsets.source_before;
     if (!offsets.own || wanted > *offsets.own || (has_moved && wanted < *offsets.own)) return wanted;
     return std::nullopt;
+}
+
+std::weak_ordering compare_group_offset(Offset own, Offset source, LogRange committed) {
+    const std::optional<Offset> wanted = offset_to_commit({source, std::nullopt, std::nullopt}, committed);
+    if (!wanted) return std::weak_ordering::equivalent;
+    if (own < *wanted) return std::weak_ordering::less;
+    return own > std::max(*wanted, source) ? std::weak_ordering::greater : std::weak_ordering::equivalent;
 }
 
 }  // namespace moldau::mirror

@@ -1,6 +1,7 @@
 #pragma once
 // The decisions of a round about settings, group offsets and attached topics. Pure.
 
+#include <compare>
 #include <map>
 #include <optional>
 #include <string>
@@ -47,5 +48,9 @@ struct GroupOffsets {
 /// Returns the offset to commit here, if any. `committed`: the copy's log start and high watermark. An offset moves
 /// back only if the source's has moved, because otherwise the group may already read here.
 std::optional<Offset> offset_to_commit(const GroupOffsets& offsets, LogRange committed);
+
+/// Compares a group's offset here with the source's. Less: the group would repeat records after a promotion. Greater:
+/// it would skip some. `own`: no_offset if it has none.
+std::weak_ordering compare_group_offset(Offset own, Offset source, LogRange committed);
 
 }  // namespace moldau::mirror

@@ -18,7 +18,7 @@ namespace moldau::mirror {
 
 using protocol::MirrorPhase;
 
-/// What all shards share of a mirror. Thread-safe.
+/// A mirror's throttle and counters, for all shards. Thread-safe.
 struct MirrorTraffic {
     replication::Throttle throttle;
     std::atomic<std::uint64_t> bytes = 0;

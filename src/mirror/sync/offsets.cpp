@@ -49,9 +49,7 @@ class OffsetRound {
     Task<Outcome<>> run() {
         CLI_CO_TRY(listed, co_await source_groups_.list({}, {}));
         std::erase_if(listed, [this](const auto& group) { return !round_.selection.has_group(group.id); });
-        std::erase_if(memory_, [&listed](const auto& each) {
-            return !std::ranges::binary_search(listed, each.first, {}, &client::ListedGroup::id);
-        });
+        CLI_CO_CHECK(co_await check_unlisted_groups(listed));
         for (std::span<const client::ListedGroup> rest = listed; !rest.empty();) {
             const auto part = rest.first(std::min(rest.size(), groups_at_once));
             rest = rest.subspan(part.size());
@@ -74,6 +72,40 @@ class OffsetRound {
                                found->second.state == metadata::MirrorState::mirroring;
         return is_copied ? &found->second : nullptr;
     }
+
+    /// The source leaves a group out of its list if the user may not describe it. Its offsets here would stay behind
+    /// unnoticed. Before a promotion all local groups count, because the memory begins empty after a restart.
+    Task<Outcome<>> check_unlisted_groups(const std::vector<client::ListedGroup>& listed) {
+        const auto is_unlisted = [&](const std::string& id) {
+            return !std::ranges::binary_search(listed, id, {}, &client::ListedGroup::id);
+        };
+        std::set<std::string> unlisted;
+        for (const auto& [id, group] : memory_)
+            if (is_unlisted(id)) unlisted.insert(id);
+        if (is_before_promotion()) {
+            CLI_CO_TRY(own_groups, co_await local_.groups.list({}, {}));
+            for (const client::ListedGroup& group : own_groups) {
+                if (!is_unlisted(group.id) || !round_.selection.has_group(group.id)) continue;
+                CLI_CO_TRY(offsets, co_await ask_local(group));
+                if (std::ranges::any_of(offsets, [this](const auto& each) { return find_copy(each.first.topic); }))
+                    unlisted.insert(group.id);
+            }
+        }
+        for (const std::string& id : unlisted) {
+            Outcome<PartitionOffsets> offsets;
+            if (round_.selection.has_group(id)) offsets = co_await source_groups_.committed(id);
+            if (offsets) {
+                memory_.erase(id);
+            } else if (offsets.error().code == client::FailureKind::denied) {
+                round_.report(round_problems::offsets, id,
+                              "the mirror's user may not describe it at the source; grant that, or leave the group out "
+                              "with 'moldau mirror alter --exclude-groups'");
+            }
+        }
+        co_return Outcome<>();
+    }
+
+    bool is_before_promotion() const { return round_.is_awaited && !round_.is_defining; }
 
     Task<Outcome<SourceGroup>> ask_source(const client::ListedGroup& group) {
         if (group.type == "share") {
@@ -150,7 +182,7 @@ class OffsetRound {
         }
         if (!commits.empty()) CLI_CO_CHECK(co_await commit(group, std::move(commits), theirs));
         memory_[group.id] = std::move(after);
-        if (round_.is_awaited && !round_.is_defining) co_return co_await compare_offsets(group, theirs.offsets);
+        if (is_before_promotion()) co_return co_await compare_offsets(group, theirs.offsets);
         co_return Outcome<>();
     }
 
@@ -160,16 +192,14 @@ class OffsetRound {
         for (const auto& [name, offset] : theirs) {
             const client::MirroredTopic& topic = *find_copy(name.topic);
             const client::MirrorPartition* copy = topic.find(name.partition);
-            if (copy == nullptr || copy->phase != protocol::MirrorPhase::copying ||
-                copy->high_watermark < copy->log_start)
-                continue;
+            if (copy == nullptr || copy->phase != protocol::MirrorPhase::copying) continue;
             const Offset here = own.contains(name) ? own.at(name) : no_offset;
-            const Offset wanted = std::clamp(offset, copy->log_start, copy->high_watermark);
-            if (here < wanted) {
+            const auto order = compare_group_offset(here, offset, {copy->log_start, copy->high_watermark});
+            if (std::is_lt(order)) {
                 round_.report(
                     round_problems::incomplete, name.topic,
                     fmt::format("group '{}' has members here, so its offsets cannot be copied; stop them", group.id));
-            } else if (here > std::max(wanted, offset) && !topic.was_writable) {
+            } else if (std::is_gt(order) && !topic.was_writable) {
                 round_.report(
                     round_problems::incomplete, name.topic,
                     fmt::format(

@@ -17,7 +17,7 @@
 
 namespace moldau::mirror {
 
-/// What the source's groups had committed in the last round.
+/// The offsets that a group had committed at the source in the last round.
 struct GroupMemory {
     client::PartitionOffsets offsets;
     bool is_settled = false;  ///< these offsets need no more work
