@@ -156,6 +156,26 @@ class CopyingTest(TwoNodes):
         self.commit(self.node_a, "busy", 5)
         self.assertIn("group 'busy' has members here", self.b.rejects(*promote))
 
+    def test_promotion_takes_new_topic_along_and_fails_for_one_whose_name_is_taken(self):
+        self.start_with_copy()
+        for site in (self.b, self.a):
+            site.run("topic", "create", "taken")
+        self.assertIn("'taken'", self.b.rejects("mirror", "promote", "dr", "--execute"))
+        self.assertEqual(self.b.states("dr"), {"t": "mirroring"})
+        self.b.run("topic", "delete", "taken")
+        self.a.write("taken", ["last"])
+        self.b.run("mirror", "promote", "dr", "--execute")
+        self.assertEqual(self.b.states("dr"), {"t": "promoted", "taken": "promoted"})
+        self.assertEqual(self.b.read("taken"), ["last"])
+
+    def test_storage_check_asks_for_promotion(self):
+        self.start_with_copy()
+        self.node_b.stop()
+        config = self.node_b.directory / "checked.properties"
+        config.write_text("".join(f"{key}={value}\n" for key, value in self.node_b.configuration().items()))
+        checked = moldau_broker.run("storage", "check", "--config", str(config))
+        self.assertIn("1 topics are read-only", checked.stdout)
+
     def test_cluster_does_not_mirror_itself(self):
         self.start_with_copy()
         self.assertIn("itself", self.a.rejects("mirror", "create", "me", "--source", self.a.bootstrap, "--topics", "t"))

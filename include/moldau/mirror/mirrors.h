@@ -12,7 +12,7 @@
 
 namespace moldau::mirror {
 
-/// What a mirror's file says about its source.
+/// The source's address and login, from a mirror's file.
 struct SourceAccess {
     std::string bootstrap_servers;
     net::Credentials credentials{};

@@ -37,10 +37,10 @@ std::pair<std::vector<MirrorState>, MirrorState> states_for(const MirrorCommand&
 
 class MirrorRun {
  public:
-    MirrorRun(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview)
+    MirrorRun(const Context& context, const MirrorCommand& asked, MirrorOverview overview)
         : context_(context),
           asked_(asked),
-          overview_(overview),
+          overview_(std::move(overview)),
           operation_{context.session,
                      asked.name,
                      {},
@@ -49,6 +49,7 @@ class MirrorRun {
           shown_at_(context.session.shard().now()) {}
 
     MirrorTask run() {
+        if (promotes_all()) CLI_CO_CHECK(co_await find_new_topics());
         CLI_CO_CHECK(co_await select());
         json_.begin_object().field("name", asked_.name).field("executed", asked_.executes);
         if (asked_.verb == Verb::restore) {
@@ -64,6 +65,26 @@ class MirrorRun {
     }
 
  private:
+    bool promotes_all() const { return asked_.verb == Verb::promote && asked_.executes && asked_.topics.empty(); }
+
+    /// The source may have got a topic since the last round.
+    MirrorTask find_new_topics() {
+        if (const Outcome<MirrorInfo> round = co_await synchronize_mirror(context_.session, asked_.name))
+            CLI_CO_CHECK(check_all_copied(*round));
+        CLI_CO_TRY(overview, co_await fetch_mirrors(context_.session));
+        overview_.topics = std::move(overview.topics);
+        co_return Outcome<>();
+    }
+
+    static Outcome<> check_all_copied(const MirrorInfo& round) {
+        for (const RoundProblem& problem : round.problems)
+            if (problem.kind == client::round_problems::conflict || problem.kind == client::round_problems::topic)
+                return failed(
+                    FailureKind::other,
+                    fmt::format("{}. To promote only the other topics, name them with --topics", problem.to_text()));
+        return {};
+    }
+
     MirrorTask select() {
         std::vector<std::string> candidates;
         if (asked_.verb == Verb::attach) {
@@ -173,13 +194,21 @@ class MirrorRun {
         }
         CLI_CO_CHECK(co_await await_quiet_source());
         CLI_CO_TRY(groups, co_await promote_copies(operation_));
-        if (const Outcome<MirrorInfo> round = co_await synchronize_mirror(context_.session, asked_.name))
-            for (const RoundProblem& problem : round->problems)
-                if (problem.needs_operator()) context_.note("moldau: {}", problem.to_text());
         for (const std::string& group : groups)
             context_.note(
                 "moldau: group '{}' still has members at the source. What they commit from now on is read again here",
                 group);
+        if (const Outcome<MirrorInfo> round = co_await synchronize_mirror(context_.session, asked_.name)) {
+            if (promotes_all()) CLI_CO_CHECK(check_all_copied(*round));
+            for (const RoundProblem& problem : round->problems)
+                if (problem.needs_operator()) context_.note("moldau: {}", problem.to_text());
+        }
+        if (!promotes_all()) co_return Outcome<>();
+        CLI_CO_TRY(overview, co_await fetch_mirrors(context_.session));
+        for (const auto& [name, topic] : overview.topics)
+            if (topic.mirror == asked_.name && is_copy(topic.state))
+                co_return failed(FailureKind::other,
+                                 fmt::format("topic '{}' has appeared meanwhile; repeat the command", name));
         co_return Outcome<>();
     }
 
@@ -296,7 +325,7 @@ class MirrorRun {
 
     const Context& context_;
     const MirrorCommand& asked_;
-    const MirrorOverview& overview_;
+    MirrorOverview overview_;
     MirrorOperation operation_;
     Json json_;
     std::string shown_;

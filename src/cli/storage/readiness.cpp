@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/metadata/feature_levels.h>
+#include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/storage/journal_replay.h>
 #include <moldau/storage/meta_properties.h>
@@ -176,6 +177,11 @@ class Check {
         find("topics", topics);
         if (!image.acls.empty())
             find("ACLs", fmt::format("{}, which are enforced if authorizer.class.name is set", image.acls.size()));
+        const auto is_read_only = [](const auto& each) { return metadata::is_read_only(each.second.state); };
+        if (const auto copies = std::ranges::count_if(metadata::mirror_topics_of(image), is_read_only); copies > 0)
+            find("mirrors", fmt::format("{} topics are read-only: promote them before Apache Kafka or an older Moldau "
+                                        "opens the directory",
+                                        copies));
         check_features(stored, directory, cluster_id);
         if (const auto checked = metadata::check_no_tiered_replicas(image, node_.node_id); !checked)
             require(checked.error().message);

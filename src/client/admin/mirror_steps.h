@@ -1,5 +1,5 @@
 #pragma once
-// What the operations on mirrors share.
+// The steps that the operations on mirrors share.
 
 #include <functional>
 #include <optional>
@@ -9,7 +9,7 @@
 
 namespace moldau::client {
 
-/// What an operation waits for; empty when it is done.
+/// Gives the reason for which an operation waits; an empty text when it is done.
 using MirrorStep = runtime::Task<Outcome<std::string>>;
 
 /// Repeats `step` with the present overview until it is done. Failures that may pass count as waiting.

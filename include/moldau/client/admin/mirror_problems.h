@@ -1,5 +1,5 @@
 #pragma once
-// What is wrong with the mirrors of a cluster, for `cluster health`. Pure.
+// Finds the problems of a cluster's mirrors, for `cluster health`. Pure.
 
 #include <vector>
 
