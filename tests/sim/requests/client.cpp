@@ -21,6 +21,7 @@ Client::Client(Target& target, Outcomes& outcomes)
     : target_(target), outcomes_(outcomes), random_(target.simulation().split("requests")) {
     discover_apis(Port::broker);
     discover_apis(Port::controller);
+    ports_["DescribeMirrors"].push_back(Port::broker);  // listed only for Moldau's client
     refresh();
 }
 
