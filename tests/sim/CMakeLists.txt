@@ -92,6 +92,9 @@ else()
   endforeach()
   run_brokers(cluster_of_5 --brokers 5 --seeds 1..20)
   run_brokers(mirrors --mirrors --seeds 1..12)
+  foreach(seed IN ITEMS 1407 10634)
+    run_brokers(mirrors_seed_${seed} --mirrors --seed ${seed})
+  endforeach()
   run_brokers(mirrors_with_exchanged_addresses --mirrors --seeds 1..3 --without all --with exchanged-addresses)
   # The features of deployments, without other faults.
   foreach(features IN ITEMS separate-controllers,dynamic-voters,internal-listener,stop lost-volume lost-volume,full-stop

@@ -47,9 +47,10 @@ class OffsetRound {
     }
 
     Task<Outcome<>> run() {
-        CLI_CO_TRY(listed, co_await source_groups_.list({}, {}));
-        std::erase_if(listed, [this](const auto& group) { return !round_.selection.has_group(group.id); });
-        CLI_CO_CHECK(co_await check_unlisted_groups(listed));
+        CLI_CO_TRY(listed, co_await list_source_groups());
+        CLI_CO_TRY(unlisted, co_await find_unlisted_groups(listed));
+        for (const std::string& id : unlisted)
+            if (!co_await check_unlisted_group(id)) break;
         for (std::span<const client::ListedGroup> rest = listed; !rest.empty();) {
             const auto part = rest.first(std::min(rest.size(), groups_at_once));
             rest = rest.subspan(part.size());
@@ -73,36 +74,62 @@ class OffsetRound {
         return is_copied ? &found->second : nullptr;
     }
 
-    /// The source leaves a group out of its list if the user may not describe it. Its offsets here would stay behind
-    /// unnoticed. Before a promotion all local groups count, because the memory begins empty after a restart.
-    Task<Outcome<>> check_unlisted_groups(const std::vector<client::ListedGroup>& listed) {
+    /// A list has no group whose coordinator is away, or moves to a broker that was asked already.
+    Task<Outcome<std::vector<client::ListedGroup>>> list_source_groups() {
+        CLI_CO_TRY(listed, co_await source_groups_.list({}, {}));
+        if (is_before_promotion()) {
+            if (const client::TopicInfo* topic = round_.source.topic("__consumer_offsets"))
+                for (const auto& [index, partition] : topic->partitions)
+                    if (partition.leader == no_node)
+                        co_return client::failed(client::FailureKind::other, "a coordinator of the source is away");
+            CLI_CO_TRY(again, co_await source_groups_.list({}, {}));
+            std::vector<client::ListedGroup> both;
+            std::ranges::set_union(again, listed, std::back_inserter(both), {}, &client::ListedGroup::id,
+                                   &client::ListedGroup::id);
+            listed = std::move(both);
+        }
+        std::erase_if(listed, [this](const auto& group) { return !round_.selection.has_group(group.id); });
+        co_return listed;
+    }
+
+    /// Returns the groups that had offsets in the copies. Before a promotion all local ones count, because the memory
+    /// begins empty after a restart.
+    Task<Outcome<std::set<std::string>>> find_unlisted_groups(const std::vector<client::ListedGroup>& listed) {
         const auto is_unlisted = [&](const std::string& id) {
             return !std::ranges::binary_search(listed, id, {}, &client::ListedGroup::id);
         };
+        std::erase_if(memory_, [this](const auto& each) { return !round_.selection.has_group(each.first); });
         std::set<std::string> unlisted;
         for (const auto& [id, group] : memory_)
             if (is_unlisted(id)) unlisted.insert(id);
-        if (is_before_promotion()) {
-            CLI_CO_TRY(own_groups, co_await local_.groups.list({}, {}));
-            for (const client::ListedGroup& group : own_groups) {
-                if (!is_unlisted(group.id) || !round_.selection.has_group(group.id)) continue;
-                CLI_CO_TRY(offsets, co_await ask_local(group));
-                if (std::ranges::any_of(offsets, [this](const auto& each) { return find_copy(each.first.topic); }))
-                    unlisted.insert(group.id);
-            }
+        if (!is_before_promotion()) co_return unlisted;
+        CLI_CO_TRY(own_groups, co_await local_.groups.list({}, {}));
+        for (const client::ListedGroup& group : own_groups) {
+            if (!is_unlisted(group.id) || !round_.selection.has_group(group.id)) continue;
+            CLI_CO_TRY(offsets, co_await ask_local(group));
+            if (std::ranges::any_of(offsets, [this](const auto& each) { return find_copy(each.first.topic); }))
+                unlisted.insert(group.id);
         }
-        for (const std::string& id : unlisted) {
-            Outcome<PartitionOffsets> offsets;
-            if (round_.selection.has_group(id)) offsets = co_await source_groups_.committed(id);
-            if (offsets) {
-                memory_.erase(id);
-            } else if (offsets.error().code == client::FailureKind::denied) {
-                round_.report(round_problems::offsets, id,
-                              "the mirror's user may not describe it at the source; grant that, or leave the group out "
-                              "with 'moldau mirror alter --exclude-groups'");
-            }
+        co_return unlisted;
+    }
+
+    /// The source also leaves a group out if the user may not describe it. Its offsets here would stay behind
+    /// unnoticed, so only the source's word that it has none counts. Returns false if the coordinator is away, because
+    /// each further group would wait as long.
+    Task<bool> check_unlisted_group(const std::string& id) {
+        const Outcome<PartitionOffsets> offsets = co_await source_groups_.committed(id);
+        const bool is_denied = !offsets && offsets.error().code == client::FailureKind::denied;
+        if (offsets) {
+            if (offsets->empty()) memory_.erase(id);
+            for (const auto& [name, offset] : *offsets)
+                if (find_copy(name.topic) != nullptr) incomplete_.insert(name.topic);
+        } else if (is_denied || is_before_promotion()) {
+            round_.report(round_problems::offsets, id,
+                          fmt::format("{}; 'moldau mirror alter --exclude-groups' leaves the group out",
+                                      is_denied ? "the mirror's user may not describe it at the source"
+                                                : offsets.error().message));
         }
-        co_return Outcome<>();
+        co_return offsets || is_denied;
     }
 
     bool is_before_promotion() const { return round_.is_awaited && !round_.is_defining; }
