@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 116> log_config_table{{
+const std::array<ConfigDef, 117> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -142,6 +142,8 @@ const std::array<ConfigDef, 116> log_config_table{{
      "Directory with a file NAME.properties for each mirror, which has the source's address, TLS settings and login."},
     {"moldau.registry.listener", string, "", any, medium, read_only, works,
      "Address of the schema registry, as host:port. Empty: none."},
+    {"moldau.remote.instance.role", boolean, "false", any, low, read_only, works,
+     "Whether `moldau remote` may ask the instance metadata service of EC2 for credentials."},
     {"moldau.shards", integer, "0", between(0, 1024), medium, read_only, works,
      "Threads that own connections and partitions; 0: as many as processors."},
     {"num.recovery.threads.per.data.dir", integer, "2", at_least(1), high, cluster_wide, ignored,

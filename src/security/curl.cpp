@@ -2,8 +2,7 @@
 #include <memory>
 
 #include <moldau/security/host.h>
-
-#include "shared_library.h"
+#include <moldau/security/shared_library.h>
 
 namespace moldau::security {
 namespace {

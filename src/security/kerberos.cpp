@@ -4,8 +4,7 @@
 #include <vector>
 
 #include <moldau/security/kerberos.h>
-
-#include "shared_library.h"
+#include <moldau/security/shared_library.h>
 
 namespace moldau::security {
 namespace {

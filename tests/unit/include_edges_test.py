@@ -9,7 +9,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 EVERYWHERE = {"fmt"}
 C_SYSTEM = re.compile(r"^(sys|netinet|arpa|linux)/|^(fcntl|unistd|poll|signal|pthread|dirent|csignal)\.?h?$")
-CLOCKED = {"base", "runtime", "posix", "app", "client", "cli"}  # may include <thread>, <random>; none but posix reads a clock
+CLOCKED = {"base", "runtime", "posix", "app", "client", "cli", "objects"}  # may include <thread>, <random>; none but posix reads a clock
 FORBIDDEN_STD = {"thread", "random", "mutex", "condition_variable", "future"}
 CLOCK_USE = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock|random_device)\b")
 # The client declares its oldest names in the namespace cli, so the include edges alone would allow these.

@@ -1,5 +1,5 @@
 #pragma once
-// Loads a library at first use, so that nodes without OAuth or Kerberos neither need it nor wait for it at the start.
+// Loads a library at first use, so that nodes without OAuth, Kerberos or S3 neither need it nor wait for it.
 
 #include <dlfcn.h>
 

@@ -1,0 +1,58 @@
+#pragma once
+// A store of objects: a bucket of S3 or a directory. All calls wait for the network or the device, and any number of
+// threads may make them at once.
+//
+// Errors: not_found only for a missing object; invalid if a setting or a right is wrong; otherwise a later try may
+// succeed. A message names cause and remedy in one line, and holds no secret.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include <moldau/base/bytes.h>
+#include <moldau/base/result.h>
+
+namespace moldau::objects {
+
+struct ObjectEntry {
+    std::string key;
+    std::uint64_t size_bytes = 0;
+    friend auto operator<=>(const ObjectEntry&, const ObjectEntry&) = default;
+};
+
+struct ByteRange {
+    std::uint64_t position = 0;
+    std::size_t size_bytes = 0;
+};
+
+/// The bytes of an object to write. They are read in pieces, and more than once.
+struct Content {
+    std::uint64_t size_bytes = 0;
+    /// Fills all of `into`, which ends within the content.
+    std::function<Result<>(MutableBytes into, std::uint64_t position)> read;
+
+    /// Requires: `bytes` outlive the result.
+    static Content of(ByteView bytes);
+    /// Calls `take` for consecutive pieces, until it fails.
+    Result<> for_each_piece(const std::function<Result<>(ByteView piece, std::uint64_t position)>& take) const;
+};
+
+class Store {
+ public:
+    virtual ~Store() = default;
+
+    /// Names the store for people.
+    virtual std::string name() const = 0;
+
+    /// Writes the whole object durably, or nothing.
+    virtual Result<> put(const std::string& key, const Content& content) = 0;
+    /// Returns fewer bytes only where the object ends. Requires: the range is not empty.
+    virtual Result<Bytes> get(const std::string& key, ByteRange range) = 0;
+    virtual Result<> copy(const std::string& from, const std::string& to) = 0;
+    /// Succeeds also if there is no such object.
+    virtual Result<> remove(const std::string& key) = 0;
+    /// Calls `visit` for each object whose key begins with `prefix`, in any order.
+    virtual Result<> list(const std::string& prefix, const std::function<void(ObjectEntry)>& visit) = 0;
+};
+
+}  // namespace moldau::objects

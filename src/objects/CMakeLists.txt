@@ -1,0 +1,16 @@
+moldau_module(objects
+  SOURCES
+    content.cpp
+    credentials.cpp
+    directory_store.cpp
+    http.cpp
+    s3_errors.cpp
+    s3_store.cpp
+    settings.cpp
+    signature.cpp
+    xml.cpp
+  USES moldau::security moldau::runtime
+  COLD .
+  ASIO
+  ALL_CHECKS)
+target_link_libraries(moldau_objects PRIVATE moldau_loaded_headers)

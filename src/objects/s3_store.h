@@ -1,0 +1,44 @@
+#pragma once
+// A bucket of S3, or of a server with its protocol. One PUT holds a whole object, so an object has at most 5 GiB. A
+// call is tried several times, and is signed again each time.
+
+#include "credentials.h"
+#include "signature.h"
+
+namespace moldau::objects {
+
+class S3Store final : public Store {
+ public:
+    S3Store(const S3Settings& settings, const security::Host& host, const Exchange& exchange);
+
+    std::string name() const override;
+    Result<> put(const std::string& key, const Content& content) override;
+    Result<Bytes> get(const std::string& key, ByteRange range) override;
+    Result<> copy(const std::string& from, const std::string& to) override;
+    Result<> remove(const std::string& key) override;
+    Result<> list(const std::string& prefix, const std::function<void(ObjectEntry)>& visit) override;
+
+ private:
+    struct Call {
+        Request request;  ///< without URL and signature
+        std::string_view permission;
+        std::string key{};  ///< empty for the bucket
+        Query query{};
+    };
+
+    /// Runs `attempt` until it succeeds, fails for good or has failed several times.
+    Result<> with_retries(const std::function<Result<>()>& attempt) const;
+    /// Returns a successful response, or one for a range after the object's end.
+    Result<Response> send(const Call& call, const BodyDigests& body);
+    Result<Response> send(const Call& call);
+    Result<> get_once(const std::string& key, ByteRange range, Bytes& bytes);
+
+    const S3Settings settings_;
+    const std::function<Timestamp()> wall_time_;
+    const Exchange exchange_;
+    CredentialChain credentials_;
+    std::string scheme_;  ///< with "://"
+    std::string host_;
+};
+
+}  // namespace moldau::objects

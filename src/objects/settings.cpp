@@ -1,0 +1,170 @@
+#include <algorithm>
+#include <cctype>
+
+#include <fmt/format.h>
+
+#include <moldau/objects/settings.h>
+
+#include "directory_store.h"
+#include "s3_errors.h"
+#include "s3_store.h"
+
+namespace moldau::objects {
+namespace {
+
+constexpr std::string_view plugin_class = "io.aiven.kafka.tieredstorage.RemoteStorageManager";
+constexpr std::string_view directory_class = "io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage";
+constexpr std::string_view s3_class = "io.aiven.kafka.tieredstorage.storage.s3.S3Storage";
+
+bool has_only(std::string_view text, std::string_view marks) {
+    return std::ranges::all_of(
+        text, [marks](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || marks.contains(c); });
+}
+
+std::string in_lower_case(std::string text) {
+    for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    return text;
+}
+
+class SettingsReader {
+ public:
+    SettingsReader(const Properties& file, const security::Host& host)
+        : file_(file), host_(host), prefix_(text("remote.log.storage.manager.impl.prefix")) {
+        if (prefix_.empty()) prefix_ = "rsm.config.";
+    }
+
+    Result<StoreSettings> read() const {
+        MOLDAU_CHECK(check_format());
+        const std::string backend_key = prefix_ + "storage.backend.class";
+        MOLDAU_TRY(backend, required(backend_key, "it names the kind of store, see docs/TIERING.md"));
+        const std::string key_prefix = text(prefix_ + "key.prefix");
+        if (backend == directory_class) {
+            MOLDAU_TRY(root, required(prefix_ + "storage.root", "it names the directory of the objects"));
+            return StoreSettings{DirectorySettings{std::move(root)}, key_prefix};
+        }
+        if (backend == s3_class) {
+            MOLDAU_TRY(s3, read_s3());
+            return StoreSettings{std::move(s3), key_prefix};
+        }
+        if (backend.ends_with(".AzureBlobStorage"))
+            return fail(Errc::unsupported, backend_key + ": Azure Blob Storage is not supported");
+        if (backend.ends_with(".GcsStorage"))
+            return fail(Errc::unsupported,
+                        fmt::format("{}: use Google Cloud Storage by its S3 interface, with {} and an HMAC key",
+                                    backend_key, s3_class));
+        return fail(Errc::invalid,
+                    fmt::format("{}={}: it must be {} or {}", backend_key, backend, s3_class, directory_class));
+    }
+
+ private:
+    std::string text(const std::string& key) const {
+        const auto found = file_.find(key);
+        return found == file_.end() ? "" : found->second;
+    }
+
+    Result<std::string> required(const std::string& key, std::string_view purpose) const {
+        if (text(key).empty()) return fail(Errc::invalid, fmt::format("{} is missing; {}", key, purpose));
+        return text(key);
+    }
+
+    Result<bool> flag(const std::string& key, bool otherwise) const {
+        const std::string value = in_lower_case(text(key));
+        if (value.empty()) return otherwise;
+        if (value == "true" || value == "false") return value == "true";
+        return fail(Errc::invalid, fmt::format("{}={}: it must be true or false", key, text(key)));
+    }
+
+    Result<> check_format() const {
+        const std::string manager_key = "remote.log.storage.manager.class.name";
+        if (const std::string manager = text(manager_key); !manager.empty() && manager != plugin_class)
+            return fail(Errc::unsupported,
+                        fmt::format("{}={}: Moldau knows only the objects of {}", manager_key, manager, plugin_class));
+        for (const char* feature : {"compression", "encryption"}) {
+            const std::string key = fmt::format("{}{}.enabled", prefix_, feature);
+            MOLDAU_TRY(is_enabled, flag(key, false));
+            if (is_enabled)
+                return fail(Errc::unsupported,
+                            fmt::format("{}=true: Moldau does not support the plugin's {}", key, feature));
+        }
+        if (in_lower_case(text(prefix_ + "segment.format")) == "iceberg")
+            return fail(Errc::unsupported, prefix_ + "segment.format: Moldau does not support the Iceberg format");
+        return {};
+    }
+
+    Result<std::string> read_region() const {
+        const std::string key = prefix_ + "storage.s3.region";
+        std::string region = text(key);
+        for (const char* name : {"AWS_REGION", "AWS_DEFAULT_REGION"})
+            if (region.empty()) region = host_.variable(name).value_or("");
+        if (region.empty())
+            return fail(Errc::invalid, key + " is missing; most servers without regions take us-east-1");
+        if (!has_only(region, "-_")) return fail(Errc::invalid, fmt::format("{}: '{}' is no region", key, region));
+        return region;
+    }
+
+    /// The value is not shown, because it may hold a password.
+    Result<std::string> read_endpoint(const std::string& region) const {
+        const std::string key = prefix_ + "storage.s3.endpoint.url";
+        std::string url = in_lower_case(text(key));
+        if (url.empty()) return amazon_endpoint("s3", region);
+        if (url.ends_with('/')) url.pop_back();
+        const std::size_t host_begin = url.starts_with("http://") ? 7 : url.starts_with("https://") ? 8 : url.size();
+        if (host_begin == url.size() || !has_only(url.substr(host_begin), "-_.:[]"))
+            return fail(Errc::invalid,
+                        key + " must be http://HOST[:PORT] or https://HOST[:PORT], without a path or a user");
+        return url;
+    }
+
+    Result<S3Settings> read_s3() const {
+        const std::string storage = prefix_ + "storage.";
+        MOLDAU_TRY(bucket, required(storage + "s3.bucket.name", "it names the bucket"));
+        if (!has_only(bucket, "-_."))
+            return fail(Errc::invalid,
+                        fmt::format("{}s3.bucket.name={}: it must be the bare name; a path belongs in {}key.prefix",
+                                    storage, bucket, prefix_));
+        MOLDAU_TRY(region, read_region());
+        MOLDAU_TRY(endpoint, read_endpoint(region));
+        MOLDAU_TRY(is_path_style, flag(storage + "s3.path.style.access.enabled", false));
+        MOLDAU_TRY(uses_instance_role, flag("moldau.remote.instance.role", false));
+        MOLDAU_TRY(checks_certificate, flag(storage + "aws.certificate.check.enabled", true));
+        if (!checks_certificate)
+            return fail(Errc::unsupported, storage +
+                                               "aws.certificate.check.enabled=false: Moldau always checks it; "
+                                               "remove the setting, and name the authority's file in AWS_CA_BUNDLE");
+        // As in Amazon's clients: these names cannot be a part of a host name that a certificate covers.
+        const std::string host = endpoint.substr(endpoint.find("://") + 3);
+        const bool is_address = host.starts_with('[') || host.find_first_not_of("0123456789.:") == std::string::npos;
+        is_path_style = is_path_style || is_address || !has_only(bucket, "-") || bucket != in_lower_case(bucket);
+        S3Settings settings{std::move(bucket),
+                            std::move(region),
+                            std::move(endpoint),
+                            is_path_style,
+                            text(storage + "aws.access.key.id"),
+                            text(storage + "aws.secret.access.key"),
+                            uses_instance_role};
+        if (settings.access_key_id.empty() != settings.secret_access_key.empty())
+            return fail(Errc::invalid,
+                        fmt::format("set both {0}aws.access.key.id and {0}aws.secret.access.key, or neither", storage));
+        return settings;
+    }
+
+    const Properties& file_;
+    const security::Host& host_;
+    std::string prefix_;
+};
+
+}  // namespace
+
+Result<StoreSettings> read_store_settings(const Properties& file, const security::Host& host) {
+    return SettingsReader(file, host).read();
+}
+
+Result<std::unique_ptr<Store>> open_store(const StoreSettings& settings, runtime::Disk& disk,
+                                          const security::Host& host) {
+    if (const auto* directory = std::get_if<DirectorySettings>(&settings.backend))
+        return std::make_unique<DirectoryStore>(disk, directory->root);
+    MOLDAU_TRY(exchange, make_exchange(host.variable("AWS_CA_BUNDLE").value_or("")));
+    return std::make_unique<S3Store>(std::get<S3Settings>(settings.backend), host, exchange);
+}
+
+}  // namespace moldau::objects
