@@ -16,6 +16,7 @@ moldau_module(cli
     arguments/moves.cpp
     arguments/perf.cpp
     arguments/produce_and_consume.cpp
+    arguments/remote.cpp
     arguments/schema.cpp
     arguments/security.cpp
     arguments/setting_values.cpp
@@ -119,6 +120,10 @@ moldau_module(cli
     produce/lines.cpp
     produce/produce.cpp
     produce/transactions.cpp
+    remote/check.cpp
+    remote/list.cpp
+    remote/orphans.cpp
+    remote/store.cpp
     run.cpp
     schemas/commands.cpp
     schemas/connection.cpp
@@ -163,6 +168,6 @@ moldau_module(cli
     transactions/txn_find_hanging.cpp
     transactions/txn_list.cpp
   USES moldau::client moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
-    moldau::tls CLI11::CLI11 moldau_yaml
-  COLD "^(arguments|cluster|completion|container|declared|groups|kafka_tools|migration|mirrors|moves|schemas|security|storage|topics|transactions)/"
+    moldau::tls moldau::objects moldau::tiering CLI11::CLI11 moldau_yaml
+  COLD "^(arguments|cluster|completion|container|declared|groups|kafka_tools|migration|mirrors|moves|remote|schemas|security|storage|topics|transactions)/"
   PRECOMPILED client)

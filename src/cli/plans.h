@@ -24,6 +24,7 @@
 #include "kafka_tools/plans.h"
 #include "mirrors/plans.h"
 #include "moves/plans.h"
+#include "remote/plans.h"
 #include "schemas/plans.h"
 #include "security/plans.h"
 #include "topics/partition_filter.h"
@@ -395,7 +396,7 @@ using Command =
                  TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck,
                  StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand,
                  SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck,
-                 MigrateStatus, SchemaCommand, Apply, Export, MirrorCommand>;
+                 MigrateStatus, SchemaCommand, Apply, Export, MirrorCommand, RemoteCommand>;
 
 struct Plan {
     ConnectOptions connect;

@@ -13,6 +13,7 @@
 #include "migration/commands.h"
 #include "mirrors/commands.h"
 #include "moves/commands.h"
+#include "remote/commands.h"
 #include "schemas/commands.h"
 #include "security/commands.h"
 
@@ -68,6 +69,7 @@ CommandTask begin(const Context& context, const Command& command) {
                           [&](const MigrateStatus& asked) { return migrate_status(context, asked); },
                           [&](const Apply& asked) { return apply_declaration(context, asked); },
                           [&](const MirrorCommand& asked) { return mirror_command(context, asked); },
+                          [&](const RemoteCommand& asked) { return remote_orphans(context, asked); },
                           [&](const Export&) { return export_state(context); },
                           [&](const SecurityCommand& asked) {
                               return std::visit([&](const auto& each) { return run_command(context, each); }, asked);
@@ -124,6 +126,7 @@ Outcome<ClientSecurity> prepare(Plan& plan, Environment& environment) {
             return std::unexpected(checked.error());
     if (auto* asked = std::get_if<Apply>(&plan.command)) MOLDAU_CHECK(read_files_to_apply(environment, *asked));
     if (auto* asked = std::get_if<MirrorCommand>(&plan.command)) MOLDAU_CHECK(read_source_config(*asked));
+    if (auto* asked = std::get_if<RemoteCommand>(&plan.command)) MOLDAU_CHECK(open_remote_store(environment, *asked));
     if (auto* asked = std::get_if<AddController>(&plan.command)) {
         Outcome<NewController> controller = read_new_controller(environment, asked->config);
         if (!controller) return std::unexpected(std::move(controller).error());
@@ -152,6 +155,10 @@ ExitCode execute(std::variant<Plan, Finished> parsed, Environment& environment, 
     }
     if (const auto* asked = std::get_if<SchemaCommand>(&plan.command))
         return schema_command(environment, plan.connect, *security, *asked);
+    if (const auto* asked = std::get_if<RemoteCommand>(&plan.command)) {
+        if (asked->verb == RemoteCommand::Verb::check) return remote_check(environment, *asked, plan.connect.output);
+        if (asked->verb == RemoteCommand::Verb::list) return remote_list(environment, *asked, plan.connect.output);
+    }
     return environment.run_online([&](OnlineWorld& world) { return execute_over_network(plan, world, *security); });
 }
 

@@ -229,6 +229,7 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
     define_storage(root, plan);
     define_migrate(root, plan);
     define_mirrors(root, plan);
+    define_remote(root, plan);
     define_declared(root, plan);
     std::string generated;
     define_completion(root, generated);

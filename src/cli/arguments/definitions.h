@@ -24,6 +24,7 @@ void define_partition(CLI::App& root, Plan& plan);
 void define_cluster_moves(CLI::App& cluster, Plan& plan);
 void define_migrate(CLI::App& root, Plan& plan);
 void define_mirrors(CLI::App& root, Plan& plan);
+void define_remote(CLI::App& root, Plan& plan);
 void define_declared(CLI::App& root, Plan& plan);
 void define_perf(CLI::App& root, Plan& plan);
 void define_group(CLI::App& root, Plan& plan);

@@ -1,0 +1,16 @@
+#pragma once
+// `moldau remote`: the commands for a store of tiered segments (docs/TIERING.md).
+
+#include "../commands.h"
+
+namespace moldau::cli {
+
+/// Sets `asked.store` from the node's properties.
+Outcome<> open_remote_store(Environment& environment, RemoteCommand& asked);
+
+/// These two need no brokers.
+ExitCode remote_check(Environment& environment, const RemoteCommand& asked, OutputFormat output);
+ExitCode remote_list(Environment& environment, const RemoteCommand& asked, OutputFormat output);
+CommandTask remote_orphans(const Context& context, const RemoteCommand& asked);
+
+}  // namespace moldau::cli

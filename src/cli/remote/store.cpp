@@ -1,0 +1,55 @@
+#include "store.h"
+
+#include <moldau/cli/security_host.h>
+#include <moldau/config/config_providers.h>
+#include <moldau/metadata/configs.h>
+#include <moldau/objects/settings.h>
+
+namespace moldau::cli {
+namespace {
+
+/// The file may hold only the store's settings, so it is not checked as a node's.
+Result<RemoteStore> open_store_of(Environment& environment, const std::string& text, const security::Host& host) {
+    MOLDAU_TRY(file, parse_properties(text));
+    MOLDAU_TRY(warnings, metadata::resolve_variables(file, {host.variable, host.read_file}));
+    for (const std::string& warning : warnings) report_remote_problem(environment.terminal(), "warning: " + warning);
+    metadata::normalise(file);
+    MOLDAU_TRY(settings, objects::read_store_settings(file, host));
+    MOLDAU_TRY(store, objects::open_store(settings, environment.disk(), host));
+    return RemoteStore{std::move(store), std::move(settings.key_prefix)};
+}
+
+}  // namespace
+
+Outcome<> open_remote_store(Environment& environment, RemoteCommand& asked) {
+    const security::Host host = make_security_host();
+    const Result<std::string> text = host.read_file(asked.config);
+    if (!text) return std::unexpected(failure_of(text.error()));
+    Result<RemoteStore> store = open_store_of(environment, *text, host);
+    if (!store) return failed(FailureKind::other, fmt::format("{}: {}", asked.config, store.error().message));
+    asked.store = std::make_shared<const RemoteStore>(std::move(*store));
+    return {};
+}
+
+std::uint64_t SegmentObjects::total_bytes() const {
+    std::uint64_t total = 0;
+    for (const std::optional<std::uint64_t>& size : sizes) total += size.value_or(0);
+    return total;
+}
+
+Result<StoredSegments> list_segments(const RemoteStore& store) {
+    StoredSegments segments;
+    MOLDAU_CHECK(store.objects->list(store.prefix, [&](const objects::ObjectEntry& entry) {
+        if (!entry.key.starts_with(store.prefix)) return;
+        if (const auto name = tiering::parse_object_name(std::string_view(entry.key).substr(store.prefix.size())))
+            segments[name->segment].sizes.at(std::to_underlying(name->kind)) = entry.size_bytes;
+    }));
+    return segments;
+}
+
+ExitCode report_remote_problem(Terminal& terminal, std::string_view message) {
+    terminal.write_error(fmt::format("moldau: {}\n", visible(message)));
+    return ExitCode::failed;
+}
+
+}  // namespace moldau::cli
