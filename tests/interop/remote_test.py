@@ -106,7 +106,8 @@ class RemoteTest(unittest.TestCase):
     def test_rclone(self):
         (port,) = processes.free_ports(1)
         command = [self.rclone, "serve", "s3", self.root.parent]
-        self.check_server(self.start("rclone", [*command, f"--addr=127.0.0.1:{port}", f"--auth-key={KEY_ID},{SECRET}"], port))
+        command += [f"--addr=127.0.0.1:{port}", f"--auth-key={KEY_ID},{SECRET}"]
+        self.check_server(self.start("rclone", command, port))
 
     def test_seaweedfs(self):
         names = [f"{part}.port{kind}" for part in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]

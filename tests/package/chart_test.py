@@ -263,7 +263,8 @@ class ChartTest(unittest.TestCase):
     def start_ready_pods(self, container, numbers, volumes=None):
         pods = {number: self.start_pod(container, number, (volumes or {}).get(number)) for number in numbers}
         for number, pod in pods.items():
-            processes.wait_until(lambda at=self.hosts.address(number + 1): is_ready(at, "/syncz"), "sync", server=pod)
+            address = self.hosts.address(number + 1)
+            processes.wait_until(lambda at=address: is_ready(at, "/syncz"), "sync", server=pod)
         return pods
 
     def test_growth_without_a_check_by_helm_keeps_the_controller(self):
