@@ -20,7 +20,7 @@ void Partition::check_invariants() const {
     MOLDAU_ASSERT(followed_epoch_ == no_leader_epoch && !lags_);
     MOLDAU_ASSERT(core_.leader_epoch() <= stamped_epoch_);
     const std::optional<LeaderEpoch> latest = log_->epochs().latest_epoch();
-    MOLDAU_ASSERT(leads_copy_ ? latest <= stamped_epoch_ : latest == stamped_epoch_);
+    MOLDAU_ASSERT(leads_copy_ ? latest < stamped_epoch_ : latest == stamped_epoch_);
     // acks=all promises that the records are on disk.
     if (config_.flush_before_commit) MOLDAU_ASSERT(core_.acknowledged_end() <= log_->durable_end());
     // No request waits for progress that was made already, or for records that do not exist.

@@ -255,4 +255,24 @@ Task<> read_as_group(MirrorWorld& mirror, runtime::World world) {
     }
 }
 
+Task<> watch_copied_offsets(MirrorWorld& mirror, runtime::World world) {
+    Sites sites(mirror, world);
+    SimRandom random = mirror.simulation.split("mirror watcher");
+    while (true) {
+        co_await rest(world.shard(0), random, 500ms);
+        if (!mirror.is_copy_read_only) continue;
+        client::Session& copy = sites[1 - mirror.source];
+        const std::uint64_t changes = mirror.changes;
+        client::GroupClient groups(copy, [](const std::string&) {});
+        const auto offsets = co_await groups.committed(mirrored_group);
+        for (const auto& [name, offset] : offsets.value_or(client::PartitionOffsets())) {
+            client::Outage outage(world.shard(0));
+            const auto ends = co_await client::list_offsets(copy, {name}, client::latest_offset, false, outage);
+            if (ends && changes == mirror.changes && ends->at(name) < offset)
+                mirror.model.broken(fmt::format("the copy of partition {} ends at {}, and its group is at {}",
+                                                name.partition, ends->at(name), offset));
+        }
+    }
+}
+
 }  // namespace moldau::sim

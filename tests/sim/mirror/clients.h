@@ -75,6 +75,8 @@ runtime::Task<> write_transactions(MirrorWorld& mirror, runtime::World world, un
 runtime::Task<> write_to_copy(MirrorWorld& mirror, runtime::World world);
 /// Reads at the source, and commits its group's offsets.
 runtime::Task<> read_as_group(MirrorWorld& mirror, runtime::World world);
+/// Checks that the group's offsets at a read-only copy never pass its records.
+runtime::Task<> watch_copied_offsets(MirrorWorld& mirror, runtime::World world);
 /// Sets the mirrors up and runs random operations until the faults end. Then lets the copy catch up, and waits for
 /// `may_promote` before it promotes the copy and reads both sites.
 runtime::Task<> operate_mirrors(MirrorWorld& mirror, runtime::World world, const bool& may_promote);

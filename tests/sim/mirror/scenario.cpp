@@ -110,6 +110,9 @@ class MirrorRun {
         for (auto number = static_cast<unsigned>(random_.below(3)); number > 0; --number)
             add_client(
                 [this, number](const runtime::World& world) { return write_transactions(world_, world, number); });
+        // Its requests slow a run down.
+        if (options_.seed % 4 == 0)
+            add_client([this](const runtime::World& world) { return watch_copied_offsets(world_, world); });
     }
 
     void add_client(const std::function<runtime::Task<>(const runtime::World&)>& act) {
