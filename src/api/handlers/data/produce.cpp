@@ -34,6 +34,10 @@ constexpr std::string_view admin_client_id = "__admin_client";
 /// least this long, the clients' default. Otherwise they would resend records that are durable a moment later.
 constexpr std::chrono::milliseconds least_wait = std::chrono::seconds(30);
 
+/// Limits of the confirmation before OUT_OF_ORDER_SEQUENCE_NUMBER: for the followers, and in all.
+constexpr std::chrono::milliseconds gap_followers_timeout{500};
+constexpr std::chrono::milliseconds gap_confirmation_timeout{2000};
+
 /// What a producer's records may well hold of its frame's size, so that a large frame of it is never refused.
 constexpr std::size_t usual_compression = 16;
 
@@ -73,7 +77,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
         MutableBytes records;
         Offset expected_log_end = no_offset;  ///< no_offset: the append has no condition
         AppendOutcome outcome;
-        bool waits = false;        ///< for its commit
+        bool waits = false;        ///< for its commit, or for the confirmation of its leader
         bool is_replaced = false;  ///< a later part is for the same partition, and alone counts
     };
     /// A part on its way. Partitions keep operations that wait there: one that kept partitions in turn, and was kept
@@ -101,6 +105,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     void tell_appended(runtime::Shard& there, std::vector<Order> orders);
     void appended(const std::vector<Order>& orders);
     void wait_for_commit(const Order& order);
+    static runtime::Task<void> confirm_gap(std::shared_ptr<ProduceOperation> operation, Order order);
     void committed(std::size_t part, ErrorCode error);
     void set_timer(runtime::TimePoint deadline);
     void time_out();
@@ -324,13 +329,32 @@ void ProduceOperation::appended(const std::vector<Order>& orders) {
     std::size_t final_now = 0;
     for (const Order& order : orders) {
         Part& part = parts_[order.part];
-        part.waits = acks_ == acks_of_all && part.outcome.error == ErrorCode::none;
+        part.waits = (acks_ == acks_of_all && part.outcome.error == ErrorCode::none) ||
+                     (acks_ != 0 && part.outcome.error == ErrorCode::out_of_order_sequence_number);
         if (!part.waits) ++final_now;
     }
     const auto keep = shared_from_this();
-    for (const Order& order : orders)
-        if (parts_[order.part].waits) wait_for_commit(order);
+    for (const Order& order : orders) {
+        if (!parts_[order.part].waits) continue;
+        if (parts_[order.part].outcome.error == ErrorCode::none) {
+            wait_for_commit(order);
+        } else {
+            order.where->shard().post([keep, order] { runtime::spawn(order.where->shard(), confirm_gap(keep, order)); });
+        }
+    }
     leave(final_now);
+}
+
+/// A former leader lacks the batches that its successor has taken, and producers take a gap for the loss of records.
+/// Runs on the partition's shard.
+runtime::Task<void> ProduceOperation::confirm_gap(std::shared_ptr<ProduceOperation> operation, Order order) {
+    const runtime::TimePoint now = order.where->shard().now();
+    const ErrorCode doubt =
+        co_await order.where->confirm_leadership({now, now + gap_confirmation_timeout, now + gap_followers_timeout});
+    runtime::Shard& home = operation->home();
+    home.post([keep = std::move(operation), index = order.part, doubt] {
+        keep->committed(index, doubt == ErrorCode::none ? doubt : ErrorCode::not_leader_or_follower);
+    });
 }
 
 void ProduceOperation::wait_for_commit(const Order& order) {
