@@ -3,12 +3,14 @@
 
 import json
 import pathlib
+import ssl
 import tempfile
 import unittest
 
 import integration  # noqa: F401
 
 # isort: split
+import secured
 from object_stores import KEY_ID, SECRET, StrictS3, directory_settings, remote, s3_settings
 
 TOPIC_ID = "lr7z_0A1T7-rB_TesGAw1g"
@@ -74,6 +76,16 @@ class RemoteTest(unittest.TestCase):
         self.assert_check_names("lacks s3:PutObject")
         self.s3.clock_lead_s = 3600
         self.assert_check_names("clocks of this machine and the store differ by")
+
+    def test_bucket_in_the_host_name_needs_a_trusted_certificate(self):
+        authority = secured.Authority(self.directory)
+        authority.issue("s3", hosts="DNS:*.s3.localhost")
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(self.directory / "s3.crt", self.directory / "s3.key")
+        # libcurl takes every name below localhost for loopback.
+        url = f"https://s3.localhost:{self.enterContext(StrictS3(tls)).server_port}"
+        self.assert_check_names("AWS_CA_BUNDLE", s3_endpoint_url=url)
+        self.passes("check", s3_endpoint_url=url, variables={"AWS_CA_BUNDLE": authority.certificate})
 
     def test_check_outlasts_passing_faults(self):
         self.s3.faults.update(GET=[503, None, "cut", None, "whole"], PUT=[500, None, 200], DELETE=[429])

@@ -59,8 +59,10 @@ class StrictS3(http.server.ThreadingHTTPServer):
     `faults[method]` holds the faults of the next requests: a status, or "cut", "whole", "hang" or "expire".
     """
 
-    def __init__(self):
+    def __init__(self, tls=None):
         super().__init__(("127.0.0.1", 0), _Handler)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.objects, self.faults = {}, collections.defaultdict(list)
         self.token, self.issued, self.clock_lead_s, self.connections = None, 0, 0, 0
@@ -127,7 +129,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             return self.reject(fault, "SlowDown")
         if rejection := self.check_signature(path, query):
             return self.reject(*rejection)
-        bucket, _, key = urllib.parse.unquote(path[1:]).partition("/")
+        subdomain, is_in_host, _ = self.headers["Host"].partition(".s3.localhost")
+        bucket, _, key = urllib.parse.unquote(subdomain + path if is_in_host else path[1:]).partition("/")
         if bucket != BUCKET:
             return self.reject(404, "NoSuchBucket")
         return self.serve_object(key, fault) if key else self.serve_list(dict(urllib.parse.parse_qsl(query)))
