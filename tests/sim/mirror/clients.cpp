@@ -62,9 +62,9 @@ Task<Outcome<std::vector<Acknowledgement>>> send(MirrorWorld& mirror, Sites& sit
     CLI_CO_TRY(answer, co_await sites[site].call(request, {.node = leader, .max_version = write.max_version}));
     const auto& result = answer->responses.at(0).partition_responses.at(0);
     if (result.error_code != ErrorCode::none)
-        co_return std::unexpected(client::failure_of(
-            result.error_code, fmt::format("partition {} on broker {}: {}", write.partition, leader,
-                                           result.error_message.value_or(protocol::Text()))));
+        co_return std::unexpected(
+            client::failure_of(result.error_code, fmt::format("partition {} on broker {}: {}", write.partition, leader,
+                                                              result.error_message.value_or(protocol::Text()))));
     // It was stored in one of the two tenures.
     const std::size_t later = mirror.tenures.at(site);
     const std::size_t weaker = mirror.history.tenures.at(tenure).may_lose_tail ? tenure : later;
