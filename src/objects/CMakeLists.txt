@@ -9,7 +9,7 @@ moldau_module(objects
     settings.cpp
     signature.cpp
     xml.cpp
-  USES moldau::security moldau::runtime
+  USES moldau::http moldau::security
   COLD .
   ASIO
   ALL_CHECKS)

@@ -7,6 +7,7 @@
 
 #include <moldau/base/json_reader.h>
 #include <moldau/base/percent_encoding.h>
+#include <moldau/config/config_def.h>
 
 #include "s3_errors.h"
 #include "xml.h"
@@ -14,14 +15,10 @@
 namespace moldau::objects {
 namespace {
 
+using metadata::trimmed;
+
 constexpr std::int64_t renewal_retry_ms = 10'000;
 constexpr std::chrono::seconds local_service_timeout{5};
-
-std::string without_blanks(const std::string& text) {
-    constexpr const char* blanks = " \t\r\n";
-    const std::size_t first = text.find_first_not_of(blanks);
-    return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(blanks) + 1 - first);
-}
 
 bool fits_header(std::string_view text) {
     return std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
@@ -77,7 +74,7 @@ void CredentialChain::expire() {
 }
 
 std::string CredentialChain::variable(const std::string& name, const std::string& otherwise) const {
-    const std::string value = without_blanks(host_.variable(name).value_or(""));
+    const std::string value(trimmed(host_.variable(name).value_or("")));
     return value.empty() ? otherwise : value;
 }
 
@@ -103,7 +100,7 @@ Result<Credentials> CredentialChain::obtain() const {
 
 Result<std::string> CredentialChain::read_token(const std::string& path) const {
     MOLDAU_TRY(content, host_.read_file(path));
-    std::string token = without_blanks(content.starts_with("\xef\xbb\xbf") ? content.substr(3) : content);
+    std::string token(trimmed(content.starts_with("\xef\xbb\xbf") ? content.substr(3) : content));
     if (token.empty()) return fail(Errc::invalid, path + " is empty");
     return token;
 }
@@ -159,10 +156,10 @@ Result<Credentials> CredentialChain::ask_instance() const {
     MOLDAU_TRY(token, ask(request));
     request.method = "GET";
     request.url = service + "/latest/meta-data/iam/security-credentials/";
-    request.headers = {{"x-aws-ec2-metadata-token", without_blanks(token)}};
+    request.headers = {{"x-aws-ec2-metadata-token", std::string(trimmed(token))}};
     request.body = nullptr;
     MOLDAU_TRY(role, ask(request));
-    request.url += percent_encoded(without_blanks(role));
+    request.url += percent_encoded(trimmed(role));
     MOLDAU_TRY(body, ask(request));
     return credentials_in_json(body);
 }

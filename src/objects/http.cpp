@@ -1,38 +1,24 @@
 #include "http.h"
 
 #include <algorithm>
-#include <curl/curl.h>
 #include <optional>
 #include <vector>
 
+#include <moldau/config/config_def.h>
+#include <moldau/http/message.h>
 #include <moldau/runtime/guarded.h>
-#include <moldau/security/shared_library.h>
+#include <moldau/security/curl_library.h>
 
 namespace moldau::objects {
 namespace {
+
+using security::curl;
+using security::CurlLibrary;
 
 /// A page of 1,000 keys is far smaller.
 constexpr std::size_t max_buffered_bytes = 16 << 20;
 constexpr long transfer_buffer_bytes = 256 << 10;
 constexpr long connect_timeout_s = 10;
-
-struct CurlLibrary {
-    security::SharedLibrary library{"libcurl.so.4", "libcurl4"};
-    MOLDAU_IMPORT(create, curl_easy_init);
-    MOLDAU_IMPORT(destroy, curl_easy_cleanup);
-    MOLDAU_IMPORT(reset, curl_easy_reset);
-    MOLDAU_IMPORT(set, curl_easy_setopt);
-    MOLDAU_IMPORT(get, curl_easy_getinfo);
-    MOLDAU_IMPORT(perform, curl_easy_perform);
-    MOLDAU_IMPORT(describe, curl_easy_strerror);
-    MOLDAU_IMPORT(append, curl_slist_append);
-    MOLDAU_IMPORT(free_list, curl_slist_free_all);
-};
-
-const CurlLibrary& curl() {
-    static const CurlLibrary functions;
-    return functions;
-}
 
 /// A handle keeps its connections open.
 using Handle = std::unique_ptr<CURL, decltype(CurlLibrary::destroy)>;
@@ -92,11 +78,7 @@ class Transfer {
         if (line.starts_with("HTTP/")) {
             response.headers.clear();  // those of "100 Continue" or of a proxy
         } else if (colon != std::string_view::npos) {
-            std::string name(line.substr(0, colon));
-            for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-            std::string_view value = line.substr(colon + 1);
-            value.remove_prefix(std::min(value.find_first_not_of(" \t"), value.size()));
-            response.headers[name] = value.substr(0, value.find_last_not_of(" \t\r\n") + 1);
+            response.headers[http::lower_case(line.substr(0, colon))] = metadata::trimmed(line.substr(colon + 1));
         }
         return size;
     }

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/http/message.h>
 #include <moldau/objects/settings.h>
 
 #include "directory_store.h"
@@ -19,11 +20,6 @@ constexpr std::string_view s3_class = "io.aiven.kafka.tieredstorage.storage.s3.S
 bool has_only(std::string_view text, std::string_view marks) {
     return std::ranges::all_of(
         text, [marks](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || marks.contains(c); });
-}
-
-std::string in_lower_case(std::string text) {
-    for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    return text;
 }
 
 class SettingsReader {
@@ -68,7 +64,7 @@ class SettingsReader {
     }
 
     Result<bool> flag(const std::string& key, bool otherwise) const {
-        const std::string value = in_lower_case(text(key));
+        const std::string value = http::lower_case(text(key));
         if (value.empty()) return otherwise;
         if (value == "true" || value == "false") return value == "true";
         return fail(Errc::invalid, fmt::format("{}={}: it must be true or false", key, text(key)));
@@ -86,7 +82,7 @@ class SettingsReader {
                 return fail(Errc::unsupported,
                             fmt::format("{}=true: Moldau does not support the plugin's {}", key, feature));
         }
-        if (in_lower_case(text(prefix_ + "segment.format")) == "iceberg")
+        if (http::lower_case(text(prefix_ + "segment.format")) == "iceberg")
             return fail(Errc::unsupported, prefix_ + "segment.format: Moldau does not support the Iceberg format");
         return {};
     }
@@ -105,7 +101,7 @@ class SettingsReader {
     /// The value is not shown, because it may hold a password.
     Result<std::string> read_endpoint(const std::string& region) const {
         const std::string key = prefix_ + "storage.s3.endpoint.url";
-        std::string url = in_lower_case(text(key));
+        std::string url = http::lower_case(text(key));
         if (url.empty()) return amazon_endpoint("s3", region);
         if (url.ends_with('/')) url.pop_back();
         const std::size_t host_begin = url.starts_with("http://") ? 7 : url.starts_with("https://") ? 8 : url.size();
@@ -134,7 +130,7 @@ class SettingsReader {
         // As in Amazon's clients: these names cannot be a part of a host name that a certificate covers.
         const std::string host = endpoint.substr(endpoint.find("://") + 3);
         const bool is_address = host.starts_with('[') || host.find_first_not_of("0123456789.:") == std::string::npos;
-        is_path_style = is_path_style || is_address || !has_only(bucket, "-") || bucket != in_lower_case(bucket);
+        is_path_style = is_path_style || is_address || !has_only(bucket, "-") || bucket != http::lower_case(bucket);
         S3Settings settings{std::move(bucket),
                             std::move(region),
                             std::move(endpoint),

@@ -1,30 +1,12 @@
-#include <curl/curl.h>
 #include <memory>
 
+#include <moldau/security/curl_library.h>
 #include <moldau/security/host.h>
-#include <moldau/security/shared_library.h>
 
 namespace moldau::security {
 namespace {
 
 constexpr long max_redirects = 20;
-
-struct Curl {
-    SharedLibrary library{"libcurl.so.4", "libcurl4"};
-    MOLDAU_IMPORT(create, curl_easy_init);
-    MOLDAU_IMPORT(destroy, curl_easy_cleanup);
-    MOLDAU_IMPORT(set, curl_easy_setopt);
-    MOLDAU_IMPORT(get, curl_easy_getinfo);
-    MOLDAU_IMPORT(perform, curl_easy_perform);
-    MOLDAU_IMPORT(describe, curl_easy_strerror);
-    MOLDAU_IMPORT(append, curl_slist_append);
-    MOLDAU_IMPORT(free_list, curl_slist_free_all);
-};
-
-const Curl& curl() {
-    static const Curl functions;
-    return functions;
-}
 
 struct BoundedBody {
     std::size_t max_bytes;
@@ -46,7 +28,7 @@ Result<> check_curl() {
 
 Result<HttpResponse> exchange_with_curl(const HttpRequest& request) {
     MOLDAU_CHECK(check_curl());
-    const Curl& api = curl();
+    const CurlLibrary& api = curl();
     const std::unique_ptr<curl_slist, decltype(api.free_list)> headers(api.append(nullptr, "Accept: application/json"),
                                                                        api.free_list);
     const std::unique_ptr<CURL, decltype(api.destroy)> handle(api.create(), api.destroy);
