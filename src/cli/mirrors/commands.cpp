@@ -1,9 +1,7 @@
 #include "commands.h"
 
-#include <algorithm>
-
 #include "../security/commands.h"
-#include "../topics/topic_pattern.h"
+#include "../topics/selection.h"
 
 namespace moldau::cli {
 namespace {
@@ -24,7 +22,7 @@ MirrorTask run_mirror_command(const Context& context, const MirrorCommand& asked
     std::vector<std::string> names;
     for (const auto& [name, topic] : overview.topics)
         if (topic.mirror == asked.name) names.push_back(name);
-    CLI_CO_TRY(topics, select_mirror_topics(asked, std::move(names), "of the mirror"));
+    CLI_CO_TRY(topics, select_matching(asked.topics, std::move(names), "of the mirror"));
     describe_mirror(context, asked, overview, topics);
     co_return Outcome<>();
 }
@@ -41,23 +39,6 @@ Outcome<> read_source_config(MirrorCommand& asked) {
     asked.source_bootstrap = std::move(source.bootstrap);
     asked.source_security = std::make_shared<const ClientSecurity>(std::move(*security));
     return {};
-}
-
-Outcome<std::vector<std::string>> select_mirror_topics(const MirrorCommand& asked, std::vector<std::string> candidates,
-                                                       std::string_view what) {
-    if (asked.topics.empty()) return candidates;
-    std::vector<TopicMatcher> matchers;
-    for (const std::string& pattern : asked.topics) {
-        Result<TopicMatcher> matcher = matcher_of(pattern);
-        if (!matcher) return failed(FailureKind::invalid, matcher.error().message);
-        if (std::ranges::none_of(candidates, *matcher))
-            return failed(FailureKind::not_found, fmt::format("'{}' matches no topic {}", pattern, what));
-        matchers.push_back(std::move(*matcher));
-    }
-    std::erase_if(candidates, [&matchers](const std::string& name) {
-        return std::ranges::none_of(matchers, [&name](const TopicMatcher& matches) { return matches(name); });
-    });
-    return candidates;
 }
 
 CommandTask mirror_command(const Context& context, const MirrorCommand& asked) {

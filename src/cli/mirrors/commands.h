@@ -23,9 +23,6 @@ void list_mirrors(const Context& context, const MirrorOverview& overview);
 void describe_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview,
                      const std::vector<std::string>& topics);
 
-/// Returns those `candidates` that --topics selects. Fails for a name or pattern that selects none.
-Outcome<std::vector<std::string>> select_mirror_topics(const MirrorCommand& asked, std::vector<std::string> candidates,
-                                                       std::string_view what);
 /// "0.3 s", or "-" if nothing is copied.
 std::string mirror_lag_text(std::optional<std::int64_t> lag_ms);
 

@@ -9,6 +9,7 @@
 
 #include "../output/table.h"
 #include "../security/commands.h"
+#include "../topics/selection.h"
 #include "commands.h"
 
 namespace moldau::cli {
@@ -100,7 +101,7 @@ class MirrorRun {
                                           ? "that both clusters have, as a source and its copy"
                                           : "of the mirror that is in a state for this command. Is this the right "
                                             "cluster, and has a former source been attached?";
-        CLI_CO_TRY(topics, select_mirror_topics(asked_, std::move(candidates), what));
+        CLI_CO_TRY(topics, select_matching(asked_.topics, std::move(candidates), what));
         if (topics.empty()) co_return failed(FailureKind::not_found, fmt::format("there is no topic {}", what));
         operation_.topics = std::move(topics);
         co_return Outcome<>();

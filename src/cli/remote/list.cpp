@@ -11,7 +11,7 @@
 
 #include "../output/progress.h"
 #include "../output/table.h"
-#include "../topics/topic_pattern.h"
+#include "../topics/selection.h"
 #include "store.h"
 
 namespace moldau::cli {
@@ -35,24 +35,17 @@ struct StoredSum {
 };
 
 Outcome<> keep_topics(StoredSegments& segments, const std::vector<std::string>& patterns) {
-    std::set<std::string> all;
-    std::set<std::string> wanted;
-    for (const auto& [name, objects] : segments) all.insert(name.topic);
-    for (const std::string& pattern : patterns) {
-        const Result<TopicMatcher> matches = matcher_of(pattern);
-        if (!matches) return failed(FailureKind::invalid, matches.error().message);
-        if (std::ranges::none_of(all, *matches))
-            return failed(FailureKind::not_found, fmt::format("'{}' matches no topic in the store", pattern));
-        std::ranges::copy_if(all, std::inserter(wanted, wanted.end()), *matches);
-    }
-    if (!patterns.empty())
-        std::erase_if(segments, [&wanted](const auto& each) { return !wanted.contains(each.first.topic); });
+    std::vector<std::string> all;  // sorted, as the segments are
+    for (const auto& [name, objects] : segments)
+        if (all.empty() || all.back() != name.topic) all.push_back(name.topic);
+    MOLDAU_TRY(wanted, select_matching(patterns, std::move(all), "in the store"));
+    std::erase_if(segments,
+                  [&wanted](const auto& each) { return !std::ranges::binary_search(wanted, each.first.topic); });
     return {};
 }
 
 Result<Manifest> read_manifest(const RemoteStore& store, const SegmentName& name, const SegmentObjects& objects) {
-    const std::string key = store.prefix + name.stem() + std::string(suffix_of(ObjectKind::manifest));
-    MOLDAU_TRY(bytes, store.objects->get(key, {0, max_manifest_bytes}));
+    MOLDAU_TRY(bytes, store.objects->get(store.key_of(name, ObjectKind::manifest), {0, max_manifest_bytes}));
     MOLDAU_TRY(manifest, tiering::parse_manifest(text_of(bytes)));
     if (manifest.segment != name) return fail(Errc::corrupt, "the manifest describes another segment");
     for (const auto& [kind, size] :

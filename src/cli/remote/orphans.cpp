@@ -100,16 +100,21 @@ struct Finding {
     std::optional<std::uint64_t> size_bytes;
 };
 
-/// Topics that the catalogue does not know may be another cluster's.
-std::vector<Finding> find_orphans(const StoredSegments& stored, const Catalogue& catalogue, const std::string& prefix) {
-    std::vector<Finding> orphans;
+/// Topics that the catalogue does not know may be another cluster's. Lists the store again, because retention may have
+/// deleted an object since. Waits for the store.
+Result<std::vector<Finding>> find_orphans(const RemoteStore& store, const StoredSegments& stored,
+                                          const Catalogue& catalogue) {
+    std::set<std::string> keys;
     for (const auto& [name, objects] : stored) {
         if (!catalogue.knows_topic(name.topic_id) || catalogue.segments().contains(name.id)) continue;
         for (const ObjectKind kind : tiering::object_kinds)
-            if (objects.size_of(kind))
-                orphans.push_back(
-                    {prefix + name.stem() + std::string(suffix_of(kind)), "orphan", objects.size_of(kind)});
+            if (objects.size_of(kind)) keys.insert(store.key_of(name, kind));
     }
+    std::vector<Finding> orphans;
+    if (keys.empty()) return orphans;
+    MOLDAU_CHECK(store.objects->list(store.prefix, [&](objects::ObjectEntry entry) {
+        if (keys.contains(entry.key)) orphans.push_back({std::move(entry.key), "orphan", entry.size_bytes});
+    }));
     return orphans;
 }
 
@@ -118,17 +123,6 @@ Result<bool> is_stored(const RemoteStore& store, const std::string& key) {
     const Result<Bytes> first_byte = store.objects->get(key, {0, 1});
     if (!first_byte && first_byte.error().code != Errc::not_found) return std::unexpected(first_byte.error());
     return first_byte.has_value();
-}
-
-Result<std::vector<Finding>> confirm_orphans(const RemoteStore& store, std::vector<Finding> candidates) {
-    if (candidates.empty()) return candidates;
-    std::set<std::string> keys;
-    for (const Finding& each : candidates) keys.insert(each.key);
-    candidates.clear();
-    MOLDAU_CHECK(store.objects->list(store.prefix, [&](objects::ObjectEntry entry) {
-        if (keys.contains(entry.key)) candidates.push_back({std::move(entry.key), "orphan", entry.size_bytes});
-    }));
-    return candidates;
 }
 
 /// Returns the objects that finished copies lack, with the ids of their segments.
@@ -161,8 +155,7 @@ Task<Outcome<std::vector<Finding>>> compare_with_catalogue(const Context& contex
     CatalogueReader reader(context);
     CLI_CO_CHECK(co_await reader.read_to_end());
     const Catalogue& catalogue = reader.catalogue();
-    auto findings =
-        co_await beside([&] { return confirm_orphans(store, find_orphans(*stored, catalogue, store.prefix)); });
+    auto findings = co_await beside([&] { return find_orphans(store, *stored, catalogue); });
     if (!findings) co_return failed(FailureKind::other, findings.error().message);
     const auto missing = co_await beside([&] { return find_missing(store, *stored, catalogue); });
     if (!missing) co_return failed(FailureKind::other, missing.error().message);

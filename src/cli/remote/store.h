@@ -16,6 +16,10 @@ namespace moldau::cli {
 struct RemoteStore {
     std::unique_ptr<objects::Store> objects;
     std::string prefix;
+
+    std::string key_of(const tiering::SegmentName& segment, tiering::ObjectKind kind) const {
+        return prefix + segment.stem() + std::string(suffix_of(kind));
+    }
 };
 
 /// The sizes of a segment's objects by their kinds; `nullopt` for a missing one.

@@ -95,4 +95,21 @@ Task<Outcome<TopicPartitionSet>> find_partitions(Session& session, std::vector<P
     co_return partitions;
 }
 
+Outcome<std::vector<std::string>> select_matching(const std::vector<std::string>& patterns,
+                                                  std::vector<std::string> candidates, std::string_view what) {
+    if (patterns.empty()) return candidates;
+    std::vector<TopicMatcher> matchers;
+    for (const std::string& pattern : patterns) {
+        Result<TopicMatcher> matcher = matcher_of(pattern);
+        if (!matcher) return failed(FailureKind::invalid, matcher.error().message);
+        if (std::ranges::none_of(candidates, *matcher))
+            return failed(FailureKind::not_found, fmt::format("'{}' matches no topic {}", pattern, what));
+        matchers.push_back(std::move(*matcher));
+    }
+    std::erase_if(candidates, [&matchers](const std::string& name) {
+        return std::ranges::none_of(matchers, [&name](const TopicMatcher& matches) { return matches(name); });
+    });
+    return candidates;
+}
+
 }  // namespace moldau::cli

@@ -24,4 +24,9 @@ runtime::Task<Outcome<std::vector<std::string>>> find_topics(Session& session, s
 runtime::Task<Outcome<TopicPartitionSet>> find_partitions(Session& session, std::vector<PartitionFilter> filters,
                                                           InternalTopics internal);
 
+/// Returns the `candidates` that the names and patterns select; all if there are none. Fails for one that selects
+/// nothing, and describes the candidates by `what`.
+Outcome<std::vector<std::string>> select_matching(const std::vector<std::string>& patterns,
+                                                  std::vector<std::string> candidates, std::string_view what);
+
 }  // namespace moldau::cli
