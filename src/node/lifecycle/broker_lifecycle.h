@@ -30,6 +30,8 @@ class BrokerLifecycle {
     /// metadata.version from the log.
     Result<Registration> on_registration(const Result<protocol::BrokerRegistrationResponse>& response,
                                          bool knows_features, runtime::TimePoint now);
+    /// A new controller gives every broker a new session, so the wait for its end begins again.
+    void on_new_controller() { duplicate_since_.reset(); }
     /// Returns no_broker_epoch before the registration.
     BrokerEpoch epoch() const { return epoch_; }
 

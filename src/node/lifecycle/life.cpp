@@ -32,6 +32,7 @@ Node::Life::Life(const runtime::World& world, runtime::Shard& control_shard, con
                 .on_leader =
                     [this](RemoteController::Leader leader) {
                         if (controller_) controller_->on_leader(std::move(leader));
+                        if (lifecycle_) lifecycle_->on_new_controller();
                         is_awaited_ = true;  // a new controller watches the connections by which heartbeats come
                         changed_.notify_all();
                     },

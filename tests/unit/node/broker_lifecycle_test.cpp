@@ -37,6 +37,13 @@ TEST_F(BrokerLifecycleTest, DuplicateForMoreThanTwoSessionsEndsTheStart) {
     EXPECT_EQ(state.error().code, Errc::exists);
 }
 
+TEST_F(BrokerLifecycleTest, NewControllerRestartsTheWaitForTheOldSession) {
+    EXPECT_TRUE(respond(ErrorCode::duplicate_broker_registration, 0));
+    lifecycle.on_new_controller();
+    EXPECT_TRUE(respond(ErrorCode::duplicate_broker_registration, 50));
+    EXPECT_FALSE(respond(ErrorCode::duplicate_broker_registration, 100));
+}
+
 TEST_F(BrokerLifecycleTest, ShutdownBeginsOnceAndOnlyAfterRegistration) {
     EXPECT_FALSE(lifecycle.begin_shutdown());
     ASSERT_TRUE(respond(ErrorCode::none, 0));
