@@ -1,6 +1,5 @@
 #include "source_offsets.h"
 
-#include <moldau/client/offsets.h>
 #include <moldau/protocol/messages/list_offsets.h>
 #include <moldau/protocol/messages/offset_for_leader_epoch.h>
 
@@ -41,15 +40,14 @@ Task<Outcome<SourceOffsets>> ask_epoch_ends(client::Session& source, const Epoch
     co_return offsets;
 }
 
-Task<Outcome<SourceOffsets>> ask_log_starts(client::Session& source, const EpochQuestions& questions) {
+Task<Outcome<SourceOffsets>> ask_log_bounds(client::Session& source, const EpochQuestions& questions, Timestamp query) {
     protocol::ListOffsetsRequest request;
     request.replica_id = no_node;
     request.timeout_ms = static_cast<std::int32_t>(source_timeout / std::chrono::milliseconds(1));
     for (const auto& [name, question] : questions) {
         if (request.topics.empty() || request.topics.back().name != name.topic)
             request.topics.emplace_back().name = protocol::Text::borrow(name.topic);
-        request.topics.back().partitions.push_back(
-            {PartitionIndex(name.partition), question.current, client::earliest_offset});
+        request.topics.back().partitions.push_back({PartitionIndex(name.partition), question.current, query});
     }
     CLI_CO_TRY(answer, co_await source.call(request));
     SourceOffsets offsets = without_answers(questions);

@@ -28,7 +28,9 @@ using SourceOffsets = std::map<TopicPartition, SourceOffset>;
 /// Both return an entry for each question. Without `leader`, the bootstrap broker is asked.
 runtime::Task<Outcome<SourceOffsets>> ask_epoch_ends(client::Session& source, const EpochQuestions& questions,
                                                      std::optional<NodeId> leader = std::nullopt);
-runtime::Task<Outcome<SourceOffsets>> ask_log_starts(client::Session& source, const EpochQuestions& questions);
+/// `query`: client::earliest_offset for the log starts, client::latest_offset for the high watermarks.
+runtime::Task<Outcome<SourceOffsets>> ask_log_bounds(client::Session& source, const EpochQuestions& questions,
+                                                     Timestamp query);
 
 /// Returns the log ends of whole topics. Requires: the session's metadata has them.
 runtime::Task<Outcome<std::map<std::string, std::vector<Offset>>>> ask_log_ends(client::Session& source,

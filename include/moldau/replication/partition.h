@@ -242,6 +242,9 @@ class Partition {
     Result<> append_fetched(ByteView records, LeaderEpoch epoch, const LeaderState& leader);
     /// Where to cut the log, whose last epoch ends before `leaders` in the leader's log, or is not known there.
     Offset divergence(const DivergingEpoch& leaders) const;
+    /// A leader forgets the epochs of deleted records, so it cannot tell that the logs part before its start. Returns
+    /// the offset of the first batch in `records` if that batch shows it, by overlapping this log's end.
+    std::optional<Offset> hidden_divergence(ByteView records, Offset leader_start) const;
     /// Removes the records from `end` on, unless may_truncate_in(epoch) has ended: then the next leader tells where to
     /// cut. An `end` after the log restarts it there. position().is_kept is false until this is on disk.
     /// Requires: no checkpoint names a record that is removed. Errors: would_block; io.

@@ -190,6 +190,8 @@ void Link::take(const CopyPtr& copy, const Fetched& fetched, runtime::TimePoint 
     const bool is_served = protocol::parse_batch(records).status == protocol::BatchStatus::whole;
     const bool has_more = fetched.high_watermark > end - (copy->checks_last_batch ? 1 : 0);
     if (!is_served && has_more && !has_room && !starved_) starved_ = copy->name;
+    if (partition.hidden_divergence(records, fetched.log_start_offset))
+        return diverge_at(copy, partition.log().log_start());
     if (copy->checks_last_batch) {
         // Otherwise compaction has removed that batch.
         if (!is_served && (!has_room || !has_more)) return;

@@ -36,6 +36,8 @@ class Link : public std::enable_shared_from_this<Link> {
     // Comparing: link_comparison.cpp.
     runtime::Task<Outcome<>> compare(std::vector<CopyPtr> copies);
     void continue_from(const CopyPtr& copy, LogRange source, Offset common_end);
+    /// Stops the copy, or truncates it during a restore.
+    void diverge_at(const CopyPtr& copy, Offset offset);
     /// Returns false if `records` begin with another batch than the log ends with.
     static bool ends_with_first_of(const Copy& copy, ByteView records);
 

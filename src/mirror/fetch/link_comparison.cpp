@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include <moldau/client/offsets.h>
+
 #include "link.h"
 #include "source_offsets.h"
 
@@ -47,7 +49,7 @@ Task<Outcome<>> Link::compare(std::vector<CopyPtr> copies) {
         comparisons.erase(found);
         return false;
     };
-    CLI_CO_TRY(starts, co_await ask_log_starts(*session_, questions));
+    CLI_CO_TRY(starts, co_await ask_log_bounds(*session_, questions, client::earliest_offset));
     CLI_CO_TRY(ends, co_await ask_epoch_ends(*session_, questions));
     for (const auto& [name, start] : starts)
         if (is_usable(name, start) && is_usable(name, ends[name]))
@@ -63,6 +65,21 @@ Task<Outcome<>> Link::compare(std::vector<CopyPtr> copies) {
             if (is_usable(name, response)) comparisons.at(name).search.on_answer({response.epoch, response.offset});
         }
     }
+    // The source may still lose what it has not committed. A restore would then remove more than it has shown, and
+    // leave groups after the log's end.
+    for (const auto& [name, each] : comparisons)
+        if (each.copy->topic.first_own_epoch) questions[name] = {each.copy->source_epoch, each.copy->source_epoch};
+    if (!questions.empty()) {
+        CLI_CO_TRY(committed, co_await ask_log_bounds(*session_, questions, client::latest_offset));
+        for (const auto& [name, end] : committed) {
+            if (!is_usable(name, end)) continue;
+            const Comparison& each = comparisons.at(name);
+            if (end.offset >= std::min(each.search.common_end(), each.source.end)) continue;
+            give_back(each.copy, MirrorPhase::waiting,
+                      fmt::format("the source has committed its records only up to offset {}", end.offset));
+            comparisons.erase(name);
+        }
+    }
     for (const auto& [name, each] : comparisons)
         if (each.copy->is_current() && !is_closed_) continue_from(each.copy, each.source, each.search.common_end());
     co_return Outcome<>();
@@ -72,7 +89,7 @@ void Link::continue_from(const CopyPtr& copy, LogRange source, Offset common_end
     const LogRange own = range_of(copy->partition->log());
     const Continuation next = continue_copy(own, source, common_end, copy->topic.first_own_epoch.has_value());
     copy->lag.on_comparison(source.end);
-    copy->common_end = next.kind == Continuation::Kind::diverged ? next.offset : no_offset;
+    copy->common_end = no_offset;
     if (next.kind == Continuation::Kind::copy) {
         copy->is_compared = true;
         copy->checks_last_batch = std::max(own.start, source.start) < own.end;
@@ -84,10 +101,15 @@ void Link::continue_from(const CopyPtr& copy, LogRange source, Offset common_end
         copier_->truncate(copy, next.offset, fmt::format("the source's log begins at offset {}", next.offset));
         return release(copy);
     }
-    std::string problem = fmt::format("the source lacks the records from offset {} on", next.offset);
+    diverge_at(copy, next.offset);
+}
+
+void Link::diverge_at(const CopyPtr& copy, Offset offset) {
+    copy->common_end = offset;
+    std::string problem = fmt::format("the source lacks the records from offset {} on", offset);
     if (copy->topic.state != metadata::MirrorState::restoring)
         return give_back(copy, MirrorPhase::diverged, std::move(problem));
-    copier_->truncate(copy, next.offset, std::move(problem));
+    copier_->truncate(copy, offset, std::move(problem));
     release(copy);
 }
 

@@ -231,15 +231,17 @@ void ReplicaFetcher::take(const PartitionKey& key, const Answer& answer, std::ve
             return pause(key, followed.rejections * election_interval);
     }
     followed.rejections = 0;
-    if (answer.diverging_epoch.epoch >= LeaderEpoch(0)) {
+    const auto truncate_at = [&](Offset end, std::string reason) {
         followed.is_busy = true;
         session_.exclude(key);
-        truncations.push_back({key, followed.partition, followed.epoch,
-                               partition.divergence({answer.diverging_epoch.epoch, answer.diverging_epoch.end_offset}),
-                               fmt::format("epoch {} ends at offset {} on leader {}", answer.diverging_epoch.epoch,
-                                           answer.diverging_epoch.end_offset, leader_)});
-        return;
-    }
+        truncations.push_back({key, followed.partition, followed.epoch, end, std::move(reason)});
+    };
+    if (const auto& diverging = answer.diverging_epoch; diverging.epoch >= LeaderEpoch(0))
+        return truncate_at(
+            partition.divergence({diverging.epoch, diverging.end_offset}),
+            fmt::format("epoch {} ends at offset {} on leader {}", diverging.epoch, diverging.end_offset, leader_));
+    if (const auto start = partition.hidden_divergence(answer.records.view(), answer.log_start_offset))
+        return truncate_at(*start, fmt::format("leader {} has another batch at offset {}", leader_, *start));
     const Result<> appended = partition.append_fetched(answer.records.view(), followed.epoch,
                                                        {answer.high_watermark, answer.log_start_offset});
     if (!answer.records.view().empty()) session_.on_records(key);

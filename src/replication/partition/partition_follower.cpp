@@ -132,6 +132,14 @@ Offset Partition::divergence(const DivergingEpoch& leaders) const {
     return std::min(end, log_->log_end());
 }
 
+std::optional<Offset> Partition::hidden_divergence(ByteView records, Offset leader_start) const {
+    const Offset end = log_->log_end();
+    if (leader_start < end || log_->size_bytes() == 0) return std::nullopt;
+    const auto first = take_stored_batch(records);
+    if (!first || first->view().base_offset() >= end || first->view().next_offset() <= end) return std::nullopt;
+    return first->view().base_offset();
+}
+
 Result<> Partition::truncate(Offset end, LeaderEpoch epoch) {
     if (!may_truncate_in(epoch)) return {};
     if (auto truncated = log_->begin_truncation(end, tools_.shard.clock().wall_time()); !truncated) {

@@ -106,6 +106,19 @@ TEST_F(PartitionReplicasTest, FollowerPausesWhileItLagsAndItsThrottleIsUsedUp) {
     settle();
 }
 
+TEST_F(PartitionReplicasTest, BatchAcrossTheLogEndShowsADivergenceBeforeTheLeadersStart) {
+    partition->follow(leader_epoch);
+    ASSERT_TRUE(append_fetched(Offset(0), Offset(0)));
+    ASSERT_TRUE(append_fetched(Offset(1), Offset(0)));
+    protocol::BatchBuilder builder({.base_offset = Offset(1), .leader_epoch = leader_epoch + 1});
+    for (int i = 0; i < 3; ++i) builder.append({.timestamp = Timestamp(1), .value = bytes_of("v")});
+    const Bytes across = builder.finish();
+    EXPECT_EQ(partition->hidden_divergence(across, Offset(2)), Offset(1));
+    EXPECT_FALSE(partition->hidden_divergence(across, Offset(1))) << "the leader still has the epochs to compare";
+    EXPECT_FALSE(partition->hidden_divergence(batch(Offset(2)), Offset(2)));
+    settle();
+}
+
 TEST_F(PartitionReplicasTest, FollowerServesConsumersUpToItsHighWatermark) {
     partition->follow(leader_epoch);
     ASSERT_TRUE(append_fetched(Offset(0), Offset(1)));
