@@ -130,7 +130,9 @@ Task<Outcome<>> read_and_commit(MirrorWorld& mirror, client::Session& session, c
     const Offset from = offsets.contains(name) ? offsets.at(name) : Offset(0);
     CLI_CO_TRY(page, co_await read_page(session, partition, from, false));
     for (const auto& [offset, value] : page.values) mirror.history.processed.insert(value);
-    if (page.next != from) CLI_CO_CHECK(co_await groups.commit(mirrored_group, {}, {{name, page.next}}));
+    if (page.next == from) co_return Outcome<>();
+    if (!co_await groups.commit(mirrored_group, {}, {{name, page.next}}))
+        mirror.unanswered_commits.at(mirror.source).emplace(partition, page.next.value());
     co_return Outcome<>();
 }
 

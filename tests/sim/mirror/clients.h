@@ -33,6 +33,8 @@ struct MirrorWorld {
     std::uint64_t changes = 0;  ///< of `is_copy_read_only`
     bool is_reader_stopped = false;
     bool is_reading = false;
+    /// By site: partitions and offsets of commits that have failed, and may still arrive.
+    std::array<std::set<std::pair<std::int32_t, std::int64_t>>, 2> unanswered_commits{};
     bool are_faults_over = false;
     bool are_writers_stopped = false;
     unsigned busy_writers = 0;

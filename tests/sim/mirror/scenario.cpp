@@ -207,8 +207,9 @@ class MirrorRun {
                 if (!broken.empty()) model_.broken(fmt::format("site {}: {}", site, broken));
         }
         auto& promoted = world_.group_offsets.at(1 - world_.source);
+        const auto& late = world_.unanswered_commits.at(1 - world_.source);
         for (const auto& [partition, offset] : world_.group_offsets.at(world_.source))
-            if (promoted[partition] < offset)
+            if (promoted[partition] < offset && !late.contains({partition, promoted[partition]}))
                 model_.broken(fmt::format("after the promotion the group is at {} in partition {}, not at {}",
                                           promoted[partition], partition, offset));
     }
