@@ -189,7 +189,7 @@ class RenderingTest(unittest.TestCase):
     def start_script(self, *flags):
         """Runs the script of broker 2, with an entry point that prints its variables."""
         (self.root / "moldau-entrypoint").symlink_to(shutil.which("env"))
-        script = container_of(render(*flags))["command"][-1].replace("/run/moldau", str(self.root))
+        script = container_of(render("--set", "controllers=1", *flags))["command"][-1].replace("/run/moldau", str(self.root))
         variables = {"PATH": f"{self.root}:/usr/bin:/bin", "POD_NAME": "events-2", "HOST_IP": "fd00::1", "RACK": ""}
         done = subprocess.run(["sh", "-ec", script], env=variables, capture_output=True, text=True)
         (self.root / "moldau-entrypoint").unlink()
@@ -282,6 +282,23 @@ class ChartTest(unittest.TestCase):
         described = json.loads(self.run_in(first, "cluster", "describe"))
         self.assertEqual([broker["id"] for broker in described["brokers"] if not broker["fenced"]], [0, 1, 2])
         self.assertIn("orders", self.run_in(added[2], "topic", "list"))
+
+    def test_growth_waits_for_a_first_node_that_is_down(self):
+        self.name_pods()
+        volume = pathlib.Path(tempfile.mkdtemp(dir=self.root))
+        first = self.start_ready_pods(self.render("nodes=1"), [0], {0: volume})[0]
+        self.run_in(first, "topic", "create", "orders")
+        first.stop()
+        grown = self.render("nodes=3")
+        added = [self.start_pod(grown, number) for number in (1, 2)]
+        for pod in added:
+            processes.wait_until(lambda pod=pod: "waits for events-0" in pod.tail(), "the message", server=pod)
+        first = self.start_ready_pods(grown, [0], {0: volume})[0]
+        for number, pod in enumerate(added, 2):
+            processes.wait_until(lambda at=number: is_ready(self.hosts.address(at), "/syncz"), "sync", server=pod)
+            self.assertIn("the controllers are the nodes 0 and cannot become 0,1,2", pod.tail(1000))
+        described = json.loads(self.run_in(first, "cluster", "describe"))
+        self.assertEqual([broker["id"] for broker in described["brokers"] if not broker["fenced"]], [0, 1, 2])
 
     def test_hook_stops_the_removal_of_controllers_and_of_brokers_with_replicas(self):
         def check(nodes):

@@ -37,6 +37,7 @@ printf '%s\n' "bootstrap.servers=$bootstrap" >/run/moldau/client.properties \
 {{/*
 Sets `voters` to the ids of the cluster's controllers. Other ones would found a second cluster, and a tool that only renders the
 chart cannot notice that the values have changed. So a volume keeps the ids that it knows, and a new one asks the first broker.
+If that does not respond, a later controller waits for the first controller, which has no leader in a new cluster.
 */}}
 {{- define "moldau.votersScript" -}}
 {{- $pools := include "moldau.pools" . | fromYaml }}
@@ -44,14 +45,36 @@ chart cannot notice that the values have changed. So a volume keeps the ids that
 voters={{ regexReplaceAll "@[^,]*" (include "moldau.voters" .) "" }}
 {{- if not (hasKey (.Values.config | default dict) "controller.quorum.voters") }}
 state=${KAFKA_CFG_METADATA_LOG_DIR:-${KAFKA_CFG_LOG_DIRS%%,*}}/__cluster_metadata-0/quorum-state
-present=$(
-  if [ -e "$state" ]; then
-    grep -o '"voterId":[0-9]*' "$state" | cut -d: -f2
-  else
-    moldau cluster quorum --bootstrap {{ .Release.Name }}-0.{{ $pools.brokers.domain }}:9092 --timeout 5s 2>/dev/null |
-      awk '$2 == "leader" || $2 == "voter" { print $1 }'
-  fi | sort -n | paste -sd,
-)
+# Sets `present` to the controllers that a node reports, and `response` to the output of the command.
+ask() {
+  response=$(moldau cluster quorum --timeout 5s --bootstrap "$@" 2>&1) || true
+  present=$(echo "$response" | awk '$2 == "leader" || $2 == "voter" { print $1 }' | sort -n | paste -sd,)
+}
+if [ -e "$state" ]; then
+  present=$(grep -o '"voterId":[0-9]*' "$state" | cut -d: -f2 | sort -n | paste -sd,)
+else
+  ask {{ .Release.Name }}-0.{{ $pools.brokers.domain }}:9092
+  case $voters in *,$KAFKA_NODE_ID | *,$KAFKA_NODE_ID,*)
+    cp /run/moldau/client.properties /run/moldau/controller.properties
+    {{- if .Values.tls.secretName }}
+    printf '%s\n' config.providers=dir config.providers.dir.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider \
+      ssl.keystore.type=PEM 'ssl.keystore.key=${dir:/etc/moldau/tls:tls.key}' \
+      'ssl.keystore.certificate.chain=${dir:/etc/moldau/tls:tls.crt}' >>/run/moldau/controller.properties
+    {{- end }}
+    trap 'exit 1' TERM
+    # Two responses in a row, because a single controller that has just started may not lead yet.
+    leaderless=0
+    while [ -z "$present" ]; do
+      ask {{ $pool.name }}-0.{{ $pool.domain }}:9093 --command-config /run/moldau/controller.properties
+      case $present$response in
+        [0-9]*) break ;;
+        *'quorum has no leader'*) [ $((leaderless += 1)) -lt 2 ] || break ;;
+        *) leaderless=0 && echo "moldau: this volume is empty, so the pod waits for {{ $pool.name }}-0: ${response#moldau: }" >&2 ;;
+      esac
+      sleep 1
+    done
+  esac
+fi
 if [ "${present:-$voters}" != "$voters" ]; then
   echo "moldau: the controllers are the nodes $present and cannot become $voters; set 'controllers' and" \
     "'separateControllers.enabled' to match the installation" >&2
@@ -75,8 +98,8 @@ node=$(password node-password)
 printf '%s username="node" password="%s" user_node="%s" user_admin="%s";' "$plain" "$node" "$node" "$admin" >/run/moldau/nodes.jaas
 printf '%s user_admin="%s";' "$plain" "$admin" >/run/moldau/clients.jaas
 {{- end }}
-{{ include "moldau.votersScript" .root }}
 export KAFKA_NODE_ID=$((number + {{ .pool.firstId }}))
+{{ include "moldau.votersScript" .root }}
 {{- if not .pool.isBroker }}
 export KAFKA_PROCESS_ROLES=controller KAFKA_LISTENERS=CONTROLLER://:9093 KAFKA_ADVERTISED_LISTENERS=CONTROLLER://$host:9093
 {{- else }}
