@@ -173,6 +173,26 @@ class MirrorTest(unittest.TestCase):
         b.run("mirror", "promote", "dr", "--execute")
         self.assertEqual(b.read(TOPIC), ["uncommitted"])
 
+    def test_former_source_waits_until_the_new_one_has_committed_the_common_records(self):
+        first = self.enterContext(MoldauBroker(overrides=ANY_LOOPBACK_PORT))
+        settings = {"default.replication.factor": 2, "min.insync.replicas": 2, **ANY_LOOPBACK_PORT}
+        second = self.enterContext(Cluster(nodes=["broker,controller", "broker"], overrides=settings))
+        a, b = Site(first.address), Site(f"127.0.0.1:{second.node(1).port}")
+        a.run("topic", "create", TOPIC)
+        a.write(TOPIC, ["committed"])
+        b.run("mirror", "create", "dr", "--source", a.bootstrap, "--topics", TOPIC, "--execute")
+        b.wait_for("dr", TOPIC, high_watermark=1)
+        a.run("mirror", "create", "back", "--source", b.bootstrap, "--topics", TOPIC, "--execute")
+        second.node(2).stop()
+        a.write(TOPIC, ["uncommitted"])
+        directory = second.node(1).data / f"{TOPIC}-0"
+        processes.wait_until(lambda: len(list(replicas.batches(directory))) == 2, "the copy on the leader")
+        b.run("mirror", "failover", "dr", "--execute")
+        a.run("mirror", "attach", "back", "--execute")
+        a.wait_for("back", TOPIC, problem="the source has not yet committed all common records")
+        second.node(2).start()
+        a.wait_for("back", TOPIC, phase="copying", high_watermark=2)
+
 
 if __name__ == "__main__":
     rig.main()

@@ -57,6 +57,25 @@ def enable_tiering(node):
 
 
 class ReplicaStorageTest(unittest.TestCase):
+    def test_follower_removes_records_that_a_batch_before_the_leaders_start_overlaps(self):
+        settings = {"min.insync.replicas": 1, "unclean.leader.election.enable": "true"}
+        with Cluster(ROLES, overrides=settings) as cluster:
+            cluster.create_topic(TOPIC, 1)
+            former = cluster.wait_for_leader(TOPIC)
+            later = next(node for node in cluster.brokers if node is not former)
+            produce(former, b"shared")
+            later.stop()
+            produce(former, b"lost")
+            former.stop()
+            later.start()
+            processes.wait_until(lambda: cluster.wait_for_leader(TOPIC) is later, "the unclean election")
+            with wire.Connection(later.port) as connection:
+                self.assertEqual(connection.produce(TOPIC, wire.record_batch([b"1", b"2", b"3"])), 1)
+            moldau_broker.run("topic", "trim", f"{TOPIC}:0", "--before=2", "--execute", "-b", f"127.0.0.1:{later.port}")
+            former.start()
+            former.wait_for_log(f"leader {later.id} has another batch at offset 1")
+            cluster.wait_until_in_sync()
+
     def test_follower_saves_committed_records_that_its_leader_lacks(self):
         settings = {"min.insync.replicas": 1, "unclean.leader.election.enable": "true"}
         with Cluster(ROLES, overrides=settings) as cluster:

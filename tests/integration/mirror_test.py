@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Mirrors between two nodes: copying, promotion, failover and the way back."""
 
+import shutil
 import struct
 import subprocess
 import unittest
@@ -188,6 +189,27 @@ class CopyingTest(TwoNodes):
         self.b.wait_for("dr", "t", phase="stopped", problem="the source's topic was deleted and created again")
         self.assertEqual(self.b.read("t"), numbers(0, 10))
         self.assertIn("deleted and created again", self.b.attempt("cluster", "health").stdout)
+
+    def test_batch_across_the_copys_end_before_the_sources_start_is_a_divergence(self):
+        self.start_with_copy(records=5)
+        backup = self.node_a.directory / "backup"
+        self.node_a.stop()
+        shutil.copytree(self.node_a.data, backup)
+        self.node_a.start()
+        self.a.write("t", numbers(5, 10))
+        self.b.wait_for("dr", "t", high_watermark=10)
+        self.b.run("mirror", "pause", "dr", "--execute")
+        self.node_a.stop()
+        shutil.rmtree(self.node_a.data)
+        backup.rename(self.node_a.data)
+        self.node_a.start()
+        self.a.read("t")
+        with wire.Connection(self.node_a.port) as connection:
+            self.assertEqual(connection.produce("t", wire.record_batch([b"other"] * 10)), 5)
+        self.a.run("topic", "trim", "t:0", "--before", 10, "--execute")
+        self.b.run("mirror", "resume", "dr", "--execute")
+        self.b.wait_for("dr", "t", phase="diverged")
+        self.assertEqual(self.b.read("t"), numbers(0, 10))
 
     def test_registry_serves_old_ids_and_takes_schemas_after_promotion(self):
         theirs, ours = (Registry(port) for port in processes.free_ports(2))

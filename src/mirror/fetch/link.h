@@ -11,6 +11,7 @@
 
 #include "core/comparison.h"
 #include "fetch/copier.h"
+#include "source_offsets.h"
 
 namespace moldau::mirror {
 
@@ -34,7 +35,14 @@ class Link : public std::enable_shared_from_this<Link> {
     void release(const CopyPtr& copy);
 
     // Comparing: link_comparison.cpp.
+    struct Comparison;
+    using Comparisons = std::map<TopicPartition, Comparison>;
     runtime::Task<Outcome<>> compare(std::vector<CopyPtr> copies);
+    /// The steps of compare(). Each gives back and removes the copies that cannot go on.
+    runtime::Task<Outcome<>> ask_source_ranges(Comparisons& comparisons);
+    runtime::Task<Outcome<>> search_common_ends(Comparisons& comparisons);
+    runtime::Task<Outcome<>> postpone_uncommitted(Comparisons& comparisons);
+    bool accept_response(Comparisons& comparisons, const TopicPartition& name, const SourceOffset& response);
     void continue_from(const CopyPtr& copy, LogRange source, Offset common_end);
     /// Stops the copy, or truncates it during a restore.
     void diverge_at(const CopyPtr& copy, Offset offset);

@@ -5,7 +5,6 @@
 #include <moldau/client/offsets.h>
 
 #include "link.h"
-#include "source_offsets.h"
 
 namespace moldau::mirror {
 
@@ -18,70 +17,86 @@ LogRange range_of(const storage::Log& log) {
     return {log.log_start(), log.log_end()};
 }
 
-struct Comparison {
+}  // namespace
+
+struct Link::Comparison {
     CopyPtr copy;
     CommonEndSearch search;
     LogRange source{};
 };
 
-}  // namespace
-
 // Each question names the source's leader epoch, so all responses describe one log.
 Task<Outcome<>> Link::compare(std::vector<CopyPtr> copies) {
-    std::map<TopicPartition, Comparison> comparisons;
-    EpochQuestions questions;
+    Comparisons comparisons;
     for (const CopyPtr& copy : copies) {
         storage::Log& log = copy->partition->log();
         log.drop_empty_epoch();
         comparisons.try_emplace(copy->name, copy, CommonEndSearch(log.epochs(), range_of(log), copy->source_epoch));
-        questions[copy->name] = {copy->source_epoch, copy->source_epoch};
     }
-    const auto is_usable = [&](const TopicPartition& name, const SourceOffset& response) {
-        const auto found = comparisons.find(name);
-        if (found == comparisons.end()) return false;
-        if (response.error == ErrorCode::none && response.offset >= Offset(0)) return true;
-        if (response.error == ErrorCode::none) {
-            give_back(found->second.copy, MirrorPhase::stopped,
-                      "the source does not know the ends of its leader epochs");
-        } else {
-            give_back(found->second.copy, response.error);
-        }
-        comparisons.erase(found);
-        return false;
-    };
+    CLI_CO_CHECK(co_await ask_source_ranges(comparisons));
+    CLI_CO_CHECK(co_await search_common_ends(comparisons));
+    CLI_CO_CHECK(co_await postpone_uncommitted(comparisons));
+    for (const auto& [name, each] : comparisons)
+        if (each.copy->is_current() && !is_closed_) continue_from(each.copy, each.source, each.search.common_end());
+    co_return Outcome<>();
+}
+
+bool Link::accept_response(Comparisons& comparisons, const TopicPartition& name, const SourceOffset& response) {
+    const auto found = comparisons.find(name);
+    if (found == comparisons.end()) return false;
+    if (response.error == ErrorCode::none && response.offset >= Offset(0)) return true;
+    if (response.error == ErrorCode::none) {
+        give_back(found->second.copy, MirrorPhase::stopped, "the source does not know the ends of its leader epochs");
+    } else {
+        give_back(found->second.copy, response.error);
+    }
+    comparisons.erase(found);
+    return false;
+}
+
+Task<Outcome<>> Link::ask_source_ranges(Comparisons& comparisons) {
+    EpochQuestions questions;
+    for (const auto& [name, each] : comparisons) questions[name] = {each.copy->source_epoch, each.copy->source_epoch};
     CLI_CO_TRY(starts, co_await ask_log_bounds(*session_, questions, client::earliest_offset));
     CLI_CO_TRY(ends, co_await ask_epoch_ends(*session_, questions));
     for (const auto& [name, start] : starts)
-        if (is_usable(name, start) && is_usable(name, ends[name]))
+        if (accept_response(comparisons, name, start) && accept_response(comparisons, name, ends[name]))
             comparisons.at(name).source = {start.offset, ends[name].offset};
+    co_return Outcome<>();
+}
+
+Task<Outcome<>> Link::search_common_ends(Comparisons& comparisons) {
     while (true) {
-        questions.clear();
+        EpochQuestions questions;
         for (const auto& [name, each] : comparisons)
             if (const auto epoch = each.search.question()) questions[name] = {each.copy->source_epoch, *epoch};
-        if (questions.empty()) break;
+        if (questions.empty()) co_return Outcome<>();
         CLI_CO_TRY(responses, co_await ask_epoch_ends(*session_, questions));
         for (auto& [name, response] : responses) {
             if (response.epoch < LeaderEpoch(0) || response.epoch > questions[name].asked) response.offset = no_offset;
-            if (is_usable(name, response)) comparisons.at(name).search.on_answer({response.epoch, response.offset});
+            if (accept_response(comparisons, name, response))
+                comparisons.at(name).search.on_answer({response.epoch, response.offset});
         }
     }
-    // The source may still lose what it has not committed. A restore would then remove more than it has shown, and
-    // leave groups after the log's end.
+}
+
+// The source may still lose what it has not committed. A restore would then remove more than it has shown, and leave
+// groups after the log's end.
+Task<Outcome<>> Link::postpone_uncommitted(Comparisons& comparisons) {
+    EpochQuestions questions;
     for (const auto& [name, each] : comparisons)
         if (each.copy->topic.first_own_epoch) questions[name] = {each.copy->source_epoch, each.copy->source_epoch};
-    if (!questions.empty()) {
-        CLI_CO_TRY(committed, co_await ask_log_bounds(*session_, questions, client::latest_offset));
-        for (const auto& [name, end] : committed) {
-            if (!is_usable(name, end)) continue;
-            const Comparison& each = comparisons.at(name);
-            if (end.offset >= std::min(each.search.common_end(), each.source.end)) continue;
-            give_back(each.copy, MirrorPhase::waiting,
-                      fmt::format("the source has committed its records only up to offset {}", end.offset));
-            comparisons.erase(name);
-        }
+    if (questions.empty()) co_return Outcome<>();
+    CLI_CO_TRY(committed, co_await ask_log_bounds(*session_, questions, client::latest_offset));
+    for (const auto& [name, end] : committed) {
+        // A new leader reports no offset until it has committed the records of its predecessor.
+        const bool is_unknown = end.error == ErrorCode::offset_not_available && comparisons.contains(name);
+        if (!is_unknown && !accept_response(comparisons, name, end)) continue;
+        const Comparison& each = comparisons.at(name);
+        if (!is_unknown && end.offset >= std::min(each.search.common_end(), each.source.end)) continue;
+        give_back(each.copy, MirrorPhase::waiting, "the source has not yet committed all common records");
+        comparisons.erase(name);
     }
-    for (const auto& [name, each] : comparisons)
-        if (each.copy->is_current() && !is_closed_) continue_from(each.copy, each.source, each.search.common_end());
     co_return Outcome<>();
 }
 
