@@ -196,8 +196,31 @@ class MirrorOperator {
     Task<> attach_and_restore() {
         co_await rest(shard_, random_, 3s);
         co_await insist("attach", [this] { return client::attach_topics(at(copy())); });
+        const auto tails = co_await client::find_diverged_tails(at(copy()));
+        const auto before = co_await committed_at(copy());
         co_await insist("restore", [this] { return client::restore_copies(at(copy())); });
+        if (tails && before) static_cast<void>(co_await check_group_left_tails(*tails, *before));
         set_copy_read_only(true);
+    }
+
+    Task<Outcome<client::PartitionOffsets>> committed_at(unsigned site) {
+        client::GroupClient groups(sites_[site], [](const std::string&) {});
+        co_return co_await groups.committed(mirrored_group);
+    }
+
+    /// An offset in a removed tail may come back only as a copy of the source's offset.
+    Task<Outcome<>> check_group_left_tails(const client::DivergedTails& tails, const client::PartitionOffsets& before) {
+        CLI_CO_TRY(after, co_await committed_at(copy()));
+        CLI_CO_TRY(source, co_await committed_at(mirror_.source));
+        for (const auto& [name, offset] : before) {
+            const auto tail = tails.find(name);
+            if (tail == tails.end() || offset <= tail->second.first) continue;
+            mirror_.simulation.count("mirror: group in a tail");
+            if (after[name] == offset && source[name] < offset)
+                mirror_.model.broken(fmt::format("the group is still at {} in the removed tail of partition {}", offset,
+                                                 name.partition));
+        }
+        co_return Outcome<>();
     }
 
     Task<> pause_for_a_while() {
