@@ -20,6 +20,7 @@ moldau_module(api
     handlers/admin/describe_log_dirs.cpp
     handlers/admin/describe_mirrors.cpp
     handlers/admin/describe_quorum.cpp
+    handlers/admin/describe_remote_logs.cpp
     handlers/admin/describe_topic_partitions.cpp
     handlers/admin/describe_user_scram_credentials.cpp
     handlers/admin/elect_leaders.cpp

@@ -25,6 +25,7 @@
 #include <moldau/protocol/messages/describe_mirrors.h>
 #include <moldau/protocol/messages/describe_producers.h>
 #include <moldau/protocol/messages/describe_quorum.h>
+#include <moldau/protocol/messages/describe_remote_logs.h>
 #include <moldau/protocol/messages/describe_topic_partitions.h>
 #include <moldau/protocol/messages/describe_transactions.h>
 #include <moldau/protocol/messages/describe_user_scram_credentials.h>
@@ -63,6 +64,7 @@
 #include "consumer_group_handlers.h"
 #include "handlers.h"
 #include "handlers/admin/controller_apis.h"
+#include "handlers/admin/describe_remote_logs.h"
 #include "handlers/admin/mirror_rules.h"
 #include "handlers/security/security_apis.h"
 #include "share_handlers.h"
@@ -161,6 +163,7 @@ std::vector<ServedApi> all_apis() {
         api<protocol::StreamsGroupDescribeRequest, streams_group_describe>(),
         api<protocol::StreamsGroupTopologyDescriptionUpdateRequest, streams_group_topology_description_update>(),
         api<protocol::DescribeMirrorsRequest, describe_mirrors>(),
+        api<protocol::DescribeRemoteLogsRequest, describe_remote_logs>(),
     };
     for (const auto& more :
          {controller_apis(), acl_apis(), account_apis(), token_apis(), share_apis(), share_state_apis(), telemetry_apis()})

@@ -17,6 +17,7 @@
 #include <moldau/api/api_service.h>
 #include <moldau/base/log.h>
 #include <moldau/cli/exit_code.h>
+#include <moldau/cli/export.h>
 #include <moldau/config/config_def.h>
 #include <moldau/monitor/monitor.h>
 #include <moldau/net/server.h>
@@ -34,6 +35,7 @@
 #include "mirror_files.h"
 #include "node_security.h"
 #include "services.h"
+#include "tiered_storage.h"
 
 namespace moldau::app {
 namespace {
@@ -46,7 +48,8 @@ constexpr runtime::Duration drain_time = std::chrono::seconds(5);
 /// A broker's parts in the order in which they are made; torn down in reverse.
 class Broker {
  public:
-    Broker(BrokerOptions options, std::unique_ptr<runtime::Disk> disk, std::unique_ptr<NodeSecurity> security)
+    Broker(BrokerOptions options, std::unique_ptr<runtime::Disk> disk, std::unique_ptr<NodeSecurity> security,
+           std::unique_ptr<TieredStorage> tiered)
         : options_(std::move(options)),
           security_(std::move(security)),
           shards_({.count = options_.shards, .with_control = true}),
@@ -62,7 +65,9 @@ class Broker {
           monitor_(world_, shards_.control(), node_, security_->for_monitor(services_)),
           http_services_(options_, *security_, services_, shards_[0], transport_),
           mirrors_(mirror::make_mirrors(
-              world_, node_, mirror_options(options_.node.file, security_->host(), security_->for_services().workers))) {
+              world_, node_, mirror_options(options_.node.file, security_->host(), security_->for_services().workers))),
+          tiered_(std::move(tiered)),
+          remote_(tiered_ ? remote::make_remote_storage(world_, node_, tiered_->options()) : nullptr) {
         monitor_.add_metrics([this] { return further_metrics(); });
     }
 
@@ -79,6 +84,7 @@ class Broker {
     Task<std::string> further_metrics() {
         std::string text = co_await http_services_.metrics();
         text += co_await mirrors_->metrics();
+        if (remote_) text += co_await remote_->metrics();
         co_return text;
     }
 
@@ -115,6 +121,8 @@ class Broker {
     monitor::Monitor monitor_;
     Services http_services_;
     std::unique_ptr<mirror::Mirrors> mirrors_;
+    std::unique_ptr<TieredStorage> tiered_;          ///< null without tiered storage
+    std::unique_ptr<remote::RemoteStorage> remote_;  ///< likewise
 
     std::map<std::string, runtime::Endpoint> bound_;  ///< by the listener's name
 
@@ -139,6 +147,10 @@ int Broker::run() {
     shards_.stop();
     shards_.join();
     security_->finish();
+    if (tiered_) {
+        tiered_->uploads.reset();
+        tiered_->requests.reset();
+    }
     // The default action of a late signal would change the exit code.
     stop_signals_.clear();
     for (const int number : {SIGTERM, SIGINT, SIGHUP}) ::signal(number, SIG_IGN);
@@ -199,6 +211,7 @@ Task<void> Broker::live() {
     co_await http_services_.stop();
     co_await mirrors_->stop();
     co_await node_.leave();
+    if (remote_) co_await remote_->stop();
     co_await node_.stop_coordinating();
     const bool drained = co_await server_.stop(runtime::after(shards_[0].now(), drain_time));
     if (!drained) log::warn("some connections were cut before their requests were answered");
@@ -229,6 +242,7 @@ Task<Result<>> Broker::start() {
             (void)posix::hide_from_others(runtime::join_path(directory, name));
     if (auto open = co_await open_controller(); !open) co_return open;
     if (auto joined = co_await node_.join(); !joined) co_return joined;
+    if (remote_) remote_->start();
     co_await security_->refresh(node_, shards_[0]);
     // Clients find the port open as soon as the cluster sends them here. Who comes earlier waits: a client that is told
     // of a cluster without brokers may give up.
@@ -237,6 +251,7 @@ Task<Result<>> Broker::start() {
     server_.accept();
     if (auto started = co_await http_services_.start(bound_); !started) co_return started;
     if (options_.node.is_broker) mirrors_->start(http_services_.local_transport());
+    if (remote_) remote_->start_backups({http_services_.local_transport(), cli::export_brokers});
     monitor_.set_phase(monitor::Phase::serving);
     const auto took = std::chrono::duration_cast<std::chrono::microseconds>(shards_[0].now() - began_);
     for (const auto& [key, value] : options_.node.file) {
@@ -337,7 +352,8 @@ int run_broker(BrokerOptions options, std::unique_ptr<runtime::Disk> disk) {
         log::error("the broker does not start: {}", shared.error().message);
         return 1;
     }
-    return std::make_unique<Broker>(std::move(options), std::move(disk), std::move(*security))->run();
+    auto tiered = open_tiered_storage(options, *disk, (*security)->host());
+    return std::make_unique<Broker>(std::move(options), std::move(disk), std::move(*security), std::move(tiered))->run();
 }
 
 }  // namespace moldau::app

@@ -50,7 +50,8 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
     MOLDAU_TRY(settings,
                security::read_node_settings(node.file, node.inter_broker_listener, node.controller_listener, host));
     for (const auto& [name, listener] : settings.listeners) {
-        if (has_sasl(listener.protocol) && !self->workers_) self->workers_ = posix::make_workers(login_threads);
+        if (has_sasl(listener.protocol) && !self->workers_)
+            self->workers_ = posix::make_workers("login", login_threads);
         if (!has_tls(listener.protocol)) continue;
         auto context =
             security::and_then(security::read_listener_tls(node.file, name, listener),
@@ -59,7 +60,7 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
         self->warn_of_expiry(name, self->listeners_[name] = {std::move(*context)});
     }
     if (node.file.contains(mirror_directory_key) && !self->workers_)
-        self->workers_ = posix::make_workers(login_threads);
+        self->workers_ = posix::make_workers("login", login_threads);
     if (!settings.audit_file.empty())
         if (Result<> opened = posix::append_private(settings.audit_file, {}); !opened)
             return std::unexpected(std::move(opened).error().within("moldau.audit.file"));

@@ -122,7 +122,12 @@ moldau_module(cli
     produce/transactions.cpp
     remote/check.cpp
     remote/list.cpp
+    remote/manifests.cpp
     remote/orphans.cpp
+    remote/restore.cpp
+    remote/restore_plan.cpp
+    remote/restore_records.cpp
+    remote/restore_state.cpp
     remote/store.cpp
     run.cpp
     schemas/commands.cpp

@@ -69,7 +69,10 @@ CommandTask begin(const Context& context, const Command& command) {
                           [&](const MigrateStatus& asked) { return migrate_status(context, asked); },
                           [&](const Apply& asked) { return apply_declaration(context, asked); },
                           [&](const MirrorCommand& asked) { return mirror_command(context, asked); },
-                          [&](const RemoteCommand& asked) { return remote_orphans(context, asked); },
+                          [&](const RemoteCommand& asked) {
+                              return asked.verb == RemoteCommand::Verb::restore ? remote_restore(context, asked)
+                                                                                : remote_orphans(context, asked);
+                          },
                           [&](const Export&) { return export_state(context); },
                           [&](const SecurityCommand& asked) {
                               return std::visit([&](const auto& each) { return run_command(context, each); }, asked);

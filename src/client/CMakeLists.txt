@@ -21,6 +21,7 @@ moldau_module(client
     admin/partition_producers.cpp
     admin/problems.cpp
     admin/quorum.cpp
+    admin/remote_logs.cpp
     admin/replication.cpp
     admin/reset.cpp
     admin/saved_tails.cpp
@@ -46,6 +47,7 @@ moldau_module(client
     outage.cpp
     records/accumulator.cpp
     records/consumer.cpp
+    records/latest_records.cpp
     records/offsets.cpp
     records/partitioner.cpp
     records/producer.cpp

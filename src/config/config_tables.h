@@ -16,7 +16,7 @@ struct BrokerKey {
 
 // Each in order of name.
 extern const std::array<ConfigDef, 111> coordinator_config_table;
-extern const std::array<ConfigDef, 117> log_config_table;
+extern const std::array<ConfigDef, 119> log_config_table;
 extern const std::array<ConfigDef, 94> security_config_table;
 extern const std::array<ConfigDef, 87> server_config_table;
 extern const std::array<ConfigDef, 44> topic_config_table;

@@ -75,12 +75,14 @@ ApiError check_mirror_definitions(const metadata::Image& image, const std::vecto
 bool may_change_state(MirrorState from, MirrorState to) {
     switch (to) {
         case MirrorState::mirroring:
-            return true;
+            return from != MirrorState::adopting;
+        case MirrorState::adopting:
+            return false;
         case MirrorState::restoring:
         case MirrorState::paused:
             return from == MirrorState::mirroring;
         case MirrorState::promoted:
-            return from == MirrorState::mirroring || from == MirrorState::frozen;
+            return from == MirrorState::mirroring || from == MirrorState::frozen || from == MirrorState::adopting;
         case MirrorState::frozen:
             return !is_copy(from);
         case MirrorState::none:
@@ -101,8 +103,9 @@ class MirrorTopicChange {
 
     ApiError create() {
         if (auto error = check_target(); error.is_error()) return error;
-        if (after_.state == MirrorState::mirroring && after_.source_epoch && after_.source_id) return {};
-        return broken_mirror_rule("Only a mirror creates topics with the settings moldau.mirror.*.");
+        const bool may_begin = after_.state == MirrorState::mirroring || after_.state == MirrorState::adopting;
+        if (may_begin && after_.source_epoch && after_.source_id) return {};
+        return broken_mirror_rule("Only a mirror or a restore creates topics with the settings moldau.mirror.*.");
     }
 
     ApiError alter(const metadata::Topic& topic, Records& epoch_records) {
@@ -144,9 +147,9 @@ class MirrorTopicChange {
     ApiError check_target() {
         if (take(mirror_keys::first_own_epoch))
             return broken_mirror_rule("Only the controller sets {}.", mirror_keys::first_own_epoch);
-        if (metadata::is_internal_topic(name_)) return broken_mirror_rule("Topic '{}' cannot be mirrored.", name_);
+        if (metadata::is_broker_state(name_)) return broken_mirror_rule("Topic '{}' cannot be mirrored.", name_);
         after_ = metadata::mirror_topic_of(with_changes(settings_, changes_));
-        if (!is_read_only(after_.state)) return {};
+        if (!is_read_only(after_.state) || after_.state == MirrorState::adopting) return {};
         const std::string key = metadata::mirror_key(after_.mirror, metadata::mirror_defining_key);
         if (image_.find_config({metadata::ResourceType::broker, ""}, key) == nullptr)
             return broken_mirror_rule("There is no mirror '{}'.", after_.mirror);

@@ -344,7 +344,7 @@ std::int64_t count_additional(const metadata::Image& image, const protocol::Crea
 ApiError add_partitions_to(const TopicControl& control, const CreatePartitionsTopic& request, Records& records) {
     const metadata::TopicPtr topic = control.image.find_topic(request.name.view());
     if (topic == nullptr) return {ErrorCode::unknown_topic_or_partition, std::nullopt};
-    if (metadata::is_internal_topic(topic->name)) {
+    if (metadata::is_broker_state(topic->name)) {
         return {
             ErrorCode::invalid_partitions,
             fmt::format("What {} keeps is in the partition that a hash over their number names: with another number "

@@ -9,11 +9,6 @@
 namespace moldau::metadata {
 namespace {
 
-bool is_tiered(const Image& image, const std::string& topic) {
-    const std::string* value = image.find_config({ResourceType::topic, topic}, "remote.storage.enable");
-    return value != nullptr && parse_boolean(*value);
-}
-
 bool has_replica_on(const Topic& topic, NodeId node) {
     for (const auto& [index, partition] : topic.partitions)
         if (std::ranges::find(partition.replicas, node) != partition.replicas.end()) return true;
@@ -21,21 +16,41 @@ bool has_replica_on(const Topic& topic, NodeId node) {
 }
 
 std::unexpected<Error> reject_tiered(const std::vector<std::string>& topics) {
-    return fail(Errc::unsupported,
-                fmt::format("Moldau does not support tiered storage, which is enabled for {} '{}'. Under Apache Kafka, "
-                            "move the replicas to other brokers, or set remote.storage.enable=false and "
-                            "remote.log.delete.on.disable=true, which deletes the remote records",
-                            topics.size() == 1 ? "topic" : "topics", fmt::join(topics, "', '")));
+    return fail(
+        Errc::unsupported,
+        fmt::format("this node has no tiered storage, which is enabled for {} '{}'. Give it {}=true and a store "
+                    "that Moldau supports (docs/TIERING.md), or move the replicas to other brokers",
+                    topics.size() == 1 ? "topic" : "topics", fmt::join(topics, "', '"), remote_storage_key));
 }
 
 }  // namespace
 
-Result<> check_not_tiered(const Image& image, const std::string& topic) {
-    if (is_tiered(image, topic)) return reject_tiered({topic});
+bool has_remote_storage(const Properties& file) {
+    const auto found = file.find(remote_storage_key);
+    return found != file.end() && parse_boolean(found->second);
+}
+
+bool is_remote_storage_setting(const Properties& file, std::string_view key) {
+    const auto has_prefix = [&](std::string_view name, std::string_view otherwise) {
+        const auto found = file.find(name);
+        return key.starts_with(found == file.end() ? otherwise : found->second);
+    };
+    return has_remote_storage(file) && (has_prefix("remote.log.storage.manager.impl.prefix", "rsm.config.") ||
+                                        has_prefix("remote.log.metadata.manager.impl.prefix", "rlmm.config."));
+}
+
+bool is_tiered(const Image& image, const std::string& topic) {
+    const std::string* value = image.find_config({ResourceType::topic, topic}, "remote.storage.enable");
+    return value != nullptr && parse_boolean(*value);
+}
+
+Result<> check_tiering_of(const Image& image, const std::string& topic, bool has_store) {
+    if (!has_store && is_tiered(image, topic)) return reject_tiered({topic});
     return {};
 }
 
-Result<> check_no_tiered_replicas(const Image& image, NodeId node) {
+Result<> check_tiered_replicas(const Image& image, NodeId node, const Properties& file) {
+    if (has_remote_storage(file)) return {};
     std::vector<std::string> topics;
     for (const auto& [name, topic] : image.topics_by_name)
         if (is_tiered(image, name) && has_replica_on(*topic, node)) topics.push_back(name);

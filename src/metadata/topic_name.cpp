@@ -39,6 +39,10 @@ bool is_internal_topic(std::string_view name) {
     return name == consumer_offsets_topic || name == transaction_state_topic || name == share_group_state_topic;
 }
 
+bool is_broker_state(std::string_view name) {
+    return is_internal_topic(name) || name == remote_metadata_topic;
+}
+
 bool has_collision_characters(std::string_view name) {
     return name.find_first_of("._") != std::string_view::npos;
 }

@@ -388,7 +388,7 @@ Result<Connection::Sent> Connection::sent(std::size_t bytes) {
 }
 
 bool Connection::wants_send_file(const FileSlice& slice) const {
-    return can_send_file_ && slice.size >= shared_->options.min_send_file_bytes;
+    return can_send_file_ && slice.size >= shared_->options.min_send_file_bytes && slice.file->descriptor() >= 0;
 }
 
 Result<Connection::Sent> Connection::send_output() {

@@ -60,6 +60,7 @@ moldau_module(node
     replication/follower_session.cpp
     replication/isr_changes.cpp
     replication/replica_fetcher.cpp
+    replication/replica_fetcher_tiering.cpp
     replication/replica_fetchers.cpp
     shares/dead_letter_writer.cpp
     shares/high_watermarks.cpp

@@ -61,7 +61,10 @@ class Transfer {
         if (request_.avoids_proxy) set(CURLOPT_NOPROXY, "*");
         set(CURLOPT_HEADERFUNCTION, &on_header);
         set(CURLOPT_WRITEFUNCTION, &on_body);
-        for (const CURLoption option : {CURLOPT_HEADERDATA, CURLOPT_WRITEDATA, CURLOPT_READDATA, CURLOPT_SEEKDATA})
+        set(CURLOPT_XFERINFOFUNCTION, &on_progress);
+        set(CURLOPT_NOPROGRESS, 0L);
+        for (const CURLoption option :
+             {CURLOPT_HEADERDATA, CURLOPT_WRITEDATA, CURLOPT_READDATA, CURLOPT_SEEKDATA, CURLOPT_XFERINFODATA})
             set(option, this);
         if (request_.body == nullptr) return;
         set(CURLOPT_UPLOAD, 1L);
@@ -69,6 +72,12 @@ class Transfer {
         set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(request_.body->size_bytes));
         set(CURLOPT_READFUNCTION, &on_read);
         set(CURLOPT_SEEKFUNCTION, &on_seek);
+    }
+
+    static int on_progress(void* self, curl_off_t /*to_receive*/, curl_off_t /*received*/, curl_off_t /*to_send*/,
+                           curl_off_t /*sent*/) {
+        const std::atomic<bool>* is_cancelled = static_cast<Transfer*>(self)->request_.is_cancelled;
+        return is_cancelled != nullptr && *is_cancelled ? 1 : 0;
     }
 
     static std::size_t on_header(const char* data, std::size_t /*one*/, std::size_t size, void* self) {
@@ -118,6 +127,7 @@ class Transfer {
     }
 
     static Error error_of(CURLcode code) {
+        if (code == CURLE_ABORTED_BY_CALLBACK) return {Errc::closed, "the request is cancelled"};
         if (code == CURLE_OPERATION_TIMEDOUT) return {Errc::timed_out, "it does not respond in time"};
         if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
             return {Errc::invalid,

@@ -1,6 +1,7 @@
 #pragma once
 // HTTP by libcurl, with bodies in pieces and connections that are used again. Thread-safe; each call waits.
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <map>
@@ -34,6 +35,8 @@ struct Request {
     /// The request fails once it has moved no byte for so long.
     std::chrono::seconds stall_timeout{30};
     bool avoids_proxy = false;
+    /// The request fails with Errc::closed within a second after this is set.
+    const std::atomic<bool>* is_cancelled = nullptr;
 };
 
 /// Returns the response with any status, and follows no redirect. Errors: io, timed_out; invalid for a certificate that

@@ -65,7 +65,14 @@ Result<Page> page_in(const Response& response) {
 }  // namespace
 
 S3Store::S3Store(const S3Settings& settings, const security::Host& host, const Exchange& exchange)
-    : settings_(settings), wall_time_(host.wall_time), exchange_(exchange), credentials_(settings, host, exchange) {
+    : settings_(settings),
+      wall_time_(host.wall_time),
+      exchange_([this, exchange](Request request) -> Result<Response> {
+          if (is_cancelled_) return fail(Errc::closed, "the request is cancelled");
+          request.is_cancelled = &is_cancelled_;
+          return exchange(request);
+      }),
+      credentials_(settings, host, exchange_) {
     const std::size_t host_begin = settings.endpoint.find("://") + 3;
     scheme_ = settings.endpoint.substr(0, host_begin);
     host_ = (settings.is_path_style ? "" : settings.bucket + ".") + settings.endpoint.substr(host_begin);

@@ -17,6 +17,7 @@ class S3Store final : public Store {
     Result<> copy(const std::string& from, const std::string& to) override;
     Result<> remove(const std::string& key) override;
     Result<> list(const std::string& prefix, const std::function<void(ObjectEntry)>& visit) override;
+    void cancel() override { is_cancelled_ = true; }
 
  private:
     struct Call {
@@ -33,6 +34,7 @@ class S3Store final : public Store {
     Result<Response> send(const Call& call);
     Result<> get_once(const std::string& key, ByteRange range, Bytes& bytes);
 
+    std::atomic<bool> is_cancelled_ = false;
     const S3Settings settings_;
     const std::function<Timestamp()> wall_time_;
     const Exchange exchange_;

@@ -14,6 +14,8 @@ namespace moldau::objects {
 namespace {
 
 constexpr std::string_view plugin_class = "io.aiven.kafka.tieredstorage.RemoteStorageManager";
+constexpr std::string_view metadata_manager_class =
+    "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager";
 constexpr std::string_view directory_class = "io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage";
 constexpr std::string_view s3_class = "io.aiven.kafka.tieredstorage.storage.s3.S3Storage";
 
@@ -75,6 +77,10 @@ class SettingsReader {
         if (const std::string manager = text(manager_key); !manager.empty() && manager != plugin_class)
             return fail(Errc::unsupported,
                         fmt::format("{}={}: Moldau knows only the objects of {}", manager_key, manager, plugin_class));
+        const std::string keeper_key = "remote.log.metadata.manager.class.name";
+        if (const std::string keeper = text(keeper_key); !keeper.empty() && keeper != metadata_manager_class)
+            return fail(Errc::unsupported, fmt::format("{}={}: Moldau knows only the metadata of {}", keeper_key,
+                                                       keeper, metadata_manager_class));
         for (const char* feature : {"compression", "encryption"}) {
             const std::string key = fmt::format("{}{}.enabled", prefix_, feature);
             MOLDAU_TRY(is_enabled, flag(key, false));

@@ -7,7 +7,7 @@ namespace {
 
 class WorkerPool final : public runtime::Workers {
  public:
-    explicit WorkerPool(unsigned max_threads) : pool_("login", max_threads) {}
+    WorkerPool(const char* name, unsigned max_threads) : pool_(name, max_threads) {}
     void post(runtime::Work& work) override { pool_.post(work); }
 
  private:
@@ -16,8 +16,8 @@ class WorkerPool final : public runtime::Workers {
 
 }  // namespace
 
-std::unique_ptr<runtime::Workers> make_workers(unsigned max_threads) {
-    return std::make_unique<WorkerPool>(max_threads);
+std::unique_ptr<runtime::Workers> make_workers(const char* name, unsigned max_threads) {
+    return std::make_unique<WorkerPool>(name, max_threads);
 }
 
 }  // namespace moldau::posix

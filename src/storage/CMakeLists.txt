@@ -35,6 +35,7 @@ moldau_module(storage
     log_read.cpp
     log_recovery.cpp
     log_replacements.cpp
+    log_tiering.cpp
     log_truncation.cpp
     meta_properties.cpp
     new_partitions.cpp

@@ -18,7 +18,7 @@ using protocol::BatchView;
 
 namespace {
 
-Bytes bytes_from(std::string_view text) {
+Bytes copy_of_text(std::string_view text) {
     return Bytes(text.begin(), text.end());
 }
 
@@ -288,7 +288,7 @@ Result<FlushJob> Log::begin_flush(FlushKind kind, JournalToken next_token) {
     }
     journal_copy_ = Bytes();
     job.marker = plan_marker_change(kind, next_token);
-    if (epochs_dirty_) job.epochs = {path_of(LeaderEpochCache::file_name), bytes_from(epochs_.encode())};
+    if (epochs_dirty_) job.epochs = {path_of(LeaderEpochCache::file_name), copy_of_text(epochs_.encode())};
     job.sync_directory = directory_dirty_;
     epochs_dirty_ = directory_dirty_ = false;
     flush_in_flight_ = true;

@@ -43,7 +43,7 @@ void Log::check_invariants() const {
     MOLDAU_ASSERT(!has_journal_entries_ || (journal_token_ != JournalToken::none && !settled_));
 
     MOLDAU_ASSERT(!segments_.empty());
-    MOLDAU_ASSERT(segments_.front()->base() <= log_start_);
+    MOLDAU_ASSERT(segments_.front()->base() <= log_start_ || has_remote_part(config_.tiering));
     MOLDAU_ASSERT(std::ranges::adjacent_find(segments_, std::greater_equal(), &Segment::base) == segments_.end());
     const Segment& last = *segments_.back();
     MOLDAU_ASSERT(last.size_bytes() == 0 ? last.base() <= log_end_ : last.base() < log_end_);

@@ -37,7 +37,11 @@ Result<> LogLoader::load() {
             MOLDAU_CHECK(start_at(log_.log_start_));
         }
     }
-    log_.log_start_ = std::max(log_.log_start_, log_.segments_.front()->base());
+    // The epochs reach back to the first record in remote storage.
+    Offset first = log_.segments_.front()->base();
+    if (const auto earliest = log_.epochs_.earliest(); earliest && has_remote_part(log_.config_.tiering))
+        first = std::min(first, earliest->start_offset);
+    log_.log_start_ = std::max(log_.log_start_, first);
     if (log_.epochs_.truncate_from_end(log_.log_end_)) log_.epochs_dirty_ = true;
     if (log_.epochs_.truncate_from_start(log_.log_start_)) log_.epochs_dirty_ = true;
     // After a crash what was read is in the page cache at best: it counts when the next flush has covered it.
@@ -277,6 +281,8 @@ Result<> LogLoader::check_follows(Segment& segment, Offset end, Offset next_base
 Result<> LogLoader::check_log_start() {
     const Offset first = files_.begin()->first;
     if (first <= options_.log_start) return {};
+    // Only the catalogue of remote segments can tell whether the records between are missing.
+    if (log_.config_.tiering != Tiering::none) return {};
     // A follower whose leader had deleted all that it had began anew here, and ended before the next checkpoint.
     const auto earliest = log_.epochs_.earliest();
     if (has_epochs_ && (!earliest || earliest->start_offset >= first)) return {};

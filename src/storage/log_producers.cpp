@@ -26,6 +26,7 @@ Result<> Log::rebuild_producers(Timestamp now, bool replay_without_snapshot, Off
 
 void Log::set_config(const LogConfig& config) {
     config_ = config;
+    if (!has_remote_part(config_.tiering)) static_cast<void>(advance_log_start(first_segment_base()));
     forget_deleted_transactions();
 }
 
@@ -45,13 +46,13 @@ Result<> Log::replay_producers(Offset from) {
     for (std::size_t i = segment_index_of(from); i < segments_.size(); ++i) {
         Segment& segment = *segments_[i];
         if (segment.size_bytes() == 0) continue;
-        MOLDAU_CHECK(replay_segment(segment, from));
+        MOLDAU_CHECK(replay_segment(segment, from, producers_));
         if (&segment != &active() && !segment.dirty) segment.release_files();
     }
     return {};
 }
 
-Result<> Log::replay_segment(Segment& segment, Offset from) {
+Result<> Log::replay_segment(Segment& segment, Offset from, ProducerState& producers) {
     MOLDAU_TRY(first, segment.find(from, scratch_));
     if (!first) return {};
     MOLDAU_TRY(file, segment.file());
@@ -65,7 +66,7 @@ Result<> Log::replay_segment(Segment& segment, Offset from) {
             if (read != whole.size()) return fail(Errc::corrupt, segment.path(suffix::log) + " became shorter");
             batch = BatchView(whole);
         }
-        const auto completed = producers_.apply(batch, batch.max_timestamp(), config_.foreign_end);
+        const auto completed = producers.apply(batch, batch.max_timestamp(), config_.foreign_end);
         if (!completed || !completed->aborted) continue;
         MOLDAU_TRY(is_missing, segment.transaction_index().ends_before(completed->last_offset));
         if (!is_missing) continue;

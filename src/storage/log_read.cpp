@@ -8,6 +8,7 @@
 #include <moldau/protocol/record_walk.h>
 #include <moldau/storage/log.h>
 #include <moldau/storage/log_names.h>
+#include <moldau/storage/stored_batch.h>
 
 #include "segment.h"
 
@@ -43,6 +44,16 @@ Result<std::optional<TimestampAndOffset>> find_record(const BatchView& batch, Of
 
 }  // namespace
 
+Result<std::optional<TimestampAndOffset>> find_in_batch(ByteView batch, Offset from, Timestamp target,
+                                                        protocol::Decompressor& decompressor) {
+    Bytes upgraded;
+    if (StoredBatch(batch).view().magic() != protocol::current_magic) {
+        MOLDAU_TRY(converted, protocol::upgrade_message(batch, decompressor, max_decompressed_bytes));
+        batch = upgraded = std::move(converted);
+    }
+    return find_record(BatchView(batch), from, decompressor, [&](Timestamp timestamp) { return timestamp >= target; });
+}
+
 struct Log::Place {
     std::size_t segment = 0;
     BatchPlace batch;
@@ -72,9 +83,9 @@ Result<std::uint64_t> Log::end_position(std::size_t segment, Offset up_to) {
 }
 
 Result<LogSlice> Log::read(const ReadRequest& request) {
-    if (request.from < log_start_ || request.from > log_end_)
+    if (request.from < local_start() || request.from > log_end_)
         return fail(Errc::not_found, fmt::format("{}: offset {} is outside of {} to {}", directory_, request.from,
-                                                 log_start_, log_end_));
+                                                 local_start(), log_end_));
     LogSlice slice;
     if (request.from >= std::min(request.up_to, log_end_)) return slice;
     MOLDAU_TRY(place, locate(request.from));
@@ -161,13 +172,7 @@ Result<std::optional<TimestampAndOffset>> Log::search_segment(Segment& segment, 
         Bytes whole(scanner.size_bytes());
         MOLDAU_TRY(read, file->read_at(whole, scanner.position()));
         if (read != whole.size()) return fail(Errc::corrupt, segment.path(suffix::log) + " became shorter");
-        if (scanner.batch().magic() != protocol::current_magic) {
-            auto upgraded = protocol::upgrade_message(whole, decompressor, max_decompressed_bytes);
-            if (!upgraded) return std::unexpected(std::move(upgraded).error().within(segment.path(suffix::log)));
-            whole = std::move(*upgraded);
-        }
-        auto found = find_record(BatchView(whole), log_start_, decompressor,
-                                 [&](Timestamp timestamp) { return timestamp >= target; });
+        auto found = find_in_batch(whole, log_start_, target, decompressor);
         if (!found) return std::unexpected(std::move(found).error().within(segment.path(suffix::log)));
         if (*found) return found;
     }

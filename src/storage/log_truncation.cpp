@@ -19,6 +19,8 @@ Result<TruncationPoint> Log::find_truncation_point(Offset offset) {
     if (offset == log_end_) return TruncationPoint{.end = offset};
     const bool is_outside = offset > log_end_ || offset < segments_.front()->base();
     MOLDAU_CHECK(check_not_replaced(is_outside ? Offset(0) : offset));
+    // The producers at an offset in remote storage are not known, so the replica begins again.
+    if (offset < segments_.front()->base()) offset = std::min(offset, log_start_);
     if (is_outside) return TruncationPoint{.end = offset, .removed_bytes = size_bytes(), .replaces_all_segments = true};
     const std::size_t last = segment_index_of(offset);
     MOLDAU_TRY(batch, segments_[last]->find(offset, scratch_));
@@ -36,7 +38,7 @@ Result<> Log::begin_truncation(Offset offset, Timestamp now) {
         drop_empty_epoch();
         return {};
     }
-    if (point.replaces_all_segments) return remove_all_batches(offset, now);
+    if (point.replaces_all_segments) return remove_all_batches(point.end, now);
     const std::size_t last = segment_index_of(offset);
     std::uint64_t position = size_bytes() - point.removed_bytes;
     for (std::size_t i = 0; i < last; ++i) position -= segments_[i]->size_bytes();
@@ -174,7 +176,10 @@ Result<std::optional<Expiry>> Log::find_expired(Timestamp now, Offset high_water
     // Deleting the active segment would roll it, and the flush of a truncation syncs the active segment.
     if (truncation_unsynced_) high_watermark = std::min(high_watermark, log_end_ - 1);
     const Offset surely_kept = recovery_point_ == log_end_ ? log_end_ : snapshots_.durable();
-    const RetentionScan scan(config_, segments_, log_start_, log_end_, scratch_);
+    // The leader's remote retention raises the log start instead, because it counts both tiers.
+    LogConfig rules = config_;
+    if (rules.tiering == Tiering::copying) rules.cleanup_delete = false;
+    const RetentionScan scan(rules, segments_, log_start_, log_end_, scratch_);
     MOLDAU_TRY(expired, scan.list_expired(now, std::min(high_watermark, surely_kept)));
     const std::size_t count = expired.count;
     if (count == 0 && checkpoint_refused_) {

@@ -142,6 +142,14 @@ std::optional<CompletedTransaction> ProducerState::apply(const BatchView& batch,
     return completed;
 }
 
+void ProducerState::make_foreign() {
+    std::erase_if(producers_, [](const auto& each) { return !each.second.in_transaction(); });
+    for (auto& [id, producer] : producers_) {
+        if (producer.count > 0) producer.foreign_last_offset = producer.batches().back().last_offset;
+        producer.count = 0;
+    }
+}
+
 std::optional<CompletedTransaction> ProducerState::apply_own(const BatchView& batch, Timestamp used_at) {
     end_offset_ = std::max(end_offset_, batch.next_offset());
     if (!batch.has_producer_id()) return std::nullopt;

@@ -35,6 +35,7 @@ class Segment {
 
     Offset base() const { return base_; }
     std::uint64_t size_bytes() const { return size_; }
+    Timestamp opened_at() const { return opened_at_; }
     std::string path(std::string_view suffix) const;
     OffsetIndex& offset_index() { return offset_index_; }
     TimeIndex& time_index() { return time_index_; }

@@ -19,14 +19,20 @@ bool is_plausible(const std::uint8_t* entry, const CompletedTransaction& parsed,
            parsed.first_offset < parsed.last_offset && parsed.last_stable_offset <= parsed.last_offset + 1;
 }
 
-}  // namespace
-
-CompletedTransaction TransactionIndex::parse(const std::uint8_t* entry) {
+CompletedTransaction parse(const std::uint8_t* entry) {
     return {.producer_id = ProducerId(load_big_endian<std::int64_t>(entry + 2)),
             .first_offset = Offset(load_big_endian<std::int64_t>(entry + 10)),
             .last_offset = Offset(load_big_endian<std::int64_t>(entry + 18)),
             .last_stable_offset = Offset(load_big_endian<std::int64_t>(entry + 26)),
             .aborted = true};
+}
+
+}  // namespace
+
+std::optional<CompletedTransaction> parse_transaction_entry(ByteView entries, Offset before, Offset segment_end) {
+    if (entries.size() < transaction_entry_bytes) return std::nullopt;
+    const CompletedTransaction entry = parse(entries.data());
+    return is_plausible(entries.data(), entry, before, segment_end) ? std::optional(entry) : std::nullopt;
 }
 
 void TransactionIndex::encode(const CompletedTransaction& transaction, std::uint8_t* entry) {

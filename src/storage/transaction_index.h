@@ -10,13 +10,13 @@
 #include <moldau/base/result.h>
 #include <moldau/runtime/disk.h>
 #include <moldau/storage/open_files.h>
-#include <moldau/storage/producer_state.h>
+#include <moldau/storage/transaction_entry.h>
 
 namespace moldau::storage {
 
 class TransactionIndex {
  public:
-    static constexpr std::size_t entry_bytes = 34;
+    static constexpr std::size_t entry_bytes = transaction_entry_bytes;
 
     TransactionIndex(runtime::Disk& disk, std::string path, Offset base)
         : disk_(disk), path_(std::move(path)), base_(base) {}
@@ -68,7 +68,6 @@ class TransactionIndex {
     void join(OpenFiles* files) { file_.join(files); }
 
  private:
-    static CompletedTransaction parse(const std::uint8_t* entry);
     static void encode(const CompletedTransaction& transaction, std::uint8_t* entry);
     Result<> write(ByteView entries, std::size_t slot);
     std::size_t written_count() const { return count_ - unwritten_.size() / entry_bytes; }

@@ -1,9 +1,12 @@
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <moldau/protocol/reader.h>
 #include <moldau/protocol/records/remote_log_segment_metadata_record.h>
 #include <moldau/protocol/records/remote_log_segment_metadata_update_record.h>
 #include <moldau/protocol/records/remote_partition_delete_metadata_record.h>
+#include <moldau/protocol/writer.h>
 #include <moldau/tiering/catalogue.h>
 
 namespace moldau::tiering {
@@ -53,6 +56,44 @@ Result<> take_location(RemoteSegment& segment, std::optional<ByteView> custom_me
     return {};
 }
 
+RemoteSegment segment_of(const Started& record) {
+    const auto& place = record.remote_log_segment_id.topic_id_partition;
+    RemoteSegment segment{
+        .name = {place.name.str(), place.id, place.partition, record.start_offset, record.remote_log_segment_id.id},
+        .state = static_cast<SegmentState>(record.remote_log_segment_state),
+        .size_bytes = static_cast<std::uint32_t>(record.segment_size_in_bytes),
+        .end = std::min(record.end_offset, Offset(INT64_MAX - 1)) + 1,
+        .max_timestamp = record.max_timestamp_ms,
+        .may_have_aborts = !record.txn_index_empty};
+    for (const auto& entry : record.segment_leader_epochs) segment.epochs.push_back({entry.leader_epoch, entry.offset});
+    std::ranges::sort(segment.epochs, {}, &storage::EpochStart::epoch);
+    return segment;
+}
+
+/// Fills in the fields that both kinds of records have.
+template <class Record>
+Bytes encode_record(Record record, const SegmentName& name, SegmentState state, NodeId broker, Timestamp now) {
+    record.remote_log_segment_id.id = name.id;
+    auto& place = record.remote_log_segment_id.topic_id_partition;
+    place.name = protocol::Text::borrow(name.topic);
+    place.id = name.topic_id;
+    place.partition = name.partition;
+    record.broker_id = broker;
+    record.event_timestamp_ms = now;
+    record.remote_log_segment_state = std::to_underlying(state);
+    protocol::Writer writer;
+    record.encode(writer, 0);
+    Bytes value{frame_version, static_cast<std::uint8_t>(Record::record_key), 0};
+    value.insert(value.end(), writer.view().begin(), writer.view().end());
+    return value;
+}
+
+template <class Segments>
+auto place_of(Segments& segments, const SegmentName& name) {
+    return std::ranges::lower_bound(segments, std::pair(name.start, name.id), {},
+                                    [](const SegmentPtr& each) { return std::pair(each->name.start, each->name.id); });
+}
+
 }  // namespace
 
 std::string RemoteSegment::key_of(ObjectKind kind, const std::string& prefix) const {
@@ -60,7 +101,17 @@ std::string RemoteSegment::key_of(ObjectKind kind, const std::string& prefix) co
                        suffix_of(kind));
 }
 
-Result<> Catalogue::replay(ByteView value) {
+SegmentPtr Copies::find(const SegmentName& name) const {
+    const auto found = place_of(segments, name);
+    return found != segments.end() && (*found)->name.id == name.id ? *found : nullptr;
+}
+
+bool Catalogue::knows_topic(TopicId id) const {
+    const auto first = partitions_.lower_bound({id, PartitionIndex(0)});
+    return first != partitions_.end() && first->first.first == id;
+}
+
+Result<std::optional<PartitionKey>> Catalogue::replay(ByteView value) {
     protocol::Reader reader(value);
     const std::uint32_t frame = reader.uvarint();
     const std::uint32_t type = reader.uvarint();
@@ -68,12 +119,7 @@ Result<> Catalogue::replay(ByteView value) {
     if (!reader.ok() || frame != frame_version) return fail(Errc::corrupt, "it is no record of remote metadata");
     if (version == 0 && type == Started::record_key) {
         MOLDAU_TRY(record, decode_record<Started>(reader));
-        const auto& place = record.remote_log_segment_id.topic_id_partition;
-        return add({.name = {place.name.str(), place.id, place.partition, record.start_offset,
-                             record.remote_log_segment_id.id},
-                    .state = static_cast<SegmentState>(record.remote_log_segment_state),
-                    .size_bytes = static_cast<std::uint32_t>(record.segment_size_in_bytes)},
-                   view_of(record.custom_metadata));
+        return add(segment_of(record), view_of(record.custom_metadata));
     }
     if (version == 0 && type == Updated::record_key) {
         MOLDAU_TRY(record, decode_record<Updated>(reader));
@@ -81,31 +127,67 @@ Result<> Catalogue::replay(ByteView value) {
                       view_of(record.custom_metadata));
     }
     // Kafka's brokers never write it: they delete each segment of a partition.
-    if (type == protocol::RemotePartitionDeleteMetadataRecord::record_key) return {};
+    if (type == protocol::RemotePartitionDeleteMetadataRecord::record_key) return std::nullopt;
     return fail(Errc::unsupported, fmt::format("records of type {} in version {} are not known", type, version));
 }
 
-Result<> Catalogue::add(RemoteSegment segment, std::optional<ByteView> custom_metadata) {
-    if (segment.state != SegmentState::copy_started) return {};
+Result<std::optional<PartitionKey>> Catalogue::add(RemoteSegment segment, std::optional<ByteView> custom_metadata) {
+    if (segment.state != SegmentState::copy_started || segments_.contains(segment.name.id)) return std::nullopt;
+    if (segment.name.start < Offset(0) || segment.end <= segment.name.start)
+        return fail(Errc::corrupt, "the segment has no offsets");
     MOLDAU_CHECK(take_location(segment, custom_metadata));
-    topics_.insert(segment.name.topic_id);
-    const Uuid id = segment.name.id;
-    segments_.try_emplace(id, std::move(segment));
-    return {};
+    const auto added = std::make_shared<const RemoteSegment>(std::move(segment));
+    segments_.emplace(added->name.id, added);
+    std::deque<SegmentPtr>& segments = partitions_[added->partition()].segments;
+    segments.insert(place_of(segments, added->name), added);
+    return added->partition();
 }
 
-Result<> Catalogue::change(Uuid id, SegmentState state, std::optional<ByteView> custom_metadata) {
+Result<std::optional<PartitionKey>> Catalogue::change(Uuid id, SegmentState state,
+                                                      std::optional<ByteView> custom_metadata) {
     const auto found = segments_.find(id);
-    if (found == segments_.end() || !may_become(found->second.state, state)) return {};
-    RemoteSegment changed = found->second;
-    changed.state = state;
-    MOLDAU_CHECK(take_location(changed, custom_metadata));
+    if (found == segments_.end() || !may_become(found->second->state, state)) return std::nullopt;
+    const auto changed = std::make_shared<RemoteSegment>(*found->second);
+    changed->state = state;
+    MOLDAU_CHECK(take_location(*changed, custom_metadata));
+    Copies& copies = partitions_.at(changed->partition());
+    if (found->second->state == SegmentState::copy_finished)
+        copies.deleted_end = std::max(copies.deleted_end, changed->end);
+    const auto place = place_of(copies.segments, changed->name);
     if (state == SegmentState::delete_finished) {
+        copies.segments.erase(place);
         segments_.erase(found);
     } else {
-        found->second = std::move(changed);
+        found->second = *place = changed;
     }
-    return {};
+    return changed->partition();
+}
+
+Bytes encode_change(const RemoteSegment& segment, SegmentState state, NodeId broker, Timestamp now) {
+    if (state != SegmentState::copy_started) return encode_record(Updated(), segment.name, state, broker, now);
+    Started record;
+    record.start_offset = segment.name.start;
+    record.end_offset = segment.end - 1;
+    record.max_timestamp_ms = segment.max_timestamp;
+    for (const auto& [epoch, start] : segment.epochs) record.segment_leader_epochs.push_back({epoch, start});
+    record.segment_size_in_bytes = static_cast<std::int32_t>(segment.size_bytes);
+    record.txn_index_empty = !segment.may_have_aborts;
+    return encode_record(std::move(record), segment.name, state, broker, now);
+}
+
+// Java's Objects.hash(low half of the id, high half, partition).
+Bytes partitioning_key(const PartitionKey& partition) {
+    const auto hash_of_half = [&partition](std::size_t position) {
+        const auto half = load_big_endian<std::uint64_t>(&partition.first.bytes.at(position));
+        return static_cast<std::uint32_t>(half ^ (half >> 32));
+    };
+    std::uint32_t hash = 1;
+    for (const std::uint32_t part :
+         {hash_of_half(8), hash_of_half(0), static_cast<std::uint32_t>(partition.second.value())})
+        hash = 31 * hash + part;
+    Bytes key(sizeof hash);
+    store_big_endian(key.data(), hash);
+    return key;
 }
 
 }  // namespace moldau::tiering

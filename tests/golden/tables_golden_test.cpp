@@ -33,7 +33,7 @@ TEST(ApiTable, is_kafkas) {
 
     std::map<std::int16_t, std::string> found;
     for (const ApiInfo& api : all_apis())
-        if (api.name != "DescribeMirrors") found[api.key] = describe(api);  // Moldau's own
+        if (api.key < 20000) found[api.key] = describe(api);  // the others are Moldau's own
     EXPECT_EQ(found, expected);
 }
 

@@ -83,6 +83,13 @@ struct TopicConfig {
     Durability durability = Durability::disk;
     std::string leader_throttled_replicas = "";
     std::string follower_throttled_replicas = "";
+    bool is_tiered = false;
+    bool is_copy_disabled = false;
+    bool deletes_copies_on_disable = false;
+    std::int64_t local_retention_ms = -2;
+    std::int64_t local_retention_bytes = -2;
+    std::int64_t copy_lag_ms = 0;
+    std::int64_t copy_lag_bytes = -1;
 
     bool operator==(const TopicConfig&) const = default;
 };

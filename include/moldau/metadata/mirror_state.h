@@ -14,11 +14,18 @@ enum class MirrorState : std::uint8_t {
     paused,     ///< a copy that does not grow
     promoted,   ///< a former copy, which clients write to
     frozen,     ///< a source before a switch: takes only the markers of open transactions
+    adopting,   ///< in no mirror: takes the remote segments that a restore records for it. Consumers wait
 };
 
 /// Returns whether all new records of the topic come from the source.
 constexpr bool is_copy(MirrorState state) {
-    return state == MirrorState::mirroring || state == MirrorState::restoring || state == MirrorState::paused;
+    return state == MirrorState::mirroring || state == MirrorState::restoring || state == MirrorState::paused ||
+           state == MirrorState::adopting;
+}
+
+/// Returns whether its log may still be replaced, so that consumers must wait.
+constexpr bool is_being_rebuilt(MirrorState state) {
+    return state == MirrorState::restoring || state == MirrorState::adopting;
 }
 
 constexpr bool is_read_only(MirrorState state) {

@@ -1,18 +1,29 @@
 #pragma once
-// Topics that use Apache Kafka's tiered storage. Moldau must not open their replicas: it would raise the log start to
-// the first local segment, and Apache Kafka would then delete the remote segments. Pure.
+// Topics with tiered storage. A node without a store must not open their replicas: it would raise the log start to the
+// first local segment, and the leader would then delete the remote segments. Pure.
 
 #include <string>
+#include <string_view>
 
 #include <moldau/base/result.h>
+#include <moldau/config/properties.h>
 #include <moldau/metadata/image.h>
 
 namespace moldau::metadata {
 
-/// Fails with Errc::unsupported, naming the topic and the remedy, if the topic is tiered.
-Result<> check_not_tiered(const Image& image, const std::string& topic);
+inline constexpr std::string_view remote_storage_key = "remote.log.storage.system.enable";
+
+/// `file`: a node's properties.
+bool has_remote_storage(const Properties& file);
+/// Returns true for a key that belongs to the store or to the topic of remote segments.
+bool is_remote_storage_setting(const Properties& file, std::string_view key);
+
+bool is_tiered(const Image& image, const std::string& topic);
+
+/// Fails with Errc::unsupported, naming the topic and the remedy, if the topic is tiered and the node has no store.
+Result<> check_tiering_of(const Image& image, const std::string& topic, bool has_store);
 
 /// The same for all topics that have a replica on `node`.
-Result<> check_no_tiered_replicas(const Image& image, NodeId node);
+Result<> check_tiered_replicas(const Image& image, NodeId node, const Properties& file);
 
 }  // namespace moldau::metadata

@@ -46,6 +46,11 @@ class BrokerLinks {
         co_return reply;
     }
 
+    /// Returns links to the same brokers, with connections of their own.
+    std::unique_ptr<BrokerLinks> another() const {
+        return std::make_unique<BrokerLinks>(transport_, shard_, nodes_, listener_, image_);
+    }
+
     /// Calls that wait fail. Completes when there are none any more.
     runtime::Task<void> close();
 

@@ -17,6 +17,7 @@
 #include <moldau/node/directory_report.h>
 #include <moldau/node/mirror_port.h>
 #include <moldau/node/quorum_status.h>
+#include <moldau/node/remote_port.h>
 #include <moldau/node/view.h>
 #include <moldau/protocol/messages/describe_quorum.h>
 #include <moldau/raft/messages.h>
@@ -143,6 +144,11 @@ class Node {
     /// Completes once the log starts that DeleteRecords has moved up are on disk.
     runtime::Task<Result<>> commit_log_starts(runtime::Shard& home,
                                               std::vector<std::shared_ptr<replication::Partition>> moved);
+
+    /// Requires: before the shards run. `remote` outlives their work.
+    void set_remote(RemotePort& remote);
+    /// Null without tiered storage.
+    RemotePort* remote() const;
 
     /// Requires: before the shards run. `mirrors` outlives their work.
     void set_mirrors(MirrorPort& mirrors);

@@ -53,6 +53,9 @@ class Store {
     virtual Result<> remove(const std::string& key) = 0;
     /// Calls `visit` for each object whose key begins with `prefix`, in any order.
     virtual Result<> list(const std::string& prefix, const std::function<void(ObjectEntry)>& visit) = 0;
+
+    /// Lets the calls that wait for the network, and all later ones, fail soon with Errc::closed.
+    virtual void cancel() {}
 };
 
 }  // namespace moldau::objects

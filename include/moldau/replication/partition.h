@@ -21,6 +21,7 @@
 #include <moldau/replication/fetch_waiter.h>
 #include <moldau/replication/followers.h>
 #include <moldau/replication/partition_core.h>
+#include <moldau/replication/remote_log.h>
 #include <moldau/replication/sequence_gaps.h>
 #include <moldau/replication/throttle.h>
 #include <moldau/replication/transaction_guards.h>
@@ -48,9 +49,10 @@ class Partition;
 /// What all partitions of a shard use; owned by the node, on that shard.
 class PartitionTools {
  public:
-    PartitionTools(runtime::Disk& disk, runtime::Shard& shard, storage::FlushConfig config = {},
+    PartitionTools(runtime::Disk& device, runtime::Shard& on, storage::FlushConfig config = {},
                    std::size_t max_open_files = SIZE_MAX);
 
+    runtime::Disk& disk;
     runtime::Shard& shard;
     protocol::BatchValidator validator;
     protocol::Decompressor decompressor;
@@ -153,6 +155,7 @@ struct ReadOutcome {
     std::uint64_t readable_bytes = 0;
     bool later_segment_follows = false;  ///< committed records follow in a later segment
     NodeId preferred_replica = no_node;  ///< the consumer should ask it; there are no records then
+    bool is_pending = false;             ///< the records are being downloaded; the waiter fires afterwards
     bool wants_next_fetch = false;       ///< of this follower, to confirm the leader: answer it at once
     /// To be left out of the records; null unless they were read as committed.
     std::optional<std::vector<storage::AbortedTransaction>> aborted{};
@@ -162,6 +165,14 @@ struct ReadOutcome {
     /// Ends the records before the first one that is damaged, or is an error. Waits for the device; any thread.
     void check();
 };
+
+/// The special timestamps of ListOffsets.
+inline constexpr Timestamp latest_query{-1};
+inline constexpr Timestamp earliest_query{-2};
+inline constexpr Timestamp max_timestamp_query{-3};
+inline constexpr Timestamp earliest_local_query{-4};
+inline constexpr Timestamp latest_tiered_query{-5};
+inline constexpr Timestamp earliest_pending_upload_query{-6};
 
 struct OffsetOutcome {
     protocol::ErrorCode error = protocol::ErrorCode::none;
@@ -273,6 +284,26 @@ class Partition {
     /// Returns `nullopt` unless it leads.
     std::optional<MirrorPosition> mirror_position() const;
 
+    // As a replica of a tiered topic.
+
+    void set_remote(std::weak_ptr<RemoteLog> remote);
+    std::shared_ptr<RemoteLog> remote() const { return remote_.lock(); }
+    /// Lets pending reads try again.
+    void on_remote_change() { fetch_waiters_.fire(tools_.shard); }
+    bool is_open() const;
+    /// Returns `nullopt` unless it leads.
+    std::optional<LeaderEpoch> led_epoch() const;
+    /// For remote retention. Requires: it leads.
+    void raise_log_start(Offset start);
+    Result<> roll();
+    /// Removes the local segments that end by `end`. Requires: remote storage has their records.
+    runtime::Task<Result<>> release_local(Offset end);
+    /// Returns whether a restore gives the topic its remote segments.
+    bool is_adopting() const { return config_.mirror_state == metadata::MirrorState::adopting; }
+    /// Drops the local records of a follower or an adopting leader in `epoch`, which goes on at `state.end`.
+    /// Errors: would_block; corrupt; io.
+    runtime::Task<Result<>> restart_at(storage::LogState state, LeaderEpoch epoch);
+
     // As a leader.
 
     void on_isr_answer(const IsrAnswer& answer);
@@ -334,12 +365,17 @@ class Partition {
     /// whenever the last stable offset does.
     ReadOutcome read(const ReadRequest& request, const std::shared_ptr<FetchWaiter>& waiter);
 
-    /// ListOffsets: `timestamp` is a time or one of Kafka's special values (−1 latest, −2 earliest, −3 max timestamp,
-    /// −4 earliest local, −5 latest tiered, −6 earliest pending upload). May read from the disk.
+    /// ListOffsets: `timestamp` is a time or a special value. May read from the disk, but searches no remote records.
     /// offset_not_available where the answer may come back to less than clients have seen (KIP-207).
     /// `for_follower`: the latest offset is the log's end.
     OffsetOutcome find_offset(Timestamp timestamp, LeaderEpoch current_leader_epoch, Isolation isolation,
                               bool for_follower = false);
+
+    /// As find_offset() for a client, in both tiers.
+    runtime::Task<OffsetOutcome> search_offset(Timestamp timestamp, LeaderEpoch current_leader_epoch,
+                                               Isolation isolation);
+    /// Returns true if only search_offset() can answer.
+    bool searches_remote_records(Timestamp timestamp) const;
 
     /// OffsetForLeaderEpoch (KIP-320).
     EpochEndOutcome epoch_end(LeaderEpoch current_leader_epoch, LeaderEpoch requested) const;
@@ -415,6 +451,13 @@ class Partition {
     bool is_throttled(const ReplicaFetch& fetch) const;
     /// Fills in what `wanted`, between log start and readable end, gives.
     Result<> read_records(const storage::ReadRequest& wanted, ReadOutcome& outcome);
+    Result<> read_remote_records(const storage::ReadRequest& wanted, ReadOutcome& outcome);
+    /// Searches the local records below `end` for a time or for the largest timestamp.
+    OffsetOutcome find_local_offset(Timestamp timestamp, Offset end);
+    /// Returns the last offset that is copied, or the one after it.
+    OffsetOutcome find_tiered_offset(bool is_last_copied) const;
+    /// Returns whether another one may follow.
+    runtime::Task<Result<bool>> release_one_segment(Offset end, std::uint64_t truncations);
     /// The log's rules for producers, and those for the first batch of a transaction.
     storage::ProducerCheck check_producer(const protocol::BatchView& batch, const AppendRequest& request) const;
     /// Whether `batch` is ahead of one that its producer is about to send again.
@@ -451,6 +494,8 @@ class Partition {
     NotedOffsets noted_;        ///< by the last take_noted_offsets()
     Offset told_committed_{0};  ///< those who wait were told of it
     bool is_telling_ = false;
+    bool is_releasing_ = false;
+    std::weak_ptr<RemoteLog> remote_;
     std::atomic<bool> has_unsaved_tail_ = false;
     std::atomic<bool> is_cut_off_ = false;
     runtime::TimePoint confirmation_since_ = runtime::TimePoint::min();  ///< the latest that was requested

@@ -24,6 +24,7 @@
 #include <moldau/storage/leader_epoch_cache.h>
 #include <moldau/storage/log_config.h>
 #include <moldau/storage/producer_state.h>
+#include <moldau/storage/segment_export.h>
 #include <moldau/storage/slice_check.h>
 #include <moldau/storage/snapshot_set.h>
 
@@ -79,6 +80,10 @@ struct TimestampAndOffset {
     LeaderEpoch leader_epoch = no_leader_epoch;
     friend bool operator==(const TimestampAndOffset&, const TimestampAndOffset&) = default;
 };
+
+/// Returns the first record from `from` on with at least that timestamp. `batch`: a whole one, of any format.
+Result<std::optional<TimestampAndOffset>> find_in_batch(ByteView batch, Offset from, Timestamp target,
+                                                        protocol::Decompressor& decompressor);
 
 /// What a truncation would do.
 struct TruncationPoint {
@@ -147,7 +152,7 @@ class Log {
     void drop_empty_epoch();
 
     /// Finds the bytes to send. Empty when `from` is not below `up_to`.
-    /// Errors: not_found when `from` is outside of [log start, log end]; corrupt; io.
+    /// Errors: not_found when `from` is outside of [local start, log end]; corrupt; io.
     Result<LogSlice> read(const ReadRequest& request);
     /// The aborted transactions that concern what `request` has given, and perhaps some behind it.
     /// Errors: corrupt, naming file and position; io.
@@ -216,7 +221,8 @@ class Log {
     /// Returns what begin_truncation() would do. Errors: would_block while segments that it would cut are replaced.
     Result<TruncationPoint> find_truncation_point(Offset offset);
     /// Removes all batches from the one that holds `offset` on. If no segment holds it, removes all, and the next batch
-    /// is at `offset`. Syncs nothing: the next flush makes it durable. Errors: as find_truncation_point(); io.
+    /// is at `offset`, or at the log start if `offset` is in remote storage. Syncs nothing: the next flush makes it
+    /// durable. Errors: as find_truncation_point(); io.
     /// Requires: no checkpoint on disk names a record that is removed.
     Result<> begin_truncation(Offset offset, Timestamp now);
     /// Appends fail until a flush has synced a truncation. Otherwise removed bytes, index entries or snapshots could
@@ -242,6 +248,33 @@ class Log {
     Result<std::vector<std::string>> delete_expired(std::size_t most_segments = SIZE_MAX);
     /// Begins a new segment, unless the active one is empty.
     Result<> roll(Timestamp now);
+
+    // Tiering (ADR 0020). The records from the log start to the local start are only in remote storage.
+
+    Offset local_start() const;
+    Offset first_segment_base() const { return segment_base(Offset(0)); }
+    /// Returns the base of the segment that holds `offset`, or of the first one.
+    Offset segment_base(Offset offset) const;
+    /// Returns the size of the segments that begin at `offset` or later.
+    std::uint64_t bytes_from(Offset offset) const;
+    /// Returns true if the active segment should be rolled, so that it can be copied.
+    Result<bool> is_idle_for_too_long(Timestamp now);
+    /// Returns the segment that holds `offset`, if it is closed, checkpointed, below `stable_end` and due.
+    Result<std::optional<SegmentExport>> export_segment(Offset offset, Offset stable_end, Timestamp now);
+    /// Returns the end of the segments that local retention no longer wants.
+    Result<Offset> locally_expired_end(Timestamp now);
+    /// Returns the step that releases the first segment, if that ends by `end`. The caller makes it durable, calls
+    /// begin_release(), syncs the directory and calls finish_release().
+    Result<std::optional<Expiry>> prepare_release(Offset end);
+    Result<> begin_release(const Expiry& prepared);
+    bool has_unfinished_release() const { return released_ != nullptr; }
+    /// Returns the files to remove.
+    std::vector<std::string> finish_release();
+    /// Lets an empty log go on at `state.end`. Waits for the device. Errors: would_block while it is not empty and
+    /// checkpointed; corrupt; io.
+    Result<> restart_at(const LogState& state, Timestamp now);
+    /// Adds the transactions with records in [from, end) whose abort markers are in local segments.
+    Result<> collect_aborted(Offset from, Offset end, std::vector<AbortedTransaction>& found);
 
     /// Leaves everything durable, with a snapshot: a clean start scans nothing. Waits for the device, unless nothing
     /// changed since the last time.
@@ -304,7 +337,7 @@ class Log {
     Result<> rebuild_producers(Timestamp now, bool replay_without_snapshot, Offset indexed_end);
     Result<> replay_producers(Offset from);
     void forget_deleted_transactions();
-    Result<> replay_segment(Segment& segment, Offset from);
+    Result<> replay_segment(Segment& segment, Offset from, ProducerState& producers);
     Result<> remove_segments_from(std::size_t index);
     Result<> remove_all_batches(Offset start, Timestamp now);
     Result<> remove_batches_from(std::size_t segment, std::uint64_t position, Offset end, Timestamp now);
@@ -314,6 +347,10 @@ class Log {
     Result<> make_truncation_durable();
     /// Segments behind `offset`, or that holds it, are replaced right now.
     Result<> check_not_replaced(Offset offset) const;
+
+    // tiering
+    /// Returns the producer snapshot at the base of a segment, and writes it if it is missing or damaged.
+    Result<Bytes> snapshot_at_segment(std::size_t index);
 
     // compaction
     std::vector<CleanSource> closed_segments() const;
@@ -329,6 +366,7 @@ class Log {
     LogConfig config_;
 
     std::vector<std::unique_ptr<Segment>> segments_;  // at least one; bases rise; the last is active
+    std::unique_ptr<Segment> released_;               // its log file is renamed, but perhaps not durably
     Offset log_start_{0};
     Offset log_end_{0};
     Offset durable_end_{0};     // ≤ log_end_

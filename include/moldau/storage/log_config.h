@@ -7,6 +7,19 @@
 
 namespace moldau::storage {
 
+/// What a log has to do with remote storage (ADR 0020).
+enum class Tiering : std::uint8_t {
+    none,
+    copying,
+    frozen,  ///< remote.log.copy.disable: its copies are read and expire, but it gets no more
+    ended,   ///< remote.log.delete.on.disable: its copies are deleted
+};
+
+/// Returns true if the log may start before its first segment.
+constexpr bool has_remote_part(Tiering tiering) {
+    return tiering == Tiering::copying || tiering == Tiering::frozen;
+}
+
 struct LogConfig {
     std::int32_t segment_bytes = 1 << 30;                 ///< segment.bytes
     std::int64_t segment_ms = 7 * 86'400'000LL;           ///< segment.ms
@@ -25,6 +38,11 @@ struct LogConfig {
     std::int64_t producer_id_expiration_ms = 86'400'000;  ///< producer.id.expiration.ms, of the broker
     std::int64_t write_back_bytes = 4 << 20;              ///< our own: writeback to the device begins after so many
     LeaderEpoch foreign_end{0};  ///< batches of earlier epochs were copied from another cluster
+    Tiering tiering = Tiering::none;
+    std::int64_t local_retention_ms = -1;     ///< local.retention.ms, −1: for ever
+    std::int64_t local_retention_bytes = -1;  ///< local.retention.bytes, −1: no bound
+    std::int64_t copy_lag_ms = 0;             ///< remote.copy.lag.ms, −1: no bound
+    std::int64_t copy_lag_bytes = -1;         ///< remote.copy.lag.bytes, −1: no bound
 
     /// Limits that a test reaches within a few records.
     static LogConfig tiny() {

@@ -108,6 +108,8 @@ class ProducerState {
     /// Forgets the open transactions whose records are all before `log_start`. Another cluster writes no marker for a
     /// transaction that it has never seen.
     void forget_deleted_transactions(Offset log_start);
+    /// Keeps only what apply() keeps of foreign batches. For a snapshot that another cluster has written.
+    void make_foreign();
     /// After snapshots and batches were read, which tell the times of records alone: a producer counts as used when its
     /// newest record was made, but none is forgotten within recovery_grace_ms, so that what was on its way when the
     /// broker went down is known when it comes again.

@@ -10,50 +10,77 @@
 // Any other record is ignored, as in Apache Kafka: a former leader may write late.
 
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <memory>
 #include <optional>
-#include <set>
 #include <string>
+#include <vector>
 
 #include <moldau/base/bytes.h>
 #include <moldau/base/result.h>
+#include <moldau/storage/leader_epoch_cache.h>
 #include <moldau/tiering/object_names.h>
 
 namespace moldau::tiering {
 
-inline constexpr std::string_view remote_metadata_topic = "__remote_log_metadata";
-
 enum class SegmentState : std::int8_t { copy_started, copy_finished, delete_started, delete_finished };
+
+using PartitionKey = std::pair<TopicId, PartitionIndex>;
 
 struct RemoteSegment {
     SegmentName name;
     SegmentState state = SegmentState::copy_started;
     std::uint64_t size_bytes = 0;
+    Offset end{0};  ///< exclusive
+    Timestamp max_timestamp = no_timestamp;
+    std::vector<storage::EpochStart> epochs{};  ///< of its records from the log start at the time of the copy on
+    bool may_have_aborts = true;
     // The plugin may record where it has put the objects, so that its settings can change.
     std::optional<std::string> recorded_prefix{};
     std::optional<std::string> recorded_stem{};
 
+    PartitionKey partition() const { return {name.topic_id, name.partition}; }
+    LeaderEpoch last_epoch() const { return epochs.empty() ? no_leader_epoch : epochs.back().epoch; }
     /// `prefix`: the one of the settings.
     std::string key_of(ObjectKind kind, const std::string& prefix) const;
+};
+using SegmentPtr = std::shared_ptr<const RemoteSegment>;
+
+/// The segments of one partition, at one moment.
+struct Copies {
+    std::deque<SegmentPtr> segments{};  ///< by their first offsets
+    Offset deleted_end{0};              ///< the highest end of a finished copy whose deletion has begun
+
+    /// Returns null for an unknown or deleted segment.
+    SegmentPtr find(const SegmentName& name) const;
 };
 
 class Catalogue {
  public:
-    /// Takes the value of the next record. The order matters only within a partition of the topic. Errors: corrupt;
-    /// unsupported for a type or version that Kafka 4.4 does not have. Nothing changes then.
-    Result<> replay(ByteView value);
+    /// Takes the value of the next record, and returns the partition that it changes, if any. The order matters only
+    /// within a partition of the topic. Errors: corrupt; unsupported for a type or version that Kafka 4.4 does not
+    /// have. Nothing changes then.
+    Result<std::optional<PartitionKey>> replay(ByteView value);
 
     /// By the segments' ids.
-    const std::map<Uuid, RemoteSegment>& segments() const { return segments_; }
-    /// Returns whether a segment of the topic has ever been recorded.
-    bool knows_topic(TopicId id) const { return topics_.contains(id); }
+    const std::map<Uuid, SegmentPtr>& segments() const { return segments_; }
+    /// Has every partition of which a segment has ever been recorded.
+    const std::map<PartitionKey, Copies>& partitions() const { return partitions_; }
+    bool knows_topic(TopicId id) const;
 
  private:
-    Result<> add(RemoteSegment segment, std::optional<ByteView> custom_metadata);
-    Result<> change(Uuid id, SegmentState state, std::optional<ByteView> custom_metadata);
+    Result<std::optional<PartitionKey>> add(RemoteSegment segment, std::optional<ByteView> custom_metadata);
+    Result<std::optional<PartitionKey>> change(Uuid id, SegmentState state, std::optional<ByteView> custom_metadata);
 
-    std::map<Uuid, RemoteSegment> segments_;
-    std::set<TopicId> topics_;
+    std::map<Uuid, SegmentPtr> segments_;
+    std::map<PartitionKey, Copies> partitions_;
 };
+
+/// Returns the value of the record that gives `segment` that state.
+Bytes encode_change(const RemoteSegment& segment, SegmentState state, NodeId broker, Timestamp now);
+
+/// Returns the four bytes whose murmur2 chooses the partition of `__remote_log_metadata`.
+Bytes partitioning_key(const PartitionKey& partition);
 
 }  // namespace moldau::tiering

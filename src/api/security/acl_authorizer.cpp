@@ -1,6 +1,7 @@
 #include "acl_authorizer.h"
 
 #include <moldau/base/log.h>
+#include <moldau/metadata/topic_name.h>
 #include <moldau/metrics/shard_metrics.h>
 
 namespace moldau::api {
@@ -20,6 +21,16 @@ AclDecision decide_access(const security::AclSettings& settings, const metadata:
     if (!settings.is_enforced) return {true, "ACLs are off"};
     if (settings.super_users.contains(access.principal)) return {true, "super user"};
     if (image.metadata_version() == 0) return {false, "only super users pass until the ACLs are loaded"};
+    // A forged record there would delete local segments, or expose the objects of another topic.
+    if (access.resource == ResourceType::topic && access.name == metadata::remote_metadata_topic) {
+        const AclDecision as_node = decide_access(
+            settings, image,
+            {access.principal, access.host, Operation::cluster_action, ResourceType::cluster, cluster_resource});
+        if (as_node.is_allowed) return as_node;
+        const bool only_reads = access.operation == Operation::read || access.operation == Operation::describe ||
+                                access.operation == Operation::describe_configs;
+        if (!only_reads) return {false, "changing this topic needs ClusterAction on the cluster"};
+    }
     const metadata::AclVerdict verdict = image.acl_index.decide(access);
     const bool is_allowed = verdict.is_allowed(settings.allows_unprotected);
     return {is_allowed, is_allowed ? "allow.everyone.if.no.acl.found" : "no ACL allows it", verdict.acl};

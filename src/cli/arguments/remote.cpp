@@ -4,10 +4,37 @@
 #include "topics/topic_pattern.h"
 
 namespace moldau::cli {
+namespace {
+
+CLI::Option* add_stored_topics(CLI::App& command, RemoteCommand& asked) {
+    return add_repeated(command, "--topics", asked.topics, parse_topics,
+                        "Only these: names and patterns, with commas between");
+}
+
+void add_list_options(CLI::App& command, RemoteCommand& asked) {
+    CLI::Option* topics = add_stored_topics(command, asked);
+    CLI::Option* partitions = command.add_flag("--partitions", asked.shows_partitions,
+                                               "Read all manifests, and show the offsets of each partition");
+    command.add_flag("--backups", asked.shows_backups, "Show the backups of clusters instead")
+        ->excludes(topics)
+        ->excludes(partitions);
+}
+
+void add_restore_options(CLI::App& command, RemoteCommand& asked) {
+    add_stored_topics(command, asked);
+    command.add_option("--backup", asked.backup, "As 'remote list --backups' shows it; without the time, the newest")
+        ->type_name("NAME");
+    command.add_flag("--after-gaps", asked.begins_after_gaps,
+                     "Where segments are missing, restore the later records instead of the earlier ones");
+    command.add_flag("--execute", asked.executes, "Restore; without it, only show what would be restored");
+    add_wait(command, asked.wait, "How long the replicas may take once the objects are copied (default 10m)");
+}
+
+}  // namespace
 
 void define_remote(CLI::App& root, Plan& plan) {
     CLI::App& group =
-        *root.add_subcommand("remote", "Inspect the bucket or directory of a tiered Apache Kafka cluster");
+        *root.add_subcommand("remote", "Inspect the bucket or directory of tiered topics, and restore from it");
     group.require_subcommand(1);
     const auto define = [&](RemoteCommand::Verb verb, const char* name, const char* help, const char* remark) {
         const auto asked = std::make_shared<RemoteCommand>(verb);
@@ -15,13 +42,9 @@ void define_remote(CLI::App& root, Plan& plan) {
         command.add_option("-c,--config", asked->config, "A server.properties with the store's settings")
             ->required()
             ->type_name("FILE");
-        if (verb == RemoteCommand::Verb::list) {
-            add_repeated(command, "--topics", asked->topics, parse_topics,
-                         "Only these: names and patterns, with commas between");
-            command.add_flag("--partitions", asked->shows_partitions,
-                             "Read all manifests, and show the offsets of each partition");
-        }
-        verb == RemoteCommand::Verb::orphans ? add_connect_options(command, plan) : add_output_option(command, plan);
+        if (verb == RemoteCommand::Verb::list) add_list_options(command, *asked);
+        if (verb == RemoteCommand::Verb::restore) add_restore_options(command, *asked);
+        verb >= RemoteCommand::Verb::orphans ? add_connect_options(command, plan) : add_output_option(command, plan);
         command.footer(fmt::format("{}\n\nExamples:\n  moldau remote {} --config server.properties", remark, name));
         command.callback([asked, &plan] { plan.command = *asked; });
     };
@@ -32,6 +55,9 @@ void define_remote(CLI::App& root, Plan& plan) {
     define(RemoteCommand::Verb::orphans, "orphans",
            "Find objects that the cluster has forgotten, and those that it misses",
            "It changes nothing. The exit code is 1 if it finds any.");
+    define(RemoteCommand::Verb::restore, "restore",
+           "Rebuild topics, settings, ACLs, group offsets and schemas from the store",
+           "It adds only what the cluster lacks, and can be repeated. The exit code is 1 if something is left out.");
 }
 
 }  // namespace moldau::cli

@@ -1,5 +1,6 @@
 #include "declared/commands.h"
 
+#include <moldau/cli/export.h>
 #include <moldau/client/admin/acl_patterns.h>
 
 #include "declared/broker_requests.h"
@@ -120,6 +121,11 @@ CommandTask apply_declaration(const Context& context, const Apply& asked) {
     }
     context.print(context.json() ? report.json(asked.executes) : report.summary(asked.executes));
     co_return ExitCode::ok;
+}
+
+runtime::Task<Outcome<std::string>> export_brokers(Session& session) {
+    CLI_CO_TRY(state, co_await fetch_whole_state(session));
+    co_return write_state(state);
 }
 
 CommandTask export_state(const Context& context) {

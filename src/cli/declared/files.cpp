@@ -110,4 +110,21 @@ Outcome<Declaration> read_declaration(Environment& environment, const std::vecto
     return declaration;
 }
 
+Outcome<Declaration> read_declaration_text(const std::string& name, std::string_view text) {
+    const Result<std::vector<YamlPtr>> documents = parse_yaml(name, text);
+    if (!documents) return failed(FailureKind::invalid, documents.error().message);
+    const auto no_file = [] { return failed(FailureKind::invalid, "it may not refer to a file"); };
+    const DocumentSources sources{
+        .password_file = [&](const std::string&) -> Outcome<std::string> { return no_file(); },
+        .variable = [](const std::string&) { return std::optional<std::string>(); },
+        .schema_file = [&](const std::string&, std::optional<schema::Format>) -> Outcome<SchemaText> {
+            return no_file();
+        }};
+    Declaration declaration;
+    YamlReading reading{name};
+    for (const YamlPtr& node : *documents) read_state_document(YamlValue(*node, reading), sources, declaration);
+    if (reading.mistake) return failed(FailureKind::invalid, *reading.mistake);
+    return declaration;
+}
+
 }  // namespace moldau::cli

@@ -11,4 +11,7 @@ namespace moldau::cli {
 /// file and line of the first mistake.
 Outcome<Declaration> read_declaration(Environment& environment, const std::vector<std::string>& paths);
 
+/// The same for a text that refers to no files or variables. `name` stands for it in messages.
+Outcome<Declaration> read_declaration_text(const std::string& name, std::string_view text);
+
 }  // namespace moldau::cli

@@ -30,7 +30,7 @@ std::string resource_key(metadata::AclResource resource) {
 }
 
 bool is_cluster_topic(std::string_view name) {
-    return metadata::is_internal_topic(name) || name == "_schemas" || name == "__remote_log_metadata";
+    return metadata::is_broker_state(name) || name == "_schemas";
 }
 
 bool is_throttle_setting(std::string_view name) {

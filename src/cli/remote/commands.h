@@ -11,6 +11,8 @@ Outcome<> open_remote_store(Environment& environment, RemoteCommand& asked);
 /// These two need no brokers.
 ExitCode remote_check(Environment& environment, const RemoteCommand& asked, OutputFormat output);
 ExitCode remote_list(Environment& environment, const RemoteCommand& asked, OutputFormat output);
+
 CommandTask remote_orphans(const Context& context, const RemoteCommand& asked);
+CommandTask remote_restore(const Context& context, const RemoteCommand& asked);
 
 }  // namespace moldau::cli

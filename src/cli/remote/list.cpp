@@ -1,18 +1,15 @@
 // remote list: the topics in a store by their keys, and with --partitions their offsets by the manifests.
 
 #include <algorithm>
-#include <atomic>
 #include <set>
-#include <thread>
 
 #include <moldau/base/json.h>
 #include <moldau/base/utc.h>
-#include <moldau/tiering/manifest.h>
 
 #include "../output/progress.h"
 #include "../output/table.h"
 #include "../topics/selection.h"
-#include "store.h"
+#include "manifests.h"
 
 namespace moldau::cli {
 namespace {
@@ -21,9 +18,6 @@ using tiering::Manifest;
 using tiering::ObjectKind;
 using tiering::SegmentName;
 
-/// Hides the distance to the store.
-constexpr std::size_t manifests_at_once = 32;
-constexpr std::size_t max_manifest_bytes = 16 << 20;
 constexpr std::size_t max_reported_segments = 20;
 
 struct StoredSum {
@@ -42,44 +36,6 @@ Outcome<> keep_topics(StoredSegments& segments, const std::vector<std::string>& 
     std::erase_if(segments,
                   [&wanted](const auto& each) { return !std::ranges::binary_search(wanted, each.first.topic); });
     return {};
-}
-
-Result<Manifest> read_manifest(const RemoteStore& store, const SegmentName& name, const SegmentObjects& objects) {
-    MOLDAU_TRY(bytes, store.objects->get(store.key_of(name, ObjectKind::manifest), {0, max_manifest_bytes}));
-    MOLDAU_TRY(manifest, tiering::parse_manifest(text_of(bytes)));
-    if (manifest.segment != name) return fail(Errc::corrupt, "the manifest describes another segment");
-    for (const auto& [kind, size] :
-         {std::pair(ObjectKind::log, manifest.log_bytes), {ObjectKind::indexes, manifest.indexes_bytes}}) {
-        if (!objects.size_of(kind)) return fail(Errc::corrupt, fmt::format("{} is missing", suffix_of(kind)));
-        if (objects.size_of(kind) != size)
-            return fail(Errc::corrupt,
-                        fmt::format("{} has {} bytes instead of {}", suffix_of(kind), *objects.size_of(kind), size));
-    }
-    return manifest;
-}
-
-bool is_of_one_segment(const Error& error) {
-    return error.code == Errc::corrupt || error.code == Errc::unsupported || error.code == Errc::not_found;
-}
-
-/// Returns the manifests in the order of `segments`. Fails as a whole once the store does.
-Result<std::vector<Result<Manifest>>> read_manifests(const RemoteStore& store, const StoredSegments& segments) {
-    std::vector<const StoredSegments::value_type*> wanted;
-    for (const auto& each : segments) wanted.push_back(&each);
-    std::vector<Result<Manifest>> manifests(wanted.size());
-    std::atomic<std::size_t> next = 0;
-    const auto work = [&] {
-        for (std::size_t index = next++; index < wanted.size(); index = next++) {
-            manifests[index] = read_manifest(store, wanted[index]->first, wanted[index]->second);
-            if (!manifests[index] && !is_of_one_segment(manifests[index].error())) next = wanted.size();
-        }
-    };
-    std::vector<std::jthread> threads;
-    while (threads.size() < std::min(manifests_at_once, wanted.size())) threads.emplace_back(work);
-    threads.clear();
-    for (const Result<Manifest>& each : manifests)
-        if (!each && !is_of_one_segment(each.error())) return std::unexpected(each.error());
-    return manifests;
 }
 
 std::string topics_text(const StoredSegments& segments, OutputFormat output) {
@@ -157,11 +113,39 @@ ExitCode report_unusable(Terminal& terminal, const RemoteStore& store, const Sto
     return report_remote_problem(terminal, fmt::format("{} segments cannot be used, and are not counted", count));
 }
 
+/// Only the newest backup of each cluster is read.
+Result<std::string> backups_text(const RemoteStore& store, OutputFormat output) {
+    MOLDAU_TRY(names, list_backups(store));
+    Table table({{"BACKUP"}, {"TIME"}, {"CLUSTER"}, {"TOPICS", Align::right}, {"GROUPS", Align::right}});
+    Json json;
+    json.begin_array();
+    for (auto name = names.begin(); name != names.end(); ++name) {
+        std::vector<std::string> row{backup_text(*name), utc(name->time), "", "", ""};
+        json.begin_object().field("backup", row.front()).field("time", name->time.value());
+        const bool is_newest = std::next(name) == names.end() || std::next(name)->owner != name->owner;
+        if (const auto backup = is_newest ? read_backup(store, *name) : fail(Errc::not_found, "")) {
+            row = {row[0], row[1], visible(backup->cluster_id), std::to_string(backup->topics.size()),
+                   std::to_string(backup->groups.size())};
+            json.field("cluster_id", backup->cluster_id).field("topics", backup->topics.size());
+            json.field("groups", backup->groups.size());
+        }
+        table.add(std::move(row));
+        json.end_object();
+    }
+    return output == OutputFormat::json ? json.end_array().take() + "\n" : table.text();
+}
+
 }  // namespace
 
 ExitCode remote_list(Environment& environment, const RemoteCommand& asked, OutputFormat output) {
     Terminal& terminal = environment.terminal();
     const RemoteStore& store = *asked.store;
+    if (asked.shows_backups) {
+        const Result<std::string> text = backups_text(store, output);
+        if (!text) return report_remote_problem(terminal, text.error().message);
+        static_cast<void>(terminal.write_output(bytes_of(*text)));
+        return ExitCode::ok;
+    }
     Result<StoredSegments> segments = list_segments(store);
     if (!segments) return report_remote_problem(terminal, segments.error().message);
     // The manifest is written last and deleted first.

@@ -6,6 +6,7 @@
 #include <moldau/base/json.h>
 #include <moldau/client/consumer.h>
 #include <moldau/client/offsets.h>
+#include <moldau/metadata/topic_name.h>
 #include <moldau/tiering/catalogue.h>
 
 #include "../output/progress.h"
@@ -75,9 +76,9 @@ class CatalogueReader {
     Result<> replay(const FetchedPartition& part) {
         Result<> replayed;
         const auto take = [&](Offset offset, Timestamp /*time*/, const protocol::RecordView& record) {
-            if (record.value) replayed = catalogue_.replay(*record.value);
-            if (!replayed)
-                replayed.error().message.insert(0, fmt::format("{}-{} at offset {}: ", topic_, part.index, offset));
+            if (auto changed = record.value ? catalogue_.replay(*record.value) : std::nullopt; !changed)
+                replayed = std::unexpected(
+                    std::move(changed).error().within(fmt::format("{}-{} at offset {}", topic_, part.index, offset)));
             positions_[part.index] = offset + 1;
             return replayed.has_value();
         };
@@ -86,7 +87,7 @@ class CatalogueReader {
     }
 
     const Context& context_;
-    const std::string topic_{tiering::remote_metadata_topic};
+    const std::string topic_{metadata::remote_metadata_topic};
     Outage outage_;
     RecordsReader records_;
     std::vector<std::int32_t> partitions_;
@@ -129,7 +130,8 @@ Result<bool> is_stored(const RemoteStore& store, const std::string& key) {
 Result<std::multimap<Uuid, Finding>> find_missing(const RemoteStore& store, const StoredSegments& stored,
                                                   const Catalogue& catalogue) {
     std::multimap<Uuid, Finding> missing;
-    for (const auto& [id, segment] : catalogue.segments()) {
+    for (const auto& [id, recorded] : catalogue.segments()) {
+        const tiering::RemoteSegment& segment = *recorded;
         if (segment.state != SegmentState::copy_finished || missing.size() >= max_missing_objects) continue;
         const auto listed = stored.find(segment.name);
         for (const ObjectKind kind : tiering::object_kinds) {
@@ -163,7 +165,7 @@ Task<Outcome<std::vector<Finding>>> compare_with_catalogue(const Context& contex
     if (!missing->empty()) CLI_CO_CHECK(co_await reader.read_to_end());
     for (const auto& [id, finding] : *missing)
         if (const auto segment = catalogue.segments().find(id);
-            segment != catalogue.segments().end() && segment->second.state == SegmentState::copy_finished)
+            segment != catalogue.segments().end() && segment->second->state == SegmentState::copy_finished)
             findings->push_back(finding);
     if (missing->size() >= max_missing_objects) context.note("moldau: more objects may be missing than are shown");
     std::ranges::sort(*findings, {}, &Finding::key);

@@ -3,19 +3,27 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
+
+#include <moldau/runtime/time.h>
 
 namespace moldau::cli {
 
 struct RemoteStore;
 
 struct RemoteCommand {
-    enum class Verb : std::uint8_t { check, list, orphans };
+    enum class Verb : std::uint8_t { check, list, orphans, restore };
     Verb verb = Verb::check;
     std::string config{};
     std::vector<std::string> topics{};  ///< names and patterns; none: all
     bool shows_partitions = false;
+    bool shows_backups = false;
+    std::string backup{};  ///< an owner, perhaps with a time; empty: the newest of the only other cluster
+    bool begins_after_gaps = false;
+    bool executes = false;
+    std::optional<runtime::Duration> wait{};
     std::shared_ptr<const RemoteStore> store{};  ///< opened before the command runs
 };
 

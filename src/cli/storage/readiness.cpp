@@ -183,7 +183,7 @@ class Check {
                                         "opens the directory",
                                         copies));
         check_features(stored, directory, cluster_id);
-        if (const auto checked = metadata::check_no_tiered_replicas(image, node_.node_id); !checked)
+        if (const auto checked = metadata::check_tiered_replicas(image, node_.node_id, node_.file); !checked)
             require(checked.error().message);
     }
 

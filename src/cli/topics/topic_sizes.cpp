@@ -1,4 +1,5 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/remote_logs.h>
 #include <moldau/protocol/messages/describe_log_dirs.h>
 
 #include "../commands.h"
@@ -83,19 +84,25 @@ Outcome<std::vector<NodeId>> brokers_to_ask(const Session& session, const TopicS
 struct TopicTotal {
     std::size_t partitions = 0;
     std::int64_t bytes = 0;
+    std::optional<std::int64_t> remote_bytes{};  ///< of a tiered topic
+    std::int64_t backlog_bytes = 0;
 };
 
-std::map<std::string, TopicTotal> totals_of(const Replicas& replicas) {
+std::map<std::string, TopicTotal> totals_of(const Replicas& replicas, const RemoteOverview& remote) {
     std::map<std::string, TopicTotal> totals;
     for (const auto& [partition, kept] : replicas) {
         TopicTotal& total = totals[partition.topic];
         ++total.partitions;
         for (const Replica& replica : kept) total.bytes += replica.bytes;
+        if (const RemoteReplica* leader = remote.leader_of(partition)) {
+            total.remote_bytes = total.remote_bytes.value_or(0) + leader->remote_bytes;
+            total.backlog_bytes += leader->backlog_bytes;
+        }
     }
     return totals;
 }
 
-std::string tables_of(const Replicas& replicas) {
+std::string tables_of(const Replicas& replicas, const RemoteOverview& remote) {
     Table partitions(
         {{"TOPIC"}, {"PARTITION", Align::right}, {"BROKER", Align::right}, {"BYTES", Align::right}, {"DIRECTORY"}});
     for (const auto& [partition, kept] : replicas)
@@ -103,19 +110,29 @@ std::string tables_of(const Replicas& replicas) {
             partitions.add({partition.topic, std::to_string(partition.partition), fmt::format("{}", replica.broker),
                             std::to_string(replica.bytes), replica.directory});
     Table topics({{"TOPIC"}, {"PARTITIONS", Align::right}, {"BYTES", Align::right}});
-    for (const auto& [name, total] : totals_of(replicas))
+    Table tiered({{"TIERED TOPIC"}, {"REMOTE BYTES", Align::right}, {"BYTES TO COPY", Align::right}});
+    for (const auto& [name, total] : totals_of(replicas, remote)) {
         topics.add({name, std::to_string(total.partitions), std::to_string(total.bytes)});
-    return partitions.text() + "\n" + topics.text();
+        if (total.remote_bytes)
+            tiered.add({name, std::to_string(*total.remote_bytes), std::to_string(total.backlog_bytes)});
+    }
+    return partitions.text() + "\n" + topics.text() + (tiered.empty() ? "" : "\n" + tiered.text());
 }
 
-std::string json_of(const Replicas& replicas) {
+std::string json_of(const Replicas& replicas, const RemoteOverview& remote) {
     Json json;
     json.begin_array();
     auto at = replicas.begin();
-    for (const auto& [name, total] : totals_of(replicas)) {
-        json.begin_object().field("topic", name).field("bytes", total.bytes).key("partitions").begin_array();
+    for (const auto& [name, total] : totals_of(replicas, remote)) {
+        json.begin_object().field("topic", name).field("bytes", total.bytes);
+        if (total.remote_bytes)
+            json.field("remote_bytes", *total.remote_bytes).field("backlog_bytes", total.backlog_bytes);
+        json.key("partitions").begin_array();
         for (; at != replicas.end() && at->first.topic == name; ++at) {
-            json.begin_object().field("partition", at->first.partition).key("replicas").begin_array();
+            json.begin_object().field("partition", at->first.partition);
+            if (const RemoteReplica* leader = remote.leader_of(at->first))
+                json.field("remote_bytes", leader->remote_bytes).field("backlog_bytes", leader->backlog_bytes);
+            json.key("replicas").begin_array();
             for (const Replica& replica : at->second)
                 json.begin_object()
                     .field("broker", replica.broker.value())
@@ -146,7 +163,9 @@ CommandTask topic_sizes(const Context& context, const TopicSizes& asked) {
         code = first_failure(code, done ? *done : context.report(done.error()));
     }
     if (partitions->empty()) context.note("moldau: there are no topics");
-    if (context.json() || !replicas.empty()) context.print(context.json() ? json_of(replicas) : tables_of(replicas));
+    const RemoteOverview remote = co_await fetch_remote_logs(context.session);
+    if (context.json() || !replicas.empty())
+        context.print(context.json() ? json_of(replicas, remote) : tables_of(replicas, remote));
     co_return code;
 }
 

@@ -61,6 +61,7 @@ class Search {
         check_brokers();
         check_partitions();
         problems_.insert(problems_.end(), state_.mirror_problems.begin(), state_.mirror_problems.end());
+        problems_.insert(problems_.end(), state_.remote_problems.begin(), state_.remote_problems.end());
         check_internal_topic("__consumer_offsets", "offsets-unreplicated",
                              "the offsets that consumer groups have committed", "groups");
         check_internal_topic("__transaction_state", "transactions-unreplicated", "the state of transactions",

@@ -3,6 +3,7 @@
 #include <moldau/client/admin/certificates.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/mirror_problems.h>
+#include <moldau/client/admin/remote_logs.h>
 #include <moldau/client/admin/saved_tails.h>
 #include <moldau/client/admin/survey.h>
 #include <moldau/client/features.h>
@@ -152,11 +153,23 @@ Task<void> survey_moves_and_transactions(const Session& origin, ClusterState& st
     }
 }
 
+void add_unfinished_restore(const MirrorOverview& mirrors, std::vector<Problem>& problems) {
+    const auto is_adopting = [](const auto& each) { return each.second.state == metadata::MirrorState::adopting; };
+    if (const auto topic = std::ranges::find_if(mirrors.topics, is_adopting); topic != mirrors.topics.end())
+        problems.push_back({.kind = "remote-restoring",
+                            .message = fmt::format("The restore of {} topics, such as '{}', is not finished, so nobody "
+                                                   "can use them.",
+                                                   std::ranges::count_if(mirrors.topics, is_adopting), topic->first),
+                            .remedy = "Unless it still runs, repeat 'moldau remote restore'."});
+}
+
 Task<void> survey_mirrors(const Session& origin, ClusterState& state) {
     const auto session = probe_session(origin, active_endpoints(state.brokers));
     if (!co_await session->open() || !session->offers(protocol::DescribeMirrorsRequest::api_key)) co_return;
     const Outcome<MirrorOverview> mirrors = co_await fetch_mirrors(*session);
     if (mirrors) {
+        state.remote_problems = find_remote_problems(co_await fetch_remote_logs(*session));
+        add_unfinished_restore(*mirrors, state.remote_problems);
         state.mirror_problems = find_mirror_problems(*mirrors);
         // The transactions in a copy have their coordinators at the source.
         std::erase_if(state.hanging_transactions, [&mirrors](const OpenTransaction& each) {

@@ -86,6 +86,31 @@ bool is_true(const ConfigView& view, const std::string& topic, std::string_view 
     return parse_boolean(*view.topic_value(topic, key));
 }
 
+void check_tiering(const ConfigView& view, const std::string& topic, Errors& errors) {
+    if (!parse_boolean(*view.broker_value("remote.log.storage.system.enable"))) {
+        errors.push_back(
+            "remote.storage.enable=true: the nodes have no remote storage; set remote.log.storage.system.enable=true "
+            "and a store on all of them (docs/TIERING.md)");
+        return;
+    }
+    if (view.topic(topic).cleanup_compact)
+        errors.push_back("remote.storage.enable=true: a compacted topic cannot be tiered");
+    for (const std::string_view unit : {"ms", "bytes"}) {
+        const std::int64_t whole = parse_integer(*view.topic_value(topic, fmt::format("retention.{}", unit)));
+        const std::int64_t local = parse_integer(*view.topic_value(topic, fmt::format("local.retention.{}", unit)));
+        if (local == -2 || local == whole) continue;
+        if (whole >= 0 && (local == -1 || local > whole)) {
+            errors.push_back(
+                fmt::format("local.retention.{0}={1}: it must be at most retention.{0}, which is {2}, or -2 for as much",
+                            unit, local, whole));
+        } else if (is_true(view, topic, "remote.log.copy.disable")) {
+            errors.push_back(fmt::format(
+                "local.retention.{}={}: with remote.log.copy.disable=true new records stay local, so it must be -2",
+                unit, local));
+        }
+    }
+}
+
 }  // namespace
 
 std::vector<std::string> check_together(const ConfigView& broker, Occasion occasion) {
@@ -127,7 +152,7 @@ std::vector<std::string> check_together(const ConfigView& before, const ConfigVi
         errors.push_back(fmt::format("min.compaction.lag.ms={}: it must be at most max.compaction.lag.ms, which is {}",
                                      min_lag_ms, max_lag_ms));
     if (is_true(after, topic, "remote.storage.enable")) {
-        errors.push_back("remote.storage.enable=true: there is no remote storage here; leave it false");
+        check_tiering(after, topic, errors);
     } else if (is_true(before, topic, "remote.storage.enable") &&
                !is_true(after, topic, "remote.log.delete.on.disable")) {
         errors.push_back(

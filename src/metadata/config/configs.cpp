@@ -7,6 +7,7 @@
 #include <moldau/metadata/configs.h>
 #include <moldau/metadata/setting_warnings.h>
 #include <moldau/metadata/single_node.h>
+#include <moldau/metadata/tiered_topics.h>
 #include <moldau/protocol/text.h>
 
 namespace moldau::metadata {
@@ -214,6 +215,13 @@ TopicConfig ConfigView::topic(const ConfigMap& own) const {
     config.durability = text("moldau.durability") == "page-cache" ? Durability::page_cache : Durability::disk;
     config.leader_throttled_replicas = text("leader.replication.throttled.replicas");
     config.follower_throttled_replicas = text("follower.replication.throttled.replicas");
+    config.is_tiered = parse_boolean(text("remote.storage.enable"));
+    config.is_copy_disabled = parse_boolean(text("remote.log.copy.disable"));
+    config.deletes_copies_on_disable = parse_boolean(text("remote.log.delete.on.disable"));
+    set(config.local_retention_ms, "local.retention.ms");
+    set(config.local_retention_bytes, "local.retention.bytes");
+    set(config.copy_lag_ms, "remote.copy.lag.ms");
+    set(config.copy_lag_bytes, "remote.copy.lag.bytes");
     return config;
 }
 
@@ -389,6 +397,7 @@ PropertiesReview review_properties(const Properties& file) {
         std::string doubt = doubt_about_characters(name, value, def != nullptr && !def->sensitive());
         if (!doubt.empty()) review.warnings.push_back(std::move(doubt));
         if (name == "config.providers" || name.starts_with("config.providers.")) continue;
+        if (def == nullptr && is_remote_storage_setting(file, name)) continue;
         if (def == nullptr) {
             const auto nearest = nearest_config(broker_configs(), name);
             review.warnings.push_back(nearest ? fmt::format("Unknown setting {}; did you mean {}?", name, *nearest)

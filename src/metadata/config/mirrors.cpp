@@ -13,8 +13,8 @@ namespace moldau::metadata {
 namespace {
 
 constexpr std::string_view mirror_prefix = "moldau.mirror.";
-constexpr std::array<std::string_view, 6> mirror_state_names{"none",   "mirroring", "restoring",
-                                                             "paused", "promoted",  "frozen"};
+constexpr std::array<std::string_view, 7> mirror_state_names{"none",     "mirroring", "restoring", "paused",
+                                                             "promoted", "frozen",    "adopting"};
 constexpr std::size_t max_mirror_name_length = 64;
 constexpr std::int32_t max_mirror_connections = 32;
 

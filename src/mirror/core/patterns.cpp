@@ -62,7 +62,7 @@ Result<Selection> Selection::compile(const metadata::MirrorSettings& settings) {
 }
 
 bool Selection::has_topic(std::string_view name) const {
-    if (metadata::is_internal_topic(name) || name == "__remote_log_metadata") return false;
+    if (metadata::is_broker_state(name)) return false;
     return topics.match(name) && !other_topics.match(name);
 }
 

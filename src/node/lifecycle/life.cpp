@@ -190,6 +190,7 @@ void Node::Life::on_published(const Control::Update& update, const metadata::Ima
     });
     controller_->on_published(update.end, update.image);
     if (mirrors_ != nullptr) mirrors_->on_views();
+    if (remote_ != nullptr) remote_->on_views();
     changed_.notify_all();
 }
 

@@ -42,6 +42,8 @@ class Node::Life final {
     runtime::Task<bool> stop();
 
     runtime::Task<Result<ProducerId>> next_producer_id() { return producer_ids_->next(*views_[shard_.index()].image); }
+    void set_remote(RemotePort& remote) { remote_ = &remote; }
+    RemotePort* remote() const { return remote_; }
     void set_mirrors(MirrorPort& mirrors) { mirrors_ = &mirrors; }
     MirrorPort* mirrors() const { return mirrors_; }
     BrokerLinks& links(const runtime::Shard& shard) { return *links_[shard.index()]; }
@@ -148,6 +150,7 @@ class Node::Life final {
     std::unique_ptr<TransactionCoordinators> transactions_;
     std::unique_ptr<Shares> shares_;
     MirrorPort* mirrors_ = nullptr;
+    RemotePort* remote_ = nullptr;
 
     std::unique_ptr<BrokerLifecycle> lifecycle_;
     std::unique_ptr<MetadataPublisher> publisher_;

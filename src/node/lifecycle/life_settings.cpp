@@ -6,6 +6,7 @@
 #include <moldau/base/log.h>
 #include <moldau/config/supported.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/tiered_topics.h>
 #include <moldau/metadata/topic_name.h>
 
 #include "coordinators/consumer_group_options.h"
@@ -18,6 +19,24 @@ namespace {
 
 /// Apache Kafka also takes 0 and less, and sends without pause.
 constexpr runtime::Duration shortest_heartbeat_interval = std::chrono::milliseconds(10);
+
+void set_tiering(const metadata::TopicConfig& config, storage::LogConfig& log) {
+    using enum storage::Tiering;
+    constexpr std::int64_t as_retention = -2;
+    constexpr std::int64_t as_local_retention = -1;
+    if (config.is_tiered) {
+        log.tiering = config.is_copy_disabled ? frozen : copying;
+    } else {
+        log.tiering = config.deletes_copies_on_disable ? ended : none;
+    }
+    log.local_retention_ms =
+        config.local_retention_ms == as_retention ? config.retention_ms : config.local_retention_ms;
+    log.local_retention_bytes =
+        config.local_retention_bytes == as_retention ? config.retention_bytes : config.local_retention_bytes;
+    log.copy_lag_ms = config.copy_lag_ms == as_local_retention ? log.local_retention_ms : config.copy_lag_ms;
+    log.copy_lag_bytes =
+        config.copy_lag_bytes == as_local_retention ? log.local_retention_bytes : config.copy_lag_bytes;
+}
 
 }  // namespace
 
@@ -44,6 +63,7 @@ ReplicationSettings Node::Life::replication_settings() const {
                         .max_response_bytes = config.replica_fetch_response_max_bytes,
                         .max_wait = runtime::duration_of_ms(config.replica_fetch_wait_max_ms),
                         .failure_backoff = runtime::duration_of_ms(config.replica_fetch_backoff_ms),
+                        .has_remote_storage = metadata::has_remote_storage(options_.file),
                         .nodes = control_.remote_nodes()},
             .away_since = control_.newest_record_at()};
 }
@@ -124,7 +144,7 @@ TopicSettings Node::Life::topic_settings(const metadata::Image& image, std::stri
     settings.partition.throttled_as_follower =
         replication::throttled_partitions(config.follower_throttled_replicas, options_.id);
     settings.partition.flush_before_commit =
-        config.durability == metadata::Durability::disk || metadata::is_internal_topic(topic);
+        config.durability == metadata::Durability::disk || metadata::is_broker_state(topic);
     storage::LogConfig& log = settings.log;
     log.segment_bytes = config.segment_bytes;
     // So that what is appended is closed in time to be compacted.
@@ -142,6 +162,7 @@ TopicSettings Node::Life::topic_settings(const metadata::Image& image, std::stri
     log.min_compaction_lag_ms = config.min_compaction_lag_ms;
     log.max_compaction_lag_ms = config.max_compaction_lag_ms;
     log.delete_retention_ms = config.delete_retention_ms;
+    set_tiering(config, log);
     const metadata::MirrorTopic mirror = metadata::mirror_topic_of(image, topic);
     settings.partition.mirror_state = mirror.state;
     settings.partition.mirror = mirror.mirror;

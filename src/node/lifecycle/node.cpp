@@ -129,6 +129,14 @@ Task<Result<>> Node::commit_log_starts(runtime::Shard& home,
     });
 }
 
+void Node::set_remote(RemotePort& remote) {
+    life_->set_remote(remote);
+}
+
+RemotePort* Node::remote() const {
+    return life_->remote();
+}
+
 void Node::set_mirrors(MirrorPort& mirrors) {
     life_->set_mirrors(mirrors);
 }

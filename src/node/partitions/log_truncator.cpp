@@ -28,7 +28,7 @@ struct TailPiece {
 Result<TailPiece> read_tail_piece(storage::Log& log, Offset from) {
     // Retention and compaction continue while a tail is saved.
     MOLDAU_TRY(slice,
-               log.read({.from = std::max(from, log.log_start()), .max_bytes = SIZE_MAX, .up_to = log.log_end()}));
+               log.read({.from = std::max(from, log.local_start()), .max_bytes = SIZE_MAX, .up_to = log.log_end()}));
     const Offset end = slice.file ? log.segment_end(slice.segment_base) : log.log_end();
     return TailPiece{std::move(slice), end};
 }
@@ -83,7 +83,7 @@ struct LogTruncator::TruncationJob {
         MOLDAU_CHECK(check_current());
         MOLDAU_TRY(found, request.partition->log().find_truncation_point(request.end));
         point = found;
-        tail_start = found.end;
+        tail_start = std::max(found.end, request.partition->log().local_start());
         if (!may_lack_older_values()) return {};
         MOLDAU_TRY(whole, request.partition->log().find_truncation_point(before.log_start));
         point = whole;

@@ -137,11 +137,15 @@ Task<void> PartitionManager::apply(const metadata::Delta& delta, const metadata:
     was_applied_ = true;
 }
 
+Result<> PartitionManager::check_tiering(const metadata::Image& image, const std::string& topic) const {
+    return metadata::check_tiering_of(image, topic, replication_.fetcher.has_remote_storage);
+}
+
 std::vector<PartitionManager::Wanted> PartitionManager::due_again(const metadata::Image& image) const {
     std::vector<Wanted> due;
     for (const auto& [name, offline] : offline_) {
         const bool is_tiered_no_more =
-            offline.why == Errc::unsupported && metadata::check_not_tiered(image, name.topic);
+            offline.why == Errc::unsupported && check_tiering(image, name.topic);
         if (!retry_due(offline) && !is_tiered_no_more) continue;
         const metadata::Partition* partition = image.find_partition(offline.topic_id, name.partition);
         MOLDAU_ASSERT(partition != nullptr);  // it would have left

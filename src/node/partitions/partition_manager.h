@@ -181,6 +181,7 @@ class PartitionManager {
     class Progress;
     runtime::Task<void> open_batch(std::vector<Wanted> wanted, const metadata::Image& image,
                                    const SettingsByTopic& settings, Progress& progress);
+    Result<> check_tiering(const metadata::Image& image, const std::string& topic) const;
     storage::LogOptions options_for(const Wanted& wanted, const TopicSettings& settings) const;
     /// On the I/O pool. Leaves what needs room as it is.
     void open_log(Opening& opening) const;

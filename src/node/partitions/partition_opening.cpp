@@ -8,7 +8,6 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
-#include <moldau/metadata/tiered_topics.h>
 #include <moldau/storage/new_partitions.h>
 #include <moldau/storage/partition_metadata.h>
 
@@ -100,7 +99,7 @@ Task<void> PartitionManager::create_directories(std::vector<Wanted>& wanted, con
         const bool had_records =
             std::max({options.recovery_point, options.high_watermark, options.log_start}) > Offset(0);
         if (had_records || leaving_.contains(name) || aside_.contains({each.topic_id, each.index}) ||
-            !metadata::check_not_tiered(image, each.topic))
+            !check_tiering(image, each.topic))
             continue;
         const auto token = has_journal ? storage::JournalToken{shard_.random().next()} : storage::JournalToken::none;
         partitions.push_back({std::move(options.directory), each.topic_id, token});
@@ -126,7 +125,7 @@ Task<void> PartitionManager::open_batch(std::vector<Wanted> wanted, const metada
         const bool is_aside = aside_.contains({each.topic_id, each.index});
         auto options = options_for(each, its);
         openings.push_back({std::move(each), its, std::move(options), is_aside});
-        if (const Result<> supported = metadata::check_not_tiered(image, name.topic); !supported) {
+        if (const Result<> supported = check_tiering(image, name.topic); !supported) {
             openings.back().log = std::unexpected(supported.error());
             note_offline(openings.back());
             openings.pop_back();

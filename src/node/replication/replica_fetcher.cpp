@@ -25,8 +25,6 @@ constexpr runtime::Duration wait_beside_syncs = 5ms;
 constexpr runtime::Duration longest_wait = 100ms;
 /// Without any wait an idle follower would spin.
 constexpr runtime::Duration shortest_fetch_wait = 1ms;
-/// For an answer beyond what the leader may wait.
-constexpr runtime::Duration answer_time = 5s;
 constexpr runtime::Duration connection_interval = 50ms;
 /// Answers that did not come in time are asked for again in smaller pieces: the network may be slow.
 constexpr std::int32_t least_response_bytes = 64 << 10;
@@ -38,9 +36,6 @@ constexpr runtime::Duration election_interval = 10ms;
 constexpr int max_election_intervals = 20;
 constexpr runtime::Duration longest_throttle_time = 1s;
 constexpr std::int16_t first_version_with_replica_state = 15;
-
-constexpr std::int64_t latest_timestamp = -1;
-constexpr std::int64_t earliest_timestamp = -2;
 
 std::string name_of(Partition& partition) {
     const storage::TopicPartition& name = partition.log().name();
@@ -222,9 +217,9 @@ void ReplicaFetcher::take(const PartitionKey& key, const Answer& answer, std::ve
         case ErrorCode::unknown_server_error:
             return back_off(key, fmt::format("broker {} responds with {}", leader_, answer.error_code));
         case ErrorCode::offset_moved_to_tiered_storage:
-            return back_off(key,
-                            "the next records are in tiered storage, which Moldau does not support; move this replica "
-                            "to a broker of Apache Kafka");
+            followed.is_busy = true;
+            session_.exclude(key);
+            return runtime::spawn(shard_, skip_remote_records(key, gate_.enter()));
         default:
             log::debug("fetching {} from broker {}: {}", name_of(partition), leader_, answer.error_code);
             followed.rejections = std::min(followed.rejections + 1, max_election_intervals);
@@ -312,7 +307,7 @@ Task<void> ReplicaFetcher::find_place(PartitionKey key, runtime::Gate::Hold hold
     const auto truncate_at = [&](Offset offset, std::string reason) {
         truncations.push_back({key, followed.partition, followed.epoch, offset, std::move(reason)});
     };
-    Result<Offset> end = co_await leader_offset(followed, key, latest_timestamp);
+    Result<Offset> end = co_await leader_offset(followed, key, replication::latest_query);
     if (end && *end < own_end) {
         truncate_at(*end, fmt::format("the log of leader {} ends at offset {}", leader_, *end));
     } else if (end && followed.partition->follows_in(followed.epoch) &&
@@ -321,7 +316,7 @@ Task<void> ReplicaFetcher::find_place(PartitionKey key, runtime::Gate::Hold hold
         truncate_at(followed.partition->log().end_offset_for_epoch(followed.epoch).end_offset,
                     fmt::format("leader {} knows no epoch after {}", leader_, followed.epoch));
     } else if (end) {
-        end = co_await leader_offset(followed, key, earliest_timestamp);
+        end = co_await leader_offset(followed, key, replication::earliest_query);
         if (end && *end > own_end)
             truncate_at(*end, fmt::format("leader {} has deleted the records before offset {}", leader_, *end));
     }
@@ -329,8 +324,7 @@ Task<void> ReplicaFetcher::find_place(PartitionKey key, runtime::Gate::Hold hold
     go_on(key, followed.epoch, end || end.error().code == Errc::invalid ? election_interval : connection_interval);
 }
 
-Task<Result<Offset>> ReplicaFetcher::leader_offset(const Followed& followed, const PartitionKey& key,
-                                                   std::int64_t timestamp) {
+Task<Result<Offset>> ReplicaFetcher::leader_offset(const Followed& followed, const PartitionKey& key, Timestamp query) {
     protocol::ListOffsetsRequest request;
     request.replica_id = self_;
     auto& topic = request.topics.emplace_back();
@@ -338,7 +332,7 @@ Task<Result<Offset>> ReplicaFetcher::leader_offset(const Followed& followed, con
     auto& partition = topic.partitions.emplace_back();
     partition.partition_index = key.second;
     partition.current_leader_epoch = followed.epoch;
-    partition.timestamp = Timestamp(timestamp);
+    partition.timestamp = query;
     const auto channel = channel_;
     const auto reply = co_await channel->call(request, runtime::after(shard_.now(), answer_time));
     if (!reply) co_return std::unexpected(reply.error());

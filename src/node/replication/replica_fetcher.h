@@ -32,6 +32,7 @@ struct FetcherSettings {
     std::int32_t max_response_bytes = 10 << 20;                   ///< replica.fetch.response.max.bytes
     runtime::Duration max_wait = std::chrono::milliseconds(500);  ///< replica.fetch.wait.max.ms
     runtime::Duration failure_backoff = std::chrono::seconds(1);  ///< replica.fetch.backoff.ms
+    bool has_remote_storage = false;
     std::shared_ptr<net::RemoteNodes> nodes = std::make_shared<net::RemoteNodes>();
 };
 
@@ -88,8 +89,15 @@ class ReplicaFetcher {
     runtime::Task<void> save_log_starts(runtime::Gate::Hold hold);
     /// The leader's log has no record at this log's end: begins where it has some.
     runtime::Task<void> find_place(PartitionKey key, runtime::Gate::Hold hold);
-    runtime::Task<Result<Offset>> leader_offset(const Followed& followed, const PartitionKey& key,
-                                                std::int64_t timestamp);
+    runtime::Task<Result<Offset>> leader_offset(const Followed& followed, const PartitionKey& key, Timestamp query);
+
+    // Tiering: replica_fetcher_tiering.cpp.
+    runtime::Task<void> skip_remote_records(PartitionKey key, runtime::Gate::Hold hold);
+    runtime::Task<Result<>> restart_after_remote_records(const Followed& followed, const PartitionKey& key);
+    runtime::Task<Result<storage::EpochEnd>> leader_epoch_end(const Followed& followed, LeaderEpoch epoch);
+
+    /// For an answer beyond what the leader may wait.
+    static constexpr runtime::Duration answer_time = std::chrono::seconds(5);
 
     runtime::Transport& transport_;
     runtime::Shard& shard_;

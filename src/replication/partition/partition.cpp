@@ -11,13 +11,6 @@ namespace {
 
 using protocol::ErrorCode;
 
-constexpr std::int64_t latest_timestamp = -1;
-constexpr std::int64_t earliest_timestamp = -2;
-constexpr std::int64_t max_timestamp = -3;
-constexpr std::int64_t earliest_local_timestamp = -4;
-constexpr std::int64_t latest_tiered_timestamp = -5;
-constexpr std::int64_t earliest_pending_upload_timestamp = -6;
-
 /// Segments that retention deletes before others have their turn on the shard.
 constexpr std::size_t deleted_in_one_turn = 32;
 
@@ -67,9 +60,10 @@ void ReadOutcome::check() {
     *this = failed_read(checked.error());
 }
 
-PartitionTools::PartitionTools(runtime::Disk& disk, runtime::Shard& on, storage::FlushConfig config,
+PartitionTools::PartitionTools(runtime::Disk& device, runtime::Shard& on, storage::FlushConfig config,
                                std::size_t max_open_files)
-    : shard(on),
+    : disk(device),
+      shard(on),
       flusher(disk, on, config,
               [this](storage::Log& log) {
                   if (const auto partition = by_log.find(&log); partition != by_log.end())
@@ -83,7 +77,7 @@ Partition::Partition(PartitionTools& tools, std::unique_ptr<storage::Log> log, c
       log_(std::move(log)),
       config_(config),
       core_(config.flush_before_commit, std::min(high_watermark, log_->log_end())),
-      is_internal_(metadata::is_internal_topic(log_->name().topic)) {
+      is_internal_(metadata::is_broker_state(log_->name().topic)) {
     tools_.by_log.emplace(log_.get(), this);
     log_->join(&tools_.open_files);
     // What recovery found counts as durable after the next flush, which nobody else may ask for.
@@ -167,7 +161,7 @@ ErrorCode Partition::check_leading(LeaderEpoch current_leader_epoch) const {
 
 ErrorCode Partition::check_serving(LeaderEpoch current_leader_epoch) const {
     const ErrorCode error = check_leading(current_leader_epoch);
-    const bool is_away = is_cut_off() || config_.mirror_state == metadata::MirrorState::restoring;
+    const bool is_away = is_cut_off() || metadata::is_being_rebuilt(config_.mirror_state);
     return error == ErrorCode::none && is_away ? ErrorCode::not_leader_or_follower : error;
 }
 
@@ -177,7 +171,7 @@ ErrorCode Partition::check_reading(const ReadRequest& request) const {
         is_client ? check_serving(request.current_leader_epoch) : check_leading(request.current_leader_epoch);
     const bool follows = closed_ == ErrorCode::none && followed_epoch_ != no_leader_epoch;
     if (error != ErrorCode::not_leader_or_follower || !follows || !request.may_follow) return error;
-    if (config_.mirror_state == metadata::MirrorState::restoring) return error;
+    if (metadata::is_being_rebuilt(config_.mirror_state)) return error;
     // This follower may be cut off from its leader.
     if (tools_.confirms_leaders && tools_.may_be_replaced()) return error;
     return compare_epochs(request.current_leader_epoch, followed_epoch_);
@@ -199,7 +193,7 @@ bool Partition::is_throttled(const ReplicaFetch& fetch) const {
 }
 
 AppendOutcome Partition::append(MutableBytes records, const AppendRequest& request) {
-    if (metadata::is_copy(config_.mirror_state) && leading_) return refuse_read_only();
+    if (metadata::is_copy(config_.mirror_state) && leading_ && !is_adopting()) return refuse_read_only();
     if (const ErrorCode error = check_serving(no_leader_epoch); error != ErrorCode::none)
         return refuse_for_now(records, {.error = error});
     // The settings of a promotion arrive before its leader epoch.
@@ -358,6 +352,10 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
     }
     const bool inside = request.offset >= log_->log_start() && request.offset <= log_->log_end();
     if (!inside) return {.error = ErrorCode::offset_out_of_range};
+    if (request.follower && request.offset < log_->local_start()) {
+        outcome.error = ErrorCode::offset_moved_to_tiered_storage;
+        return outcome;
+    }
     if (request.follower) {
         followers_.on_fetch(*request.follower, request.offset, log_->log_end(), tools_.shard.now());
         on_followers();
@@ -396,6 +394,7 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
 }
 
 Result<> Partition::read_records(const storage::ReadRequest& wanted, ReadOutcome& outcome) {
+    if (wanted.from < log_->local_start()) return read_remote_records(wanted, outcome);
     MOLDAU_TRY(slice, log_->read(wanted));
     outcome.readable_bytes = slice.readable_bytes;
     outcome.later_segment_follows = slice.later_segment_follows;
@@ -414,24 +413,29 @@ OffsetOutcome Partition::find_offset(Timestamp timestamp, LeaderEpoch current_le
     if (error != ErrorCode::none) return {.error = error};
     const Offset end = for_follower ? log_->log_end() : readable_end(isolation);
     switch (timestamp.value()) {
-        case latest_timestamp:
+        case latest_query.value():
             if (core_.is_catching_up() && !for_follower) return {.error = ErrorCode::offset_not_available};
             // Consumers may ask where this epoch ends, so the log must know it.
             if (leads_copy_)
                 return {.offset = end, .leader_epoch = log_->epochs().epoch_of(end).value_or(no_leader_epoch)};
             return {.offset = end, .leader_epoch = core_.leader_epoch()};
-        case earliest_timestamp:
-        case earliest_local_timestamp:
-            return {.offset = log_->log_start(),
-                    .leader_epoch = log_->epochs().epoch_of(log_->log_start()).value_or(no_leader_epoch)};
-        case latest_tiered_timestamp:
-        case earliest_pending_upload_timestamp:
-            return {};  // without tiering there is none
+        case earliest_query.value():
+        case earliest_local_query.value(): {
+            const Offset start = timestamp == earliest_query ? log_->log_start() : log_->local_start();
+            return {.offset = start, .leader_epoch = log_->epochs().epoch_of(start).value_or(no_leader_epoch)};
+        }
+        case latest_tiered_query.value():
+        case earliest_pending_upload_query.value():
+            return find_tiered_offset(timestamp == latest_tiered_query);
         default:
-            break;
+            if (searches_remote_records(timestamp)) return {.error = ErrorCode::offset_not_available};
+            return find_local_offset(timestamp, end);
     }
-    auto found = timestamp.value() == max_timestamp ? log_->find_max_timestamp(tools_.decompressor)
-                                                    : log_->find_by_timestamp(timestamp, tools_.decompressor);
+}
+
+OffsetOutcome Partition::find_local_offset(Timestamp timestamp, Offset end) {
+    auto found = timestamp == max_timestamp_query ? log_->find_max_timestamp(tools_.decompressor)
+                                                  : log_->find_by_timestamp(timestamp, tools_.decompressor);
     if (!found) {
         log::error("cannot look up a time in {}-{}: {}", log_->name().topic, log_->name().partition,
                    found.error().message);
@@ -449,7 +453,7 @@ EpochEndOutcome Partition::epoch_end(LeaderEpoch current_leader_epoch, LeaderEpo
     const storage::EpochEnd end = log_->end_offset_for_epoch(requested);
     // The consumer has read the source further than it is copied.
     const bool is_ahead = leads_copy_ && requested != no_leader_epoch && end.epoch == no_leader_epoch;
-    if (is_ahead || config_.mirror_state == metadata::MirrorState::restoring)
+    if (is_ahead || metadata::is_being_rebuilt(config_.mirror_state))
         return {.error = ErrorCode::not_leader_or_follower};
     return {.leader_epoch = end.epoch, .end_offset = end.end_offset};
 }

@@ -143,10 +143,11 @@ Task<void> SharePartition::write_dead_letters([[maybe_unused]] std::shared_ptr<S
                                              .replaced_bytes = SIZE_MAX},
                                             nullptr);
             // A new leader's high watermark may still be below the record.
-            const bool is_temporary = outcome.error == ErrorCode::none
-                                          ? from >= outcome.high_watermark && from < outcome.log_end
-                                          : outcome.error == ErrorCode::not_leader_or_follower ||
-                                                outcome.error == ErrorCode::fenced_leader_epoch;
+            const bool is_temporary =
+                outcome.error == ErrorCode::none
+                    ? outcome.is_pending || (from >= outcome.high_watermark && from < outcome.log_end)
+                    : outcome.error == ErrorCode::not_leader_or_follower ||
+                          outcome.error == ErrorCode::fenced_leader_epoch;
             if (is_temporary) {
                 runtime::Duration pause = longest_retry_pause;
                 co_await back_off(pause);

@@ -95,7 +95,8 @@ runtime::Task<Fetched> SharePartition::fetch(FetchDemand demand, std::shared_ptr
         }
         fetched.error = as_fetch_error(outcome.error);
         if (!outcome.records) {
-            if (demand.at_least_one) unreadable_from_ = *from;
+            // The end of a download fires the log waiter.
+            if (demand.at_least_one || outcome.is_pending) unreadable_from_ = *from;
             break;
         }
         fetched = acquire(outcome, *from, demand);

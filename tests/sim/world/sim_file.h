@@ -10,6 +10,8 @@ class SimFile final : public runtime::File {
     SimFile(SimDisk& disk, SimDisk::InodePtr inode, bool writable)
         : disk_(disk), inode_(std::move(inode)), writable_(writable) {}
 
+    /// Simulated streams can send from it.
+    int descriptor() const override { return 0; }
     Result<> write_at(std::span<const ByteView> parts, std::uint64_t position) override;
     Result<std::size_t> read_at(MutableBytes into, std::uint64_t position) const override;
     Result<std::size_t> try_read_at(MutableBytes into, std::uint64_t position) const override;

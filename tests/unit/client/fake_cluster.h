@@ -30,7 +30,7 @@ class FakeCluster final : public Connector {
         answer<protocol::ApiVersionsRequest>([](const protocol::ApiVersionsRequest&, const Asked&) {
             protocol::ApiVersionsResponse response;
             for (const protocol::ApiInfo& api : protocol::all_apis()) {
-                if (api.name == "DescribeMirrors") continue;  // as Apache Kafka
+                if (api.key >= 20000) continue;  // as Apache Kafka
                 auto& offered = response.api_keys.emplace_back();
                 offered.api_key = api.key;
                 offered.min_version = api.min_version;

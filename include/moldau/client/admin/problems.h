@@ -41,6 +41,7 @@ struct ClusterState {
     std::vector<Problem> tail_problems{};
     std::vector<Problem> certificate_problems{};
     std::vector<Problem> mirror_problems{};
+    std::vector<Problem> remote_problems{};
 };
 
 /// Returns causes before their effects: disks, controllers, brokers, partitions.

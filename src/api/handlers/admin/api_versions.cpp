@@ -16,6 +16,7 @@
 namespace moldau::api {
 namespace {
 
+constexpr std::int16_t first_own_api_key = protocol::DescribeMirrorsRequest::api_key;
 constexpr std::int16_t first_version_with_client_software = 3;
 constexpr std::int16_t first_version_with_expected_node = 5;
 
@@ -62,7 +63,7 @@ Answer<protocol::ApiVersionsResponse> api_versions(Call& call, protocol::ApiVers
     const bool is_own_client = peer.client_software_name == protocol::own_software_name;
     for (const ServedApi& api : served_apis())
         if (is_served_on(api, controller) && !is_disabled_telemetry_api(call.shell.telemetry, api.key) &&
-            (is_own_client || api.key != protocol::DescribeMirrorsRequest::api_key))
+            (is_own_client || api.key < first_own_api_key))
             response.api_keys.push_back({api.key, api.advertised_minimum, api.max_version});
     add_features(call.shell.node.view(call.shard()), call.version(), response);
     if (!controller && peer.client_software_name == protocol::registry_software_name)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/messages/create_topics.h>
 
 #include "change_log.h"
@@ -24,12 +25,13 @@ Answer<protocol::CreateTopicsResponse> create_topics(Call& call, protocol::Creat
         told.error_message = protocol::error_text(message);
         told.configs.emplace();
     };
-    if (!call.allows_quietly(Operation::create, ResourceType::cluster, cluster_resource))
-        std::erase_if(request.topics, [&](const auto& topic) {
-            if (call.allows(Operation::create, ResourceType::topic, topic.name)) return false;
-            refuse(topic.name, ErrorCode::topic_authorization_failed, "Authorization failed.");
-            return true;
-        });
+    const bool may_create_all = call.allows_quietly(Operation::create, ResourceType::cluster, cluster_resource);
+    std::erase_if(request.topics, [&](const auto& topic) {
+        if (may_create_all && topic.name.view() != metadata::remote_metadata_topic) return false;
+        if (call.allows(Operation::create, ResourceType::topic, topic.name)) return false;
+        refuse(topic.name, ErrorCode::topic_authorization_failed, "Authorization failed.");
+        return true;
+    });
     std::erase_if(request.topics, [&](const auto& topic) {
         if (may_set_mirror_keys(call, topic.configs)) return false;
         refuse(topic.name, ErrorCode::cluster_authorization_failed, mirrors_need_alter);

@@ -76,7 +76,7 @@ Answer<protocol::DeleteRecordsResponse> delete_records(Call& call, protocol::Del
             told.partition_index = index;
             told.low_watermark = no_offset;
             auto [partition, error] = find_partition(call, topic, index, Operation::remove);
-            if (partition && metadata::is_internal_topic(topic)) error = ErrorCode::invalid_topic_exception;
+            if (partition && metadata::is_broker_state(topic)) error = ErrorCode::invalid_topic_exception;
             told.error_code = error;
             if (error != ErrorCode::none) continue;
             const auto outcome = co_await on_partition(

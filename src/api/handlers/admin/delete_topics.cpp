@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/messages/delete_topics.h>
 
 #include "change_log.h"
@@ -99,7 +100,10 @@ Answer<DeleteTopicsResponse> delete_topics(Call& call, DeleteTopicsRequest& requ
     std::vector<DeleteTopicsResponse::DeletableTopicResult> not_allowed;
     const bool may_delete_all = call.allows_quietly(Operation::remove, ResourceType::cluster, cluster_resource);
     std::erase_if(request.topics, [&](const auto& topic) {
-        if (may_delete_all) return false;
+        const metadata::TopicPtr by_id = image->find_topic(topic.topic_id);
+        const bool is_guarded = (topic.name && topic.name->view() == metadata::remote_metadata_topic) ||
+                                (by_id && by_id->name == metadata::remote_metadata_topic);
+        if (may_delete_all && !is_guarded) return false;
         auto refusal = refusal_of(call, *image, topic);
         if (!refusal) return false;
         not_allowed.push_back(std::move(*refusal));

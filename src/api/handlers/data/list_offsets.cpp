@@ -48,6 +48,27 @@ struct OffsetLookup {
     protocol::ListOffsetsResponse::ListOffsetsPartitionResponse* result;
 };
 
+void take_outcome(OffsetOutcome outcome, std::int16_t version, const OffsetLookup& lookup) {
+    auto& result = *lookup.result;
+    if (outcome.error == ErrorCode::none && result.error_code != ErrorCode::none)
+        outcome = {.error = result.error_code};  // of the confirmation
+    result.error_code = outcome.error;
+    if (outcome.error == ErrorCode::offset_not_available && version < first_version_with_not_available)
+        result.error_code = ErrorCode::leader_not_available;
+    result.timestamp = outcome.timestamp;
+    result.offset = outcome.offset;
+    result.leader_epoch = outcome.leader_epoch;
+}
+
+/// Searches by time, in both tiers.
+runtime::Task<bool> search_tiered(Call& call, OffsetLookup lookup, replication::Isolation isolation) {
+    const OffsetOutcome outcome = co_await runtime::run_on(call.shard(), lookup.partition->shard(), [&] {
+        return lookup.partition->search_offset(lookup.wanted->timestamp, lookup.wanted->current_leader_epoch, isolation);
+    });
+    take_outcome(outcome, call.version(), lookup);
+    co_return true;
+}
+
 /// A dead follower must not hide the offsets for as long as it counts as in sync.
 constexpr runtime::Duration time_for_followers = std::chrono::milliseconds(500);
 constexpr runtime::Duration confirmation_timeout = std::chrono::seconds(3);
@@ -84,21 +105,13 @@ Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOff
     for (const auto& topic : request.topics)
         for (const auto& partition : topic.partitions) ++named[{topic.name.view(), partition.partition_index}];
 
-    const auto look_up = [isolation = isolation_of(request.isolation_level),
-                          for_follower = request.replica_id >= NodeId(0),
+    const replication::Isolation isolation = isolation_of(request.isolation_level);
+    const auto look_up = [isolation, for_follower = request.replica_id >= NodeId(0),
                           version = call.version()](const std::vector<OffsetLookup>& lookups) {
-        for (const auto& [partition, wanted, result] : lookups) {
-            OffsetOutcome outcome =
-                partition->find_offset(wanted->timestamp, wanted->current_leader_epoch, isolation, for_follower);
-            if (outcome.error == ErrorCode::none && result->error_code != ErrorCode::none)
-                outcome = {.error = result->error_code};  // of the confirmation
-            result->error_code = outcome.error;
-            if (outcome.error == ErrorCode::offset_not_available && version < first_version_with_not_available)
-                result->error_code = ErrorCode::leader_not_available;
-            result->timestamp = outcome.timestamp;
-            result->offset = outcome.offset;
-            result->leader_epoch = outcome.leader_epoch;
-        }
+        for (const OffsetLookup& each : lookups)
+            take_outcome(each.partition->find_offset(each.wanted->timestamp, each.wanted->current_leader_epoch,
+                                                     isolation, for_follower),
+                         version, each);
     };
     const auto shard_of = [](const OffsetLookup& lookup) -> runtime::Shard& { return lookup.partition->shard(); };
 
@@ -132,14 +145,20 @@ Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOff
     }
     if (request.replica_id < NodeId(0) && call.image().brokers.size() > 1) co_await confirm_leaders(call, lookups);
     std::vector<OffsetLookup> bounds;
+    std::vector<runtime::Task<bool>> searches;  // all at once, because each may wait for downloads
     for (OffsetLookup& lookup : lookups) {
         if (is_log_bound(lookup.wanted->timestamp)) {
             bounds.push_back(std::move(lookup));
-        } else {
-            std::vector<OffsetLookup> alone{std::move(lookup)};
-            co_await runtime::by_shard(call.shard(), std::move(alone), shard_of, look_up);
+            continue;
         }
+        const bool is_answered = co_await runtime::call_on(call.shard(), shard_of(lookup), [&] {
+            if (lookup.partition->searches_remote_records(lookup.wanted->timestamp)) return false;
+            look_up({lookup});
+            return true;
+        });
+        if (!is_answered) searches.push_back(search_tiered(call, std::move(lookup), isolation));
     }
+    co_await runtime::all(call.shard(), std::move(searches));
     co_await runtime::by_shard(call.shard(), std::move(bounds), shard_of, look_up);
     co_return response;
 }

@@ -112,6 +112,10 @@ runtime::Task<std::map<std::string, ErrorCode>> create_missing(Call& call, const
             answers[name] = ErrorCode::invalid_topic_exception;
             continue;
         }
+        if (name == metadata::remote_metadata_topic) {
+            answers[name] = ErrorCode::unknown_topic_or_partition;
+            continue;
+        }
         if (metadata::is_internal_topic(name)) {
             // With the partitions and settings that its coordinator needs, once there is one.
             if (auto internal = creatable_internal_topic(call, name)) {

@@ -35,7 +35,7 @@ std::optional<StreamsResponse> check_topology_topics(const Call& call,
                                                      const protocol::StreamsGroupHeartbeatRequest::Topology& topology) {
     const std::set<std::string_view> topics = topics_of_subtopologies(topology.subtopologies);
     for (const std::string_view topic : topics) {
-        if (metadata::is_internal_topic(topic))
+        if (metadata::is_broker_state(topic))
             return rejected_heartbeat(ErrorCode::streams_invalid_topology,
                                       fmt::format("A topology must not use the broker's internal topic {}.", topic));
         if (const auto valid = metadata::check_topic_name(topic); !valid)

@@ -43,7 +43,7 @@ std::optional<PartitionErrors> refusals(const Call& call, const Partitions& part
     PartitionErrors errors;
     bool all_can = true;
     for (const auto& [name, index] : partitions) {
-        const bool is_allowed = !is_client || (!metadata::is_internal_topic(name) &&
+        const bool is_allowed = !is_client || (!metadata::is_broker_state(name) &&
                                                call.allows(Operation::write, ResourceType::topic, name));
         const metadata::TopicPtr topic = call.image().find_topic(std::string_view(name));
         const bool is_known = topic != nullptr && topic->partitions.find(index) != nullptr;

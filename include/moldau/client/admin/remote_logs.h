@@ -1,0 +1,38 @@
+#pragma once
+// Asks the brokers about their tiered replicas, and finds the problems in their reports. On the session's shard.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include <moldau/client/admin/problems.h>
+
+namespace moldau::client {
+
+struct RemoteReplica {
+    NodeId broker;
+    bool is_leader = false;
+    std::int64_t remote_bytes = 0;
+    std::int64_t backlog_bytes = 0;
+    Offset local_start{0};
+    Offset gap = no_offset;  ///< the first offset that is in neither tier
+    std::int64_t failing_ms = 0;
+    std::string problem{};
+};
+
+struct RemoteOverview {
+    std::multimap<TopicPartition, RemoteReplica> replicas;
+    std::int64_t backup_failing_ms = 0;
+    std::string backup_problem{};
+
+    /// Returns the leader's report; null if the partition is not tiered, or its leader has not responded.
+    const RemoteReplica* leader_of(const TopicPartition& partition) const;
+};
+
+/// Asks the brokers that the session knows, about `topics` or about all. Leaves out those that do not respond, or are
+/// no Moldau.
+runtime::Task<RemoteOverview> fetch_remote_logs(Session& session, std::optional<std::vector<std::string>> topics = {});
+
+std::vector<Problem> find_remote_problems(const RemoteOverview& overview);
+
+}  // namespace moldau::client

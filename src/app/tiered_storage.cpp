@@ -1,0 +1,36 @@
+#include "tiered_storage.h"
+
+#include <moldau/metadata/tiered_topics.h>
+#include <moldau/objects/settings.h>
+#include <moldau/posix/workers.h>
+
+namespace moldau::app {
+namespace {
+
+// Threads start only when they are needed.
+constexpr unsigned upload_threads = 4;
+constexpr unsigned request_threads = 32;
+
+Result<std::unique_ptr<TieredStorage>> open_store_in(const Properties& file, runtime::Disk& disk,
+                                                     const security::Host& host) {
+    MOLDAU_TRY(settings, objects::read_store_settings(file, host));
+    MOLDAU_TRY(store, objects::open_store(settings, disk, host));
+    return std::make_unique<TieredStorage>(std::move(store), std::move(settings.key_prefix),
+                                           posix::make_workers("upload", upload_threads),
+                                           posix::make_workers("download", request_threads));
+}
+
+}  // namespace
+
+std::unique_ptr<TieredStorage> open_tiered_storage(BrokerOptions& options, runtime::Disk& disk,
+                                                   const security::Host& host) {
+    if (!options.node.is_broker || !metadata::has_remote_storage(options.node.file)) return nullptr;
+    auto storage = open_store_in(options.node.file, disk, host);
+    if (storage) return std::move(*storage);
+    options.warnings.push_back(
+        fmt::format("tiered storage is off, and replicas of tiered topics stay offline: {}", storage.error().message));
+    options.node.file[std::string(metadata::remote_storage_key)] = "false";
+    return nullptr;
+}
+
+}  // namespace moldau::app

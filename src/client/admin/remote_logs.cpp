@@ -1,0 +1,92 @@
+#include <algorithm>
+
+#include <moldau/client/admin/remote_logs.h>
+#include <moldau/protocol/messages/describe_remote_logs.h>
+#include <moldau/runtime/all.h>
+
+namespace moldau::client {
+
+using runtime::Task;
+
+namespace {
+
+constexpr runtime::Duration remote_report_timeout = std::chrono::seconds(5);
+/// Leaders change and stores fail for a moment all the time.
+constexpr std::int64_t max_healthy_failing_ms = 60'000;
+
+Task<bool> add_remote_report(Session& session, const protocol::DescribeRemoteLogsRequest& request, NodeId broker,
+                             RemoteOverview& overview) {
+    const CallOptions options{.node = broker, .timeout = std::min(session.timeout(), remote_report_timeout)};
+    const auto answer = co_await session.call(request, options);
+    if (!answer || answer->message.error_code != protocol::ErrorCode::none) co_return false;
+    const protocol::DescribeRemoteLogsResponse& report = answer->message;
+    if (report.backup_failing_ms > overview.backup_failing_ms) {
+        overview.backup_failing_ms = report.backup_failing_ms;
+        overview.backup_problem = report.backup_problem.str();
+    }
+    for (const auto& each : report.replicas)
+        overview.replicas.emplace(TopicPartition{each.topic.str(), each.partition_index.value()},
+                                  RemoteReplica{broker, each.is_leader, each.remote_bytes, each.backlog_bytes,
+                                                each.local_start, each.gap, each.failing_ms, each.problem.str()});
+    co_return true;
+}
+
+void add_replica(Problem& problem, const TopicPartition& name, const RemoteReplica& replica) {
+    if (problem.partitions.empty() || problem.partitions.back() != name) problem.partitions.push_back(name);
+    if (std::ranges::count(problem.nodes, replica.broker) == 0) problem.nodes.push_back(replica.broker);
+}
+
+}  // namespace
+
+const RemoteReplica* RemoteOverview::leader_of(const TopicPartition& partition) const {
+    for (auto [each, end] = replicas.equal_range(partition); each != end; ++each)
+        if (each->second.is_leader) return &each->second;
+    return nullptr;
+}
+
+Task<RemoteOverview> fetch_remote_logs(Session& session, std::optional<std::vector<std::string>> topics) {
+    protocol::DescribeRemoteLogsRequest request;
+    if (topics) request.topics.emplace(topics->begin(), topics->end());
+    RemoteOverview overview;
+    if (!session.offers(protocol::DescribeRemoteLogsRequest::api_key)) co_return overview;
+    std::vector<Task<bool>> calls;
+    for (const auto& [id, broker] : session.cluster().brokers)
+        calls.push_back(add_remote_report(session, request, id, overview));
+    co_await runtime::all(session.shard(), std::move(calls));
+    co_return overview;
+}
+
+std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
+    Problem gaps{.kind = "remote-gap",
+                 .message = "Some offsets of tiered partitions are neither local nor in a known remote segment.",
+                 .remedy = "Readers wait there. See 'When something fails' in docs/TIERING.md."};
+    Problem failing{.kind = "remote-failing",
+                    .message = "",
+                    .remedy = "Local segments stay and fill the disks. 'moldau remote check' tries the store."};
+    std::int64_t backlog_bytes = 0;
+    std::string reason;
+    for (const auto& [name, replica] : overview.replicas) {
+        if (replica.gap != no_offset) add_replica(gaps, name, replica);
+        if (replica.failing_ms < max_healthy_failing_ms) continue;
+        add_replica(failing, name, replica);
+        if (replica.is_leader) backlog_bytes += replica.backlog_bytes;
+        if (reason.empty()) reason = replica.problem;
+    }
+    failing.message = fmt::format("Tiering has failed for more than a minute, and {} bytes await their copy{}{}.",
+                                  backlog_bytes, reason.empty() ? "" : ": ", reason);
+    std::vector<Problem> problems;
+    for (Problem* problem : {&gaps, &failing}) {
+        std::ranges::sort(problem->nodes);
+        if (!problem->partitions.empty()) problems.push_back(std::move(*problem));
+    }
+    if (overview.backup_failing_ms >= max_healthy_failing_ms)
+        problems.push_back(
+            {.kind = "remote-backup",
+             .message =
+                 fmt::format("The backup to remote storage has failed for {} s{}{}.", overview.backup_failing_ms / 1000,
+                             overview.backup_problem.empty() ? "" : ": ", overview.backup_problem),
+             .remedy = "A restore would use the last backup; 'moldau remote list --backups' shows it."});
+    return problems;
+}
+
+}  // namespace moldau::client

@@ -1,0 +1,16 @@
+moldau_module(remote
+  SOURCES
+    backup/backups.cpp
+    catalogue/feed.cpp
+    catalogue/metadata_topic.cpp
+    catalogue/sweeper.cpp
+    log/tiered_log.cpp
+    log/tiered_log_copying.cpp
+    log/tiered_log_reading.cpp
+    metrics.cpp
+    remote_storage.cpp
+    store/bucket.cpp
+    store/downloads.cpp
+  USES moldau::client moldau::node moldau::objects moldau::tiering
+  COLD .
+  PRECOMPILED node)

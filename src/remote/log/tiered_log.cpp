@@ -1,0 +1,296 @@
+#include "log/tiered_log.h"
+
+#include <algorithm>
+
+#include <moldau/base/log.h>
+
+#include "catalogue/sweeper.h"
+
+namespace moldau::remote {
+
+using runtime::Task;
+using storage::Tiering;
+using tiering::SegmentPtr;
+using tiering::SegmentState;
+
+namespace {
+
+/// Copying and releasing get a turn after so many.
+constexpr std::size_t max_deletions_in_round = 32;
+constexpr std::size_t max_confirmations_in_round = 32;
+constexpr runtime::Duration first_round_backoff = std::chrono::milliseconds(500);
+constexpr runtime::Duration leadership_timeout = std::chrono::seconds(5);
+/// For a follower's catalogue to reach the copy that its leader has named.
+constexpr runtime::Duration catalogue_timeout = std::chrono::seconds(5);
+
+}  // namespace
+
+void TieredLog::close() {
+    is_closed_ = true;
+    due_.notify_all();
+    changed_.notify_all();
+    tools_.upload_ended.notify_all();
+}
+
+void TieredLog::take(const CopiesSnapshot& snapshot) {
+    if (snapshot.version <= snapshot_.version) return;
+    if (!snapshot_.copies || (is_active() && partition_->is_adopting())) {
+        is_due_ = true;
+        due_.notify_all();
+    }
+    snapshot_ = snapshot;
+    copies_end_ = Offset(0);
+    if (snapshot_.copies)
+        for (const SegmentPtr& segment : snapshot_.copies->segments) copies_end_ = std::max(copies_end_, segment->end);
+    notify();
+}
+
+void TieredLog::notify() {
+    changed_.notify_all();
+    if (is_active()) partition_->on_remote_change();
+}
+
+const tiering::Chain& TieredLog::chain_up_to(Offset end, tiering::Agreement agreement, CachedChain& cached) {
+    end = std::min(end, copies_end_);
+    const std::tuple inputs(snapshot_.version, log().log_start(), end, log().truncations());
+    if (std::exchange(cached.inputs, inputs) != inputs)
+        cached.chain = tiering::chain_of(*snapshot_.copies, {log().epochs(), log().log_start(), end}, agreement);
+    return cached.chain;
+}
+
+const tiering::Chain& TieredLog::readable_chain() {
+    return chain_up_to(log().log_end(), tiering::Agreement::prefix, readable_);
+}
+
+const tiering::Chain& TieredLog::committed_chain() {
+    return chain_up_to(std::min(partition_->high_watermark(), log().log_end()), tiering::Agreement::whole, committed_);
+}
+
+std::optional<Offset> TieredLog::find_gap() {
+    const Offset start =
+        tiering::start_after_deletions(*snapshot_.copies, readable_chain(), log().log_start(), log().local_start());
+    const Offset end = tiering::covered_end(readable_chain(), start);
+    return end < log().local_start() ? std::optional(end) : std::nullopt;
+}
+
+void TieredLog::follow_deletions() {
+    if (!partition_->led_epoch() || snapshot_.copies->deleted_end <= log().log_start()) return;
+    partition_->raise_log_start(
+        tiering::start_after_deletions(*snapshot_.copies, readable_chain(), log().log_start(), log().local_start()));
+}
+
+std::optional<Offset> TieredLog::copied_end() {
+    if (!snapshot_.copies) return std::nullopt;
+    return tiering::covered_end(committed_chain(), log().local_start());
+}
+
+Task<void> TieredLog::run([[maybe_unused]] std::shared_ptr<TieredLog> self, [[maybe_unused]] runtime::Gate::Hold hold) {
+    for (runtime::Duration backoff = first_round_backoff; !is_closed_;) {
+        is_due_ = false;
+        const Result<bool> has_more = is_active() ? co_await work() : false;
+        if (is_closed_) break;
+        note_outcome(has_more);
+        runtime::Duration interval = tools_.settings.task_interval;
+        // A restore waits for a new leader, too.
+        if (is_active() && partition_->is_adopting()) interval = std::min(interval, first_round_backoff);
+        if (is_due_ || has_more.value_or(false)) {
+            co_await runtime::yield(tools_.shard);
+        } else {
+            co_await due_.wait(runtime::after(tools_.shard.now(), has_more ? interval : std::min(backoff, interval)));
+        }
+        backoff = has_more ? first_round_backoff : std::min(2 * backoff, interval);
+    }
+    // Nobody else knows that these objects may have come after the deletion of their copy or topic.
+    for (const Attempt& attempt : attempts_)
+        if (!attempt.may_be_finished) static_cast<void>(co_await tools_.bucket.remove(tools_.shard, *attempt.segment));
+}
+
+// A step that fails does not hold up the others: deletions may work while uploads do not.
+Task<Result<bool>> TieredLog::work() {
+    const auto is = [this](Tiering tiering) {
+        return is_active() && snapshot_.copies && log().config().tiering == tiering;
+    };
+    const auto is_tiered = [&is] { return is(Tiering::copying) || is(Tiering::frozen); };
+    Result<bool> outcome = false;
+    const auto add = [&outcome](Result<bool> step) {
+        if (outcome) outcome = step ? Result<bool>(*step || *outcome) : std::move(step);
+    };
+    if (!snapshot_.copies && storage::has_remote_part(log().config().tiering))
+        co_return fail(Errc::would_block, "__remote_log_metadata is not read yet");
+    if (partition_->is_adopting()) co_return is_tiered() ? co_await adopt_copies() : false;
+    if (const Result<> rolled = is(Tiering::copying) ? roll_if_idle() : Result<>(); !rolled)
+        add(std::unexpected(rolled.error()));
+    if (const auto epoch = partition_->led_epoch()) {
+        if (is_tiered()) apply_retention();
+        if (is_tiered()) add(co_await delete_obsolete(*epoch));
+        if (is(Tiering::ended)) add(co_await delete_all(*epoch));
+        if (is(Tiering::copying)) add(co_await copy_next(*epoch));
+    }
+    if (const Result<> settled = co_await settle_attempts(); !settled) add(std::unexpected(settled.error()));
+    if (is_tiered()) add(co_await release_copied());
+    if (const auto gap = is_tiered() ? find_gap() : std::nullopt; gap && std::exchange(reported_gap_, *gap) != *gap)
+        log::error("{}", missing(*gap).error().message);
+    co_return outcome;
+}
+
+void TieredLog::note_outcome(const Result<bool>& outcome) {
+    if (outcome) {
+        failing_since_.reset();
+        problem_.clear();
+        return;
+    }
+    failing_since_ = failing_since_.value_or(tools_.shard.now());
+    // Leaders change and catalogues load all the time.
+    const bool is_expected =
+        outcome.error().code == Errc::would_block && tools_.shard.now() - *failing_since_ < std::chrono::minutes(1);
+    if (!is_expected && std::exchange(problem_, outcome.error().message) != outcome.error().message)
+        tools_.warn(fmt::format("{}-{}: tiering waits: {}", log().name().topic, key_.second, problem_));
+}
+
+// A restore finishes the copies in the order of their offsets, and they all belong to one history.
+Task<Result<bool>> TieredLog::adopt_copies() {
+    const std::optional<LeaderEpoch> epoch = partition_->led_epoch();
+    Offset start(INT64_MAX);
+    SegmentPtr last;
+    for (const SegmentPtr& segment : snapshot_.copies->segments) {
+        if (segment->state != SegmentState::copy_finished || segment->epochs.empty()) continue;
+        start = std::min(start, segment->epochs.front().start_offset);
+        if (!last || segment->end > last->end) last = segment;
+    }
+    if (!epoch || !last || last->end <= log().log_end()) co_return false;
+    Result<storage::LogState> state = co_await tools_.bucket.load_state(tools_.shard, *last);
+    if (!state) co_return std::unexpected(state.error());
+    static_cast<void>(state->epochs.truncate_from_start(start));
+    if (const Result<> restarted = co_await partition_->restart_at(std::move(*state), *epoch); !restarted)
+        co_return std::unexpected(restarted.error());
+    log::info("{}-{}: the offsets {} to {} are restored from remote storage", last->name.topic, key_.second, start,
+              last->end - 1);
+    co_return true;
+}
+
+Result<> TieredLog::roll_if_idle() {
+    MOLDAU_TRY(is_due, log().is_idle_for_too_long(tools_.shard.clock().wall_time()));
+    return is_due ? partition_->roll() : Result<>();
+}
+
+void TieredLog::apply_retention() {
+    follow_deletions();
+    const storage::LogConfig& config = log().config();
+    const tiering::Chain& chain = committed_chain();
+    if (!config.cleanup_delete || chain.empty()) return;
+    const Offset start =
+        tiering::expired_end(chain, log().bytes_from(chain.back().end), {config.retention_ms, config.retention_bytes},
+                             tools_.shard.clock().wall_time());
+    if (start <= log().log_start()) return;
+    log::info("{}-{}: remote retention deletes the offsets {} to {} (retention.ms={}, retention.bytes={})",
+              log().name().topic, key_.second, log().log_start(), start - 1, config.retention_ms,
+              config.retention_bytes);
+    partition_->raise_log_start(start);
+}
+
+Task<Result<bool>> TieredLog::delete_obsolete(LeaderEpoch epoch) {
+    std::vector<SegmentPtr> obsolete =
+        tiering::obsolete_copies(*snapshot_.copies, committed_chain(), log().log_start(), epoch);
+    const bool has_more = obsolete.size() > max_deletions_in_round;
+    if (has_more) obsolete.resize(max_deletions_in_round);
+    for (const SegmentPtr& segment : obsolete) {
+        if (!is_active() || partition_->led_epoch() != epoch) co_return false;
+        const auto deleted = co_await delete_copy(tools_.shard, tools_.first, tools_.feed, tools_.bucket, segment);
+        if (!deleted) co_return std::unexpected(deleted.error());
+        take(*deleted);
+    }
+    co_return has_more;
+}
+
+// A former leader may not know yet that the topic is tiered again.
+Task<Result<bool>> TieredLog::delete_all(LeaderEpoch epoch) {
+    if (snapshot_.copies->segments.empty()) co_return false;
+    const SegmentPtr segment = snapshot_.copies->segments.front();
+    const runtime::TimePoint since = tools_.shard.now();
+    partition_->request_confirmation(since);
+    if (co_await partition_->confirm_leadership({since, since + leadership_timeout}) != protocol::ErrorCode::none)
+        co_return fail(Errc::would_block, "the followers do not confirm this leader");
+    if (!is_active() || partition_->led_epoch() != epoch || log().config().tiering != Tiering::ended) co_return false;
+    const auto deleted = co_await delete_copy(tools_.shard, tools_.first, tools_.feed, tools_.bucket, segment);
+    if (!deleted) co_return std::unexpected(deleted.error());
+    take(*deleted);
+    co_return true;
+}
+
+// The catalogue is not enough: this broker may see another store than the one that has the objects.
+Task<Result<bool>> TieredLog::release_copied() {
+    const Result<Offset> expired_end = log().locally_expired_end(tools_.shard.clock().wall_time());
+    if (!expired_end) co_return std::unexpected(expired_end.error());
+    const Offset start = log().local_start();
+    const std::uint64_t truncations = log().truncations();
+    std::vector<SegmentPtr> copies;
+    Offset end = start;
+    const Offset least_end = log().segment_end(start);
+    for (const tiering::Link& link : tiering::links_from(committed_chain(), start)) {
+        if (link.start > end || end >= *expired_end) break;
+        if (copies.size() >= max_confirmations_in_round && end >= least_end) break;
+        copies.push_back(link.segment);
+        end = link.end;
+    }
+    end = std::min(end, *expired_end);
+    if (end < least_end || least_end <= start || log().segment_count() == 1) {
+        copies.clear();
+        if (!log().has_unfinished_release()) co_return false;
+        end = Offset(0);
+    }
+    for (const SegmentPtr& segment : copies)
+        if (Result<> confirmed = co_await tools_.bucket.confirm(tools_.shard, *segment); !confirmed) {
+            confirmed.error().message += "; local segments stay until this broker can read their copies";
+            co_return std::unexpected(confirmed.error());
+        }
+    if (!is_active() || !snapshot_.copies || log().truncations() != truncations) co_return false;
+    end = std::min(end, tiering::covered_end(committed_chain(), log().local_start()));
+    if (const Result<> released = co_await partition_->release_local(end); !released)
+        co_return std::unexpected(released.error());
+    co_return is_active() && log().local_start() > start;
+}
+
+Task<Result<storage::LogState>> TieredLog::download_state(Offset offset, AskLeader end_of_epoch) {
+    const runtime::TimePoint deadline = tools_.shard.now() + catalogue_timeout;
+    for (std::uint64_t searched = 0; !is_closed_ && tools_.shard.now() < deadline;) {
+        if (!snapshot_.copies || std::exchange(searched, snapshot_.version) == snapshot_.version) {
+            co_await changed_.wait(deadline);
+            continue;
+        }
+        std::vector<SegmentPtr> candidates;
+        for (const SegmentPtr& each : snapshot_.copies->segments)
+            if (each->state == SegmentState::copy_finished && each->name.start < offset && offset <= each->end)
+                candidates.push_back(each);
+        std::ranges::sort(candidates, {}, [](const SegmentPtr& each) { return std::pair(each->end, each->name.id); });
+        for (const SegmentPtr& segment : candidates) {
+            const Result<storage::EpochEnd> end = co_await end_of_epoch(segment->last_epoch());
+            if (!end) co_return std::unexpected(end.error());
+            if (end->epoch == segment->last_epoch() && end->end_offset >= segment->end)
+                co_return co_await tools_.bucket.load_state(tools_.shard, *segment);
+        }
+    }
+    if (is_closed_) co_return fail(Errc::would_block, "the replica is closed");
+    co_return fail(Errc::not_found, fmt::format("this broker knows no copy that reaches offset {}", offset));
+}
+
+LogReport TieredLog::report() {
+    LogReport report{.is_leader = partition_->led_epoch().has_value(),
+                     .is_loaded = snapshot_.copies != nullptr,
+                     .local_start = log().local_start(),
+                     .problem = problem_};
+    if (failing_since_) report.failing_for = tools_.shard.now() - *failing_since_;
+    if (!report.is_loaded) return report;
+    for (const SegmentPtr& segment : snapshot_.copies->segments) {
+        if (segment->state != SegmentState::copy_finished) continue;
+        report.remote_bytes += segment->size_bytes;
+        ++report.remote_segments;
+    }
+    report.copied_end = tiering::covered_end(committed_chain(), log().local_start());
+    if (storage::has_remote_part(log().config().tiering) && !partition_->is_adopting())
+        report.gap = find_gap().value_or(no_offset);
+    if (log().config().tiering == Tiering::copying && report.copied_end < log().active_segment_base())
+        report.backlog_bytes = log().bytes_from(log().segment_base(report.copied_end)) - log().active_segment_bytes();
+    return report;
+}
+
+}  // namespace moldau::remote

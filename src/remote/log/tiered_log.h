@@ -1,0 +1,151 @@
+#pragma once
+// The remote part of one replica's log (ADR 0020). Its task copies segments and applies remote retention while the
+// replica leads, and releases local segments in any role. Owned by that task and by its shard's table.
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <moldau/tiering/chain.h>
+
+#include "catalogue/feed.h"
+#include "store/downloads.h"
+
+namespace moldau::remote {
+
+struct TierSettings {
+    runtime::Duration task_interval{};
+    runtime::Duration search_timeout{};
+    bool starts_at_last_copy = true;
+};
+
+/// What the logs of one shard share.
+struct TierTools {
+    runtime::Shard& shard;
+    runtime::Shard& first;  ///< of `feed`
+    Feed& feed;
+    Bucket& bucket;
+    Downloads& downloads;
+    std::function<void(const std::string&)> warn;  ///< drops lines once there are many
+    TierSettings settings{};
+    protocol::Decompressor decompressor{};
+    std::size_t uploads = 0;  ///< in progress
+    runtime::Signal upload_ended{shard};
+};
+
+struct LogReport {
+    bool is_leader = false;
+    bool is_loaded = false;
+    std::uint64_t remote_bytes = 0;
+    std::size_t remote_segments = 0;
+    std::uint64_t backlog_bytes = 0;  ///< of the closed segments that await their copy
+    Offset local_start{0};
+    Offset copied_end = no_offset;
+    Offset gap = no_offset;  ///< the first offset that is in neither tier
+    runtime::Duration failing_for{};
+    std::string problem{};
+};
+
+class TieredLog final : public replication::RemoteLog {
+ public:
+    TieredLog(TierTools& tools, tiering::PartitionKey key, std::shared_ptr<replication::Partition> partition)
+        : tools_(tools), key_(std::move(key)), partition_(std::move(partition)) {}
+
+    const std::shared_ptr<replication::Partition>& partition() const { return partition_; }
+    runtime::Task<void> run(std::shared_ptr<TieredLog> self, runtime::Gate::Hold hold);
+    void close();
+    /// Ignores a snapshot that is older than the last one.
+    void take(const CopiesSnapshot& snapshot);
+    /// Lets those who wait for a download try again.
+    void notify();
+    LogReport report();
+
+    Result<std::optional<replication::RemoteRecords>> read(const storage::ReadRequest& request,
+                                                           bool lists_aborted) override;
+    runtime::Task<Result<std::optional<storage::TimestampAndOffset>>> find_by_timestamp(Timestamp target) override;
+    std::optional<Timestamp> max_timestamp() override;
+    std::optional<Offset> copied_end() override;
+    bool starts_at_last_copy() const override { return tools_.settings.starts_at_last_copy; }
+    runtime::Task<Result<storage::LogState>> download_state(Offset offset, AskLeader end_of_epoch) override;
+
+ private:
+    struct CachedChain {
+        std::tuple<std::uint64_t, Offset, Offset, std::uint64_t> inputs{};
+        tiering::Chain chain{};
+    };
+    /// A copy whose objects this process may have written, and which is not finished.
+    struct Attempt {
+        tiering::SegmentPtr segment;
+        std::uint64_t truncations = 0;  ///< of the log at its start
+        bool may_be_finished = false;
+    };
+    /// A batch in a downloaded piece.
+    struct Place {
+        std::span<const tiering::Link> links;  ///< from the batch's on
+        std::shared_ptr<tiering::SegmentIndex> index;
+        std::shared_ptr<const PieceFile> file;
+        std::size_t batch = 0;
+    };
+
+    storage::Log& log() { return partition_->log(); }
+    bool is_active() const { return !is_closed_ && partition_->is_open(); }
+    /// The copies that serve readers. Valid until the task suspends. Requires: the catalogue is loaded.
+    const tiering::Chain& readable_chain();
+    /// The copies that replace local segments.
+    const tiering::Chain& committed_chain();
+    const tiering::Chain& chain_up_to(Offset end, tiering::Agreement agreement, CachedChain& cached);
+    std::optional<Offset> find_gap();
+    /// Raises a leader's log start past deleted copies.
+    void follow_deletions();
+
+    // The steps of the task. Those with a bool return whether more is to be done at once.
+    runtime::Task<Result<bool>> work();
+    void note_outcome(const Result<bool>& outcome);
+    /// Lets the leader of a topic that is being restored go on at the end of its finished copies.
+    runtime::Task<Result<bool>> adopt_copies();
+    Result<> roll_if_idle();
+    void apply_retention();
+    runtime::Task<Result<bool>> delete_obsolete(LeaderEpoch epoch);
+    runtime::Task<Result<bool>> delete_all(LeaderEpoch epoch);
+    runtime::Task<Result<bool>> release_copied();
+
+    // Copying: tiered_log_copying.cpp.
+    runtime::Task<Result<bool>> copy_next(LeaderEpoch epoch);
+    Result<std::optional<storage::SegmentExport>> export_next();
+    runtime::Task<Result<>> copy(const storage::SegmentExport& local, LeaderEpoch epoch);
+    /// Returns the copy that an earlier try has started for this segment, or records a new one.
+    runtime::Task<Result<tiering::SegmentPtr>> start_copy(const storage::SegmentExport& local);
+    runtime::Task<Result<>> record(tiering::SegmentPtr segment, tiering::SegmentState state);
+    /// Removes objects that were written after another leader had deleted their copy.
+    runtime::Task<Result<>> settle_attempts();
+
+    // Reading: tiered_log_reading.cpp. A result without a value means that a download is pending.
+    /// Finds the first batch that ends after `from`, and moves `from` past offsets without batches. The place has no
+    /// file if `from` has reached the local start.
+    Result<std::optional<Place>> locate(Offset& from);
+    Result<std::optional<std::vector<storage::AbortedTransaction>>> list_aborted(std::span<const tiering::Link> links,
+                                                                                 Offset from, Offset end);
+    void read_ahead(const Place& place, int pieces);
+    /// Searches from `from` on, and moves it.
+    Result<std::optional<storage::TimestampAndOffset>> search_downloaded(Timestamp target, Offset& from);
+    std::unexpected<Error> missing(Offset offset);
+
+    TierTools& tools_;
+    const tiering::PartitionKey key_;
+    const std::shared_ptr<replication::Partition> partition_;
+    CopiesSnapshot snapshot_;
+    Offset copies_end_{0};  ///< no copy ends later
+    CachedChain readable_;
+    CachedChain committed_;
+    std::vector<Attempt> attempts_;
+    bool is_due_ = false;  ///< the task should not wait for its interval
+    std::optional<runtime::TimePoint> failing_since_;
+    std::string problem_;
+    Offset reported_gap_ = no_offset;
+    bool is_closed_ = false;
+    runtime::Signal due_{tools_.shard};
+    runtime::Signal changed_{tools_.shard};  ///< copies or downloads
+};
+
+}  // namespace moldau::remote

@@ -1,0 +1,130 @@
+// How a leader copies a segment: it commits "started", uploads the objects and commits "finished".
+
+#include <algorithm>
+
+#include <moldau/base/log.h>
+
+#include "log/tiered_log.h"
+
+namespace moldau::remote {
+
+using runtime::Task;
+using tiering::SegmentPtr;
+using tiering::SegmentState;
+
+namespace {
+
+/// Each holds a descriptor, and waits for a thread.
+constexpr std::size_t max_uploads_of_shard = 4;
+/// The rate may be raised meanwhile.
+constexpr runtime::Duration longest_throttle_wait = std::chrono::seconds(1);
+
+/// Returns the epochs of the segment's records, as Apache Kafka lists them.
+std::vector<storage::EpochStart> epochs_within(const storage::SegmentExport& local) {
+    storage::LeaderEpochCache epochs = local.state.epochs;
+    static_cast<void>(epochs.truncate_from_start(local.start));
+    return epochs.entries();
+}
+
+}  // namespace
+
+Result<std::optional<storage::SegmentExport>> TieredLog::export_next() {
+    const Offset next = tiering::covered_end(committed_chain(), log().local_start());
+    return log().export_segment(next, log().last_stable_offset(partition_->high_watermark()),
+                                tools_.shard.clock().wall_time());
+}
+
+Task<Result<bool>> TieredLog::copy_next(LeaderEpoch epoch) {
+    const auto may_copy = [&] {
+        return is_active() && snapshot_.copies && partition_->led_epoch() == epoch &&
+               log().config().tiering == storage::Tiering::copying;
+    };
+    if (copied_end() >= log().active_segment_base()) co_return false;
+    replication::Throttle& throttle = tools_.bucket.traffic().uploads;
+    while (may_copy() && tools_.uploads >= max_uploads_of_shard) co_await tools_.upload_ended.wait();
+    if (!may_copy()) co_return false;
+    if (const runtime::Duration wait = throttle.wait_time(tools_.shard.now()); wait > runtime::Duration()) {
+        co_await due_.wait(tools_.shard.now() + std::min(wait, longest_throttle_wait));
+        co_return true;
+    }
+    const auto local = export_next();
+    if (!local) co_return std::unexpected(local.error());
+    if (!*local) co_return false;
+    throttle.record((*local)->size_bytes, tools_.shard.now());
+    ++tools_.uploads;
+    const Result<> copied = co_await copy(**local, epoch);
+    --tools_.uploads;
+    tools_.upload_ended.notify_all();
+    if (!copied) co_return std::unexpected(copied.error());
+    co_return true;
+}
+
+Task<Result<>> TieredLog::copy(const storage::SegmentExport& local, LeaderEpoch epoch) {
+    const auto is_current = [&, truncations = log().truncations()] {
+        return is_active() && snapshot_.copies && partition_->led_epoch() == epoch &&
+               log().truncations() == truncations && log().log_start() < local.state.end;
+    };
+    const auto obsolete = [] { return fail(Errc::would_block, "the replica has changed during a copy"); };
+    const Result<SegmentPtr> started = co_await start_copy(local);
+    if (!is_current()) co_return obsolete();
+    if (!started) co_return std::unexpected(started.error());
+    const SegmentPtr& segment = *started;
+    const Result<> uploaded = co_await tools_.bucket.upload(tools_.shard, *segment, local);
+    if (!is_current()) co_return obsolete();
+    if (!uploaded) co_return uploaded;
+    attempts_.back().may_be_finished = true;
+    const Result<> finished = co_await record(segment, SegmentState::copy_finished);
+    if (finished)
+        log::info("{}-{}: the offsets {} to {} are copied to remote storage ({} bytes)", segment->name.topic,
+                  key_.second, local.start, segment->end - 1, local.size_bytes);
+    co_return finished;
+}
+
+// While the store is down, each try would otherwise add records to the catalogue.
+Task<Result<SegmentPtr>> TieredLog::start_copy(const storage::SegmentExport& local) {
+    const std::uint64_t truncations = log().truncations();
+    if (!attempts_.empty()) {
+        const Attempt& last = attempts_.back();
+        const SegmentPtr recorded = snapshot_.copies->find(last.segment->name);
+        if (recorded && recorded->state == SegmentState::copy_started && !last.may_be_finished &&
+            last.truncations == truncations && recorded->name.start == local.start && recorded->end == local.state.end)
+            co_return last.segment;
+    }
+    const auto segment = std::make_shared<const tiering::RemoteSegment>(tiering::RemoteSegment{
+        .name = {log().name().topic, key_.first, key_.second, local.start, tools_.shard.random().uuid()},
+        .size_bytes = local.size_bytes,
+        .end = local.state.end,
+        .max_timestamp = local.max_timestamp,
+        .epochs = epochs_within(local),
+        .may_have_aborts = local.transaction_index_bytes > 0});
+    Result<> started = co_await tools_.bucket.verify(tools_.shard, local);
+    if (started) started = co_await record(segment, SegmentState::copy_started);
+    if (!started) co_return std::unexpected(started.error());
+    attempts_.push_back({segment, truncations});
+    co_return segment;
+}
+
+Task<Result<>> TieredLog::record(SegmentPtr segment, SegmentState state) {
+    const Result<CopiesSnapshot> recorded =
+        co_await runtime::run_on(tools_.shard, tools_.first, [&] { return tools_.feed.record(segment, state); });
+    if (!recorded) co_return std::unexpected(recorded.error());
+    take(*recorded);
+    co_return Result<>();
+}
+
+Task<Result<>> TieredLog::settle_attempts() {
+    for (auto each = attempts_.begin(); each != attempts_.end() && snapshot_.copies && !is_closed_;) {
+        const SegmentPtr recorded = snapshot_.copies->find(each->segment->name);
+        if (recorded && recorded->state == SegmentState::copy_started) {
+            ++each;
+            continue;
+        }
+        if (!recorded || recorded->state != SegmentState::copy_finished)
+            if (Result<> removed = co_await tools_.bucket.remove(tools_.shard, *each->segment); !removed)
+                co_return removed;
+        each = attempts_.erase(each);
+    }
+    co_return Result<>();
+}
+
+}  // namespace moldau::remote

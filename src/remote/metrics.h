@@ -1,0 +1,16 @@
+#pragma once
+// The metrics of tiered storage. Pure.
+
+#include <map>
+#include <string>
+
+#include "log/tiered_log.h"
+
+namespace moldau::remote {
+
+using LogReports = std::map<storage::TopicPartition, LogReport>;
+
+std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic, std::size_t cache_bytes,
+                           runtime::Duration backup_failing_for);
+
+}  // namespace moldau::remote

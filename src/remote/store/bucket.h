@@ -1,0 +1,81 @@
+#pragma once
+// The objects of remote segments, as the tasks of a broker use them. One for the node. Its calls may be made on any
+// shard, which they name as `home`, and run on worker threads.
+
+#include <array>
+#include <atomic>
+#include <string>
+
+#include <moldau/remote/remote_storage.h>
+#include <moldau/storage/segment_export.h>
+#include <moldau/tiering/backup.h>
+#include <moldau/tiering/segment_index.h>
+
+namespace moldau::remote {
+
+enum class Operation : std::uint8_t { upload, download, removal, backup };
+
+struct BucketTraffic {
+    std::atomic<std::uint64_t> uploaded_bytes = 0;
+    std::atomic<std::uint64_t> downloaded_bytes = 0;
+    std::array<std::atomic<std::uint64_t>, 4> failures{};  ///< by Operation
+    replication::Throttle uploads;
+    replication::Throttle downloads;
+};
+
+/// Errors: not_found for a missing object, corrupt or unsupported for one that cannot be used. All others may pass.
+class Bucket {
+ public:
+    Bucket(runtime::Disk& disk, NodeId self, RemoteOptions options)
+        : disk_(disk), self_(self), options_(std::move(options)) {}
+
+    const RemoteOptions& options() const { return options_; }
+    BucketTraffic& traffic() { return traffic_; }
+    void cancel();
+
+    /// Checks the CRCs of the local segment.
+    runtime::Task<Result<>> verify(runtime::Shard& home, const storage::SegmentExport& local) const;
+    /// Writes the three objects, the manifest last.
+    runtime::Task<Result<>> upload(runtime::Shard& home, const tiering::RemoteSegment& segment,
+                                   const storage::SegmentExport& local);
+    /// Removes them, the manifest first.
+    runtime::Task<Result<>> remove(runtime::Shard& home, const tiering::RemoteSegment& segment);
+    /// Succeeds if this broker can read all three objects, and they have their sizes.
+    runtime::Task<Result<>> confirm(runtime::Shard& home, const tiering::RemoteSegment& segment);
+
+    runtime::Task<Result<tiering::SegmentIndex>> load_index(runtime::Shard& home, const tiering::RemoteSegment& segment,
+                                                            std::size_t piece_bytes);
+    /// Returns at least one batch, even if that is larger than `part`.
+    runtime::Task<Result<tiering::Piece>> load_piece(runtime::Shard& home, const tiering::RemoteSegment& segment,
+                                                     tiering::ObjectPart part);
+    runtime::Task<Result<storage::LogState>> load_state(runtime::Shard& home, const tiering::RemoteSegment& segment);
+
+    /// Adds a version, and deletes the oldest ones.
+    runtime::Task<Result<>> write_backup(runtime::Shard& home, TopicId owner, const tiering::Backup& backup);
+
+ private:
+    struct Indexes {
+        tiering::Manifest manifest;
+        Bytes bytes;
+    };
+
+    /// Runs `call` on a worker, and counts a failure.
+    template <class Call>
+    runtime::Task<std::invoke_result_t<Call&>> run(runtime::Shard& home, Operation operation, Call call);
+    std::string key_of(const tiering::RemoteSegment& segment, tiering::ObjectKind kind) const;
+
+    // These wait for the store or the disk.
+    Result<Bytes> get_exactly(const std::string& key, tiering::ObjectPart part);
+    Result<tiering::Manifest> get_manifest(const tiering::RemoteSegment& segment);
+    Result<Indexes> get_indexes(const tiering::RemoteSegment& segment);
+    Result<Indexes> read_local_indexes(const tiering::RemoteSegment& segment, const storage::SegmentExport& local);
+    Result<> put(const std::string& key, const objects::Content& content);
+
+    runtime::Disk& disk_;
+    const NodeId self_;
+    const RemoteOptions options_;
+    BucketTraffic traffic_;
+    std::atomic<bool> is_cancelled_ = false;
+};
+
+}  // namespace moldau::remote

@@ -1,0 +1,215 @@
+#include "store/downloads.h"
+
+#include <algorithm>
+
+namespace moldau::remote {
+
+using runtime::Task;
+using tiering::SegmentPtr;
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// After that time without use, a piece gives way to a reader that waits.
+constexpr runtime::Duration piece_grace = 1s;
+/// The same for a piece that its reader has yet to get. No piece stays longer.
+constexpr runtime::Duration piece_lifetime = 10s;
+constexpr runtime::Duration index_lifetime = 60s;
+constexpr runtime::Duration upkeep_interval = 100ms;
+constexpr runtime::Duration retry_interval = 1s;
+constexpr std::size_t pieces_in_budget = 16;
+constexpr std::size_t min_piece_bytes = 64 << 10;
+/// Bounds the number of entries, which are searched one by one.
+constexpr std::size_t max_pieces = 1024;
+
+}  // namespace
+
+Downloads::Downloads(runtime::Shard& shard, Bucket& bucket, std::size_t budget_bytes, Ports ports)
+    : shard_(shard),
+      bucket_(bucket),
+      budget_bytes_(budget_bytes),
+      piece_bytes_(
+          std::min(std::max(budget_bytes / pieces_in_budget, min_piece_bytes), bucket.options().max_piece_bytes)),
+      ports_(std::move(ports)) {}
+
+Result<std::shared_ptr<tiering::SegmentIndex>> Downloads::index(const SegmentPtr& segment) {
+    if (is_closed_) return nullptr;
+    const auto [entry, is_new] = indexes_.try_emplace(segment->name.id);
+    entry->second.used_at = shard_.now();
+    if (entry->second.failure) return std::unexpected(*entry->second.failure);
+    if (!is_new) return entry->second.index;
+    runtime::spawn(shard_, load_index(segment, tasks_.enter()));
+    start_upkeep();
+    return nullptr;
+}
+
+Result<std::shared_ptr<const PieceFile>> Downloads::piece(const SegmentPtr& segment, tiering::ObjectPart part) {
+    if (is_closed_) return nullptr;
+    const PieceKey key{segment->name.id, part.position};
+    const auto [found, is_new] = pieces_.try_emplace(key, PieceEntry{segment, part});
+    PieceEntry& entry = found->second;
+    entry.used_at = shard_.now();
+    if (entry.failure) return std::unexpected(*entry.failure);
+    if (entry.file) return entry.file;
+    entry.is_owed = true;
+    if (!is_new) return nullptr;
+    queue_.push_back(key);
+    admit_queued();
+    start_upkeep();
+    return nullptr;
+}
+
+void Downloads::read_ahead(const SegmentPtr& segment, tiering::ObjectPart part) {
+    const PieceKey key{segment->name.id, part.position};
+    if (const auto found = pieces_.find(key); found != pieces_.end()) {
+        found->second.used_at = shard_.now();
+        return;
+    }
+    const bool is_throttled = bucket_.traffic().downloads.wait_time(shard_.now()) > runtime::Duration();
+    if (is_closed_ || !queue_.empty() || is_throttled || !make_room(weight_of(part.size_bytes), false)) return;
+    begin_download(key, pieces_[key] = {.segment = segment, .part = part, .is_read_ahead = true});
+    start_upkeep();
+}
+
+bool Downloads::on_read(const tiering::RemoteSegment& segment, std::uint64_t position, bool is_consumed) {
+    const auto found = pieces_.find({segment.name.id, position});
+    if (found == pieces_.end()) return false;
+    found->second.is_owed = false;
+    found->second.is_consumed = is_consumed;
+    const bool is_read_ahead = found->second.is_read_ahead;
+    if (is_consumed) admit_queued();
+    return is_read_ahead;
+}
+
+std::size_t Downloads::weight_of(std::uint64_t size_bytes) const {
+    return std::max<std::size_t>({size_bytes, budget_bytes_ / max_pieces, 1});
+}
+
+bool Downloads::make_room(std::size_t bytes, bool is_for_reader) {
+    const std::size_t limit = is_for_reader ? budget_bytes_ : budget_bytes_ / 2;
+    const auto may_go = [&](const PieceEntry& entry) {
+        const runtime::Duration grace = entry.is_owed ? piece_lifetime : piece_grace;
+        return entry.file && (entry.is_consumed || (is_for_reader && shard_.now() - entry.used_at >= grace));
+    };
+    const auto rank = [&](const auto& each) {
+        return std::tuple(!may_go(each.second), !each.second.is_consumed, each.second.used_at);
+    };
+    while (piece_bytes_used_ > 0 && piece_bytes_used_ + bytes > limit) {
+        const auto victim = std::ranges::min_element(pieces_, {}, rank);
+        if (!may_go(victim->second)) return false;
+        piece_bytes_used_ -= victim->second.bytes;
+        pieces_.erase(victim);
+    }
+    return true;
+}
+
+void Downloads::admit_queued() {
+    while (!is_closed_ && !queue_.empty()) {
+        const PieceKey key = queue_.front();
+        PieceEntry& entry = pieces_.at(key);
+        if (shard_.now() - entry.used_at > piece_lifetime) {
+            // Its reader may be gone. If not, it asks again.
+            shard_.post([this, partition = entry.segment->partition()] { ports_.notify(partition); });
+            pieces_.erase(key);
+        } else if (bucket_.traffic().downloads.wait_time(shard_.now()) == runtime::Duration() &&
+                   make_room(weight_of(entry.part.size_bytes), true)) {
+            begin_download(key, entry);
+        } else {
+            return;
+        }
+        queue_.pop_front();
+    }
+}
+
+void Downloads::begin_download(const PieceKey& key, PieceEntry& entry) {
+    entry.bytes = weight_of(entry.part.size_bytes);
+    piece_bytes_used_ += entry.bytes;
+    bucket_.traffic().downloads.record(entry.part.size_bytes, shard_.now());
+    runtime::spawn(shard_, load_piece(key, tasks_.enter()));
+}
+
+// Only this task erases an entry that is being loaded.
+Task<void> Downloads::load_piece(PieceKey key, [[maybe_unused]] runtime::Gate::Hold hold) {
+    PieceEntry& entry = pieces_.at(key);
+    const SegmentPtr segment = entry.segment;
+    Result<tiering::Piece> piece = co_await bucket_.load_piece(shard_, *segment, entry.part);
+    if (!piece) co_await hold_failure(*segment, piece.error(), entry.failure);
+    piece_bytes_used_ -= entry.bytes;
+    if (piece) {
+        entry.bytes = weight_of(piece->bytes.capacity());
+        piece_bytes_used_ += entry.bytes;
+        entry.file = std::make_shared<const PieceFile>(std::move(*piece));
+        entry.used_at = shard_.now();
+    } else {
+        pieces_.erase(key);
+    }
+    ports_.notify(segment->partition());
+    admit_queued();
+}
+
+Task<void> Downloads::load_index(SegmentPtr segment, [[maybe_unused]] runtime::Gate::Hold hold) {
+    Result<tiering::SegmentIndex> index = co_await bucket_.load_index(shard_, *segment, piece_bytes_);
+    IndexEntry& entry = indexes_.at(segment->name.id);
+    if (index) {
+        entry.bytes = index->memory_bytes();
+        index_bytes_used_ += entry.bytes;
+        entry.index = std::make_shared<tiering::SegmentIndex>(std::move(*index));
+        entry.used_at = shard_.now();
+    } else {
+        co_await hold_failure(*segment, index.error(), entry.failure);
+        indexes_.erase(segment->name.id);
+    }
+    ports_.notify(segment->partition());
+}
+
+Task<void> Downloads::hold_failure(const tiering::RemoteSegment& segment, const Error& error,
+                                   std::optional<Error>& failure) {
+    if (is_closed_) co_return;
+    if (error.code == Errc::corrupt || error.code == Errc::unsupported || error.code == Errc::not_found) {
+        // Consumers would take not_found for a deleted offset, and reset their position.
+        failure = Error{error.code == Errc::corrupt ? Errc::corrupt : Errc::io, error.message};
+        ports_.notify(segment.partition());
+    } else {
+        ports_.warn(fmt::format("{}-{}: readers wait for remote storage: {}", segment.name.topic,
+                                segment.name.partition, error.message));
+    }
+    co_await closed_.wait(shard_.now() + retry_interval);
+}
+
+void Downloads::drop_idle() {
+    const runtime::TimePoint now = shard_.now();
+    std::erase_if(pieces_, [&](const auto& each) {
+        if (!each.second.file || now - each.second.used_at <= piece_lifetime) return false;
+        piece_bytes_used_ -= each.second.bytes;
+        return true;
+    });
+    std::erase_if(indexes_, [&](const auto& each) {
+        const bool is_crowded = index_bytes_used_ > budget_bytes_ / 4;
+        if (!each.second.index || now - each.second.used_at <= (is_crowded ? piece_lifetime : index_lifetime))
+            return false;
+        index_bytes_used_ -= each.second.bytes;
+        return true;
+    });
+}
+
+void Downloads::start_upkeep() {
+    if (!std::exchange(has_upkeep_, true)) runtime::spawn(shard_, run_upkeep(tasks_.enter()));
+}
+
+Task<void> Downloads::run_upkeep([[maybe_unused]] runtime::Gate::Hold hold) {
+    while (!is_closed_ && !(pieces_.empty() && indexes_.empty())) {
+        co_await closed_.wait(shard_.now() + (pieces_.empty() ? retry_interval : upkeep_interval));
+        drop_idle();
+        admit_queued();
+    }
+    has_upkeep_ = false;
+}
+
+Task<void> Downloads::close() {
+    is_closed_ = true;
+    closed_.notify_all();
+    co_await tasks_.close();
+}
+
+}  // namespace moldau::remote

@@ -1,0 +1,88 @@
+#pragma once
+// The indexes and pieces of remote segments that the readers of one shard use, in memory. No call waits: a miss starts
+// a download, and the partition is notified when it should ask again.
+//
+// Pieces that readers ask for get memory in the order of their requests, and keep it until they are read. So every
+// reader advances, however many share the budget. Pieces are read ahead only within half of the budget.
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "store/bucket.h"
+#include "store/piece_file.h"
+
+namespace moldau::remote {
+
+class Downloads {
+ public:
+    struct Ports {
+        std::function<void(const tiering::PartitionKey&)> notify;
+        std::function<void(const std::string&)> warn;
+    };
+
+    Downloads(runtime::Shard& shard, Bucket& bucket, std::size_t budget_bytes, Ports ports);
+
+    /// Both return null while the download lasts, or fails for a reason that may pass. Errors: corrupt; io for a
+    /// missing object.
+    Result<std::shared_ptr<tiering::SegmentIndex>> index(const tiering::SegmentPtr& segment);
+    Result<std::shared_ptr<const PieceFile>> piece(const tiering::SegmentPtr& segment, tiering::ObjectPart part);
+    void read_ahead(const tiering::SegmentPtr& segment, tiering::ObjectPart part);
+    /// Reports that batches of a piece were served. Returns true if it had been read ahead.
+    bool on_read(const tiering::RemoteSegment& segment, std::uint64_t position, bool is_consumed);
+
+    std::size_t used_bytes() const { return piece_bytes_used_ + index_bytes_used_; }
+    runtime::Task<void> close();
+
+ private:
+    using PieceKey = std::pair<Uuid, std::uint64_t>;
+    struct IndexEntry {
+        std::shared_ptr<tiering::SegmentIndex> index{};
+        std::optional<Error> failure{};
+        std::size_t bytes = 0;
+        runtime::TimePoint used_at{};
+    };
+    struct PieceEntry {
+        tiering::SegmentPtr segment;
+        tiering::ObjectPart part;
+        std::shared_ptr<const PieceFile> file{};
+        std::optional<Error> failure{};
+        std::size_t bytes = 0;  ///< of the budget; 0 while it is queued
+        runtime::TimePoint used_at{};
+        bool is_read_ahead = false;
+        bool is_owed = false;  ///< a reader has asked for it, and got nothing yet
+        bool is_consumed = false;
+    };
+
+    runtime::Task<void> load_index(tiering::SegmentPtr segment, runtime::Gate::Hold hold);
+    runtime::Task<void> load_piece(PieceKey key, runtime::Gate::Hold hold);
+    /// Sets `failure` for an error that readers should get. Completes when the download may be tried again.
+    runtime::Task<void> hold_failure(const tiering::RemoteSegment& segment, const Error& error,
+                                     std::optional<Error>& failure);
+    void admit_queued();
+    void begin_download(const PieceKey& key, PieceEntry& entry);
+    std::size_t weight_of(std::uint64_t size_bytes) const;
+    /// Evicts consumed pieces, and idle ones if `is_for_reader`, until `bytes` more fit.
+    bool make_room(std::size_t bytes, bool is_for_reader);
+    void drop_idle();
+    void start_upkeep();
+    runtime::Task<void> run_upkeep(runtime::Gate::Hold hold);
+
+    runtime::Shard& shard_;
+    Bucket& bucket_;
+    const std::size_t budget_bytes_;
+    const std::size_t piece_bytes_;
+    const Ports ports_;
+    std::map<Uuid, IndexEntry> indexes_;
+    std::map<PieceKey, PieceEntry> pieces_;
+    std::deque<PieceKey> queue_;
+    std::size_t piece_bytes_used_ = 0;
+    std::size_t index_bytes_used_ = 0;
+    bool has_upkeep_ = false;
+    bool is_closed_ = false;
+    runtime::Signal closed_{shard_};
+    runtime::Gate tasks_{shard_};
+};
+
+}  // namespace moldau::remote
