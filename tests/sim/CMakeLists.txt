@@ -34,12 +34,14 @@ gtest_discover_tests(sim_workload_test DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT 1
 
 add_library(moldau_sim_scenarios STATIC
   cluster.cpp cluster_faults.cpp cluster_features.cpp deployment.cpp faults.cpp incidents.cpp metadata_history.cpp
-  queue_setup.cpp single_broker.cpp stand_in/log.cpp stand_in/stand_in.cpp)
-target_link_libraries(moldau_sim_scenarios PUBLIC moldau_sim_workload moldau::metadata moldau::protocol_json moldau::storage)
+  queue_setup.cpp single_broker.cpp stand_in/log.cpp stand_in/stand_in.cpp tiered/store.cpp tiered/tiers.cpp)
+target_link_libraries(moldau_sim_scenarios PUBLIC moldau_sim_workload moldau::client moldau::metadata moldau::objects
+  moldau::protocol_json moldau::storage moldau::tiering)
 moldau_precompiled(moldau_sim_scenarios ASIO)
 
 add_library(moldau_sim_broker STATIC broker/real_broker.cpp)
-target_link_libraries(moldau_sim_broker PUBLIC moldau_sim_scenarios moldau::api moldau::mirror moldau::net moldau::node)
+target_link_libraries(moldau_sim_broker PUBLIC moldau_sim_scenarios moldau::api moldau::mirror moldau::net moldau::node
+  moldau::remote)
 moldau_precompiled(moldau_sim_broker ASIO node)
 
 add_library(moldau_sim_mirror STATIC mirror/clients.cpp mirror/history.cpp mirror/operator.cpp mirror/scenario.cpp)
@@ -78,6 +80,7 @@ endfunction()
 if(MOLDAU_SANITIZE)
   run_brokers(single_broker --seeds 1..10)
   run_brokers(mirrors --mirrors --seed 1)
+  run_brokers(tiered --brokers 3 --tiered --seed 1)
   foreach(seeds IN ITEMS 1..2 3..4)
     run_brokers(cluster_seeds_${seeds} --brokers 3 --seeds ${seeds})
   endforeach()
@@ -91,6 +94,7 @@ else()
     run_brokers(cluster_of_3_seeds_${seeds} --brokers 3 --seeds ${seeds})
   endforeach()
   run_brokers(cluster_of_5 --brokers 5 --seeds 1..20)
+  run_brokers(tiered --brokers 3 --tiered --seeds 1..10)
   run_brokers(mirrors --mirrors --seeds 1..12)
   foreach(seed IN ITEMS 1407 10634 20601 30254 40972 41262 44590 53345)
     run_brokers(mirrors_seed_${seed} --mirrors --seed ${seed})

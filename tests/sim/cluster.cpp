@@ -12,6 +12,7 @@
 #include "incidents.h"
 #include "queue_setup.h"
 #include "scenario.h"
+#include "tiered/tiers.h"
 #include "workload/clients.h"
 #include "world/sim_shard.h"
 
@@ -33,6 +34,12 @@ Bytes log_content(SimDisk& disk, const std::string& directory) {
         content.insert(content.end(), segment.begin(), segment.end());
     }
     return content;
+}
+
+/// The replicas of a tiered partition begin at different offsets.
+void keep_common_tails(std::vector<Bytes>& contents) {
+    const auto size = std::ssize(*std::ranges::min_element(contents, {}, &Bytes::size));
+    for (Bytes& content : contents) content.erase(content.begin(), content.end() - size);
 }
 
 /// Returns where a broker may keep its replica.
@@ -75,6 +82,7 @@ class ClusterRun {
         if (options.on_trace) simulation_.on_trace(options.on_trace);
         if (options.on_log) log::set_sink([this](log::Level, std::string_view line) { tell(line); }, log::Level::debug);
         draw_group_settings();
+        if (options.is_tiered) tiers_.emplace(workload_, deployment_, features_);
     }
 
     ~ClusterRun() {
@@ -89,8 +97,10 @@ class ClusterRun {
         incidents_.run_alone();
         if (features_.has(Feature::second_disk)) add_mover();
         faults_.begin();
+        if (tiers_) begin_tiering();
         incidents_.run_among_faults(random_.duration(seconds(10), seconds(60)));
         faults_.heal();
+        if (tiers_) tiers_->store().heal();
         until("the work is done", [this] { return done_ == expected_; });
         workload_.converging = true;
         until("every consumer has read what is committed", [this] { return caught_up_ == consumers_; });
@@ -98,6 +108,7 @@ class ClusterRun {
         until("all replicas hold the same", [this] { return find_difference().empty(); });
         verify();
         if (queue_) verify_queue();
+        if (tiers_) verify_tiers();
         incidents_.await_quiet_metadata();
         incidents_.await_whole("at the end");
         return report();
@@ -280,6 +291,31 @@ class ClusterRun {
         until("the queue is empty", [this] { return done_ == expected_; });
     }
 
+    void begin_tiering() {
+        tiers_->store().begin_faults();
+        for (const Tiers::Client& client : tiers_->workers(partitions_.front().first, done_)) add_worker(client);
+        ++consumers_;
+        spawn_client(tiers_->reader(caught_up_));
+    }
+
+    void verify_tiers() {
+        std::vector<std::string> topics;
+        for (const auto& [partition, replicas] : partitions_)
+            if (partition.index == 0) topics.push_back(partition.topic);
+        if (transfers_) topics.push_back(transfers_->name);
+        add_worker(tiers_->auditor(topics, complaint_, done_));
+        until("both tiers are in order", [this] { return done_ == expected_; });
+        // The first reading had most transactions from local segments.
+        committed_ = {};
+        for (std::int32_t i = 0; transfers_ && i < transfers_->partitions; ++i)
+            add_worker([&](const World& world) {
+                return read_transactions(workload_, world, {transfers_->name, i}, 100 + static_cast<std::uint32_t>(i),
+                                         committed_, done_);
+            });
+        until("the transactions are read from the store", [this] { return done_ == expected_; });
+        verify();
+    }
+
     void draw_transactors() {
         std::vector<Model::Partition> partitions;
         for (std::int32_t i = 0; i < transfers_->partitions; ++i) partitions.push_back({transfers_->name, i});
@@ -359,6 +395,7 @@ class ClusterRun {
     void check_copies(const Model::Partition& partition, std::int64_t end) {
         const auto found = std::ranges::find(partitions_, partition, [](const auto& each) { return each.first; });
         if (found == partitions_.end() || !copies_random_.chance(250)) return;
+        if (tiers_ && tiers_->store().copied_end(partition) >= end) return;
         const auto has_copy = [&](SimNode* node) {
             return std::ranges::any_of(directories_of(partition), [&](const std::string& directory) {
                 return deployment_.written_end(*node, directory) >= end;
@@ -380,6 +417,7 @@ class ClusterRun {
                     if (node->disk().exists(path).value_or(false)) contents.push_back(log_content(node->disk(), path));
             if (contents.size() != static_cast<std::size_t>(replicas))
                 return fmt::format("{} has {} replicas, not {}", directory, contents.size(), replicas);
+            if (tiers_) keep_common_tails(contents);
             for (const Bytes& content : contents)
                 if (content != contents.front())
                     return fmt::format("{}: a replica has {} bytes, another one {}", directory, contents.front().size(),
@@ -438,6 +476,7 @@ class ClusterRun {
     Workload workload_;
     ClusterFaults faults_;
     Incidents incidents_;
+    std::optional<Tiers> tiers_;
     std::vector<std::pair<Model::Partition, std::int16_t>> partitions_;  ///< with their replication factors
     HealthPlan health_;
     std::string complaint_;

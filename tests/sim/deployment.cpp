@@ -9,6 +9,8 @@
 #include <moldau/protocol/record_batch.h>
 #include <moldau/storage/journal_format.h>
 
+#include "tiered/store.h"
+
 namespace moldau::sim {
 namespace {
 
@@ -180,7 +182,8 @@ void Deployment::start(SimNode& node) {
              .is_broker = is_broker(node),
              .internal_port = replication_port() == internal_port ? std::optional(internal_port) : std::nullopt,
              .replaced_volumes = machine.replaced_volumes,
-             .has_second_directory = is_broker(node) && plan_.features.has(Feature::second_disk)});
+             .has_second_directory = is_broker(node) && plan_.features.has(Feature::second_disk),
+             .store = store_ != nullptr && is_broker(node) ? store_->connect(node.incarnation()) : nullptr});
         machine.process = process.get();
         return process;
     });

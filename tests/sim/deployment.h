@@ -10,6 +10,8 @@
 
 namespace moldau::sim {
 
+class SimStore;
+
 inline constexpr std::string_view metadata_directory = "/data/__cluster_metadata-0";
 inline constexpr std::size_t min_insync_replicas = 2;
 
@@ -43,6 +45,7 @@ class Deployment {
     /// Changes a setting of all nodes, from their next start on.
     void set(std::string_view key, std::uint64_t value) { settings_[std::string(key)] = std::to_string(value); }
     void set_text(std::string_view key, std::string value) { settings_[std::string(key)] = std::move(value); }
+    void use_store(SimStore& store) { store_ = &store; }
     const std::string& site() const { return plan_.site; }
     std::uint64_t setting(const std::string& key) const { return std::stoull(settings_.at(key)); }
 
@@ -84,6 +87,7 @@ class Deployment {
     Plan plan_;
     SimRandom random_;
     metadata::Properties settings_;
+    SimStore* store_ = nullptr;
     std::vector<SimNode*> nodes_;
     std::vector<Machine> machines_;  ///< in the same order
 };

@@ -30,6 +30,7 @@ struct Options {
     std::vector<std::string> with;
     std::vector<std::string> without;
     bool mirrors = false;
+    bool tiered = false;
     bool keep_going = false;
     bool log = false;
     bool verbose = false;
@@ -93,6 +94,7 @@ std::string arguments_of(const Options& options, std::uint64_t seed) {
     if (options.shards != "draw") arguments += " --shards " + options.shards;
     if (options.brokers != 1) arguments += fmt::format(" --brokers {}", options.brokers);
     if (options.mirrors) arguments += " --mirrors";
+    if (options.tiered) arguments += " --tiered";
     if (!options.without.empty()) arguments += fmt::format(" --without {}", fmt::join(options.without, ","));
     if (!options.with.empty()) arguments += fmt::format(" --with {}", fmt::join(options.with, ","));
     return arguments;
@@ -104,6 +106,7 @@ bool run_seed(sim::Scenario& scenario, const Options& options, std::uint64_t see
     std::fflush(stdout);
     set_last_words(seed);
     sim::RunOptions run{.seed = seed, .shards = std::nullopt, .on_trace = nullptr, .forced = forced_features(options)};
+    run.is_tiered = options.tiered;
     if (options.shards != "draw") run.shards = static_cast<unsigned>(std::stoul(options.shards));
     const auto print = [](std::string_view line) { fmt::print("  {}\n", line); };
     if (options.verbose) run.on_trace = print;
@@ -151,6 +154,7 @@ int main(int argc, char** argv) {
     app.add_option("--brokers", options.brokers, "Brokers of a cluster: 3 to 5; 1: a single one")
         ->check(CLI::IsMember({1, 3, 4, 5}));
     app.add_flag("--mirrors", options.mirrors, "Two clusters of three brokers that mirror a topic");
+    app.add_flag("--tiered", options.tiered, "The topics of a cluster are tiered")->needs("--brokers");
     app.add_option("--with", options.with, "Features and faults that every run of a cluster has")
         ->delimiter(',')
         ->check(CLI::IsMember(sim::feature_names()));

@@ -18,6 +18,8 @@
 
 namespace moldau::sim {
 
+class StoreAccess;
+
 /// Of every broker. In it a partition has a directory of its name.
 inline constexpr std::string_view data_directory = "/data";
 /// Of brokers with two disks.
@@ -62,6 +64,7 @@ struct BrokerStart {
     std::optional<std::uint16_t> internal_port = std::nullopt;  ///< of a second listener, for other brokers
     std::uint64_t replaced_volumes = 0;                         ///< of this machine so far
     bool has_second_directory = false;
+    std::shared_ptr<StoreAccess> store = nullptr;  ///< for tiered storage
 
     bool is_controller() const { return voters.empty() || voters.contains(id); }
 };
@@ -83,6 +86,7 @@ struct RunOptions {
     /// Gets the lines of the brokers' logs, with time and host. Only for clusters.
     std::function<void(std::string_view)> on_log = nullptr;
     ForcedFeatures forced = {};  ///< only for clusters
+    bool is_tiered = false;      ///< likewise
 };
 
 struct Report {

@@ -13,6 +13,9 @@
 #include <moldau/node/node.h>
 #include <moldau/protocol/writer.h>
 #include <moldau/raft/format.h>
+#include <moldau/remote/remote_storage.h>
+
+#include "tiered/store.h"
 
 namespace moldau::sim {
 namespace {
@@ -21,6 +24,8 @@ using runtime::Task;
 
 constexpr runtime::Duration drain_time = std::chrono::seconds(5);
 constexpr std::uint16_t controller_port = 9093;
+/// Several make a segment, and some batches are larger.
+constexpr std::size_t piece_bytes = 6'000;
 constexpr std::string_view cluster_id = "4L6g3nShT-eMCtK--X86sw";
 
 DirectoryId directory_id_of(NodeId id, std::uint64_t volume) {
@@ -84,7 +89,9 @@ class RealBroker final : public BrokerProcess {
           controller_server_({world_.disk, world_.transport, control_}, {&controller_services_.on_shard(0)},
                              server_options()),
           mirrors_(mirror::make_mirrors(world_, node_, {.round_interval = std::chrono::seconds(1)})),
+          store_(start.store),
           stop_(world_.shard(0)) {
+        if (store_) remote_ = remote::make_remote_storage(world_, node_, {*store_, "", *store_, *store_, piece_bytes});
         if (!start.voters.empty()) format_member(world_.disk, start);
         if (start.has_second_directory) format_second_directory(world_.disk, start);
         world_.shard(0).post([this] { runtime::spawn(world_.shard(0), live(*this)); });
@@ -160,6 +167,7 @@ class RealBroker final : public BrokerProcess {
         if (auto started = co_await node_.start(); !started) co_return started;
         if (auto open = co_await open_controller(); !open) co_return open;
         if (auto joined = co_await node_.join(); !joined) co_return joined;
+        if (remote_) remote_->start();
         for (const metadata::Endpoint& listener : node_.options().advertised)
             if (auto bound = server_.listen(listener.name, {listener.host, listener.port}); !bound)
                 co_return std::unexpected(std::move(bound).error());
@@ -184,6 +192,7 @@ class RealBroker final : public BrokerProcess {
         while (!self.stopping_) co_await self.stop_.wait();
         co_await self.mirrors_->stop();
         co_await self.node_.leave();
+        if (self.remote_) co_await self.remote_->stop();
         co_await self.node_.stop_coordinating();
         co_await self.server_.stop(runtime::after(self.world_.shard(0).now(), drain_time));
         const bool clean = co_await self.node_.stop();
@@ -208,6 +217,8 @@ class RealBroker final : public BrokerProcess {
     api::ApiServices controller_services_;
     net::Server controller_server_;
     std::unique_ptr<mirror::Mirrors> mirrors_;
+    std::shared_ptr<StoreAccess> store_;
+    std::unique_ptr<remote::RemoteStorage> remote_;
     runtime::Signal stop_;
     bool serving_ = false;
     bool stopping_ = false;

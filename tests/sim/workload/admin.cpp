@@ -37,6 +37,8 @@ Task<> create(Session& session, TopicPlan plan) {
         }
         if (plan.takes_dead_letters)
             topic.configs.push_back({"errors.deadletterqueue.group.enable", protocol::Text("true")});
+        for (const auto& [name, value] : session.workload().topic_configs)
+            topic.configs.push_back({protocol::Text(name), protocol::Text(value)});
         const auto answer = co_await session.ask(rpc, std::move(request));
         co_await session.pause(milliseconds(1), milliseconds(50));
         if (!answer || answer->message.topics.size() != 1) continue;

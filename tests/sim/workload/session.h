@@ -42,6 +42,7 @@ struct Workload {
     /// metadata.
     bool is_cluster = false;
     bool has_few_fetch_sessions = false;  ///< a consumer may lose its session to a follower
+    std::map<std::string, std::string> topic_configs = {};  ///< of every topic that is created
 };
 
 class Session {
