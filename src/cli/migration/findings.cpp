@@ -72,6 +72,25 @@ void judge_files(const MigrationFacts& facts, MigrationFindings& findings) {
                                              fmt::join(without_effect, ", ")));
 }
 
+/// DescribeConfigs hides the plugin's own settings.
+void judge_tiering(const MigrationFacts& facts, MigrationFindings& findings) {
+    const bool has_known_plugin = std::ranges::all_of(facts.broker_files, [](const auto& each) {
+        const auto plugin = each.second.find("remote.log.storage.manager.class.name");
+        return plugin != each.second.end() && plugin->second.starts_with("io.aiven.kafka.tieredstorage.");
+    });
+    if (has_known_plugin) {
+        findings.notes.push_back(fmt::format(
+            "these topics use tiered storage: {}. Run 'moldau remote check --config FILE' with each broker's "
+            "file, because Moldau cannot use all settings of the plugin (docs/TIERING.md)",
+            some_of(facts.tiered_topics)));
+    } else {
+        findings.obstacles.push_back(
+            fmt::format("Moldau reads only the objects of Aiven's plugin, and these topics use another tiered storage: "
+                        "{}. Keep their replicas on brokers of Apache Kafka, or copy them with 'moldau mirror'",
+                        some_of(facts.tiered_topics)));
+    }
+}
+
 std::size_t required_in_sync(const ReplicationTargets& targets, const std::string& topic, std::size_t replicas) {
     const auto found = targets.min_insync_replicas.find(topic);
     const std::size_t configured = found == targets.min_insync_replicas.end() ? 1 : found->second;
@@ -113,12 +132,7 @@ MigrationFindings judge_migration(const MigrationFacts& facts) {
                         facts.bootstrap_server));
     judge_features(facts, findings);
     judge_files(facts, findings);
-    if (!facts.tiered_topics.empty())
-        findings.obstacles.push_back(
-            fmt::format("these topics use tiered storage: {}. Keep their replicas on brokers of Apache Kafka, or set "
-                        "remote.storage.enable=false and remote.log.delete.on.disable=true, which deletes the remote "
-                        "records",
-                        some_of(facts.tiered_topics)));
+    if (!facts.tiered_topics.empty()) judge_tiering(facts, findings);
     judge_replication(facts, findings);
     return findings;
 }

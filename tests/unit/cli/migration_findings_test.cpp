@@ -49,6 +49,15 @@ TEST_F(MigrationFindingsTest, EachObstacleIsListed) {
     EXPECT_EQ(judge_migration(facts).obstacles.size(), 4U);
 }
 
+TEST_F(MigrationFindingsTest, TieringByAivensPluginIsNoObstacle) {
+    facts.tiered_topics = {"archive"};
+    for (const NodeId id : all)
+        facts.broker_files[id]["remote.log.storage.manager.class.name"] =
+            "io.aiven.kafka.tieredstorage.RemoteStorageManager";
+    EXPECT_EQ(obstacles(), "");
+    EXPECT_TRUE(judge_migration(facts).notes.front().contains("moldau remote check"));
+}
+
 TEST_F(MigrationFindingsTest, ZooKeeperIsTheOnlyObstacleThatCounts) {
     facts.features.clear();
     EXPECT_TRUE(obstacles().starts_with("the cluster uses ZooKeeper"));
