@@ -453,7 +453,8 @@ EpochEndOutcome Partition::epoch_end(LeaderEpoch current_leader_epoch, LeaderEpo
     const storage::EpochEnd end = log_->end_offset_for_epoch(requested);
     // The consumer has read the source further than it is copied.
     const bool is_ahead = leads_copy_ && requested != no_leader_epoch && end.epoch == no_leader_epoch;
-    if (is_ahead || metadata::is_being_rebuilt(config_.mirror_state))
+    // The followers of a topic that is being adopted need the answer to choose their copy.
+    if (is_ahead || config_.mirror_state == metadata::MirrorState::restoring)
         return {.error = ErrorCode::not_leader_or_follower};
     return {.leader_epoch = end.epoch, .end_offset = end.end_offset};
 }
