@@ -229,3 +229,29 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Topics, group offsets or ACLs are not copied; 'moldau mirror describe {{ $labels.mirror }}' names the cause"
+
+      - alert: MoldauRemoteStorageFails
+        expr: moldau_remote_failing_seconds > 300
+        labels: {severity: warning}
+        annotations:
+          summary: "Segments of {{ $labels.topic }} stay on the disk of {{ $labels.instance }}; 'moldau cluster health' names the cause"
+
+      - alert: MoldauRemoteBacklogGrows
+        expr: moldau_remote_backlog_bytes > 4e9 and delta(moldau_remote_backlog_bytes[10m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} copies {{ $labels.topic }} to remote storage more slowly than it grows"
+
+      - alert: MoldauRemoteGap
+        expr: moldau_remote_gaps > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Offsets of {{ $labels.topic }} are neither on {{ $labels.instance }} nor in a known remote segment"
+
+      - alert: MoldauRemoteBackupFails
+        expr: moldau_remote_backup_failing_seconds > 900
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup to remote storage has failed for {{ $value | humanizeDuration }}"

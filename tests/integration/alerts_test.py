@@ -50,6 +50,10 @@ HEALTHY = {
     "moldau_mirror_skipped_offsets_total": "1x30",
     "moldau_mirror_sync_age_seconds": "5x30",
     "moldau_mirror_sync_problems": "0x30",
+    "moldau_remote_failing_seconds": "0x30",
+    "moldau_remote_backlog_bytes": "1000000000x30",
+    "moldau_remote_gaps": "0x30",
+    "moldau_remote_backup_failing_seconds": "0x30",
 }
 CAUSES = {
     "MoldauDown": {"up": "0x30"},
@@ -83,6 +87,10 @@ CAUSES = {
     "MoldauMirrorStopped": {"moldau_mirror_stopped_partitions": "1x30"},
     "MoldauMirrorSkippedRecords": {"moldau_mirror_skipped_offsets_total": "0x20 1x9"},
     "MoldauMirrorNotSynchronised": {"moldau_mirror_sync_age_seconds": "0+60x30"},
+    "MoldauRemoteStorageFails": {"moldau_remote_failing_seconds": "0+60x30"},
+    "MoldauRemoteBacklogGrows": {"moldau_remote_backlog_bytes": "0+1000000000x30"},
+    "MoldauRemoteGap": {"moldau_remote_gaps": "1x30"},
+    "MoldauRemoteBackupFails": {"moldau_remote_backup_failing_seconds": "0+60x30"},
 }
 LAG_ALERTS = {
     "MoldauConsumerGroupFallsBehind": "moldau_group_lag",

@@ -1,6 +1,7 @@
 // Lists, describes, creates and deletes topics.
 
 #include <moldau/client/admin/delete_records.h>
+#include <moldau/client/admin/remote_logs.h>
 #include <moldau/client/admin/replication.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/client/offsets.h>
@@ -20,6 +21,7 @@ struct LogFigures {
     client::PartitionOffsets starts;
     client::PartitionOffsets ends;
     std::optional<PartitionSizes> sizes;
+    client::RemoteOverview remote;
 
     std::optional<std::int64_t> records_of(const client::TopicPartition& partition) const {
         const auto start = value_at(starts, partition);
@@ -28,6 +30,10 @@ struct LogFigures {
     }
     std::optional<std::int64_t> bytes_of(const client::TopicPartition& partition) const {
         return sizes ? value_at(*sizes, partition) : std::nullopt;
+    }
+    std::optional<std::int64_t> remote_bytes_of(const client::TopicPartition& partition) const {
+        const client::RemoteReplica* leader = remote.leader_of(partition);
+        return leader != nullptr ? std::optional(leader->remote_bytes) : std::nullopt;
     }
 };
 
@@ -39,6 +45,9 @@ runtime::Task<client::Outcome<LogFigures>> read_logs(Call& call, std::optional<s
     logs.starts = co_await read_offsets(call.session, partitions, client::earliest_offset);
     if (!logs.starts.empty()) logs.ends = co_await read_offsets(call.session, partitions, client::latest_offset);
     if (wants_bytes) logs.sizes = co_await read_sizes(call.session, partitions);
+    if (wants_bytes)
+        logs.remote =
+            co_await client::fetch_remote_logs(call.session, topic ? std::optional(std::vector{*topic}) : std::nullopt);
     co_return logs;
 }
 
@@ -54,6 +63,7 @@ void write_topic_summary(Json& json, const client::ClusterInfo& cluster, const s
     std::size_t under_replicated = 0;
     std::optional<double> records;
     std::optional<double> bytes;
+    std::optional<double> remote_bytes;
     for (const auto& [index, info] : topic.partitions) {
         const client::TopicPartition partition{name, index};
         const client::ReplicationState state = client::replication_state(cluster, {}, partition, info);
@@ -62,6 +72,7 @@ void write_topic_summary(Json& json, const client::ClusterInfo& cluster, const s
         under_replicated += state.is_under_replicated && !state.is_unavailable ? 1 : 0;
         add_to(records, logs.records_of(partition));
         add_to(bytes, logs.bytes_of(partition));
+        add_to(remote_bytes, logs.remote_bytes_of(partition));
     }
     json.field("name", name)
         .field("is_internal", is_internal(cluster, name))
@@ -69,6 +80,7 @@ void write_topic_summary(Json& json, const client::ClusterInfo& cluster, const s
     json.field("replicas", replicas).field("offline", offline).field("under_replicated", under_replicated);
     json.key("records").json(records ? fmt::to_string(*records) : "null");
     json.key("bytes").json(bytes ? fmt::to_string(*bytes) : "null");
+    if (remote_bytes) json.key("remote_bytes").json(fmt::to_string(*remote_bytes));
 }
 
 /// Returns the partitions of a topic whose loss does not break the cluster.
@@ -111,8 +123,9 @@ Reply get_topic(Call& call) {
             .field("start", offset_text(value_at(logs.starts, partition)))
             .field("end", offset_text(value_at(logs.ends, partition)))
             .field("records", logs.records_of(partition))
-            .field("bytes", logs.bytes_of(partition))
-            .end_object();
+            .field("bytes", logs.bytes_of(partition));
+        if (const auto remote_bytes = logs.remote_bytes_of(partition)) json.field("remote_bytes", *remote_bytes);
+        json.end_object();
     }
     co_return json_response(json.end_array().end_object());
 }

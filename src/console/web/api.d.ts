@@ -51,7 +51,8 @@ interface RunningMoves { moves: Move[]; misled: number; throttle: string | null 
 interface BrokerLoad { id: number; replicas: number; new_replicas: number; leaders: number; new_leaders: number }
 interface MovePlan { moves: Move[]; brokers: BrokerLoad[] }
 
-interface TopicSummary {
+interface Sized { bytes: number | null; remote_bytes?: number }
+interface TopicSummary extends Sized {
   name: string;
   is_internal: boolean;
   partition_count: number;
@@ -59,9 +60,8 @@ interface TopicSummary {
   offline: number;
   under_replicated: number;
   records: number | null;
-  bytes: number | null;
 }
-interface Partition {
+interface Partition extends Sized {
   partition: number;
   leader: number;
   replicas: number[];
@@ -70,7 +70,6 @@ interface Partition {
   start: string | null;
   end: string | null;
   records: number | null;
-  bytes: number | null;
 }
 interface Topic extends TopicSummary { id: string; has_bytes: boolean; partitions: Partition[] }
 

@@ -3,7 +3,7 @@
 import { get, getWithSizes, post } from '../lib/api.js';
 import { confirmDialog, numberListPattern, openDialog, parseNumbers, toast } from '../lib/dialogs.js';
 import { h } from '../lib/dom.js';
-import { bytes, count, none } from '../lib/format.js';
+import { count, none } from '../lib/format.js';
 import { live } from '../lib/live.js';
 import { go, reload } from '../lib/location.js';
 import { numberColumn, Table, textColumn } from '../lib/table.js';
@@ -15,7 +15,7 @@ import { openProducer } from './produce.js';
 import { recordBrowser } from './records.js';
 import { settingsCard } from './settings.js';
 import { throughputCharts } from './throughput.js';
-import { topicState } from './topics.js';
+import { sizeColumn, tieredSize, topicState } from './topics.js';
 
 /** @import { View } from '../lib/location.js' */
 /** @typedef {(signal: AbortSignal, name: string) => HTMLElement} Tab */
@@ -46,7 +46,7 @@ function overview(signal, name) {
   /** @param {Topic} topic */
   const show = (topic) => [
     stats(['State', topicState(topic)], ['Partitions', count(topic.partition_count)], ['Replicas', count(topic.replicas)],
-      ['Records', count(topic.records)], ['Size', bytes(topic.bytes)]),
+      ['Records', count(topic.records)], ['Size', tieredSize(topic)]),
     rest ??= [throughputCharts(signal, name), readers(signal, name)],
   ];
   return live(signal, { load: () => loadTopic(signal, name), show, everyMs: 5000 }).element;
@@ -112,7 +112,7 @@ function partitions(signal, name) {
       numberColumn('First offset', (each) => each.start),
       numberColumn('Next offset', (each) => each.end),
       numberColumn('Records', (each) => each.records),
-      numberColumn('Size', (each) => each.bytes, bytes),
+      sizeColumn(),
       { title: '', cell: (each) => action(`Move partition ${each.partition}`, () => movePartition(name, each), { symbol: 'moves', style: 'quiet' }) },
     ],
   });

@@ -12,6 +12,16 @@ import { action, badge, card, checkbox, emptyState, field, input, link, page, se
 /** @import { View } from '../lib/location.js' */
 /** @typedef {TopicSummary & { lags: (number | null)[] | null }} TopicRow with the lag of each of its groups */
 
+/** @param {Sized} log a topic or a partition */
+export function tieredSize({ bytes: local, remote_bytes: remote }) {
+  return remote === undefined ? bytes(local) : `${bytes(local)} local, ${bytes(remote)} remote`;
+}
+
+/** @returns {import('../lib/table.js').Column<Sized>} */
+export function sizeColumn() {
+  return { ...numberColumn('Size', (/** @type {Sized} */ log) => log.bytes), cell: tieredSize };
+}
+
 /** @param {TopicSummary} topic */
 export function topicState({ offline, under_replicated: underReplicated }) {
   if (offline) return badge(`${count(offline)} offline`, 'bad');
@@ -62,7 +72,7 @@ export function topicsPage({ signal }) {
       numberColumn('Partitions', (topic) => topic.partition_count),
       numberColumn('Replicas', (topic) => topic.replicas),
       numberColumn('Records', (topic) => topic.records),
-      numberColumn('Size', (topic) => topic.bytes, bytes),
+      sizeColumn(),
       numberColumn('Groups', (topic) => topic.lags?.length),
       numberColumn('Lag', (topic) => sum(topic.lags ?? [])),
     ],
