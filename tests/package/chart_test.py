@@ -107,6 +107,8 @@ class RenderingTest(unittest.TestCase):
             (logins + "apply.users[0].name=a,apply.users[0].secretName=a,apply.users[0].password=p", "password"),
             ("apply.schemas[0].subject=a", "registry.enabled"),
             ("image.digest=latest", "digest"),
+            ("tiering.bucket=b", "tiering.region"),
+            ("tiering.bucket=s3://b,tiering.region=r", "bucket"),
             (logins + "external.type=NodePort,external.sourceRanges={192.0.2.0/24}", "only to a LoadBalancer"),
             (r"config.log\.dirs={/var/lib/moldau/a,/tmp/b}", "/tmp/b is on no volume"),
             (r"config.log\.dirs=,config.log\.dir=/var/lib/moldau2", "config.log.dir: "),
@@ -131,6 +133,15 @@ class RenderingTest(unittest.TestCase):
         shutil.copy(former / "values.yaml", mixed)
         for values in CONFIGURATIONS.values():
             self.assertEqual(render("--values", values, chart=mixed), render("--values", values))
+
+    def test_tiering_gives_brokers_the_store_and_its_keys(self):
+        flags = "tiering.bucket=b,tiering.region=r,tiering.endpoint=http://s3:80,tiering.secretName=keys"
+        container = container_of(render("--set", flags))
+        variables = variables_of(container)
+        self.assertEqual(variables["KAFKA_CFG_REMOTE_LOG_STORAGE_SYSTEM_ENABLE"], "true")
+        self.assertEqual(variables["KAFKA_CFG_RSM_CONFIG_STORAGE_S3_ENDPOINT_URL"], "http://s3:80")
+        key = {"secretKeyRef": {"name": "keys", "key": "AWS_ACCESS_KEY_ID"}}
+        self.assertIn({"name": "AWS_ACCESS_KEY_ID", "valueFrom": key}, container["env"])
 
     def test_packaged_chart_has_the_alerts_of_the_project(self):
         self.assertEqual(helm("package", CHART, "--destination", self.root).returncode, 0)

@@ -82,6 +82,15 @@ rack:
   # For pods without that label: the rack of each broker. It places no pod, so it must name the zone of the broker's volume.
   names: []
 
+# Tiered storage and backups in a bucket of S3. Topics use it with remote.storage.enable=true.
+tiering:
+  bucket: ""
+  region: ""
+  endpoint: ""  # of another server than Amazon's, as https://host:port; the bucket then goes into the path
+  prefix: ""
+  # A secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Without it, give serviceAccountName a role.
+  secretName: ""
+
 registry:
   enabled: false
 console:

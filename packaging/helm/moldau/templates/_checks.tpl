@@ -19,6 +19,10 @@
   {{- fail (printf "rack.names needs an entry for each of the %d brokers" $nodes) }}
 {{- end }}
 
+{{- if and (.Values.tiering).bucket (not (.Values.tiering).region) }}
+  {{- fail "tiering.bucket needs tiering.region; most servers without regions take us-east-1" }}
+{{- end }}
+
 {{- $volumes := list "data" "tmp" "run" "tls" "external-tls" "auth" }}
 {{- range concat (.Values.storage.additional | default list) (.Values.extraVolumes | default list) }}
   {{- if has .name $volumes }}

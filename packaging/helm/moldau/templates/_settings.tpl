@@ -63,6 +63,20 @@ listener.name.external.sasl.enabled.mechanisms: SCRAM-SHA-512,SCRAM-SHA-256
 {{- end }}
 {{- end }}
 
+{{- if ($values.tiering).bucket }}
+remote.log.storage.system.enable: true
+rsm.config.storage.backend.class: io.aiven.kafka.tieredstorage.storage.s3.S3Storage
+rsm.config.storage.s3.bucket.name: {{ quote $values.tiering.bucket }}
+rsm.config.storage.s3.region: {{ quote $values.tiering.region }}
+{{- with $values.tiering.endpoint }}
+rsm.config.storage.s3.endpoint.url: {{ quote . }}
+rsm.config.storage.s3.path.style.access.enabled: true
+{{- end }}
+{{- with $values.tiering.prefix }}
+rsm.config.key.prefix: {{ quote . }}
+{{- end }}
+{{- end }}
+
 {{- if and .pool.isBroker ($values.registry).enabled }}
 moldau.registry.listener: ":8081"
 moldau.registry.security: CLIENTS

@@ -70,6 +70,12 @@ spec:
             - name: CLUSTER_ID
               value: {{ .Values.clusterId | default (printf "%sA" (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 21)) | quote }}
             {{- include "moldau.clientVariables" . | nindent 12 }}
+            {{- if and $pool.isBroker (.Values.tiering).secretName }}
+            {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
+            - name: {{ . }}
+              valueFrom: {secretKeyRef: {name: {{ quote $context.root.Values.tiering.secretName }}, key: {{ . }}}}
+            {{- end }}
+            {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
