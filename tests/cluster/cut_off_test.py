@@ -17,6 +17,7 @@ GROUP, TOPIC, OFFSETS_TOPIC = "readers", "orders", "__consumer_offsets"
 SETTINGS = {**rig.SHORT_SESSIONS, "offsets.topic.num.partitions": 1}
 DELETE_TOPICS, TXN_OFFSET_COMMIT = 20, 28
 REQUEST_TIMED_OUT, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR = 7, 15, 16
+LIST_GROUPS = 16
 
 
 def connect(node):
@@ -101,6 +102,8 @@ class CutOffTest(rig.FaultTest):
         victim.wait_for_log("this broker is cut off")
         processes.wait_until(lambda: try_append(victim, acks=1) == rig.NOT_LEADER_OR_FOLLOWER, "acks=1 to be rejected")
         self.assertEqual(find_coordinator(victim), (COORDINATOR_NOT_AVAILABLE, -1))
+        with connect(victim) as connection:
+            self.assertEqual(struct.unpack_from(">h", connection.call(LIST_GROUPS, 0, b"")), (COORDINATOR_NOT_AVAILABLE,))
         self.assertEqual(try_commit_in_transaction(victim), NOT_COORDINATOR)
         with connect(victim) as connection:
             connection.call(wire.FIND_COORDINATOR, 0, wire.text(GROUP))

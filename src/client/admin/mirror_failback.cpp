@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/client/group_client.h>
+#include <moldau/metadata/topic_name.h>
 
 #include "mirror_steps.h"
 
@@ -67,6 +68,29 @@ Task<Outcome<OffsetInTail>> offsets_in_tails(GroupClient& groups, const ListedGr
         if (offset > tail->second.first) found.lowered[name] = tail->second.first;
     }
     co_return found;
+}
+
+/// Returns the leader epochs of the coordinators. Fails if one is away.
+Task<Outcome<std::vector<LeaderEpoch>>> fetch_coordinator_epochs(Session& session) {
+    const std::string name(metadata::consumer_offsets_topic);
+    CLI_CO_CHECK(co_await session.refresh(std::vector{name}));
+    std::vector<LeaderEpoch> epochs;
+    if (const TopicInfo* topic = session.topic(name))
+        for (const auto& [index, partition] : topic->partitions) {
+            if (partition.leader == no_node)
+                co_return std::unexpected(failure_of(protocol::ErrorCode::coordinator_not_available, "the groups"));
+            epochs.push_back(partition.leader_epoch);
+        }
+    co_return epochs;
+}
+
+/// A plain list lacks the groups whose coordinator is away or moves meanwhile.
+Task<Outcome<std::vector<ListedGroup>>> list_all_groups(Session& session, GroupClient& groups) {
+    CLI_CO_TRY(before, co_await fetch_coordinator_epochs(session));
+    CLI_CO_TRY(listed, co_await groups.list({}, {}));
+    CLI_CO_TRY(after, co_await fetch_coordinator_epochs(session));
+    if (before != after) co_return std::unexpected(failure_of(protocol::ErrorCode::not_coordinator, "the groups"));
+    co_return listed;
 }
 
 MirrorStep lower_group_offsets(Session& session, const DivergedTails& tails) {
@@ -134,7 +158,7 @@ Task<Outcome<std::vector<OffsetInTail>>> find_groups_in_tails(Session& session, 
     std::vector<OffsetInTail> found;
     if (tails.empty()) co_return found;
     GroupClient groups(session, [](const std::string&) {});
-    CLI_CO_TRY(listed, co_await groups.list({}, {}));
+    CLI_CO_TRY(listed, co_await list_all_groups(session, groups));
     for (const ListedGroup& group : listed) {
         CLI_CO_TRY(offsets, co_await offsets_in_tails(groups, group, tails));
         if (offsets.has_members || !offsets.lowered.empty()) found.push_back(std::move(offsets));

@@ -14,10 +14,11 @@ Answer<protocol::ListGroupsResponse> list_groups(Call& call, protocol::ListGroup
     for (const auto& [index, driver] : coordinators) {
         auto listed = co_await driver->call<coordinator::ListedGroups>(call.shard(), filter, {});
         if (!listed) {
-            // Whoever leads that partition now tells of its groups.
-            if (listed.error() == ErrorCode::not_coordinator) continue;
+            const bool is_away = listed.error() == ErrorCode::not_coordinator;
+            // The partition's next leader lists its groups. A broker that is only cut off may have no successor.
+            if (is_away && call.shell.node.view(call.shard()).groups.find(index) == nullptr) continue;
             response.groups.clear();
-            response.error_code = coordinator_error(listed.error());
+            response.error_code = is_away ? ErrorCode::coordinator_not_available : coordinator_error(listed.error());
             co_return response;
         }
         for (auto& group : *listed)
