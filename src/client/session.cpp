@@ -4,6 +4,7 @@
 
 #include <moldau/base/version.h>
 #include <moldau/client/session.h>
+#include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/api_table.h>
 #include <moldau/protocol/lease_feature.h>
 #include <moldau/protocol/messages/api_versions.h>
@@ -32,7 +33,9 @@ bool has_leaderless_partition(const ClusterInfo& cluster) {
 }
 
 TopicInfo topic_info(const protocol::MetadataResponse::MetadataResponseTopic& topic) {
-    TopicInfo info{.error = topic.error_code, .id = topic.topic_id, .internal = topic.is_internal, .partitions = {}};
+    // Brokers do not call the catalogue of remote segments internal, but a pattern must not match it either.
+    const bool is_internal = topic.is_internal || (topic.name && topic.name->view() == metadata::remote_metadata_topic);
+    TopicInfo info{.error = topic.error_code, .id = topic.topic_id, .internal = is_internal, .partitions = {}};
     for (const auto& partition : topic.partitions) {
         info.partitions.emplace(partition.partition_index.value(), PartitionInfo{
                                                                        .error = partition.error_code,

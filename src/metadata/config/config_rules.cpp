@@ -5,6 +5,7 @@
 #include <moldau/base/number.h>
 #include <moldau/config/directory_path.h>
 #include <moldau/metadata/configs.h>
+#include <moldau/metadata/topic_name.h>
 
 namespace moldau::metadata {
 
@@ -86,14 +87,23 @@ bool is_true(const ConfigView& view, const std::string& topic, std::string_view 
     return parse_boolean(*view.topic_value(topic, key));
 }
 
-void check_tiering(const ConfigView& view, const std::string& topic, Errors& errors) {
+/// Without its old records the brokers would forget remote segments.
+void check_catalogue(const ConfigView& before, const ConfigView& after, const std::string& topic, Errors& errors) {
+    for (const auto& [key, safe] : {std::pair("retention.ms", "-1"), {"retention.bytes", "-1"}, {"cleanup.policy", "delete"}})
+        if (const auto value = after.topic_value(topic, key); value != safe && value != before.topic_value(topic, key))
+            errors.push_back(fmt::format("{}={}: {} must keep all its records, so it must be {}", key, *value, topic, safe));
+}
+
+void check_tiering(const ConfigView& before, const ConfigView& view, const std::string& topic, Errors& errors) {
     if (!parse_boolean(*view.broker_value("remote.log.storage.system.enable"))) {
         errors.push_back(
-            "remote.storage.enable=true: the nodes have no remote storage; set remote.log.storage.system.enable=true "
-            "and a store on all of them (docs/TIERING.md)");
+            "remote.storage.enable=true: the controller has no remote storage; set remote.log.storage.system.enable=true "
+            "and a store on all nodes (docs/TIERING.md)");
         return;
     }
-    if (view.topic(topic).cleanup_compact)
+    if (is_broker_state(topic)) errors.emplace_back("remote.storage.enable=true: an internal topic cannot be tiered");
+    // A tiered topic that has inherited compaction from a later default is not compacted.
+    if (view.topic(topic).cleanup_compact && !(before.topic(topic).is_tiered && before.topic(topic).cleanup_compact))
         errors.push_back("remote.storage.enable=true: a compacted topic cannot be tiered");
     for (const std::string_view unit : {"ms", "bytes"}) {
         const std::int64_t whole = parse_integer(*view.topic_value(topic, fmt::format("retention.{}", unit)));
@@ -151,13 +161,14 @@ std::vector<std::string> check_together(const ConfigView& before, const ConfigVi
     if (min_lag_ms > max_lag_ms)
         errors.push_back(fmt::format("min.compaction.lag.ms={}: it must be at most max.compaction.lag.ms, which is {}",
                                      min_lag_ms, max_lag_ms));
+    if (topic == remote_metadata_topic) check_catalogue(before, after, topic, errors);
     if (is_true(after, topic, "remote.storage.enable")) {
-        check_tiering(after, topic, errors);
+        check_tiering(before, after, topic, errors);
     } else if (is_true(before, topic, "remote.storage.enable") &&
                !is_true(after, topic, "remote.log.delete.on.disable")) {
         errors.push_back(
-            "remote.storage.enable=false: what the topic has in remote storage must go with it; set "
-            "remote.log.delete.on.disable=true, too");
+            "remote.storage.enable=false deletes the topic's remote segments; confirm that with "
+            "remote.log.delete.on.disable=true");
     }
     return errors;
 }

@@ -26,6 +26,7 @@ void set_tiering(const metadata::TopicConfig& config, storage::LogConfig& log) {
     constexpr std::int64_t as_local_retention = -1;
     if (config.is_tiered) {
         log.tiering = config.is_copy_disabled ? frozen : copying;
+        log.cleanup_compact = false;
     } else {
         log.tiering = config.deletes_copies_on_disable ? ended : none;
     }
