@@ -9,6 +9,7 @@
 #include <moldau/base/assert.h>
 #include <moldau/metadata/image_builder.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/tiered_topics.h>
 
 #include "mirror_control.h"
 #include "partition_change.h"
@@ -81,6 +82,21 @@ std::map<std::string, std::string> settings_of(const metadata::Image& image, con
     return {settings.begin(), settings.end()};
 }
 
+/// Brokers of Apache Kafka announce neither feature, and may have a store.
+ApiError check_brokers_have_stores(const metadata::Image& image) {
+    for (const auto& [id, broker] : image.brokers) {
+        const auto announces = [&broker](std::string_view name) {
+            return std::ranges::count(broker.features, name, &metadata::SupportedFeature::name) > 0;
+        };
+        if (announces(metadata::mirror_feature) && !announces(metadata::tiering_feature))
+            return {ErrorCode::invalid_config,
+                    fmt::format("remote.storage.enable=true: broker {} has no remote storage; give it {}=true and a "
+                                "valid store, and restart it (docs/TIERING.md)",
+                                id, metadata::remote_storage_key)};
+    }
+    return {};
+}
+
 /// All that is in force once `made` is.
 ApiError check_together(const metadata::Image& image, const metadata::ConfigView& config,
                         const ConfigResource& resource, const Records& made) {
@@ -94,7 +110,9 @@ ApiError check_together(const metadata::Image& image, const metadata::ConfigView
     const bool topic = resource.type == ResourceType::topic;
     const auto errors = topic ? metadata::check_together(config, after, resource.name)
                               : metadata::check_together(after, metadata::Occasion::change);
-    if (errors.empty()) return {};
+    const bool begins_tiering =
+        topic && metadata::is_tiered(builder.image(), resource.name) && !metadata::is_tiered(image, resource.name);
+    if (errors.empty()) return begins_tiering ? check_brokers_have_stores(image) : ApiError();
     return {topic ? ErrorCode::invalid_config : ErrorCode::invalid_request, fmt::format("{}", fmt::join(errors, "; "))};
 }
 

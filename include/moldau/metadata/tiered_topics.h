@@ -12,6 +12,8 @@
 namespace moldau::metadata {
 
 inline constexpr std::string_view remote_storage_key = "remote.log.storage.system.enable";
+/// A node with a store announces it in its registration. It is never finalised.
+inline constexpr std::string_view tiering_feature = "moldau.tiering";
 
 /// `file`: a node's properties.
 bool has_remote_storage(const Properties& file);

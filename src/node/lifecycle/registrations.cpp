@@ -2,6 +2,7 @@
 
 #include <moldau/metadata/feature_levels.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/tiered_topics.h>
 
 namespace moldau::node {
 namespace {
@@ -16,9 +17,10 @@ void add_listeners(const std::vector<metadata::Endpoint>& endpoints, auto& reque
     }
 }
 
-void add_features(auto& request) {
+void add_features(const NodeOptions& options, auto& request) {
     std::vector<metadata::SupportedFeature> features = metadata::registered_features();
     features.push_back({std::string(metadata::mirror_feature), 0, 1});
+    if (metadata::has_remote_storage(options.file)) features.push_back({std::string(metadata::tiering_feature), 0, 1});
     for (const metadata::SupportedFeature& supported : features) {
         auto& feature = request.features.emplace_back();
         feature.name = protocol::Text(supported.name);
@@ -34,7 +36,7 @@ protocol::ControllerRegistrationRequest controller_registration(const NodeOption
     request.controller_id = options.id;
     request.incarnation_id = incarnation;
     add_listeners(options.controller_endpoints, request);
-    add_features(request);
+    add_features(options, request);
     return request;
 }
 
@@ -47,7 +49,7 @@ protocol::BrokerRegistrationRequest broker_registration(const NodeOptions& optio
     request.rack.reset();
     if (options.rack) request.rack = protocol::Text(*options.rack);
     add_listeners(options.advertised, request);
-    add_features(request);
+    add_features(options, request);
     return request;
 }
 
