@@ -139,6 +139,8 @@ Result<> LogLoader::note_file(const runtime::DirectoryEntry& entry) {
         log_.snapshots_.on_found(*taken);
     } else if (entry.name == gaps_file_name) {
         gaps_are_noted_ = true;
+    } else if (entry.name == tiered_file_name) {
+        was_tiered_ = true;
     } else if (entry.name.ends_with(suffix::deleted) || entry.name.ends_with(suffix::cleaned) ||
                entry.name.ends_with(".tmp")) {
         return remove_file(entry.name);
@@ -280,9 +282,10 @@ Result<> LogLoader::check_follows(Segment& segment, Offset end, Offset next_base
 // first segments may be missing as well as the last.
 Result<> LogLoader::check_log_start() {
     const Offset first = files_.begin()->first;
-    if (first <= options_.log_start) return {};
+    if (first <= options_.log_start)
+        return was_tiered_ && log_.config_.tiering == Tiering::none ? remove_file(tiered_file_name) : Result<>();
     // Only the catalogue of remote segments can tell whether the records between are missing.
-    if (log_.config_.tiering != Tiering::none) return {};
+    if (log_.config_.tiering != Tiering::none || was_tiered_) return {};
     // A follower whose leader had deleted all that it had began anew here, and ended before the next checkpoint.
     const auto earliest = log_.epochs_.earliest();
     if (has_epochs_ && (!earliest || earliest->start_offset >= first)) return {};

@@ -93,6 +93,7 @@ class LogLoader {
     bool removed_ = false;
     bool is_new_ = false;  // without a directory before: nothing of it is lost that matters
     bool gaps_are_noted_ = false;
+    bool was_tiered_ = false;
     bool has_epochs_ = false;
     bool has_gap_ = false;
 };

@@ -17,6 +17,16 @@
 
 namespace moldau::storage {
 
+namespace {
+
+/// The topic's settings may no longer say that it was tiered when the log is opened again. A full disk must not prevent
+/// a release, so a failure is ignored. The caller syncs the directory.
+void mark_as_tiered(runtime::Disk& disk, const std::string& directory) {
+    static_cast<void>(disk.open(runtime::join_path(directory, tiered_file_name), runtime::OpenMode::create));
+}
+
+}  // namespace
+
 Result<> SegmentExport::verify() const {
     Bytes buffer;
     BatchScanner scanner(*file, 0, size_bytes, BatchScanner::Depth::checksums, buffer);
@@ -128,6 +138,7 @@ Result<std::optional<Expiry>> Log::prepare_release(Offset end) {
         return std::nullopt;
     // Recovery and truncation replay the producers from the first segment on.
     MOLDAU_CHECK(snapshot_at_segment(1));
+    mark_as_tiered(disk_, directory_);
     const Offset start = segments_[1]->base();
     return Expiry{
         .new_start = start, .snapshot_at = start, .snapshot_path = snapshots_.path_of(start), .directory = directory_};
@@ -179,6 +190,7 @@ Result<> Log::restart_at(const LogState& state, Timestamp now) {
     if (state.epochs.latest_epoch() < config_.foreign_end) producers.make_foreign();
     settled_ = false;
     epochs_dirty_ = directory_dirty_ = true;
+    mark_as_tiered(disk_, directory_);
     // A start drops snapshots and epochs after the log's end, so only the rename decides.
     const std::string snapshot = snapshots_.path_of(state.end);
     auto segment = std::make_unique<Segment>(disk_, directory_, state.end, now);

@@ -36,6 +36,8 @@ inline constexpr std::string_view cleaner_offsets_file_name = "cleaner-offset-ch
 /// Our own, in a partition's directory: offsets may be missing between segments, by another's compaction. Durable
 /// before anything else tells whose the directory is; goes once a clean start has found no gap.
 inline constexpr std::string_view gaps_file_name = "moldau.gaps";
+/// Empty. Segments may have been released to remote storage since the checkpoint of the log start.
+inline constexpr std::string_view tiered_file_name = "moldau.tiered";
 
 /// Twenty digits and the suffix.
 std::string offset_file_name(Offset offset, std::string_view suffix);

@@ -148,9 +148,12 @@ class StartRehearsal {
     }
 
     Result<> open_log(const Directory& directory, const metadata::Topic& topic, const storage::TopicPartition& name) {
-        // No other setting of a topic decides whether its logs open.
+        // No other settings of a topic decide whether its logs open.
         const metadata::ConfigView settings(stored_.image, node_.node_id, node_.file);
-        const storage::LogConfig config{.cleanup_compact = settings.topic(topic.name).cleanup_compact};
+        const metadata::TopicConfig own = settings.topic(topic.name);
+        storage::LogConfig config{.cleanup_compact = own.cleanup_compact};
+        if (own.deletes_copies_on_disable) config.tiering = storage::Tiering::ended;
+        if (own.is_tiered) config.tiering = storage::Tiering::copying;
         storage::LogOptions options = directory.storage->options_for(name, config, Timestamp(0));
         options.topic_id = topic.id;
         // A start moves the directory of a deleted topic of this name aside.
