@@ -124,6 +124,9 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
                      "Only these: names and patterns, with commas between");
     if (row.verb == MirrorVerb::describe)
         command.add_flag("--partitions", asked->shows_partitions, "Show every partition");
+    if (row.verb == MirrorVerb::restore)
+        command.add_flag("--discard-remote", asked->discards_remote,
+                         "Also remove records that are only in remote storage, although they are not saved");
     if (row.verb == MirrorVerb::switch_roles) add_switch_options(command, asked);
     if (is_for_topics && !shows)
         add_duration(command, "--wait", asked->wait, parse_timeout, "How long to wait for the end (default 10m)");

@@ -4,6 +4,7 @@
 
 #include <moldau/base/json.h>
 #include <moldau/client/admin/mirror_operations.h>
+#include <moldau/client/admin/remote_logs.h>
 #include <moldau/client/net_connector.h>
 #include <moldau/config/quorum_settings.h>
 
@@ -174,6 +175,25 @@ class MirrorRun {
         }
         json_.end_array();
         if (!context_.json()) context_.print(text);
+        co_return co_await check_tails_are_local(tails);
+    }
+
+    /// The brokers save only the local part of a tail.
+    MirrorTask check_tails_are_local(const DivergedTails& tails) {
+        if (tails.empty()) co_return Outcome<>();
+        const RemoteOverview remote = co_await fetch_remote_logs(context_.session, operation_.topics);
+        bool has_remote = false;
+        for (const auto& [name, tail] : tails) {
+            const RemoteReplica* leader = remote.leader_of(name);
+            if (leader == nullptr || leader->remote_bytes == 0 || leader->local_start <= tail.first) continue;
+            has_remote = true;
+            context_.note(
+                "moldau: the offsets {0} to {1} of {2} are only in remote storage, and are NOT saved. To keep them: "
+                "moldau consume {3} --partition {4} --offset {0} --exit-at-end --json",
+                tail.first, leader->local_start - 1, to_text(name), name.topic, name.partition);
+        }
+        if (has_remote && asked_.executes && !asked_.discards_remote)
+            co_return failed(FailureKind::other, "save these records first, and then add --discard-remote");
         co_return Outcome<>();
     }
 

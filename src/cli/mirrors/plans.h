@@ -36,6 +36,7 @@ struct MirrorCommand {
     bool executes = false;
     bool shows_partitions = false;
     runtime::Duration wait = std::chrono::minutes(10);
+    bool discards_remote = false;  ///< of restore
 
     // Of switch.
     bool cancels = false;

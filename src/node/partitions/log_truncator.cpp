@@ -98,6 +98,12 @@ struct LogTruncator::TruncationJob {
     }
     Result<> apply() const {
         MOLDAU_CHECK(check_current());
+        const Offset first_remote = std::max(request.end, before.log_start);
+        if (const Offset local_start = request.partition->log().local_start(); first_remote < local_start)
+            log::error(
+                "replica {}-{} gives up the offsets {} to {}, which are only in remote storage, and saves no tail of "
+                "them: {}",
+                name().topic, name().partition, first_remote, local_start - 1, request.reason);
         return request.partition->truncate(point.end, request.epoch);
     }
 };
