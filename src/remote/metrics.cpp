@@ -48,7 +48,8 @@ std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic,
              &TopicTotals::remote_segments);
     by_topic("moldau_remote_backlog_bytes", "Bytes of closed segments that this broker has yet to copy.",
              &TopicTotals::backlog_bytes);
-    by_topic("moldau_remote_failing_seconds", "Longest time for which a replica has failed to copy, release or delete.",
+    by_topic("moldau_remote_failing_seconds",
+             "Longest time for which a replica has failed to copy, release, delete or read.",
              &TopicTotals::failing_seconds);
     by_topic("moldau_remote_gaps", "Replicas with offsets that are neither local nor in a known remote segment.",
              &TopicTotals::gaps);

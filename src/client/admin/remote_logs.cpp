@@ -62,7 +62,7 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
                  .remedy = "Readers wait there. See 'When something fails' in docs/TIERING.md."};
     Problem failing{.kind = "remote-failing",
                     .message = "",
-                    .remedy = "Local segments stay and fill the disks. 'moldau remote check' tries the store."};
+                    .remedy = "Local segments may fill the disks. See 'When something fails' in docs/TIERING.md."};
     std::int64_t backlog_bytes = 0;
     std::string reason;
     for (const auto& [name, replica] : overview.replicas) {

@@ -35,8 +35,13 @@ Task<Result<>> ReplicaFetcher::restart_after_remote_records(const Followed& foll
     // Apache Kafka before 4.2 does not know that query.
     if (!start) start = co_await leader_offset(followed, key, replication::earliest_local_query);
     if (!start || *start <= partition.log().log_end()) co_return fail(Errc::would_block, "the leader has changed");
-    auto state = co_await remote->download_state(
-        *start, [this, &followed](LeaderEpoch epoch) { return leader_epoch_end(followed, epoch); });
+    const auto ask_leader = [this, &followed](LeaderEpoch epoch) { return leader_epoch_end(followed, epoch); };
+    auto state = co_await remote->download_state(*start, ask_leader);
+    // After an unclean election the copy before the leader's local start may end in another history.
+    if (!state && state.error().code == Errc::not_found) {
+        const Result<Offset> later = co_await leader_offset(followed, key, replication::earliest_pending_upload_query);
+        if (later && *later > *start) state = co_await remote->download_state(*later, ask_leader);
+    }
     if (!state) co_return std::unexpected(state.error());
     const Offset before = partition.log().log_end();
     Result<> restarted = co_await partition.restart_at(std::move(*state), followed.epoch);

@@ -279,6 +279,10 @@ LogReport TieredLog::report() {
                      .local_start = log().local_start(),
                      .problem = problem_};
     if (failing_since_) report.failing_for = tools_.shard.now() - *failing_since_;
+    if (!failing_since_ && read_failures_ && read_failures_->goes_on_at(tools_.shard.now())) {
+        report.failing_for = read_failures_->last - read_failures_->first;
+        report.problem = read_failures_->problem;
+    }
     if (!report.is_loaded) return report;
     for (const SegmentPtr& segment : snapshot_.copies->segments) {
         if (segment->state != SegmentState::copy_finished) continue;

@@ -80,6 +80,14 @@ class TieredLog final : public replication::RemoteLog {
         std::uint64_t truncations = 0;  ///< of the log at its start
         bool may_be_finished = false;
     };
+    /// Reads that have failed with only short pauses between them.
+    struct ReadFailures {
+        runtime::TimePoint first;
+        runtime::TimePoint last;
+        std::string problem;
+
+        bool goes_on_at(runtime::TimePoint now) const { return now - last < std::chrono::seconds(30); }
+    };
     /// A batch in a downloaded piece.
     struct Place {
         std::span<const tiering::Link> links;  ///< from the batch's on
@@ -116,11 +124,15 @@ class TieredLog final : public replication::RemoteLog {
     runtime::Task<Result<>> copy(const storage::SegmentExport& local, LeaderEpoch epoch);
     /// Returns the copy that an earlier try has started for this segment, or records a new one.
     runtime::Task<Result<tiering::SegmentPtr>> start_copy(const storage::SegmentExport& local);
+    /// Succeeds if the store has one of the newest copies, or there are none.
+    runtime::Task<Result<>> confirm_store();
     runtime::Task<Result<>> record(tiering::SegmentPtr segment, tiering::SegmentState state);
     /// Removes objects that were written after another leader had deleted their copy.
     runtime::Task<Result<>> settle_attempts();
 
     // Reading: tiered_log_reading.cpp. A result without a value means that a download is pending.
+    Result<std::optional<replication::RemoteRecords>> read_downloaded(const storage::ReadRequest& request,
+                                                                      bool lists_aborted);
     /// Finds the first batch that ends after `from`, and moves `from` past offsets without batches. The place has no
     /// file if `from` has reached the local start.
     Result<std::optional<Place>> locate(Offset& from);
@@ -142,6 +154,7 @@ class TieredLog final : public replication::RemoteLog {
     bool is_due_ = false;  ///< the task should not wait for its interval
     std::optional<runtime::TimePoint> failing_since_;
     std::string problem_;
+    std::optional<ReadFailures> read_failures_;
     Offset reported_gap_ = no_offset;
     bool is_closed_ = false;
     runtime::Signal due_{tools_.shard};

@@ -1,6 +1,7 @@
 // How a leader copies a segment: it commits "started", uploads the objects and commits "finished".
 
 #include <algorithm>
+#include <ranges>
 
 #include <moldau/base/log.h>
 
@@ -16,6 +17,8 @@ namespace {
 
 /// Each holds a descriptor, and waits for a thread.
 constexpr std::size_t max_uploads_of_shard = 4;
+/// One lost object must not stop the copying.
+constexpr std::size_t copies_that_identify_store = 3;
 /// The rate may be raised meanwhile.
 constexpr runtime::Duration longest_throttle_wait = std::chrono::seconds(1);
 
@@ -97,11 +100,27 @@ Task<Result<SegmentPtr>> TieredLog::start_copy(const storage::SegmentExport& loc
         .max_timestamp = local.max_timestamp,
         .epochs = epochs_within(local),
         .may_have_aborts = local.transaction_index_bytes > 0});
-    Result<> started = co_await tools_.bucket.verify(tools_.shard, local);
+    Result<> started = co_await confirm_store();
+    if (started) started = co_await tools_.bucket.verify(tools_.shard, local);
     if (started) started = co_await record(segment, SegmentState::copy_started);
     if (!started) co_return std::unexpected(started.error());
     attempts_.push_back({segment, truncations});
     co_return segment;
+}
+
+// An unmounted share or a wrong prefix would take the copy, and the local segment would then be released.
+Task<Result<>> TieredLog::confirm_store() {
+    std::vector<SegmentPtr> newest;
+    for (const tiering::Link& link : committed_chain() | std::views::reverse)
+        if (newest.size() < copies_that_identify_store) newest.push_back(link.segment);
+    Result<> confirmed;
+    for (const SegmentPtr& segment : newest) {
+        confirmed = co_await tools_.bucket.confirm(tools_.shard, *segment);
+        if (confirmed || (confirmed.error().code != Errc::not_found && confirmed.error().code != Errc::corrupt))
+            co_return confirmed;
+    }
+    if (!confirmed) confirmed.error().message += "; nothing is copied into a store that lacks the earlier copies";
+    co_return confirmed;
 }
 
 Task<Result<>> TieredLog::record(SegmentPtr segment, SegmentState state) {

@@ -66,6 +66,16 @@ Result<std::optional<TieredLog::Place>> TieredLog::locate(Offset& from) {
 }
 
 Result<std::optional<RemoteRecords>> TieredLog::read(const storage::ReadRequest& request, bool lists_aborted) {
+    auto records = read_downloaded(request, lists_aborted);
+    if (records) return records;
+    const runtime::TimePoint now = tools_.shard.now();
+    const bool goes_on = read_failures_ && read_failures_->goes_on_at(now);
+    read_failures_ = {goes_on ? read_failures_->first : now, now, records.error().message};
+    return records;
+}
+
+Result<std::optional<RemoteRecords>> TieredLog::read_downloaded(const storage::ReadRequest& request,
+                                                                bool lists_aborted) {
     if (!snapshot_.copies || is_closed_) return std::nullopt;
     follow_deletions();
     if (request.from < log().log_start()) return std::nullopt;  // the reader is woken, and finds it out of range
