@@ -38,7 +38,7 @@ std::string restore_text(const RestorePlan& plan) {
                        size_text(restored_bytes(each)),
                        each.max_timestamp == no_timestamp ? "-" : utc(each.max_timestamp)});
     }
-    return fmt::format("Backup {} of cluster {}, from {}, with {} groups and {} ACLs.\n\n{}", backup_text(plan.name),
+    return fmt::format("Backup {} of cluster {}, from {}; groups: {}, ACLs: {}.\n\n{}", backup_text(plan.name),
                        visible(plan.backup.cluster_id), utc(plan.name.time), plan.backup.groups.size(),
                        plan.settings.acls ? plan.settings.acls->size() : 0, table.text());
 }
@@ -78,6 +78,7 @@ CommandTask remote_restore(const Context& context, const RemoteCommand& asked) {
     Outcome<RestorePlan> plan = co_await plan_restore(context, asked);
     if (!plan) co_return context.report(plan.error());
     if (!context.json()) context.print(restore_text(*plan));
+    for (const std::string& note : plan->notes) context.note("moldau: {}", note);
     Outcome<> done = asked.executes ? co_await execute_restore(context, asked, *plan) : Outcome<>();
     const std::vector<std::string>& problems = plan->problems;
     for (const std::string& problem : std::span(problems).first(std::min(problems.size(), max_shown_restore_problems)))

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/number.h>
 #include <moldau/client/admin/mirrors.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/mirrors.h>
@@ -136,12 +137,16 @@ Outcome<> select_topics(const RemoteCommand& asked, std::size_t brokers, Restore
     for (const auto& [name, topic] : declared)
         if (plan.backup.topics.contains(name)) names.push_back(name);
     MOLDAU_TRY(selected, select_matching(asked.topics, std::move(names), "in the backup"));
+    bool has_fewer_replicas = false;
     for (const std::string& name : selected) {
         RestoredTopic& topic =
             plan.topics[name] = {.source_id = plan.backup.topics.at(name).id, .state = declared.at(name)};
         drop_transient_settings(topic.state.config);
+        has_fewer_replicas = has_fewer_replicas || std::cmp_greater(topic.state.replicas.value_or(1), brokers);
         topic.state.replicas = std::min(topic.state.replicas.value_or(1), static_cast<std::int32_t>(brokers));
     }
+    if (has_fewer_replicas)
+        plan.notes.push_back(fmt::format("topics get only as many replicas as this cluster has brokers: {}", brokers));
     if (asked.topics.empty()) plan.settings = std::move(declaration.state);
     if (plan.settings.config) drop_transient_settings(*plan.settings.config);
     return {};
@@ -156,6 +161,39 @@ void drop_ended_topics(RestorePlan& plan) {
     }
 }
 
+void add_topic_notes(Timestamp now, RestorePlan& plan) {
+    for (const auto& [name, topic] : plan.topics) {
+        if (topic.step == RestoredTopic::Step::keep) continue;
+        const auto setting = [&topic](const std::string& key) {
+            return topic.state.config.contains(key) ? topic.state.config.at(key).value.value_or("") : "";
+        };
+        if (topic.partitions.empty() && metadata::parse_boolean(setting("remote.storage.enable")))
+            plan.notes.push_back(fmt::format("topic '{}' was tiered, but the store has none of its segments", name));
+        constexpr std::int64_t default_retention_ms = 7 * 86'400'000LL;
+        const std::int64_t retention_ms =
+            parse_number<std::int64_t>(setting("retention.ms")).value_or(default_retention_ms);
+        const auto is_old = [&](const auto& each) {
+            return each.second.copies.front().max_timestamp < now - retention_ms;
+        };
+        if (retention_ms >= 0 && std::ranges::any_of(topic.partitions, is_old))
+            plan.notes.push_back(fmt::format("topic '{}' has records older than {} ms; its retention applies at once",
+                                             name, retention_ms));
+    }
+}
+
+/// A cluster that has backups of its own may well mean those, unless it goes on with a restore.
+Outcome<> check_choice(const RemoteCommand& asked, bool has_own_backups, const MirrorOverview& overview,
+                       const RestorePlan& plan) {
+    const bool goes_on = std::ranges::any_of(overview.topics, [&plan](const auto& each) {
+        const auto source = plan.backup.topics.find(each.first);
+        return source != plan.backup.topics.end() && source->second.id == each.second.source_id;
+    });
+    if (!asked.backup.empty() || !has_own_backups || goes_on) return {};
+    return failed(FailureKind::invalid,
+                  "the store has backups of this cluster and of another; choose one of 'moldau remote list --backups' "
+                  "with --backup");
+}
+
 }  // namespace
 
 Task<Outcome<RestorePlan>> plan_restore(const Context& context, const RemoteCommand& asked) {
@@ -165,16 +203,19 @@ Task<Outcome<RestorePlan>> plan_restore(const Context& context, const RemoteComm
     const ClusterInfo cluster = context.session.cluster();
     const auto own = cluster.topics.find(std::string(metadata::remote_metadata_topic));
     CLI_CO_TRY(backups, co_await with_store(context, [&store] { return list_backups(store); }));
-    CLI_CO_TRY(name, choose_backup(std::move(backups), asked.backup,
-                                   own == cluster.topics.end() ? TopicId() : own->second.id, store));
+    const TopicId owner = own == cluster.topics.end() ? TopicId() : own->second.id;
+    const bool has_own_backups = std::ranges::count(backups, owner, &BackupName::owner) > 0;
+    CLI_CO_TRY(name, choose_backup(std::move(backups), asked.backup, owner, store));
     CLI_CO_TRY(backup, co_await with_store(context, [&] { return read_backup(store, name); }));
     RestorePlan plan{name, std::move(backup)};
+    CLI_CO_CHECK(check_choice(asked, has_own_backups, overview, plan));
     CLI_CO_CHECK(select_topics(asked, cluster.brokers.size(), plan));
     const auto rule =
         asked.begins_after_gaps ? tiering::GapRule::begin_after_last : tiering::GapRule::stop_before_first;
     CLI_CO_CHECK(co_await with_store(context, [&] { return find_copies(store, rule, plan); }));
     drop_ended_topics(plan);
     CLI_CO_CHECK(choose_steps(cluster, overview, plan));
+    add_topic_notes(context.world.shard.clock().wall_time(), plan);
     co_return plan;
 }
 

@@ -34,6 +34,7 @@ struct RestorePlan {
     std::map<std::string, RestoredTopic> topics{};
     StoredSegments stored{};              ///< all in the store
     std::vector<std::string> problems{};  ///< name what will not be restored
+    std::vector<std::string> notes{};     ///< name what may surprise
 };
 
 runtime::Task<Outcome<RestorePlan>> plan_restore(const Context& context, const RemoteCommand& asked);

@@ -176,7 +176,7 @@ Task<Outcome<>> copy_restored_segments(const Context& context, const RemoteStore
             for (const Manifest& source : partition.copies)
                 copies.push_back({&source, tiering::restored_copy(source, session.topic(name)->id)});
     }
-    context.note("Copying {} segments within the store.", copies.size());
+    context.note("Segments to copy within the store: {}", copies.size());
     CLI_CO_CHECK(co_await record_copies(session, copies, partitions, SegmentState::copy_started));
     const auto copy_unless_stored = [&, now = session.shard().clock().wall_time()](std::size_t index) {
         const auto stored = plan.stored.find(copies[index].target.segment);

@@ -60,6 +60,22 @@ PartitionOffsets restored_offsets(const RestorePlan& plan, const tiering::Backup
     return offsets;
 }
 
+/// Leaves out the topics that have other records than the backup's, so that no group is set to their beginning.
+Task<Outcome<>> drop_foreign_topics(Session& session, RestorePlan& plan) {
+    TopicPartitionSet existing;
+    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    for (const auto& [name, topic] : plan.topics)
+        if (topic.step == RestoredTopic::Step::keep && topic.partitions.empty() && session.topic(name) != nullptr)
+            for (const auto& [index, partition] : session.topic(name)->partitions) existing.insert({name, index});
+    if (existing.empty()) co_return Outcome<>();
+    Outage outage(session.shard());
+    CLI_CO_TRY(ends, co_await list_offsets(session, existing, latest_offset, false, outage));
+    for (const auto& [name, end] : ends)
+        if (end > Offset(0))
+            for (auto& [id, group] : plan.backup.groups) group.offsets.erase(name.topic);
+    co_return Outcome<>();
+}
+
 Task<Outcome<>> restore_group(GroupClient& groups, const std::string& id, bool is_share, PartitionOffsets offsets) {
     PartitionOffsets present;
     if (is_share) {
@@ -154,6 +170,7 @@ Task<Outcome<>> restore_schemas(const Context& context, RestorePlan& plan) {
 }
 
 Task<Outcome<>> restore_groups(const Context& context, RestorePlan& plan) {
+    CLI_CO_CHECK(co_await drop_foreign_topics(context.session, plan));
     GroupClient groups(context.session, context.notices());
     for (const auto& [id, group] : plan.backup.groups) {
         PartitionOffsets offsets = restored_offsets(plan, group);
