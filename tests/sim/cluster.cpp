@@ -305,6 +305,7 @@ class ClusterRun {
         if (transfers_) topics.push_back(transfers_->name);
         add_worker(tiers_->auditor(topics, complaint_, done_));
         until("both tiers are in order", [this] { return done_ == expected_; });
+        for (const auto& [partition, replicas] : partitions_) tiers_->compare_producers(directories_of(partition));
         // The first reading had most transactions from local segments.
         committed_ = {};
         for (std::int32_t i = 0; transfers_ && i < transfers_->partitions; ++i)

@@ -91,6 +91,7 @@ bool SimStore::fails(Incarnation process) {
 }
 
 Duration SimStore::draw_delay() {
+    if (!is_healed_ && random_.chance(15)) return random_.duration(5s, 30s);  // a hung request
     return condition_ == Condition::slow ? random_.duration(100ms, 8s) : random_.duration(1ms, 20ms);
 }
 

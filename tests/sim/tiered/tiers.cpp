@@ -4,6 +4,7 @@
 #include <moldau/client/net_connector.h>
 #include <moldau/client/offsets.h>
 #include <moldau/protocol/messages/delete_topics.h>
+#include <moldau/storage/producer_state.h>
 
 namespace moldau::sim {
 
@@ -61,7 +62,7 @@ std::string find_complaint(const client::RemoteOverview& overview, const SimStor
 }  // namespace
 
 Tiers::Tiers(Workload& workload, Deployment& deployment, const Features& features)
-    : workload_(workload), features_(features) {
+    : workload_(workload), deployment_(deployment), features_(features) {
     deployment.use_store(store_);
     deployment.set_text("remote.log.storage.system.enable", "true");
     deployment.set_text("follower.fetch.last.tiered.offset.enable", random_.coin() ? "true" : "false");
@@ -94,6 +95,26 @@ Tiers::Client Tiers::reader(unsigned& done) {
 Tiers::Client Tiers::auditor(std::vector<std::string> topics, std::string& complaint, unsigned& done) {
     topics.emplace_back(expiring_topic);
     return [this, topics, &complaint, &done](const World& world) { return audit(world, topics, complaint, done); };
+}
+
+void Tiers::compare_producers(std::span<const std::string> directories) {
+    if (features_.has(Feature::jump_clock)) return;  // producers expire by each broker's clock
+    std::map<std::string, std::set<ProducerId>> by_name;
+    for (SimNode* node : deployment_.brokers()) {
+        for (const std::string& path : node->disk().files()) {
+            const std::string parent = runtime::parent_path(path);
+            if (!path.ends_with(".snapshot") || std::ranges::count(directories, parent) == 0) continue;
+            const std::string name = path.substr(parent.size() + 1);
+            const Result<Bytes> content = runtime::read_whole(node->disk(), path);
+            storage::ProducerState state;
+            if (!content || !state.decode_snapshot(*content, Offset(std::stoll(name)))) continue;
+            std::set<ProducerId> ids;
+            for (const auto& [id, producer] : state.producers()) ids.insert(id);
+            if (by_name.try_emplace(name, ids).first->second != ids)
+                workload_.model.broken(
+                    fmt::format("{} has other producers in {} than another replica", node->host(), path));
+        }
+    }
 }
 
 Task<> Tiers::search_by_time(World world, Model::Partition kept, unsigned& done) {

@@ -29,12 +29,16 @@ class Tiers {
     /// Then deletes the topic whose copies expire, and waits for its objects to go.
     Client auditor(std::vector<std::string> topics, std::string& complaint, unsigned& done);
 
+    /// Breaks a promise if two snapshots of the partition at one offset have other producers.
+    void compare_producers(std::span<const std::string> directories);
+
  private:
     runtime::Task<> search_by_time(runtime::World world, Model::Partition kept, unsigned& done);
     runtime::Task<> audit(runtime::World world, std::vector<std::string> topics, std::string& complaint,
                           unsigned& done);
 
     Workload& workload_;
+    const Deployment& deployment_;
     const Features& features_;
     SimRandom random_ = workload_.simulation.split("tiers");
     SimStore store_{workload_.simulation, workload_.model};
