@@ -34,6 +34,10 @@ if(TARGET moldau)
       if(name STREQUAL "group_cli_test" AND (shards EQUAL 1 OR MOLDAU_SANITIZE STREQUAL "thread"))
         continue()
       endif()
+      # These mostly wait for copies.
+      if(name MATCHES "^(tiering|restore)_test$" AND shards EQUAL 1)
+        continue()
+      endif()
       add_test(NAME integration.${name}.${shards}_shards COMMAND "${Python3_EXECUTABLE}" "${test}")
       set_tests_properties(integration.${name}.${shards}_shards PROPERTIES TIMEOUT ${timeout}
         SKIP_REGULAR_EXPRESSION "OK \\(skipped="

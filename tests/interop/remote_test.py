@@ -6,7 +6,6 @@ import pathlib
 import subprocess
 import tempfile
 import unittest
-import urllib.request
 
 import interop
 
@@ -14,6 +13,7 @@ import interop
 import apache_kafka
 import containers
 import processes
+import s3_servers
 from mirrors import Site
 from object_stores import BUCKET, KEY_ID, SECRET, StrictS3, directory_settings, remote, s3_settings
 from tiered_kafka import TieredKafka
@@ -26,8 +26,8 @@ class RemoteTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         try:
-            cls.rclone = containers.conda_programs("rclone") / "rclone"
-            cls.weed = containers.conda_programs("seaweedfs") / "weed"
+            cls.rclone = s3_servers.rclone_program()
+            containers.conda_programs("seaweedfs")
         except apache_kafka.Unavailable as reason:
             raise unittest.SkipTest(str(reason)) from None
         cls.directory = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="remote-")))
@@ -76,20 +76,6 @@ class RemoteTest(unittest.TestCase):
         moved = self.problems(self.settings | {"rsm.config.key.prefix": "two/"})
         self.assertEqual(moved, {str(lost.relative_to(self.root)): "missing"})
 
-    def start(self, name, command, port):
-        server = processes.Server(name, list(map(str, command)), self.directory / f"{name}.log")
-        self.addCleanup(server.kill)
-        url = f"http://127.0.0.1:{port}"
-
-        def responds():
-            try:
-                return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=5)
-            except OSError as error:
-                return getattr(error, "code", None) in (400, 401, 403)
-
-        processes.wait_until(responds, name, server=server, poll_s=0.2)
-        return url
-
     def check_server(self, url):
         settings = s3_settings(url) | PREFIX
         done = remote(self.directory, settings, "check")
@@ -104,22 +90,10 @@ class RemoteTest(unittest.TestCase):
             self.assertIn(cause, remote(self.directory, s3_settings(url, **changes), "check").stderr)
 
     def test_rclone(self):
-        (port,) = processes.free_ports(1)
-        command = [self.rclone, "serve", "s3", self.root.parent]
-        command += [f"--addr=127.0.0.1:{port}", f"--auth-key={KEY_ID},{SECRET}"]
-        self.check_server(self.start("rclone", command, port))
+        self.check_server(self.enterContext(s3_servers.rclone(self.directory)))
 
     def test_seaweedfs(self):
-        names = [f"{part}.port{kind}" for part in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
-        ports = dict(zip(names, processes.free_ports(len(names)), strict=True))
-        user = {"name": "a", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}
-        users, data = self.directory / "users.json", self.directory / "weed"
-        users.write_text(json.dumps({"identities": [user]}))
-        data.mkdir()
-        command = [self.weed, "server", "-ip=127.0.0.1", "-ip.bind=127.0.0.1"]
-        command += [f"-dir={data}", "-s3", f"-s3.config={users}", "-master.telemetry=false", "-s3.port.iceberg=0"]
-        command += ["-master.volumeSizeLimitMB=64", *(f"-{name}={port}" for name, port in ports.items())]
-        url = self.start("seaweedfs", command, ports["s3.port"])
+        url = self.enterContext(s3_servers.seaweedfs(self.directory))
         target = f":s3,provider=Other,endpoint='{url}',access_key_id={KEY_ID},secret_access_key='{SECRET}':{BUCKET}"
         copy = [self.rclone, "copy", "--quiet", self.root, target]
         environment = {"AWS_EC2_METADATA_DISABLED": "true", "HOME": self.directory}

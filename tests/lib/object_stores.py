@@ -57,7 +57,10 @@ class StrictS3(http.server.ThreadingHTTPServer):
     """Checks signatures and digests, and also gives temporary credentials as STS, a pod's agent and an instance do.
 
     `faults[method]` holds the faults of the next requests: a status, or "cut", "whole", "hang" or "expire".
+    All requests fail while `is_down`, and wait while `is_open` is cleared.
     """
+
+    request_queue_size = 128
 
     def __init__(self, tls=None):
         super().__init__(("127.0.0.1", 0), _Handler)
@@ -66,7 +69,8 @@ class StrictS3(http.server.ThreadingHTTPServer):
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.objects, self.faults = {}, collections.defaultdict(list)
         self.token, self.issued, self.clock_lead_s, self.connections = None, 0, 0, 0
-        self.has_ended = threading.Event()
+        self.has_ended, self.is_open, self.is_down = threading.Event(), threading.Event(), False
+        self.is_open.set()
 
     def __enter__(self):
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
@@ -74,6 +78,7 @@ class StrictS3(http.server.ThreadingHTTPServer):
 
     def __exit__(self, *_):
         self.has_ended.set()
+        self.is_open.set()
         self.shutdown()
         self.server_close()
 
@@ -119,6 +124,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         path, _, query = self.path.partition("?")
         if path.startswith(("/sts", "/pod", "/latest/")):
             return self.serve_credentials(path)
+        self.server.is_open.wait()
+        if self.server.is_down:
+            return self.reject(503, "ServiceUnavailable")
         faults = self.server.faults[self.command]
         fault = faults.pop(0) if faults else None
         if fault == "hang":
@@ -184,6 +192,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
     def serve_list(self, query):
         after, objects = query.get("continuation-token", ""), self.server.objects
+        objects = dict(objects)  # Other requests change it.
         keys = sorted(key for key in objects if key.startswith(query.get("prefix", "")) and key > after)
         page = keys[:PAGE_KEYS]
         text = "".join(f"<Contents><Key>{escape(key)}</Key><Size>{len(objects[key])}</Size></Contents>" for key in page)

@@ -31,7 +31,10 @@ class TieredKafka(apache_kafka.KafkaBroker):
             words = ("format", "-t", apache_kafka.random_uuid(), "-c", self.properties, "--standalone")
             apache_kafka.java(apache_kafka.STORAGE, *words, classes=classes)
         command = apache_kafka.java_command("kafka.Kafka", self.properties, classes=classes)
-        command[1:2] = ["-Xmx768m"]
+        if self._is_quick:
+            command[1:2] = ["-Xmx768m"]
+        else:
+            command = [*self._prefix, "java", f"-Xmx{self._heap}", *command[command.index("-cp") - 1 :]]
         self.server = processes.Server("Apache Kafka with tiering", command, self.log_path)
         self.server.wait_until_it_answers(self.port, apache_kafka.START_TIMEOUT_S)
         return self

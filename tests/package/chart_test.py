@@ -200,7 +200,9 @@ class RenderingTest(unittest.TestCase):
     def start_script(self, *flags):
         """Runs the script of broker 2, with an entry point that prints its variables."""
         (self.root / "moldau-entrypoint").symlink_to(shutil.which("env"))
-        script = container_of(render("--set", "controllers=1", *flags))["command"][-1].replace("/run/moldau", str(self.root))
+        script = container_of(render("--set", "controllers=1", *flags))["command"][-1].replace(
+            "/run/moldau", str(self.root)
+        )
         variables = {"PATH": f"{self.root}:/usr/bin:/bin", "POD_NAME": "events-2", "HOST_IP": "fd00::1", "RACK": ""}
         done = subprocess.run(["sh", "-ec", script], env=variables, capture_output=True, text=True)
         (self.root / "moldau-entrypoint").unlink()

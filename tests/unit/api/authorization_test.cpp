@@ -45,6 +45,7 @@
 #include <moldau/protocol/messages/describe_mirrors.h>
 #include <moldau/protocol/messages/describe_producers.h>
 #include <moldau/protocol/messages/describe_quorum.h>
+#include <moldau/protocol/messages/describe_remote_logs.h>
 #include <moldau/protocol/messages/describe_share_group_offsets.h>
 #include <moldau/protocol/messages/describe_topic_partitions.h>
 #include <moldau/protocol/messages/describe_transactions.h>
@@ -528,6 +529,10 @@ TEST_F(Authorization, EachApiAsksForWhatApacheKafkaAsksFor) {
     protocol::ApiVersionsRequest versions;
     versions.client_software_name = versions.client_software_version = "x";
     EXPECT_EQ(ask(versions).error_code, ErrorCode::none);
+    EXPECT_EQ(asked(), Asked{});
+
+    // It leaves out the topics that the client may not describe. This node has no tiered ones.
+    EXPECT_TRUE(ask(protocol::DescribeRemoteLogsRequest()).replicas.empty());
     EXPECT_EQ(asked(), Asked{});
 
     ask_as_another_node();

@@ -33,7 +33,7 @@ Bytes value_of(SegmentState state) {
 std::optional<SegmentState> state_after(const std::vector<SegmentState>& states) {
     Catalogue catalogue;
     for (const SegmentState state : states) EXPECT_TRUE(catalogue.replay(value_of(state)));
-    return catalogue.segments().empty() ? std::nullopt : std::optional(catalogue.segments().at(segment_id).state);
+    return catalogue.segments().empty() ? std::nullopt : std::optional(catalogue.segments().at(segment_id)->state);
 }
 
 TEST(Catalogue, FollowsOnlyTheTransitionsThatKafkaAllows) {
@@ -58,7 +58,7 @@ TEST(Catalogue, RecordedLocationWinsOverTheSettings) {
     finished.custom_metadata = Bytes{3, 0, 1, 42, 1, 3, 3, 'p', '/', 2, 2, 2, 'k'};
     ASSERT_TRUE(catalogue.replay(value_of(copy_started)));
     ASSERT_TRUE(catalogue.replay(value_of(finished, copy_finished)));
-    EXPECT_EQ(catalogue.segments().at(segment_id).key_of(ObjectKind::log, "new/"), "p/k.log");
+    EXPECT_EQ(catalogue.segments().at(segment_id)->key_of(ObjectKind::log, "new/"), "p/k.log");
 }
 
 TEST(Catalogue, CutOrUnknownRecordIsRejected) {

@@ -32,6 +32,11 @@ TEST(Manifest, OfThePluginDescribesTheSegmentOfItsKey) {
     EXPECT_EQ(manifest.indexes_bytes, 292U);
 }
 
+TEST(Manifest, IsWrittenAsThePluginWritesIt) {
+    EXPECT_EQ(write_manifest(parse_manifest(plugin_manifest).value(), NodeId(1), Timestamp(1798444991742)),
+              plugin_manifest);
+}
+
 TEST(Manifest, DamagedOrTransformedOneIsRejected) {
     for (std::size_t size = 0; size < plugin_manifest.size(); ++size)
         EXPECT_EQ(parse_manifest(plugin_manifest.substr(0, size)).error().code, Errc::corrupt);

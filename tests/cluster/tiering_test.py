@@ -1,0 +1,174 @@
+#!/usr/bin/env python3
+"""Tiered topics of three nodes: kills and a failing store under load, new replicas, and a restore.
+
+MOLDAU_KILLS sets the number of kills. MOLDAU_STORE chooses a real server, `seaweedfs` or `rclone`.
+"""
+
+import os
+import pathlib
+import random
+import struct
+import tempfile
+import unittest
+
+import rig  # It makes the modules of tests/lib known.
+
+# isort: split
+import exactly_once_test
+import kill_test
+import processes
+import s3_servers
+import tiers
+import wire
+from cluster import Cluster
+from mirrors import Site
+from object_stores import StrictS3, remote, s3_settings
+
+KILLS = int(os.environ.get("MOLDAU_KILLS", "2"))
+SERVER = os.environ.get("MOLDAU_STORE")
+LOCAL_BYTES = 10_000
+RECORDS = tiers.values(0, 1000)
+
+
+class StoreTest(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        if SERVER:
+            self.url = self.enterContext(getattr(s3_servers, SERVER)(self.directory))
+        else:
+            self.url = self.enterContext(StrictS3()).url
+
+    def settings(self, url=None):
+        return rig.SHORT_SESSIONS | tiers.NODE | s3_settings(url or self.url)
+
+
+class LoadTest(StoreTest, exactly_once_test.ExactlyOnceTest):
+    def choose_fault(self, method):
+        # A hung request waits for 30 s.
+        faults = [each for each in s3_servers.FAULTS if each != "hang" or (SERVER and method == "PUT")]
+        if not self.has_faults or random.random() > 0.1:
+            return None
+        fault = random.choice(faults)
+        return None if fault == "hang" and self.proxy.injected["hang"] >= 3 else fault
+
+    def cause_faults(self, cluster, producer):
+        site = Site(cluster.bootstrap)
+        cluster.create_topic(exactly_once_test.COPY, rig.PARTITIONS)
+        settings = {"remote.storage.enable": "true", "segment.ms": 500, "local.retention.bytes": LOCAL_BYTES}
+        for topic in (rig.TOPIC, exactly_once_test.COPY):
+            site.run("config", "alter", "--topic", topic, *(f"--add={key}={value}" for key, value in settings.items()))
+        copiers = exactly_once_test.Copiers(cluster)
+        draw = rig.random_from_seed()
+        for number in range(KILLS):
+            copiers.kill(number % exactly_once_test.COPIERS)
+            kill_test.kill(cluster, producer, draw)
+        least = 10 * LOCAL_BYTES * rig.PARTITIONS
+        processes.wait_until(lambda: tiers.sizes(site, rig.TOPIC)["remote_bytes"] > least, "enough copies", poll_s=1)
+        return cluster, copiers
+
+    def check_copies(self, written, read, faults):
+        super().check_copies(written, read, faults)
+        self.has_faults = False
+        site = Site(faults[0].bootstrap)
+        for topic in (rig.TOPIC, exactly_once_test.COPY):
+            processes.wait_until(lambda t=topic: tiers.sizes(site, t)["backlog_bytes"] == 0, "the copies", poll_s=1)
+            print(f"{topic}: {tiers.sizes(site, topic)['remote_bytes']} remote bytes")
+        print(f"requests by their fault: {dict(self.proxy.injected)}")
+        done = remote(self.directory, s3_settings(self.url), "orphans", "-b", site.bootstrap)
+        self.assertNotIn("missing", done.stdout)
+        self.assertIn(done.returncode, (0, 1), done.stderr)
+
+    def test_copies_are_exact_in_spite_of_kills(self):
+        self.has_faults = True
+        self.proxy = self.enterContext(s3_servers.FaultyProxy(self.url, self.choose_fault))
+        self.run_faults(
+            self.cause_faults, self.check_copies, overrides=exactly_once_test.SETTINGS | self.settings(self.proxy.url)
+        )
+
+
+def idempotent_batch(value):
+    batch = bytearray(wire.record_batch([value]))
+    struct.pack_into(">qhi", batch, 43, 12345, 0, 0)
+    struct.pack_into(">I", batch, 17, wire.crc32c(batch[21:]))
+    return bytes(batch)
+
+
+class ReplicaTest(StoreTest):
+    def start(self, **settings):
+        cluster = self.enterContext(Cluster(overrides=self.settings() | settings))
+        return cluster, Site(cluster.bootstrap)
+
+    def test_new_replica_copies_only_the_tail_and_knows_the_producers(self):
+        cluster, site = self.start(**{"producer.id.expiration.ms": 2**31 - 1})
+        tiers.create(site, "t", "--replica-assignment", "1", retention_ms=-1, message_timestamp_type="LogAppendTime")
+        cluster.wait_until_in_sync("t")
+        with wire.Connection(cluster.node(1).port) as connection:
+            connection.produce("t", idempotent_batch(b"once"))
+        site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        tiers.wait_until_released(cluster.node(1).data / "t-0")
+        site.run("partition", "move", "t", "--replicas", 2, "--execute")
+        cluster.node(2).wait_for_log("skips the offsets 0 to")
+        with wire.Connection(cluster.wait_for_leader("t").port) as connection:
+            self.assertEqual(connection.produce("t", idempotent_batch(b"once")), 0)
+        self.assertEqual(site.read("t"), ["once", *RECORDS])
+
+    def test_tiering_waits_until_all_brokers_have_a_store(self):
+        cluster = Cluster(["broker,controller", "broker"], overrides=self.settings())
+        cluster.node(2).own_settings["remote.log.storage.system.enable"] = "false"
+        with cluster:
+            message = Site(cluster.bootstrap).rejects("topic", "create", "t", "-c", "remote.storage.enable=true")
+            self.assertIn("broker 2 has no remote storage", message)
+
+    def test_copies_of_another_history_are_not_served(self):
+        cluster, site = self.start()
+        first, second = cluster.node(1), cluster.node(2)
+        tiers.create(site, "t", "--replica-assignment", "1:2", min_insync_replicas=1)
+        site.write("t", RECORDS[:100])
+        second.stop()
+        site.write("t", [f"lost{each}" for each in RECORDS], *tiers.SMALL_BATCHES)
+        tiers.wait_until_released(first.data / "t-0")
+        first.stop()
+        second.start()
+        elect = ("partition", "elect", "t", "--unclean")
+        processes.wait_until(lambda: site.attempt(*elect).returncode == 0, lambda: site.attempt(*elect).stderr)
+        site.write("t", RECORDS[100:], *tiers.SMALL_BATCHES)
+        tiers.wait_until_released(second.data / "t-0")
+        self.assertEqual(site.read("t"), RECORDS)
+        first.start()
+        cluster.wait_until_in_sync()
+        second.stop()
+        self.assertEqual(site.read("t"), RECORDS)
+
+    def test_cluster_is_restored_after_the_loss_of_all_directories(self):
+        with Cluster(overrides=self.settings()) as lost:
+            site = Site(lost.bootstrap)
+            tiers.create(site, "t", "--partitions", 3, segment_ms=500)
+            for index in range(3):
+                site.write("t", RECORDS, "--partition", index, *tiers.SMALL_BATCHES)
+            read_before = site.run("consume", "t", "-g", "readers", "--from-beginning", "-n", 1500, "-f", "%p:%o:%v\\n")
+            for replica in lost.directory.glob("node-*/data/t-*"):
+                processes.wait_until(lambda r=replica: tiers.segment_bases(r) == [len(RECORDS)], "the copies")
+            self.await_next_backup(site)
+        cluster, site = self.start()
+        site.run("remote", "restore", "--config", cluster.node(1).properties, "--execute")
+        cluster.node(1).kill()
+        read_after = site.run("consume", "t", "-g", "readers", "--from-beginning", "-e", "-f", "%p:%o:%v\\n")
+        expected = [f"{index}:{offset}:{value}" for index in range(3) for offset, value in enumerate(RECORDS)]
+        self.assertEqual(sorted((read_before + read_after).split()), sorted(expected))
+        site.write("t", ["new"], "--partition", 0)
+        self.assertEqual(site.read("t", "-p", "0", "-o", "-1", "-f", "%o"), [str(len(RECORDS))])
+
+    def await_next_backup(self, site):
+        """Waits for two, because the first may have begun earlier."""
+
+        def backups():
+            return remote(self.directory, s3_settings(self.url), "list", "--backups").stdout
+
+        for name in ("first", "second"):
+            before = backups()
+            site.run("topic", "create", name)
+            processes.wait_until(lambda known=before: backups() != known, "a backup")
+
+
+if __name__ == "__main__":
+    rig.main()

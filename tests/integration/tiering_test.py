@@ -1,0 +1,365 @@
+#!/usr/bin/env python3
+"""Tiered topics of one node: reading both tiers, deleting copies, and a store that fails."""
+
+import pathlib
+import subprocess
+import tempfile
+import time
+import unittest
+import urllib.request
+
+import integration
+from integration import processes
+
+# isort: split
+import moldau_broker
+import secured
+import tiers
+import wire
+from mirrors import ANY_LOOPBACK_PORT, Site
+from object_stores import SECRET, StrictS3, directory_settings, s3_settings
+
+SMALL = {
+    "offsets.topic.num.partitions": 1,
+    "transaction.state.log.num.partitions": 1,
+    "share.coordinator.state.topic.num.partitions": 1,
+}
+RECORDS = tiers.values(0, 2000)
+NO_RESET = ("-o", "0", "-X", "auto.offset.reset=error")
+CORRUPT_MESSAGE, STORAGE_ERROR_OF_OLD_VERSIONS = 2, 6
+
+
+class OneNode(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.root = self.directory / "store"
+        self.root.mkdir()
+
+    def start(self, store=None, **settings):
+        (self.metrics_port,) = processes.free_ports(1)
+        own = {"moldau.http.listener": f"127.0.0.1:{self.metrics_port}"}
+        store = store or directory_settings(self.root)
+        self.node = self.enterContext(integration.broker(**SMALL | tiers.NODE | store | own | settings))
+        self.site = Site(self.node.address)
+
+    def fill(self, topic="t", **settings):
+        tiers.create(self.site, topic, **settings)
+        self.site.write(topic, RECORDS, *tiers.SMALL_BATCHES)
+        tiers.wait_until_released(self.node.data / f"{topic}-0")
+
+    def objects(self, suffix="", topic="t"):
+        return sorted(self.root.glob(f"{topic}-*/0/*{suffix}"))
+
+    def metric(self, name):
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.metrics_port}/metrics") as response:
+            lines = response.read().decode().splitlines()
+        return sum(float(line.split()[-1]) for line in lines if line.startswith(name))
+
+    def start_reader(self):
+        command = ["kcat", "-b", self.node.address, "-C", "-t", "t", "-e", "-q", *NO_RESET]
+        reader = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
+        self.addCleanup(reader.kill)
+        return reader
+
+
+class ReadingTest(OneNode):
+    def test_all_readers_see_both_tiers_after_a_kill(self):
+        self.start()
+        self.fill()
+        self.node.kill()
+        properties = secured.write_properties(self.directory / "node.properties", self.node.configuration())
+        moldau_broker.run("storage", "check", "--config", str(properties))
+        self.node.start()
+        self.assertEqual(self.site.read("t", *NO_RESET), RECORDS)
+        self.assertEqual(self.site.read("t", "-o", "777", "-c", "1"), [RECORDS[777]])
+        self.site.run("config", "alter", "--group", "queue", "--add", "share.auto.offset.reset=earliest")
+        shared = self.site.run("consume", "t", "--share-group", "queue", "--max-messages", len(RECORDS))
+        self.assertEqual(shared.split(), RECORDS)
+        copy = Site(self.enterContext(integration.broker(**SMALL, **ANY_LOOPBACK_PORT)).address)
+        copy.run("mirror", "create", "dr", "--source", self.node.address, "--topics", "t", "--execute")
+        copy.wait_for("dr", "t", high_watermark=len(RECORDS))
+        self.assertEqual(copy.read("t"), RECORDS)
+        stored_bytes = sum(path.stat().st_size for path in self.objects(".log"))
+        self.assertEqual(tiers.sizes(self.site, "t")["remote_bytes"], stored_bytes)
+        self.assertEqual(self.metric("moldau_remote_size_bytes"), stored_bytes)
+        self.assertEqual([line for line in self.node.server.lines() if "ERROR" in line], [])
+
+    def test_search_by_time_finds_remote_and_local_records(self):
+        self.start()
+        tiers.create(self.site, "t", retention_ms=-1)
+        with wire.Connection(self.node.port) as connection:
+            for first in range(0, 600, 20):
+                connection.produce("t", wire.record_batch([b"x" * 300] * 20, 1000 + 10 * first, 10))
+            tiers.wait_until_released(self.node.data / "t-0")
+            for offset in (0, 1, 159, 160, 333, 599):
+                self.assertEqual(connection.offset_of_time("t", 0, 995 + 10 * offset), (1000 + 10 * offset, offset))
+            self.assertEqual(connection.offset_of_time("t", 0, 10_000)[1], -1)
+
+    def test_transaction_that_is_aborted_in_a_later_segment_stays_hidden(self):
+        self.start()
+        tiers.create(self.site, "t")
+        command = [moldau_broker.binary(), "produce", "t", "-b", self.node.address, "--transactional", "a"]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, text=True) as writer:
+            writer.stdin.write("aborted\n")
+            writer.stdin.flush()
+            uncommitted = ("-X", "isolation.level=read_uncommitted")
+            processes.wait_until(lambda: self.site.read("t", *uncommitted), "the open transaction")
+            writer.kill()
+        self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        self.assertEqual(self.objects(), [], "nothing after the last stable offset is copied")
+        self.site.write("t", ["last"], "--transactional", "a")
+        for later in ([], RECORDS):
+            self.site.write("t", later, *tiers.SMALL_BATCHES)
+            tiers.wait_until_released(self.node.data / "t-0")
+            self.assertEqual(self.site.read("t"), [*RECORDS, "last", *later])
+
+    def test_readers_of_many_partitions_advance_with_a_small_cache(self):
+        self.start(**{"moldau.remote.cache.bytes": 1 << 20})
+        tiers.create(self.site, "t", "--partitions", 100, segment_ms=200)
+        records = tiers.values(0, 4000, width=1000)
+        self.site.write(
+            "t", (f"{each[-4:]}:{each}" for each in records), "--key-separator", ":", "--batch-size", "8KiB"
+        )
+        tiers.wait_until_released(*self.node.data.glob("t-*"))
+        self.assertEqual(sorted(self.site.read("t")), records)
+        self.assertLess(self.metric("moldau_remote_cache_bytes"), 2 << 20)
+
+    def test_remote_records_stay_when_the_replica_moves_to_another_disk(self):
+        disks = [self.directory / "a", self.directory / "b"]
+        self.start(**{"log.dirs": ",".join(map(str, disks))})
+        tiers.create(self.site, "t")
+        for number in range(2):
+            self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+            target = next(disk for disk in disks if not (disk / "t-0").exists())
+            self.site.run("partition", "move", "t", "--broker", 1, "--log-dir", target, "--execute")
+            tiers.wait_until_released(target / "t-0")
+            self.assertEqual(self.site.read("t", *NO_RESET), RECORDS * (number + 1))
+
+
+class DeletionTest(OneNode):
+    def test_retention_trim_and_deletion_remove_the_objects(self):
+        self.start()
+        self.fill()
+        self.site.run("config", "alter", "--topic", "t", "--add", "retention.bytes=200000")
+        processes.wait_until(lambda: len(self.objects(".log")) <= 5, "remote retention")
+        left = self.site.read("t")
+        self.assertEqual(left, RECORDS[-len(left) :])
+        self.assertTrue(900 < len(left) < 1300, len(left))
+        self.site.run("topic", "trim", "t:0", "--before", 1700, "--execute")
+        processes.wait_until(lambda: len(self.objects(".log")) <= 2, "the deletion of trimmed copies")
+        self.node.kill()
+        self.node.start()
+        self.assertEqual(self.site.read("t"), RECORDS[1700:])
+        self.site.run("topic", "delete", "t")
+        processes.wait_until(lambda: not self.objects(), "the sweep")
+
+    def test_tiering_is_frozen_ended_and_begun_again(self):
+        self.start()
+        self.fill()
+        alter = ("config", "alter", "--topic", "t", "--add")
+        self.assertIn("-2", self.site.rejects(*alter, "remote.log.copy.disable=true"))
+        self.site.run(*alter, "remote.log.copy.disable=true", "--add", "local.retention.bytes=-2")
+        self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        self.assertEqual(self.site.read("t"), RECORDS * 2)
+        self.assertIn("remote.log.delete.on.disable", self.site.rejects(*alter, "remote.storage.enable=false"))
+        local_start = tiers.segment_bases(self.node.data / "t-0")[0]
+        self.site.run(*alter, "remote.storage.enable=false", "--add", "remote.log.delete.on.disable=true")
+        processes.wait_until(lambda: not self.objects(), "the deletion of all copies")
+        self.assertEqual(self.site.read("t"), (RECORDS * 2)[local_start:])
+        again = ("remote.storage.enable=true", "remote.log.copy.disable=false", "local.retention.bytes=0")
+        self.site.run(*alter[:-1], *(f"--add={each}" for each in again))
+        tiers.wait_until_released(self.node.data / "t-0")
+        self.assertEqual(self.site.read("t"), (RECORDS * 2)[local_start:])
+        self.assertIn("compacted", self.site.rejects(*alter, "cleanup.policy=compact"))
+
+    def test_replica_opens_after_all_settings_of_tiering_are_removed(self):
+        self.start(**{"log.flush.start.offset.checkpoint.interval.ms": 3_600_000})
+        self.fill()
+        self.node.stop()
+        self.node.start()
+        alter = ("config", "alter", "--topic", "t")
+        self.site.run(*alter, "--delete", "remote.storage.enable", "--add", "remote.log.delete.on.disable=true")
+        self.site.run(*alter, "--delete", "remote.log.delete.on.disable")
+        self.node.kill()
+        self.node.start()
+        self.assertEqual(self.site.read("t"), RECORDS[tiers.segment_bases(self.node.data / "t-0")[0] :])
+
+    def test_catalogue_is_kept_from_patterns_retention_and_tiering(self):
+        self.start()
+        self.fill()
+        catalogue = "__remote_log_metadata"
+        self.site.run("topic", "alter", ".*", "--add", "retention.ms=999999999")
+        self.assertIn("internal", self.site.rejects("topic", "delete", catalogue))
+        for change in ("--add=retention.ms=1", "--delete=retention.ms", "--add=remote.storage.enable=true"):
+            self.site.rejects("config", "alter", "--topic", catalogue, change)
+
+    def test_failback_discards_remote_records_only_on_request(self):
+        self.start(**ANY_LOOPBACK_PORT)
+        self.fill()
+        other = Site(self.enterContext(integration.broker(**SMALL, **ANY_LOOPBACK_PORT)).address)
+        other.run("mirror", "create", "dr", "--source", self.node.address, "--topics", "t", "--execute")
+        other.wait_for("dr", "t", high_watermark=len(RECORDS))
+        other.run("mirror", "failover", "dr", "--execute")
+        other.write("t", ["later"])
+        self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        tiers.wait_until_released(self.node.data / "t-0")
+        self.site.run("mirror", "create", "back", "--source", other.bootstrap, "--topics", "t", "--execute")
+        self.site.run("mirror", "attach", "back", "--execute")
+        self.assertIn("offsets 2000 to", self.site.rejects("mirror", "restore", "back", "--execute"))
+        self.assertEqual(self.site.run("consume", "t", "--offset", len(RECORDS), "--exit-at-end").split(), RECORDS)
+        self.site.run("mirror", "restore", "back", "--discard-remote", "--execute")
+        self.site.wait_for("back", "t", high_watermark=len(RECORDS) + 1)
+        self.assertEqual(self.site.read("t"), [*RECORDS, "later"])
+
+
+class FailureTest(OneNode):
+    def test_nothing_is_copied_into_an_empty_mount_point(self):
+        self.start(**{"moldau.remote.backup.interval.ms": 0})
+        self.fill()
+        share = self.root.rename(self.directory / "share")
+        self.root.mkdir()
+        self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        integration.wait_for_log(self.node, "lacks the earlier copies")
+        share.rename(self.root)  # fails unless the mount point is empty
+        tiers.wait_until_released(self.node.data / "t-0")
+        self.assertEqual(self.site.read("t"), RECORDS * 2)
+
+    def test_nothing_is_deleted_or_reset_while_the_store_is_down(self):
+        s3 = self.enterContext(StrictS3())
+        self.start(s3_settings(s3.url))
+        self.fill()
+        local_start = tiers.segment_bases(self.node.data / "t-0")[0]
+        s3.is_down = True
+        self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        reader = self.start_reader()
+        integration.wait_for_log(self.node, "readers wait for remote storage")
+        integration.wait_for_log(self.node, "tiering waits")
+        self.assertGreater(self.metric("moldau_remote_backlog_bytes"), 300_000)
+        self.assertEqual(tiers.segment_bases(self.node.data / "t-0")[0], local_start)
+        self.assertNotIn(SECRET, self.node.log_path.read_text() + self.site.run("config", "describe", "--broker", 1))
+        s3.faults["GET"], s3.faults["PUT"] = ["cut", "whole", 503], [503]
+        s3.is_down = False
+        self.assertEqual(reader.communicate(timeout=processes.DEADLINE_S)[0].split(), RECORDS * 2)
+        tiers.wait_until_released(self.node.data / "t-0")
+        self.assertEqual(self.metric("moldau_remote_backlog_bytes"), 0)
+
+    def test_slow_download_outlasts_fetches_and_delays_no_local_partition(self):
+        s3 = self.enterContext(StrictS3())
+        self.start(s3_settings(s3.url))
+        self.fill()
+        s3.is_open.clear()
+        self.site.run("topic", "create", "local")
+        self.site.write("local", ["a"])
+        with wire.Connection(self.node.port) as connection:
+            self.assertEqual(connection.fetch("t", 0, 0, max_wait_ms=50), b"")
+        both = ["kcat", "-b", self.node.address, "-G", "g", "-o", "beginning", "-c", "1", "-q", "t", "local"]
+        self.assertEqual(subprocess.check_output(both, timeout=processes.DEADLINE_S), b"a\n")
+        s3.is_open.set()
+        self.assertEqual(self.site.read("t", *NO_RESET), RECORDS)
+
+    def test_damaged_or_missing_object_is_reported_and_never_served(self):
+        self.start()
+        self.fill()
+        damaged, missing = self.objects(".log")[:2]
+        contents = {path: path.read_bytes() for path in (damaged, missing)}
+        damaged.write_bytes(contents[damaged].replace(RECORDS[0].encode(), b"X" * len(RECORDS[0])))
+        missing.unlink()
+        with wire.Connection(self.node.port) as connection:
+            for path in contents:
+                with self.assertRaisesRegex(
+                    RuntimeError, f"error ({CORRUPT_MESSAGE}|{STORAGE_ERROR_OF_OLD_VERSIONS})$"
+                ):
+                    deadline = time.monotonic() + processes.DEADLINE_S
+                    while time.monotonic() < deadline:
+                        self.assertEqual(connection.fetch("t", 0, int(path.name[:20])), b"")
+        integration.wait_for_log(self.node, damaged.name)
+        for path, content in contents.items():
+            path.write_bytes(content)
+        processes.wait_until(
+            lambda: self.site.attempt("consume", "t", "--offset", 0, "-e").stdout.split() == RECORDS, "all"
+        )
+
+    def test_lost_segment_without_a_copy_is_reported(self):
+        self.start()
+        self.fill()
+        self.site.run(
+            "config",
+            "alter",
+            "--topic",
+            "t",
+            "--add",
+            "remote.copy.lag.ms=3600000",
+            "--add",
+            "local.retention.ms=7200000",
+        )
+        self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        self.node.stop()
+        first = min((self.node.data / "t-0").glob("*.log"))
+        first.unlink()
+        self.node.start()
+        integration.wait_for_log(self.node, f"offset {int(first.stem)} of t-0 is neither on this broker")
+        self.assertIn("neither local nor", self.site.attempt("cluster", "health").stdout)
+
+    def test_full_disk_is_freed_when_the_store_returns(self):
+        mount = self.directory / "disk"
+        mount.mkdir()
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=24m", "tmpfs", mount], capture_output=True).returncode:
+            self.skipTest("a tmpfs cannot be mounted here")
+        self.addCleanup(subprocess.run, ["umount", "-l", mount], check=True)
+        s3 = self.enterContext(StrictS3())
+        s3.is_down = True
+        self.start(s3_settings(s3.url), **{"log.dirs": mount / "data"})
+        tiers.create(self.site, "t", internal_segment_bytes=1 << 20)
+        text = "".join(f"{each}\n" for each in tiers.values(0, 30_000, width=1000))
+        self.site.rejects("produce", "t", "--delivery-timeout", "1s", "--batch-size", "64KiB", stdin=text)
+        s3.is_down = False
+        tiers.wait_until_released(mount / "data" / "t-0")
+        self.site.write("t", ["last"])
+        *stored, last = self.site.read("t", *NO_RESET)
+        self.assertEqual((stored, last), (text.split()[: len(stored)], "last"))
+
+    def test_node_with_an_unusable_store_serves_other_topics(self):
+        self.start(s3_settings("ftp://host"))
+        integration.wait_for_log(self.node, "tiered storage is off")
+        self.site.run("topic", "create", "plain")
+        self.assertIn(
+            "no remote storage", self.site.rejects("topic", "create", "t", "-c", "remote.storage.enable=true")
+        )
+
+
+class AccessTest(OneNode):
+    def test_right_to_all_topics_does_not_cover_the_catalogue(self):
+        users = {"admin": "admin-secret", "app": "app-secret"}
+        settings = {
+            "sasl.enabled.mechanisms": "PLAIN",
+            "sasl.mechanism.inter.broker.protocol": "PLAIN",
+            "listener.name.plaintext.plain.sasl.jaas.config": secured.plain_users(**users),
+            "authorizer.class.name": secured.AUTHORIZER,
+            "super.users": "User:admin;User:ANONYMOUS",
+        }
+        settings |= SMALL | tiers.NODE | directory_settings(self.root)
+        self.node = self.enterContext(integration.secured_broker("SASL_PLAINTEXT", **settings))
+
+        def site_of(user):
+            jaas = f'{secured.PLAIN_MODULE} required username="{user}" password="{users[user]}";'
+            login = {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN", "sasl.jaas.config": jaas}
+            return Site(self.node.address, "--command-config", secured.write_properties(self.directory / user, login))
+
+        self.site, app, catalogue = site_of("admin"), site_of("app"), "__remote_log_metadata"
+        self.site.run("acl", "grant", "app", "--operation", "All", "--topic", "*")
+        self.site.run("acl", "grant", "app", "--operation", "Create", "--cluster")
+        self.assertIn("authorization_failed", app.rejects("topic", "create", catalogue).lower())
+        self.fill()
+        for command in (
+            f"produce {catalogue}",
+            f"topic delete {catalogue} --internal",
+            f"topic trim {catalogue} --all --execute",
+            f"config alter --topic {catalogue} --add retention.ms=1",
+        ):
+            with self.subTest(command):
+                self.assertIn("authorization_failed", app.rejects(*command.split(), stdin="forged\n").lower())
+        processes.wait_until(lambda: list(self.root.glob("moldau/*/backups/*.json")), "a backup")
+
+
+if __name__ == "__main__":
+    unittest.main()
