@@ -9,3 +9,6 @@ target_link_libraries(slow_sync PRIVATE moldau_options)
 add_executable(moldau_bench_planner planner.cpp)
 target_link_libraries(moldau_bench_planner PRIVATE moldau::client)
 moldau_precompiled(moldau_bench_planner OFF)
+
+add_library(slow_store MODULE slow_store.cpp)
+target_link_libraries(slow_store PRIVATE moldau_options)

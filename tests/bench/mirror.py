@@ -5,7 +5,6 @@ Source and target are single Moldau nodes for both, so only the copying differs.
 disk. The rounds alternate, and each has a new target.
 """
 
-import argparse
 import asyncio
 import contextlib
 import pathlib
@@ -25,6 +24,7 @@ import moldau_broker
 import processes
 import wire
 from mirrors import ANY_LOOPBACK_PORT, Site
+from rows import run_rows
 
 PARTITIONS = 12
 BACKLOG_MB = 2000
@@ -256,26 +256,5 @@ def copy_from_far(target, address, ends):
     return {"one partition at 100 ms, MB/s": (ends[0] - copied) / 1000 / (time.monotonic() - begun)}
 
 
-def describe(values):
-    return f"{statistics.median(values):,.2f} ({min(values):,.2f} to {max(values):,.2f})"
-
-
-def main():
-    rows = {row.__name__: row for row in (backlog, latency, roles, distance)}
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("rows", nargs="*", help=f"of {', '.join(rows)}; by default all")
-    chosen = parser.parse_args()
-    for row in chosen.rows or rows:
-        results = {}
-        with contextlib.ExitStack() as stack:
-            for name, figures in rows[row](stack, chosen.rounds):
-                for work, value in figures.items():
-                    results.setdefault(work, {}).setdefault(name, []).append(value)
-        for work, by_name in results.items():
-            cells = [f"{name} {describe(values)}" for name, values in by_name.items()]
-            print(f"{work}: {'; '.join(cells)}", flush=True)
-
-
 if __name__ == "__main__":
-    main()
+    run_rows(__doc__, backlog, latency, roles, distance)
