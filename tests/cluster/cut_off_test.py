@@ -103,7 +103,9 @@ class CutOffTest(rig.FaultTest):
         processes.wait_until(lambda: try_append(victim, acks=1) == rig.NOT_LEADER_OR_FOLLOWER, "acks=1 to be rejected")
         self.assertEqual(find_coordinator(victim), (COORDINATOR_NOT_AVAILABLE, -1))
         with connect(victim) as connection:
-            self.assertEqual(struct.unpack_from(">h", connection.call(LIST_GROUPS, 0, b"")), (COORDINATOR_NOT_AVAILABLE,))
+            self.assertEqual(
+                struct.unpack_from(">h", connection.call(LIST_GROUPS, 0, b"")), (COORDINATOR_NOT_AVAILABLE,)
+            )
         self.assertEqual(try_commit_in_transaction(victim), NOT_COORDINATOR)
         with connect(victim) as connection:
             connection.call(wire.FIND_COORDINATOR, 0, wire.text(GROUP))

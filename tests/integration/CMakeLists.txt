@@ -34,8 +34,8 @@ if(TARGET moldau)
       if(name STREQUAL "group_cli_test" AND (shards EQUAL 1 OR MOLDAU_SANITIZE STREQUAL "thread"))
         continue()
       endif()
-      # These mostly wait for copies.
-      if(name MATCHES "^(tiering|restore)_test$" AND shards EQUAL 1)
+      # These take long. `./dev soak asan` runs them with a sanitizer.
+      if(name MATCHES "^(tiering|restore)_test$" AND (shards EQUAL 1 OR MOLDAU_SANITIZE STREQUAL "address"))
         continue()
       endif()
       add_test(NAME integration.${name}.${shards}_shards COMMAND "${Python3_EXECUTABLE}" "${test}")
