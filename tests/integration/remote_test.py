@@ -30,6 +30,7 @@ def segment(start, last):
         "remoteLogSegmentMetadata": {
             "remoteLogSegmentId": {"topicIdPartition": place, "id": segment_id},
             **{"startOffset": start, "endOffset": last, "maxTimestampMs": last},
+            "segmentLeaderEpochs": {"0": start},
         },
     }
     stem = f"{PREFIX}orders-{TOPIC_ID}/0/{start:020}-{segment_id}"
