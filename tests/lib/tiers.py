@@ -5,6 +5,7 @@ import processes
 NODE = {
     "remote.log.storage.system.enable": "true",
     "remote.log.manager.task.interval.ms": 100,
+    "replica.high.watermark.checkpoint.interval.ms": 200,  # A segment is copied once it is checkpointed.
     "rlmm.config.remote.log.metadata.topic.num.partitions": 3,
     "moldau.remote.backup.interval.ms": 200,
 }

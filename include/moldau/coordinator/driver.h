@@ -56,6 +56,11 @@ class Driver : public std::enable_shared_from_this<Driver<Machine>> {
 
     /// Null while it is not loaded, and once it is stopped.
     const Machine* active_machine() const { return state_ == State::active ? machine_.get() : nullptr; }
+    /// Returns true while its log cannot be loaded. Requires: on `home`.
+    runtime::Task<bool> has_failed(runtime::Shard& home) {
+        return runtime::call_on(home, shard(),
+                                [self = this->shared_from_this()] { return self->state_ == State::failed; });
+    }
 
     /// All before it is committed, as far as this coordinator needed to know.
     Offset committed_end() const { return committed_end_; }
