@@ -7,7 +7,6 @@ MOLDAU_KILLS sets the number of kills. MOLDAU_STORE chooses a real server, `seaw
 import os
 import pathlib
 import random
-import struct
 import tempfile
 import unittest
 
@@ -86,13 +85,6 @@ class LoadTest(StoreTest, exactly_once_test.ExactlyOnceTest):
         )
 
 
-def idempotent_batch(value):
-    batch = bytearray(wire.record_batch([value]))
-    struct.pack_into(">qhi", batch, 43, 12345, 0, 0)
-    struct.pack_into(">I", batch, 17, wire.crc32c(batch[21:]))
-    return bytes(batch)
-
-
 class ReplicaTest(StoreTest):
     def start(self, **settings):
         cluster = self.enterContext(Cluster(overrides=self.settings() | settings))
@@ -103,13 +95,13 @@ class ReplicaTest(StoreTest):
         tiers.create(site, "t", "--replica-assignment", "1", retention_ms=-1, message_timestamp_type="LogAppendTime")
         cluster.wait_until_in_sync("t")
         with wire.Connection(cluster.node(1).port) as connection:
-            connection.produce("t", idempotent_batch(b"once"))
+            connection.produce("t", wire.idempotent_batch(b"once", 12345, 0))
         site.write("t", RECORDS, *tiers.SMALL_BATCHES)
         tiers.wait_until_released(cluster.node(1).data / "t-0")
         site.run("partition", "move", "t", "--replicas", 2, "--execute")
         cluster.node(2).wait_for_log("skips the offsets 0 to")
         with wire.Connection(cluster.wait_for_leader("t").port) as connection:
-            self.assertEqual(connection.produce("t", idempotent_batch(b"once")), 0)
+            self.assertEqual(connection.produce("t", wire.idempotent_batch(b"once", 12345, 0)), 0)
         self.assertEqual(site.read("t"), ["once", *RECORDS])
 
     def test_tiering_waits_until_all_brokers_have_a_store(self):

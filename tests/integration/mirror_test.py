@@ -24,13 +24,6 @@ def numbers(first, end):
     return [str(number) for number in range(first, end)]
 
 
-def idempotent_batch(value, producer_id, sequence):
-    batch = bytearray(wire.record_batch([value]))
-    struct.pack_into(">qhi", batch, 43, producer_id, 0, sequence)
-    struct.pack_into(">I", batch, 17, wire.crc32c(batch[21:]))
-    return bytes(batch)
-
-
 class TwoNodes(unittest.TestCase):
     """Node a is the first source. Node b has the mirror 'dr' of it, and a has the mirror 'back' of b."""
 
@@ -240,13 +233,15 @@ class FailoverTest(TwoNodes):
     def test_producer_with_id_and_sequence_of_source_is_stored(self):
         self.start_with_copy()
         with wire.Connection(self.node_a.port) as connection:
-            connection.produce("t", idempotent_batch(b"theirs", 77, 0))
+            connection.produce("t", wire.idempotent_batch(b"theirs", 77, 0))
         self.b.run("mirror", "promote", "dr", "--execute")
         self.node_b.kill()
         self.node_b.start()
         self.b.read("t")
         with wire.Connection(self.node_b.port) as connection:
-            self.assertEqual([connection.produce("t", idempotent_batch(b"ours", 77, 0)) for _ in range(2)], [11, 11])
+            self.assertEqual(
+                [connection.produce("t", wire.idempotent_batch(b"ours", 77, 0)) for _ in range(2)], [11, 11]
+            )
 
     def test_former_source_saves_its_tail_and_takes_its_role_again(self):
         self.start_with_copy()
@@ -327,12 +322,12 @@ class FailoverTest(TwoNodes):
         self.start_with_copy()
         self.mirror_back()
         with wire.Connection(self.node_a.port) as connection:
-            connection.produce("t", idempotent_batch(b"0", 77, 0))
+            connection.produce("t", wire.idempotent_batch(b"0", 77, 0))
             self.b.run("mirror", "switch", "dr", "--execute")
             with wire.Connection(self.node_b.port) as other:
-                other.produce("t", idempotent_batch(b"1", 77, 1))
+                other.produce("t", wire.idempotent_batch(b"1", 77, 1))
             self.a.run("mirror", "switch", "back", "--execute")
-            self.assertEqual(connection.produce("t", idempotent_batch(b"2", 77, 2)), 12)
+            self.assertEqual(connection.produce("t", wire.idempotent_batch(b"2", 77, 2)), 12)
 
 
 if __name__ == "__main__":

@@ -88,6 +88,13 @@ def record_batch(values, first_timestamp=0, timestamp_step=0, keys=None):
     return struct.pack(">qiibI", 0, len(checked) + 9, -1, 2, crc32c(checked)) + checked
 
 
+def idempotent_batch(value, producer_id, sequence):
+    batch = bytearray(record_batch([value]))
+    struct.pack_into(">qhi", batch, 43, producer_id, 0, sequence)
+    struct.pack_into(">I", batch, 17, crc32c(batch[21:]))
+    return bytes(batch)
+
+
 def gzip_bomb(size_bytes):
     """A batch of one record of so many zeros, compressed."""
     record = b"\0" + varint(0) + varint(0) + varint(-1) + varint(size_bytes)
