@@ -7,7 +7,7 @@
 
 namespace moldau::storage {
 
-/// What a log has to do with remote storage (ADR 0020).
+/// The tiering mode of a log (ADR 0020).
 enum class Tiering : std::uint8_t {
     none,
     copying,

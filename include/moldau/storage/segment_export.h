@@ -1,5 +1,5 @@
 #pragma once
-// What a tiered log hands to remote storage, and takes back from it.
+// A closed segment for upload, and the state from which a replica restarts after remote records.
 
 #include <cstdint>
 #include <memory>

@@ -1,5 +1,5 @@
 #pragma once
-// What a cluster needs beside its remote segments to be rebuilt (docs/formats/remote-segments.md). Pure.
+// The backup of topics, settings, group offsets and schemas (docs/formats/remote-segments.md). Pure.
 
 #include <cstdint>
 #include <map>

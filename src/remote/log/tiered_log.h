@@ -20,7 +20,7 @@ struct TierSettings {
     bool starts_at_last_copy = true;
 };
 
-/// What the logs of one shard share.
+/// The tiered logs of one shard share these services and settings.
 struct TierTools {
     runtime::Shard& shard;
     runtime::Shard& first;  ///< of `feed`

@@ -1,4 +1,4 @@
-// What a tiered partition does with its two tiers (ADR 0020).
+// A tiered partition reads and searches both tiers, and releases local segments (ADR 0020).
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #pragma once
-// What a run of a cluster has in addition if its topics are tiered: a store, a topic whose copies expire, and the
-// checks of both tiers. Owned by the scenario.
+// Adds a store, a topic whose copies expire, and the checks of both tiers to a simulated cluster. Owned by the
+// scenario.
 
 #include <functional>
 
