@@ -85,10 +85,8 @@ std::map<std::string, std::string> settings_of(const metadata::Image& image, con
 /// Brokers of Apache Kafka announce neither feature, and may have a store.
 ApiError check_brokers_have_stores(const metadata::Image& image) {
     for (const auto& [id, broker] : image.brokers) {
-        const auto announces = [&broker](std::string_view name) {
-            return std::ranges::count(broker.features, name, &metadata::SupportedFeature::name) > 0;
-        };
-        if (announces(metadata::mirror_feature) && !announces(metadata::tiering_feature))
+        if (announces(broker.features, metadata::mirror_feature) &&
+            !announces(broker.features, metadata::tiering_feature))
             return {ErrorCode::invalid_config,
                     fmt::format("remote.storage.enable=true: broker {} has no remote storage; give it {}=true and a "
                                 "valid store, and restart it (docs/TIERING.md)",

@@ -18,18 +18,14 @@ ApiError broken_mirror_rule(fmt::format_string<Args...> format, Args&&... args) 
     return {protocol::ErrorCode::invalid_config, fmt::format(format, std::forward<Args>(args)...)};
 }
 
-bool announces_mirrors(const std::vector<metadata::SupportedFeature>& features) {
-    return std::ranges::count(features, metadata::mirror_feature, &metadata::SupportedFeature::name) > 0;
-}
-
 ApiError check_nodes_know_mirrors(const metadata::Image& image) {
     const auto outdated = [](NodeId id) {
         return broken_mirror_rule("Node {} runs Apache Kafka or a Moldau without mirrors. Upgrade it first.", id);
     };
     for (const auto& [id, broker] : image.brokers)
-        if (!announces_mirrors(broker.features)) return outdated(id);
+        if (!announces(broker.features, metadata::mirror_feature)) return outdated(id);
     for (const auto& [id, controller] : image.controllers)
-        if (!announces_mirrors(controller.features)) return outdated(id);
+        if (!announces(controller.features, metadata::mirror_feature)) return outdated(id);
     return {};
 }
 

@@ -5,6 +5,10 @@
 
 namespace moldau::metadata {
 
+bool announces(const std::vector<SupportedFeature>& features, std::string_view name) {
+    return std::ranges::count(features, name, &SupportedFeature::name) > 0;
+}
+
 const Endpoint* BrokerRegistration::find_endpoint(std::string_view listener) const {
     const auto found = std::ranges::find(endpoints, listener, &Endpoint::name);
     return found == endpoints.end() ? nullptr : &*found;

@@ -72,6 +72,9 @@ struct SupportedFeature {
     bool operator==(const SupportedFeature&) const = default;
 };
 
+/// Returns whether the features of a node's registration include `name`.
+bool announces(const std::vector<SupportedFeature>& features, std::string_view name);
+
 struct BrokerRegistration {
     NodeId id;
     BrokerEpoch epoch;
