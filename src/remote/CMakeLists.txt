@@ -3,7 +3,9 @@ moldau_module(remote
     backup/backups.cpp
     catalogue/feed.cpp
     catalogue/metadata_topic.cpp
+    catalogue/store_check.cpp
     catalogue/sweeper.cpp
+    log/handover.cpp
     log/tiered_log.cpp
     log/tiered_log_copying.cpp
     log/tiered_log_reading.cpp

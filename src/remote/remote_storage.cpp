@@ -22,12 +22,14 @@ constexpr int max_warnings_a_minute = 10;
 /// The tiered replicas of one shard. Used on it alone.
 class ShardLogs {
  public:
-    ShardLogs(runtime::Shard& shard, runtime::Shard& first, Feed& feed, Bucket& bucket, std::size_t cache_bytes)
+    ShardLogs(runtime::Shard& shard, runtime::Shard& first, node::Node& node, Feed& feed, StoreCheck& store_check,
+              Bucket& bucket, std::size_t cache_bytes)
         : downloads_(
               shard, bucket, cache_bytes,
               {.notify = [this](const PartitionKey& key) { with_log(key, [](TieredLog& log) { log.notify(); }); },
                .warn = [this](const std::string& line) { warn(line); }}),
-          tools_{shard, first, feed, bucket, downloads_, [this](const std::string& line) { warn(line); }},
+          tools_{shard,       first,  node,       feed,
+                 store_check, bucket, downloads_, [this](const std::string& line) { warn(line); }},
           tasks_(shard) {}
 
     runtime::Shard& shard() const { return tools_.shard; }
@@ -100,12 +102,17 @@ class BrokerStorage final : public RemoteStorage {
     void start() override {
         feed_.emplace(first_, node_,
                       Feed::Ports{.on_changes = [this](const std::set<PartitionKey>& keys) { publish(keys); },
-                                  .on_loading = [this] { publish_loading(); }});
+                                  .on_loading =
+                                      [this] {
+                                          publish_loading();
+                                          store_check_->on_loading();
+                                      }});
+        store_check_.emplace(first_, node_, *feed_, bucket_, read_settings().task_interval);
         sweeper_.emplace(first_, *feed_, bucket_, read_settings().task_interval);
         const auto cache_bytes = static_cast<std::size_t>(number("moldau.remote.cache.bytes"));
         for (runtime::Shard* shard : world_.shards)
-            shards_.push_back(
-                std::make_unique<ShardLogs>(*shard, first_, *feed_, bucket_, cache_bytes / world_.shards.size()));
+            shards_.push_back(std::make_unique<ShardLogs>(*shard, first_, node_, *feed_, *store_check_, bucket_,
+                                                          cache_bytes / world_.shards.size()));
         log::info("tiered storage uses {}", bucket_.options().store.name());
         is_running_ = true;
         on_views();
@@ -124,6 +131,7 @@ class BrokerStorage final : public RemoteStorage {
         applied_ = {};
         replicas_.clear();
         co_await feed_->close();
+        co_await store_check_->close();
         co_await sweeper_->close();
         for (const auto& each : shards_)
             co_await runtime::run_on(first_, each->shard(), [&each] { return each->stop(); });
@@ -261,6 +269,7 @@ class BrokerStorage final : public RemoteStorage {
     node::Node& node_;
     Bucket bucket_;
     std::optional<Feed> feed_;
+    std::optional<StoreCheck> store_check_;
     std::optional<Sweeper> sweeper_;
     std::optional<Backups> backups_;
     std::vector<std::unique_ptr<ShardLogs>> shards_;

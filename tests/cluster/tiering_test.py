@@ -21,7 +21,7 @@ import tiers
 import wire
 from cluster import Cluster
 from mirrors import Site
-from object_stores import StrictS3, remote, s3_settings
+from object_stores import StrictS3, directory_settings, remote, s3_settings
 
 KILLS = int(os.environ.get("MOLDAU_KILLS", "2"))
 SERVER = os.environ.get("MOLDAU_STORE")
@@ -90,13 +90,21 @@ class ReplicaTest(StoreTest):
         cluster = self.enterContext(Cluster(overrides=self.settings() | settings))
         return cluster, Site(cluster.bootstrap)
 
-    def test_new_replica_copies_only_the_tail_and_knows_the_producers(self):
+    def test_new_replica_copies_only_the_tail_and_knows_the_producers_of_lost_snapshots(self):
         cluster, site = self.start(**{"producer.id.expiration.ms": 2**31 - 1})
-        tiers.create(site, "t", "--replica-assignment", "1", retention_ms=-1, message_timestamp_type="LogAppendTime")
+        settings = {"retention_ms": -1, "message_timestamp_type": "LogAppendTime", "remote_storage_enable": "false"}
+        tiers.create(site, "t", "--replica-assignment", "1", **settings)
         cluster.wait_until_in_sync("t")
         with wire.Connection(cluster.node(1).port) as connection:
             connection.produce("t", wire.idempotent_batch(b"once", 12345, 0))
         site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        cluster.node(1).stop()
+        snapshots = sorted((cluster.node(1).data / "t-0").glob("*.snapshot"))[:-1]
+        self.assertTrue(snapshots)
+        for snapshot in snapshots:
+            snapshot.unlink()
+        cluster.node(1).start()
+        tiers.enable(site, "t")
         tiers.wait_until_released(cluster.node(1).data / "t-0")
         site.run("partition", "move", "t", "--replicas", 2, "--execute")
         cluster.node(2).wait_for_log("skips the offsets 0 to")
@@ -110,6 +118,33 @@ class ReplicaTest(StoreTest):
         with cluster:
             message = Site(cluster.bootstrap).rejects("topic", "create", "t", "-c", "remote.storage.enable=true")
             self.assertIn("broker 2 has no remote storage", message)
+
+    def test_first_copy_waits_until_all_brokers_see_one_store(self):
+        share, mount_point = self.directory / "share", self.directory / "mount"
+        share.mkdir()
+        mount_point.mkdir()
+        cluster = Cluster(["broker,controller", "broker"], overrides=tiers.NODE | directory_settings(share))
+        cluster.node(2).own_settings |= directory_settings(mount_point)
+        site = Site(self.enterContext(cluster).bootstrap)
+        tiers.create(site, "t", "--replica-assignment", "2")
+        site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        cluster.node(2).wait_for_log("no marker of broker 1")
+        processes.wait_until(lambda: list(mount_point.glob("moldau/*/brokers/2")), "its own marker")
+        hidden = mount_point.rename(self.directory / "hidden")
+        mount_point.symlink_to(share)
+        tiers.wait_until_released(cluster.node(2).data / "t-0")
+        self.assertEqual(list(hidden.glob("t-*")), [])
+        self.assertEqual(site.read("t"), RECORDS)
+
+    def test_other_replica_copies_a_segment_that_is_damaged_at_the_leader(self):
+        cluster, site = self.start()
+        tiers.create(site, "t", "--replica-assignment", "1:2", remote_storage_enable="false")
+        site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        tiers.damage_first_batch(cluster.node(1).data / "t-0")
+        tiers.enable(site, "t")
+        tiers.wait_until_released(cluster.node(1).data / "t-0", cluster.node(2).data / "t-0")
+        cluster.node(1).wait_for_log("broker 2 takes over")
+        self.assertEqual(site.read("t"), RECORDS)
 
     def test_copies_of_another_history_are_not_served(self):
         cluster, site = self.start()

@@ -224,6 +224,51 @@ class FailureTest(OneNode):
         tiers.wait_until_released(self.node.data / "t-0")
         self.assertEqual(self.site.read("t"), RECORDS * 2)
 
+    def test_first_copy_of_a_partition_does_not_go_into_an_empty_mount_point(self):
+        self.start(**{"moldau.remote.backup.interval.ms": 0})
+        self.fill("older")
+        self.node.stop()
+        share = self.root.rename(self.directory / "share")
+        self.root.mkdir()
+        self.node.start()
+        tiers.create(self.site, "t")
+        self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        integration.wait_for_log(self.node, "lacks the earlier copies")
+        share.rename(self.root)
+        tiers.wait_until_released(self.node.data / "t-0")
+        self.assertEqual(self.site.read("t"), RECORDS)
+
+    def test_damaged_segment_of_the_only_replica_does_not_stop_the_copies(self):
+        self.start()
+        tiers.create(self.site, "t", remote_storage_enable="false")
+        self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        second = tiers.segment_bases(self.node.data / "t-0")[1]
+        tiers.damage_first_batch(self.node.data / "t-0")
+        tiers.enable(self.site, "t")
+        tiers.wait_until_released(self.node.data / "t-0")
+        integration.wait_for_log(self.node, "copied with its damage")
+        self.assertEqual(self.site.read("t", "-o", str(second)), RECORDS[second:])
+        with wire.Connection(self.node.port) as connection, self.assertRaisesRegex(RuntimeError, "error 2$"):
+            processes.wait_until(lambda: connection.fetch("t", 0, 0), "the error")
+
+    def test_clusters_with_one_id_and_prefix_leave_each_other_alone(self):
+        self.start()
+        self.fill()
+        first, kept = self.site, self.objects()
+        home = self.directory / "second"
+        home.mkdir()
+        self.node = moldau_broker.MoldauBroker(home, overrides=SMALL | tiers.NODE | directory_settings(self.root))
+        properties = secured.write_properties(home / "format.properties", self.node.configuration())
+        cluster_id = first.run("cluster", "id").strip()
+        moldau_broker.run("storage", "format", "--config", str(properties), f"--cluster-id={cluster_id}", "--standalone")
+        self.site = Site(self.enterContext(self.node).address)
+        self.assertEqual(self.site.run("cluster", "id").strip(), cluster_id)
+        self.fill()
+        processes.wait_until(lambda: len(list(self.root.glob("moldau/*/backups"))) == 2, "the backups of both")
+        self.site.run("topic", "delete", "t")
+        processes.wait_until(lambda: self.objects() == kept, "the sweep")
+        self.assertEqual(first.read("t", *NO_RESET), RECORDS)
+
     def test_nothing_is_deleted_or_reset_while_the_store_is_down(self):
         s3 = self.enterContext(StrictS3())
         self.start(s3_settings(s3.url))

@@ -23,6 +23,16 @@ def create(site, topic, *flags, **settings):
     site.run("topic", "create", topic, *flags, *(f"--config={key}={value}" for key, value in merged.items()))
 
 
+def enable(site, topic):
+    site.run("config", "alter", "--topic", topic, "--add", "remote.storage.enable=true")
+
+
+def damage_first_batch(replica):
+    with min(replica.glob("*.log")).open("r+b") as segment:
+        segment.seek(100)
+        segment.write(b"damage")
+
+
 def segment_bases(replica):
     return sorted(int(path.stem) for path in replica.glob("*.log"))
 

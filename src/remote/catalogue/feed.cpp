@@ -1,9 +1,11 @@
 #include "catalogue/feed.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <moldau/base/log.h>
 #include <moldau/client/partitioner.h>
+#include <moldau/metadata/tiered_topics.h>
 #include <moldau/metadata/topic_name.h>
 
 namespace moldau::remote {
@@ -170,6 +172,24 @@ std::vector<tiering::SegmentPtr> Feed::segments_of(TopicId topic, bool only_led)
             segments.insert(segments.end(), each->second.segments.begin(), each->second.segments.end());
     }
     return segments;
+}
+
+std::vector<tiering::SegmentPtr> Feed::newest_copies(std::size_t count) const {
+    std::vector<tiering::SegmentPtr> newest;
+    const metadata::Image& image = *node_.view(shard_).image;
+    for (const Part& part : parts_) {
+        if (!part.is_loaded()) continue;
+        for (const auto& [key, copies] : part.catalogue.partitions()) {
+            const metadata::TopicPtr topic = image.find_topic(key.first);
+            if (!topic || !metadata::is_tiered(image, topic->name)) continue;
+            const auto backwards = copies.segments | std::views::reverse;
+            const auto found =
+                std::ranges::find(backwards, tiering::SegmentState::copy_finished, &tiering::RemoteSegment::state);
+            if (found != backwards.end()) newest.push_back(*found);
+            if (newest.size() == count) return newest;
+        }
+    }
+    return newest;
 }
 
 Task<Result<CopiesSnapshot>> Feed::record(tiering::SegmentPtr segment, tiering::SegmentState state) {

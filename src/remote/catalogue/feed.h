@@ -43,6 +43,10 @@ class Feed {
     /// Returns the loaded copies of a topic; with `only_led`, those whose records are in a partition that this broker
     /// leads.
     std::vector<tiering::SegmentPtr> segments_of(TopicId topic, bool only_led) const;
+    /// Returns the newest finished copy of each of up to `count` partitions whose topics are tiered.
+    std::vector<tiering::SegmentPtr> newest_copies(std::size_t count) const;
+    /// Returns the id of the topic, which identifies the cluster in the store.
+    TopicId owner() const { return topic_id_; }
 
     /// Commits a change, and returns the copies once they show it or its rejection. Errors: would_block; the record
     /// may then be committed later.

@@ -10,6 +10,7 @@
 #include <moldau/tiering/chain.h>
 
 #include "catalogue/feed.h"
+#include "catalogue/store_check.h"
 #include "store/downloads.h"
 
 namespace moldau::remote {
@@ -23,8 +24,10 @@ struct TierSettings {
 /// The tiered logs of one shard share these services and settings.
 struct TierTools {
     runtime::Shard& shard;
-    runtime::Shard& first;  ///< of `feed`
+    runtime::Shard& first;  ///< of `feed` and `store_check`
+    node::Node& node;
     Feed& feed;
+    StoreCheck& store_check;
     Bucket& bucket;
     Downloads& downloads;
     std::function<void(const std::string&)> warn;  ///< drops lines once there are many
@@ -124,7 +127,10 @@ class TieredLog final : public replication::RemoteLog {
     runtime::Task<Result<>> copy(const storage::SegmentExport& local, LeaderEpoch epoch);
     /// Returns the copy that an earlier try has started for this segment, or records a new one.
     runtime::Task<Result<tiering::SegmentPtr>> start_copy(const storage::SegmentExport& local);
-    /// Succeeds if the store has one of the newest copies, or there are none.
+    /// Succeeds if the segment may be copied.
+    runtime::Task<Result<>> verify(const storage::SegmentExport& local, std::uint64_t truncations);
+    /// Lets another replica copy a segment that this one cannot read. Returns the error to report.
+    runtime::Task<Error> leave_to_other_replica(Error damage);
     runtime::Task<Result<>> confirm_store();
     runtime::Task<Result<>> record(tiering::SegmentPtr segment, tiering::SegmentState state);
     /// Removes objects that were written after another leader had deleted their copy.
@@ -151,6 +157,7 @@ class TieredLog final : public replication::RemoteLog {
     CachedChain readable_;
     CachedChain committed_;
     std::vector<Attempt> attempts_;
+    runtime::TimePoint next_handover_at_ = runtime::TimePoint::min();
     bool is_due_ = false;  ///< the task should not wait for its interval
     std::optional<runtime::TimePoint> failing_since_;
     std::string problem_;

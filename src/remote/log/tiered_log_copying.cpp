@@ -5,6 +5,7 @@
 
 #include <moldau/base/log.h>
 
+#include "log/handover.h"
 #include "log/tiered_log.h"
 
 namespace moldau::remote {
@@ -17,8 +18,8 @@ namespace {
 
 /// Each holds a descriptor, and waits for a thread.
 constexpr std::size_t max_uploads_of_shard = 4;
-/// One lost object must not stop the copying.
-constexpr std::size_t copies_that_identify_store = 3;
+/// All replicas may have damage.
+constexpr runtime::Duration handover_interval = std::chrono::minutes(10);
 /// The rate may be raised meanwhile.
 constexpr runtime::Duration longest_throttle_wait = std::chrono::seconds(1);
 
@@ -51,7 +52,7 @@ Task<Result<bool>> TieredLog::copy_next(LeaderEpoch epoch) {
         co_return true;
     }
     const auto local = export_next();
-    if (!local) co_return std::unexpected(local.error());
+    if (!local) co_return std::unexpected(co_await leave_to_other_replica(local.error()));
     if (!*local) co_return false;
     throttle.record((*local)->size_bytes, tools_.shard.now());
     ++tools_.uploads;
@@ -68,6 +69,8 @@ Task<Result<>> TieredLog::copy(const storage::SegmentExport& local, LeaderEpoch 
                log().truncations() == truncations && log().log_start() < local.state.end;
     };
     const auto obsolete = [] { return fail(Errc::would_block, "the replica has changed during a copy"); };
+    if (Result<> confirmed = co_await confirm_store(); !confirmed) co_return confirmed;
+    if (!is_current()) co_return obsolete();
     const Result<SegmentPtr> started = co_await start_copy(local);
     if (!is_current()) co_return obsolete();
     if (!started) co_return std::unexpected(started.error());
@@ -100,27 +103,41 @@ Task<Result<SegmentPtr>> TieredLog::start_copy(const storage::SegmentExport& loc
         .max_timestamp = local.max_timestamp,
         .epochs = epochs_within(local),
         .may_have_aborts = local.transaction_index_bytes > 0});
-    Result<> started = co_await confirm_store();
-    if (started) started = co_await tools_.bucket.verify(tools_.shard, local);
+    Result<> started = co_await verify(local, truncations);
     if (started) started = co_await record(segment, SegmentState::copy_started);
     if (!started) co_return std::unexpected(started.error());
     attempts_.push_back({segment, truncations});
     co_return segment;
 }
 
-// An unmounted share or a wrong prefix would take the copy, and the local segment would then be released.
+// A damaged copy would let the other replicas release their intact segments. The only replica has nothing better, and
+// its disk would fill. Readers verify each remote batch.
+Task<Result<>> TieredLog::verify(const storage::SegmentExport& local, std::uint64_t truncations) {
+    Result<> verified = co_await tools_.bucket.verify(tools_.shard, local);
+    if (verified || !is_active() || log().truncations() != truncations) co_return verified;
+    const metadata::Partition* state = tools_.node.view(tools_.shard).image->find_partition(key_.first, key_.second);
+    if (verified.error().code != Errc::corrupt || state == nullptr || state->replicas.size() > 1)
+        co_return std::unexpected(co_await leave_to_other_replica(std::move(verified).error()));
+    log::error("{}; no other replica exists, so the segment is copied with its damage", verified.error().message);
+    co_return Result<>();
+}
+
+Task<Error> TieredLog::leave_to_other_replica(Error damage) {
+    const bool is_damage = damage.code == Errc::corrupt || damage.code == Errc::io;
+    if (!is_damage || tools_.shard.now() < next_handover_at_) co_return damage;
+    const Result<NodeId> leader = co_await hand_over(tools_.shard, tools_.node, key_);
+    if (leader) next_handover_at_ = tools_.shard.now() + handover_interval;
+    damage.message += leader ? fmt::format("; broker {} takes over as the leader, and copies its own segment", *leader)
+                             : "; no other replica can take over: " + leader.error().message;
+    co_return damage;
+}
+
 Task<Result<>> TieredLog::confirm_store() {
     std::vector<SegmentPtr> newest;
-    for (const tiering::Link& link : committed_chain() | std::views::reverse)
-        if (newest.size() < copies_that_identify_store) newest.push_back(link.segment);
-    Result<> confirmed;
-    for (const SegmentPtr& segment : newest) {
-        confirmed = co_await tools_.bucket.confirm(tools_.shard, *segment);
-        if (confirmed || (confirmed.error().code != Errc::not_found && confirmed.error().code != Errc::corrupt))
-            co_return confirmed;
-    }
-    if (!confirmed) confirmed.error().message += "; nothing is copied into a store that lacks the earlier copies";
-    co_return confirmed;
+    for (const tiering::Link& link :
+         committed_chain() | std::views::reverse | std::views::take(copies_that_identify_store))
+        newest.push_back(link.segment);
+    co_return co_await runtime::run_on(tools_.shard, tools_.first, [&] { return tools_.store_check.confirm(newest); });
 }
 
 Task<Result<>> TieredLog::record(SegmentPtr segment, SegmentState state) {

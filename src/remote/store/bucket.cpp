@@ -192,6 +192,25 @@ Task<Result<storage::LogState>> Bucket::load_state(runtime::Shard& home, const R
     });
 }
 
+std::string Bucket::marker_key(TopicId owner, NodeId broker) const {
+    return fmt::format("{}moldau/{}/brokers/{}", options_.key_prefix, owner, broker);
+}
+
+Task<Result<>> Bucket::find_marker(runtime::Shard& home, TopicId owner, NodeId broker) {
+    const Result<bool> exists = co_await run(home, Operation::download, [&]() -> Result<bool> {
+        const Result<Bytes> content = options_.store.get(marker_key(owner, broker), {0, 1});
+        if (content || content.error().code == Errc::not_found) return content.has_value();
+        return std::unexpected(content.error());
+    });
+    if (!exists) co_return std::unexpected(exists.error());
+    co_return *exists ? Result<>() : fail(Errc::not_found, "there is no marker");
+}
+
+Task<Result<>> Bucket::write_marker(runtime::Shard& home, TopicId owner) {
+    return run(home, Operation::upload,
+               [this, owner] { return put(marker_key(owner, self_), objects::Content::of(bytes_of("1\n"))); });
+}
+
 Task<Result<>> Bucket::write_backup(runtime::Shard& home, TopicId owner, const tiering::Backup& backup) {
     return run(home, Operation::backup, [this, owner, &backup, now = home.clock().wall_time()]() -> Result<> {
         const std::string& prefix = options_.key_prefix;

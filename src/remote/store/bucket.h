@@ -50,6 +50,10 @@ class Bucket {
                                                      tiering::ObjectPart part);
     runtime::Task<Result<storage::LogState>> load_state(runtime::Shard& home, const tiering::RemoteSegment& segment);
 
+    /// A broker's marker shows that it uses this store. A missing one counts as no failure in the metrics.
+    runtime::Task<Result<>> find_marker(runtime::Shard& home, TopicId owner, NodeId broker);
+    runtime::Task<Result<>> write_marker(runtime::Shard& home, TopicId owner);
+
     /// Adds a version, and deletes the oldest ones.
     runtime::Task<Result<>> write_backup(runtime::Shard& home, TopicId owner, const tiering::Backup& backup);
 
@@ -63,6 +67,7 @@ class Bucket {
     template <class Call>
     runtime::Task<std::invoke_result_t<Call&>> run(runtime::Shard& home, Operation operation, Call call);
     std::string key_of(const tiering::RemoteSegment& segment, tiering::ObjectKind kind) const;
+    std::string marker_key(TopicId owner, NodeId broker) const;
 
     // These wait for the store or the disk.
     Result<Bytes> get_exactly(const std::string& key, tiering::ObjectPart part);

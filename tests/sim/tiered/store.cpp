@@ -14,6 +14,10 @@ using tiering::ObjectKind;
 
 namespace {
 
+bool is_marker(const std::string& key) {
+    return key.starts_with("moldau/");
+}
+
 tiering::ObjectName object_named(const std::string& key) {
     const std::optional<tiering::ObjectName> name = tiering::parse_object_name(key);
     MOLDAU_ASSERT(name.has_value());
@@ -96,6 +100,10 @@ Duration SimStore::draw_delay() {
 }
 
 void SimStore::write(const std::string& key, Bytes bytes, const std::weak_ptr<StoreAccess>& writer) {
+    if (is_marker(key)) {
+        markers_[key] = std::move(bytes);
+        return;
+    }
     const auto [segment, kind] = object_named(key);
     Copy& copy = copies_[segment];
     if (removed_.contains(segment)) {
@@ -116,6 +124,8 @@ void SimStore::write(const std::string& key, Bytes bytes, const std::weak_ptr<St
 }
 
 Result<Bytes> SimStore::read(const std::string& key, objects::ByteRange range) const {
+    if (markers_.contains(key)) return markers_.at(key);
+    if (is_marker(key)) return fail(Errc::not_found, "there is no such marker");
     const auto [segment, kind] = object_named(key);
     const auto copy = copies_.find(segment);
     if (copy == copies_.end() || !copy->second.objects.contains(kind))

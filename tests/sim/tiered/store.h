@@ -55,6 +55,7 @@ class SimStore {
     bool is_healed_ = false;
     std::map<tiering::SegmentName, Copy> copies_;
     std::set<tiering::SegmentName> removed_;
+    std::map<std::string, Bytes> markers_;
     std::map<Model::Partition, std::int64_t> copied_ends_;
 };
 

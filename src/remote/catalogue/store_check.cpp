@@ -1,0 +1,66 @@
+#include "catalogue/store_check.h"
+
+#include <moldau/base/log.h>
+#include <moldau/metadata/tiered_topics.h>
+
+namespace moldau::remote {
+
+using runtime::Task;
+
+StoreCheck::StoreCheck(runtime::Shard& shard, const node::Node& node, const Feed& feed, Bucket& bucket,
+                       runtime::Duration interval)
+    : shard_(shard), node_(node), feed_(feed), bucket_(bucket), interval_(interval) {
+    runtime::spawn(shard_, keep_marker(tasks_.enter()));
+}
+
+// It looks again in each round, because the operator may mount the right share meanwhile.
+Task<void> StoreCheck::keep_marker([[maybe_unused]] runtime::Gate::Hold hold) {
+    for (bool has_failed = false; !is_closed_;) {
+        if (feed_.is_loaded() && feed_.newest_copies(1).empty()) {
+            Result<> marked = co_await bucket_.find_marker(shard_, feed_.owner(), node_.options().id);
+            if (!marked && marked.error().code == Errc::not_found)
+                marked = co_await bucket_.write_marker(shard_, feed_.owner());
+            if (!std::exchange(has_failed, !marked) && !marked && !is_closed_)
+                log::warn("the cluster's first copy waits until this broker reaches the store: {}",
+                          marked.error().message);
+        }
+        if (!is_closed_) co_await changed_.wait(runtime::after(shard_.now(), interval_));
+    }
+}
+
+Task<Result<>> StoreCheck::confirm(std::vector<tiering::SegmentPtr> earlier) {
+    if (earlier.empty()) earlier = feed_.newest_copies(copies_that_identify_store);
+    if (earlier.empty()) co_return co_await confirm_markers();
+    Result<> confirmed;
+    for (const tiering::SegmentPtr& segment : earlier) {
+        confirmed = co_await bucket_.confirm(shard_, *segment);
+        if (confirmed || (confirmed.error().code != Errc::not_found && confirmed.error().code != Errc::corrupt))
+            co_return confirmed;
+    }
+    confirmed.error().message += "; nothing is copied into a store that lacks the earlier copies";
+    co_return confirmed;
+}
+
+Task<Result<>> StoreCheck::confirm_markers() {
+    if (!feed_.is_loaded()) co_return fail(Errc::would_block, "__remote_log_metadata is not read yet");
+    const auto brokers = node_.view(shard_).image->brokers;
+    for (const auto& [id, broker] : brokers) {
+        if (!broker.active() || !announces(broker.features, metadata::tiering_feature)) continue;
+        Result<> found = co_await bucket_.find_marker(shard_, feed_.owner(), id);
+        if (found) continue;
+        if (found.error().code != Errc::not_found) co_return found;
+        co_return fail(Errc::not_found,
+                       fmt::format("the store has no marker of broker {} yet; if that lasts, give all brokers the "
+                                   "same bucket and prefix, or the same shared mount",
+                                   id));
+    }
+    co_return Result<>();
+}
+
+Task<void> StoreCheck::close() {
+    is_closed_ = true;
+    changed_.notify_all();
+    co_await tasks_.close();
+}
+
+}  // namespace moldau::remote

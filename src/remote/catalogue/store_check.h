@@ -1,0 +1,42 @@
+#pragma once
+// Checks that this broker sees the cluster's store before it copies. An unmounted share or a wrong prefix would take
+// the copy, and the local segment would then be released. Earlier copies identify the store. While the cluster has
+// none, each broker writes a marker there, and must see those of the others. Owned by RemoteStorage; on the first
+// shard.
+
+#include <vector>
+
+#include "catalogue/feed.h"
+#include "store/bucket.h"
+
+namespace moldau::remote {
+
+/// One lost object must not stop the copying.
+inline constexpr std::size_t copies_that_identify_store = 3;
+
+class StoreCheck {
+ public:
+    StoreCheck(runtime::Shard& shard, const node::Node& node, const Feed& feed, Bucket& bucket,
+               runtime::Duration interval);
+
+    /// Reports that the catalogue may be loaded now.
+    void on_loading() { changed_.notify_all(); }
+    /// `earlier`: the newest copies of the partition, if it has any.
+    runtime::Task<Result<>> confirm(std::vector<tiering::SegmentPtr> earlier);
+    runtime::Task<void> close();
+
+ private:
+    runtime::Task<void> keep_marker(runtime::Gate::Hold hold);
+    runtime::Task<Result<>> confirm_markers();
+
+    runtime::Shard& shard_;
+    const node::Node& node_;
+    const Feed& feed_;
+    Bucket& bucket_;
+    const runtime::Duration interval_;
+    bool is_closed_ = false;
+    runtime::Signal changed_{shard_};
+    runtime::Gate tasks_{shard_};
+};
+
+}  // namespace moldau::remote
