@@ -33,8 +33,8 @@ NODE = {"remote.log.storage.system.enable": "true", "remote.log.manager.task.int
 PLUGIN_CACHE = {
     "rsm.config.fetch.chunk.cache.class": f"{PLUGIN}.fetch.cache.MemoryChunkCache",
     "rsm.config.fetch.chunk.cache.size": 256 << 20,
-    "rsm.config.fetch.chunk.cache.prefetch.max.size": 16 << 20,
-    "rsm.config.fetch.chunk.cache.thread.pool.size": 8,
+    "rsm.config.fetch.chunk.cache.prefetch.max.size": 32 << 20,
+    "rsm.config.fetch.chunk.cache.thread.pool.size": 16,
 }
 
 
@@ -89,7 +89,7 @@ def read(stack, rounds):
         records[name] = await_release(broker.data / "t-0")
     for _ in range(rounds):
         for name, broker in brokers.items():
-            words = ("consume", "t", "--from-beginning", "--max-messages", records[name], "--format", "")
+            words = ("consume", "t", "--from-beginning", "--max-messages", records[name], "--format", "\n")
             seconds = timed(Site(broker.address).run, *words)
             yield name, {"cold read of 1 GB, MB/s": records[name] / 1000 / seconds}
 

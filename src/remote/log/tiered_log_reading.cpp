@@ -17,7 +17,7 @@ namespace {
 
 /// A reader that has come through one piece gets more of them ahead.
 constexpr int pieces_ahead_at_first = 1;
-constexpr int pieces_ahead = 4;
+constexpr int pieces_ahead = 8;
 /// No more pieces than that are in memory.
 constexpr int max_index_corrections = 1024;
 
