@@ -17,6 +17,7 @@ moldau_module(cli
     arguments/perf.cpp
     arguments/produce_and_consume.cpp
     arguments/remote.cpp
+    arguments/rule.cpp
     arguments/schema.cpp
     arguments/security.cpp
     arguments/setting_values.cpp
@@ -156,6 +157,7 @@ moldau_module(cli
     storage/storage_random_uuid.cpp
     storage/storage_tails.cpp
     topics/moments.cpp
+    topics/rule_commands.cpp
     topics/selection.cpp
     topics/topic_alter.cpp
     topics/topic_create.cpp

@@ -47,6 +47,7 @@ struct Context {
 using CommandTask = runtime::Task<ExitCode>;
 
 CommandTask topic_create(const Context& context, const TopicCreate& asked);
+CommandTask rule_command(const Context& context, const RuleCommand& asked);
 CommandTask topic_list(const Context& context, const TopicList& asked);
 CommandTask topic_describe(const Context& context, const TopicDescribe& asked);
 CommandTask topic_alter(const Context& context, const TopicAlter& asked);

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -387,6 +388,14 @@ struct MigrateStatus {
     std::optional<runtime::Duration> wait;
 };
 
+struct RuleCommand {
+    enum class Verb : std::uint8_t { set, remove, list, check };
+    Verb verb = Verb::list;
+    std::string name{};
+    std::map<std::string, std::string> parts{};
+    bool is_dry_run = false;
+};
+
 using Command =
     std::variant<TopicCreate, TopicList, TopicDescribe, TopicAlter, TopicDelete, TopicOffsets, TopicSizes, TopicTrim,
                  ConfigDescribe, ConfigAlter, ClusterId, ClusterDescribe, ClusterHealth, ClusterQuorum, AddController,
@@ -396,7 +405,7 @@ using Command =
                  TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck,
                  StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand,
                  SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck,
-                 MigrateStatus, SchemaCommand, Apply, Export, MirrorCommand, RemoteCommand>;
+                 MigrateStatus, SchemaCommand, Apply, Export, MirrorCommand, RemoteCommand, RuleCommand>;
 
 struct Plan {
     ConnectOptions connect;

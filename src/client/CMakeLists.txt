@@ -24,6 +24,7 @@ moldau_module(client
     admin/remote_logs.cpp
     admin/replication.cpp
     admin/reset.cpp
+    admin/rules.cpp
     admin/saved_tails.cpp
     admin/stuck_moves.cpp
     admin/survey.cpp

@@ -2,6 +2,7 @@
 
 #include <moldau/base/nearest.h>
 #include <moldau/config/config_def.h>
+#include <moldau/config/rule_keys.h>
 
 #include "config_tables.h"
 
@@ -94,6 +95,9 @@ const ConfigDef* find_config(std::span<const ConfigDef> table, std::string_view 
 }
 
 const ConfigDef* find_broker_config(std::string_view name) {
+    static constexpr ConfigDef rule_part{"moldau.rule.*", ConfigType::string, nullptr, {}, Importance::low,
+                                         Dynamic::cluster_wide, Standing::works, "A part of a rule for topics."};
+    if (is_rule_key(name)) return &rule_part;
     constexpr std::string_view prefix = "listener.name.";
     if (!name.starts_with(prefix)) return find_config(broker_configs(), name);
     // What is left after the listener's name, and perhaps after the mechanism's.

@@ -35,8 +35,10 @@ struct Guard {
     std::string_view without_it;
 };
 constexpr Guard guards[] = {
-    {"create.topic.policy.class.name", "policies in Java are not supported, and every topic would be created"},
-    {"alter.config.policy.class.name", "policies in Java are not supported, and every setting could be changed"}};
+    {"create.topic.policy.class.name",
+     "policies in Java are not supported, and every topic would be created until 'moldau rule set' replaces it"},
+    {"alter.config.policy.class.name",
+     "policies in Java are not supported, and every setting could be changed until 'moldau rule set' replaces it"}};
 
 Result<> check_guard(const Properties& properties, const Guard& guard) {
     const std::string value = setting(properties, guard.key);

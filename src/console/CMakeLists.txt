@@ -24,6 +24,7 @@ moldau_module(console
     api/reading.cpp
     api/registry.cpp
     api/routes.cpp
+    api/rules.cpp
     api/security.cpp
     api/single_record.cpp
     api/throughput.cpp

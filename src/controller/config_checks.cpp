@@ -3,8 +3,10 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/topic_name.h>
+#include <moldau/metadata/topic_rules.h>
 #include <moldau/telemetry/subscriptions.h>
 
 #include "config_control.h"
@@ -61,6 +63,11 @@ ApiError check_broker(const std::string& name, const Settings& settings) {
         if (def == nullptr && key.starts_with("moldau.") && !metadata::is_mirror_key(key))
             return {ErrorCode::invalid_config, unknown_key("broker config name", metadata::broker_configs(), key)};
         if (def == nullptr) continue;  // other nodes may know it
+        if (metadata::is_cluster_state(key) && !all_brokers)
+            return {ErrorCode::invalid_config, fmt::format("{} can only be set for all brokers", key)};
+        if (metadata::is_rule_key(key))
+            if (const Result<> valid = metadata::check_rule_setting(key, value); !valid)
+                return {ErrorCode::invalid_config, valid.error().message};
         const bool of_listener = key.starts_with("listener.name.");
         if (def->dynamic == Dynamic::read_only) read_only.push_back(key);
         if (def->dynamic != Dynamic::per_broker) continue;

@@ -7,12 +7,14 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/assert.h>
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image_builder.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/tiered_topics.h>
 
 #include "mirror_control.h"
 #include "partition_change.h"
+#include "rule_check.h"
 
 namespace moldau::controller {
 
@@ -95,21 +97,35 @@ ApiError check_brokers_have_stores(const metadata::Image& image) {
     return {};
 }
 
-/// All that is in force once `made` is.
-ApiError check_together(const metadata::Image& image, const metadata::ConfigView& config,
-                        const ConfigResource& resource, const Records& made) {
-    if (resource.type != ResourceType::topic && resource.type != ResourceType::broker) return {};
+metadata::Image image_after(const metadata::Image& image, const Records& made) {
     metadata::ImageBuilder builder(image);
     for (const VersionedRecord& each : made) {
         const auto replayed = builder.replay(each.record);
         MOLDAU_ASSERT(replayed.has_value());
     }
-    const metadata::ConfigView after = config.at(builder.image());
+    return builder.image();
+}
+
+/// Only changed settings count, so that a topic that is older than a rule can still be altered.
+ApiError check_rules_after(const metadata::TopicRules& rules, const metadata::Image& image,
+                           const metadata::ConfigView& config, const std::string& topic, const Records& made) {
+    const metadata::Image after = image_after(image, made);
+    return check_rules(rules, {.name = topic,
+                               .setting = [&](std::string_view key) { return config.at(after).topic_value(topic, key); },
+                               .former_setting = [&](std::string_view key) { return config.topic_value(topic, key); }});
+}
+
+/// All that is in force once `made` is.
+ApiError check_together(const metadata::Image& image, const metadata::ConfigView& config,
+                        const ConfigResource& resource, const Records& made) {
+    if (resource.type != ResourceType::topic && resource.type != ResourceType::broker) return {};
+    const metadata::Image changed = image_after(image, made);
+    const metadata::ConfigView after = config.at(changed);
     const bool topic = resource.type == ResourceType::topic;
     const auto errors = topic ? metadata::check_together(config, after, resource.name)
                               : metadata::check_together(after, metadata::Occasion::change);
     const bool begins_tiering =
-        topic && metadata::is_tiered(builder.image(), resource.name) && !metadata::is_tiered(image, resource.name);
+        topic && metadata::is_tiered(changed, resource.name) && !metadata::is_tiered(image, resource.name);
     if (errors.empty()) return begins_tiering ? check_brokers_have_stores(image) : ApiError();
     return {topic ? ErrorCode::invalid_config : ErrorCode::invalid_request, fmt::format("{}", fmt::join(errors, "; "))};
 }
@@ -138,6 +154,9 @@ ApiError check_change(const metadata::Image& image, const metadata::ConfigView& 
     if (auto error = check_min_in_sync(image, resource, made); error.is_error()) return error;
     if (auto error = check_settings(config, resource, broker ? set : after); error.is_error()) return error;
     if (auto error = creating ? ApiError{} : check_exists(image, resource); error.is_error()) return error;
+    for (const auto& [key, value] : set)
+        if (const Result<> enforced = metadata::check_all_nodes_enforce(image, key); !enforced)
+            return {ErrorCode::invalid_config, enforced.error().message};
     return check_together(image, config, resource, made);
 }
 
@@ -215,6 +234,7 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
 template <class Response, class Request>
 Outcome<Response> alter_all(const metadata::Image& image, const metadata::ConfigView& config, const Request& request) {
     Outcome<Response> outcome;
+    const metadata::TopicRules rules(image);
     std::set<std::pair<std::int8_t, std::string_view>> resources;
     std::set<std::pair<std::int8_t, std::string_view>> twice;
     for (const auto& resource : request.resources) {
@@ -224,7 +244,11 @@ Outcome<Response> alter_all(const metadata::Image& image, const metadata::Config
     for (const auto& resource : request.resources) {
         ApiError error{ErrorCode::invalid_request, "Each resource must appear at most once."};
         if (!twice.contains({resource.resource_type, resource.resource_name.view()})) {
-            error = alter(image, config, resource, outcome.records);
+            Records made;
+            error = alter(image, config, resource, made);
+            if (!error.is_error() && static_cast<ResourceType>(resource.resource_type) == ResourceType::topic)
+                error = check_rules_after(rules, image, config, resource.resource_name.str(), made);
+            if (!error.is_error()) std::ranges::move(made, std::back_inserter(outcome.records));
         }
         auto& result = outcome.response.responses.emplace_back();
         result.error_code = error.code;

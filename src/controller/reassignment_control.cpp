@@ -6,6 +6,7 @@
 #include "partition_change.h"
 #include "reassignment.h"
 #include "replicas.h"
+#include "rule_check.h"
 
 namespace moldau::controller {
 namespace {
@@ -21,6 +22,7 @@ struct Reassignments {
     metadata::ImageBuilder& state;
     const metadata::ConfigView& config;
     const AlterPartitionReassignmentsRequest& request;
+    const metadata::TopicRules topic_rules{state.image()};
 
     ApiError alter(std::string_view topic_name, const AlterPartitionReassignmentsRequest::ReassignablePartition& wanted,
                    Records& records) const {
@@ -35,7 +37,7 @@ struct Reassignments {
         // As in Kafka, only the return to the original replicas may elect one that is not in sync.
         const ElectionRules rules =
             wanted.replicas ? rules_for(Election::clean, image, config, *topic) : rules_of(image, config, *topic);
-        ApiError error = wanted.replicas ? begin(target, *wanted.replicas) : cancel(target, rules.election);
+        ApiError error = wanted.replicas ? begin(topic_name, target, *wanted.replicas) : cancel(target, rules.election);
         if (error.is_error()) return error;
         if (auto record = change_partition(image, topic->id, wanted.partition_index, std::move(target), rules))
             add_change(*std::move(record), state, records);
@@ -43,7 +45,7 @@ struct Reassignments {
     }
 
  private:
-    ApiError begin(Partition& partition, const std::vector<NodeId>& replicas) const {
+    ApiError begin(std::string_view topic, Partition& partition, const std::vector<NodeId>& replicas) const {
         if (auto error = check_assignment(state.image(), replicas, std::nullopt); error.is_error()) return error;
         const std::size_t factor = without(partition.replicas, partition.removing_replicas).size();
         if (!request.allow_replication_factor_change && replicas.size() != factor) {
@@ -51,6 +53,9 @@ struct Reassignments {
                     fmt::format("The replication factor would change from {} to {}, which the request does not allow.",
                                 factor, replicas.size())};
         }
+        if (replicas.size() != factor)
+            if (auto error = check_rules(topic_rules, {.name = topic, .replicas = {replicas.size()}}); error.is_error())
+                return error;
         begin_reassignment(state.image(), partition, replicas);
         return {};
     }

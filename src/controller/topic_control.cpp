@@ -14,6 +14,7 @@
 #include "api_error.h"
 #include "assignment.h"
 #include "config_control.h"
+#include "rule_check.h"
 
 namespace moldau::controller {
 
@@ -64,11 +65,12 @@ class TopicCreation {
     TopicCreation(const TopicControl& control, const CreatableTopic& topic) : control_(control), topic_(topic) {}
 
     /// Appends the topic's records and fills the result; or tells why not, and appends nothing.
-    ApiError create(Records& records, CreatableTopicResult& result) {
+    ApiError create(const metadata::TopicRules& rules, Records& records, CreatableTopicResult& result) {
         if (auto error = check_name(); error.is_error()) return error;
         Records config_records;
         if (auto error = settle_configs(config_records); error.is_error()) return error;
         if (auto error = topic_.assignments.empty() ? place() : assign(); error.is_error()) return error;
+        if (auto error = check_rules(rules, facts()); error.is_error()) return error;
 
         const TopicId id = random_topic_id(control_.context.random);
         protocol::TopicRecord record;
@@ -88,6 +90,14 @@ class TopicCreation {
     }
 
  private:
+    metadata::TopicFacts facts() const {
+        return {.name = topic_.name,
+                .checks_name = true,
+                .partitions = partitions_.size(),
+                .replicas = {partitions_.begin()->second.replicas.size()},
+                .setting = [this](std::string_view key) { return control_.config.topic_value(own_, key); }};
+    }
+
     ApiError check_name() const {
         const std::string_view name = topic_.name;
         if (control_.image.find_topic(name) != nullptr) {
@@ -230,6 +240,7 @@ CreatableTopicResult& add_result(protocol::CreateTopicsResponse& response, std::
 
 Outcome<protocol::CreateTopicsResponse> TopicControl::create(const protocol::CreateTopicsRequest& request) const {
     Outcome<protocol::CreateTopicsResponse> outcome;
+    const metadata::TopicRules rules(image);
     const bool too_many = partitions_asked_for(request, config.broker().num_partitions) > max_partitions_per_request;
     const auto twice = given_twice(request.topics, [](const auto& topic) { return topic.name.view(); });
     for (const CreatableTopic& topic : request.topics) {
@@ -242,7 +253,7 @@ Outcome<protocol::CreateTopicsResponse> TopicControl::create(const protocol::Cre
         }
         CreatableTopicResult result;
         const ApiError error =
-            too_many ? too_many_partitions : TopicCreation(*this, topic).create(outcome.records, result);
+            too_many ? too_many_partitions : TopicCreation(*this, topic).create(rules, outcome.records, result);
         if (error.is_error()) {
             add_result(outcome.response, topic.name, error);
             continue;
@@ -341,7 +352,8 @@ std::int64_t count_additional(const metadata::Image& image, const protocol::Crea
     return total;
 }
 
-ApiError add_partitions_to(const TopicControl& control, const CreatePartitionsTopic& request, Records& records) {
+ApiError add_partitions_to(const TopicControl& control, const metadata::TopicRules& rules,
+                           const CreatePartitionsTopic& request, Records& records) {
     const metadata::TopicPtr topic = control.image.find_topic(request.name.view());
     if (topic == nullptr) return {ErrorCode::unknown_topic_or_partition, std::nullopt};
     if (metadata::is_broker_state(topic->name)) {
@@ -360,8 +372,12 @@ ApiError add_partitions_to(const TopicControl& control, const CreatePartitionsTo
                 fmt::format("The topic {} currently has {} partition(s); {} would not be an increase.", topic->name,
                             before, request.count)};
     }
+    if (auto error = check_rules(rules, {.name = topic->name, .partitions = request.count}); error.is_error())
+        return error;
     const std::int32_t additional = request.count - before;
-    const std::size_t replication_factor = topic->partitions.begin()->second.replicas.size();
+    // During a move, a partition has its old and its new replicas.
+    const Partition& first = topic->partitions.begin()->second;
+    const std::size_t replication_factor = first.replicas.size() - first.removing_replicas.size();
 
     std::vector<Partition> partitions;
     if (request.assignments) {
@@ -409,6 +425,7 @@ ApiError add_partitions_to(const TopicControl& control, const CreatePartitionsTo
 Outcome<protocol::CreatePartitionsResponse> TopicControl::add_partitions(
     const protocol::CreatePartitionsRequest& request) const {
     Outcome<protocol::CreatePartitionsResponse> outcome;
+    const metadata::TopicRules rules(image);
     const auto add = [&](std::string_view name, const ApiError& error) {
         auto& result = outcome.response.results.emplace_back();
         result.name = std::string(name);
@@ -421,7 +438,7 @@ Outcome<protocol::CreatePartitionsResponse> TopicControl::add_partitions(
     for (const CreatePartitionsTopic& topic : request.topics) {
         if (twice.contains(topic.name)) continue;
         Records records;
-        const ApiError error = too_many ? too_many_partitions : add_partitions_to(*this, topic, records);
+        const ApiError error = too_many ? too_many_partitions : add_partitions_to(*this, rules, topic, records);
         add(topic.name, error);
         if (!error.is_error()) std::ranges::move(records, std::back_inserter(outcome.records));
     }

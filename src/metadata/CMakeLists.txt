@@ -4,9 +4,11 @@ moldau_module(metadata
     acl_index.cpp
     config/config_rules.cpp
     config/configs.cpp
+    config/enforced_settings.cpp
     config/mirrors.cpp
     config/setting_warnings.cpp
     config/single_node.cpp
+    config/topic_rules.cpp
     directories.cpp
     feature_levels.cpp
     image.cpp
@@ -18,5 +20,5 @@ moldau_module(metadata
     security_records.cpp
     tiered_topics.cpp
     topic_name.cpp
-  USES moldau::config
+  USES moldau::config moldau_re2
   COLD ^config/)

@@ -4,6 +4,8 @@
 #include <memory>
 #include <vector>
 
+#include <moldau/metadata/topic_rules.h>
+
 namespace moldau::monitor {
 
 using metrics::Type;
@@ -70,6 +72,23 @@ void add_broker_counts(Page& page, const metadata::Image& image) {
     const auto active = std::ranges::count_if(image.brokers, [](const auto& each) { return each.second.active(); });
     page.add("moldau_brokers", Type::gauge, "Registered brokers of the cluster.", image.brokers.size());
     page.add("moldau_active_brokers", Type::gauge, "Brokers that serve clients.", active);
+}
+
+void add_rule_metrics(Page& page, const metadata::Image& image, const metadata::ConfigView& config) {
+    const metadata::TopicRules rules(image);
+    std::map<std::string, std::uint64_t> counts;
+    for (const std::string& rule : rules.names()) counts[rule] = 0;
+    if (counts.empty()) return;
+    for (const auto& [name, topic] : image.topics_by_name) {
+        std::set<std::string> broken;
+        for (const metadata::RuleViolation& each : rules.check(facts_of(*topic, config))) broken.insert(each.rule);
+        for (const std::string& rule : broken) ++counts[rule];
+    }
+    page.add_text([counts](std::string& out) {
+        constexpr std::string_view name = "moldau_rule_violating_topics";
+        metrics::write_header(out, name, metrics::Type::gauge, "Existing topics that break the rule.");
+        for (const auto& [rule, count] : counts) metrics::write_sample(out, name, metrics::label("rule", rule), count);
+    });
 }
 
 }  // namespace moldau::monitor

@@ -144,6 +144,7 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
     add_directory_metrics(page, directories, system.space, partitions->directory_bytes);
     add_quorum_metrics(page, quorum);
     if (is_ready) add_broker_counts(page, *view.image);
+    if (is_ready && node.controller().is_here()) add_rule_metrics(page, *view.image, config);
     add_partition_metrics(page, partitions);
     LeaderOffsets leader_offsets;
     if (is_ready)

@@ -13,6 +13,7 @@ inline constexpr std::string_view consumer_offsets_topic = "__consumer_offsets";
 inline constexpr std::string_view transaction_state_topic = "__transaction_state";
 inline constexpr std::string_view share_group_state_topic = "__share_group_state";
 inline constexpr std::string_view remote_metadata_topic = "__remote_log_metadata";
+inline constexpr std::string_view registry_topic = "_schemas";
 
 /// Errc::invalid with Kafka's message: empty, "." or "..", over 249 characters, or others than [a-zA-Z0-9._-].
 Result<> check_topic_name(std::string_view name);

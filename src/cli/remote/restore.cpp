@@ -2,6 +2,7 @@
 
 #include <moldau/base/json.h>
 #include <moldau/base/utc.h>
+#include <moldau/config/rule_keys.h>
 
 #include "../output/progress.h"
 #include "../output/table.h"
@@ -62,8 +63,17 @@ std::string restore_json(const RestorePlan& plan, bool is_executed) {
 }
 
 Task<Outcome<>> execute_restore(const Context& context, const RemoteCommand& asked, RestorePlan& plan) {
-    CLI_CO_CHECK(co_await restore_settings(context, plan));
+    // Rules come after the topics, some of which may be older than the rules.
+    ClusterState settings = plan.settings;
+    ClusterState rules;
+    if (settings.config) {
+        const auto is_rule = [](const auto& each) { return metadata::is_rule_key(each.first); };
+        std::erase_if(rules.config.emplace(*settings.config), std::not_fn(is_rule));
+        std::erase_if(*settings.config, is_rule);
+    }
+    CLI_CO_CHECK(co_await restore_settings(context, std::move(settings), plan));
     CLI_CO_CHECK(co_await create_restored_topics(context, plan));
+    CLI_CO_CHECK(co_await restore_settings(context, std::move(rules), plan));
     CLI_CO_CHECK(co_await restore_schemas(context, plan));
     CLI_CO_CHECK(co_await copy_restored_segments(context, *asked.store, plan));
     const auto deadline = runtime::after(context.world.shard.now(), asked.wait.value_or(default_restore_wait));

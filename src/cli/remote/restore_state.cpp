@@ -96,8 +96,8 @@ Task<Outcome<>> restore_group(GroupClient& groups, const std::string& id, bool i
 
 }  // namespace
 
-Task<Outcome<>> restore_settings(const Context& context, RestorePlan& plan) {
-    Declaration declaration{plan.settings};
+Task<Outcome<>> restore_settings(const Context& context, ClusterState settings, RestorePlan& plan) {
+    Declaration declaration{std::move(settings)};
     ClusterState& declared = declaration.state;
     if (declared.acls && !declared.acls->empty()) {
         const auto acls = co_await fetch_acls(context.session, std::vector<metadata::AclFilter>(1));

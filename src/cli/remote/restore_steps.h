@@ -7,7 +7,7 @@
 namespace moldau::cli {
 
 /// Settings of the cluster and of groups, ACLs and quotas.
-runtime::Task<Outcome<>> restore_settings(const Context& context, RestorePlan& plan);
+runtime::Task<Outcome<>> restore_settings(const Context& context, ClusterState settings, RestorePlan& plan);
 runtime::Task<Outcome<>> create_restored_topics(const Context& context, const RestorePlan& plan);
 runtime::Task<Outcome<>> restore_schemas(const Context& context, RestorePlan& plan);
 /// Copies the objects to the keys of the new topics, and records them in `__remote_log_metadata`.

@@ -5,6 +5,7 @@
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/quorum.h>
 #include <moldau/config/config_def.h>
+#include <moldau/config/rule_keys.h>
 #include <moldau/protocol/messages/incremental_alter_configs.h>
 
 namespace moldau::cli {
@@ -180,6 +181,7 @@ Task<Outcome<std::vector<UnknownKey>>> find_unknown_keys(Session& session, Confi
         if (def.is_internal) names.push_back(def.name);
     for (const std::string& key : keys) {
         if (std::ranges::find(names, key) != names.end()) continue;
+        if (entity.kind == ConfigEntity::Kind::broker && metadata::is_rule_key(key)) continue;
         const auto nearest = nearest_name(names, key);
         unknown.push_back({key, nearest ? std::optional(std::string(*nearest)) : std::nullopt});
     }

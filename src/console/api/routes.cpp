@@ -38,6 +38,7 @@ std::span<const Route> api_routes() {
         {get, "/api/registry", read_registry},
         {query, "/api/registry/check", check_schema},
         {change, "/api/registry/change", change_registry},
+        {get, "/api/rules", get_rules},
         {get, "/api/users", get_users},
         {change, "/api/user/set", set_user},
         {change, "/api/user/delete", delete_user},

@@ -54,6 +54,8 @@ Reply download_record(Call& call);
 Reply read_registry(Call& call);
 Reply check_schema(Call& call);
 Reply change_registry(Call& call);
+// rules.cpp
+Reply get_rules(Call& call);
 // security.cpp
 Reply get_users(Call& call);
 Reply set_user(Call& call);

@@ -46,6 +46,9 @@ interface MirroredTopic {
 }
 interface Mirrors { problems: { message: string; remedy: string }[]; topics: MirroredTopic[] }
 
+interface Rule { name: string; parts: Record<string, string> }
+interface BrokenRule { topic: string; rule: string; reason: string }
+
 interface Move extends PartitionName { from: number[]; to: number[]; bytes: number; missing_bytes?: number }
 interface RunningMoves { moves: Move[]; misled: number; throttle: string | null }
 interface BrokerLoad { id: number; replicas: number; new_replicas: number; leaders: number; new_leaders: number }

@@ -15,6 +15,7 @@ import { groupsPage } from './pages/groups.js';
 import { brand, loginPage } from './pages/login.js';
 import { mirrorsPage } from './pages/mirrors.js';
 import { movesPage } from './pages/moves.js';
+import { rulesPage } from './pages/rules.js';
 import { schemasPage } from './pages/schemas.js';
 import { subjectPage } from './pages/subject.js';
 import { topicPage } from './pages/topic.js';
@@ -35,6 +36,7 @@ const sections = [
   { part: 'mirrors', label: 'Mirrors', symbol: 'mirrors', list: mirrorsPage },
   { part: 'users', label: 'Users', symbol: 'user', list: usersPage },
   { part: 'acls', label: 'ACLs', symbol: 'shield', list: aclsPage },
+  { part: 'rules', label: 'Rules', symbol: 'check', list: rulesPage },
 ];
 
 const app = /** @type {HTMLElement} */ (document.getElementById('app'));

@@ -5,6 +5,7 @@
 #include <moldau/base/assert.h>
 #include <moldau/config/character_doubts.h>
 #include <moldau/metadata/configs.h>
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/setting_warnings.h>
 #include <moldau/metadata/single_node.h>
 #include <moldau/metadata/tiered_topics.h>
@@ -404,6 +405,9 @@ PropertiesReview review_properties(const Properties& file) {
                                               : fmt::format("Unknown setting {}", name));
             continue;
         }
+        if (is_cluster_state(name))
+            review.errors.push_back(fmt::format(
+                "{} belongs to the cluster, not to a node's file; set it by 'moldau config alter --brokers'", name));
         if (has_no_effect(ResourceType::broker, name))
             (def->standing == Standing::ignored ? review.ignored : review.later).push_back(name);
         if (const auto checked = check_value(*def, value); !checked) review.errors.push_back(checked.error().message);

@@ -1,5 +1,6 @@
 #include "registrations.h"
 
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/feature_levels.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/tiered_topics.h>
@@ -20,6 +21,7 @@ void add_listeners(const std::vector<metadata::Endpoint>& endpoints, auto& reque
 void add_features(const NodeOptions& options, auto& request) {
     std::vector<metadata::SupportedFeature> features = metadata::registered_features();
     features.push_back({std::string(metadata::mirror_feature), 0, 1});
+    features.push_back({std::string(metadata::teams_feature), 0, 1});
     if (metadata::has_remote_storage(options.file)) features.push_back({std::string(metadata::tiering_feature), 0, 1});
     for (const metadata::SupportedFeature& supported : features) {
         auto& feature = request.features.emplace_back();

@@ -7,6 +7,7 @@
 #include <type_traits>
 
 #include <moldau/config/config_def.h>
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image.h>
 #include <moldau/protocol/messages/alter_configs.h>
 #include <moldau/protocol/messages/incremental_alter_configs.h>
@@ -60,6 +61,9 @@ std::optional<std::string> without_effect(const Call& call, const Resource& reso
         (!name.empty() && name != fmt::to_string(call.shell.node.options().id.value())))
         return std::nullopt;
     for (const auto& config : resource.configs) {
+        // Apache Kafka's controller would accept the key.
+        if (const Result<> enforced = metadata::check_all_nodes_enforce(call.image(), config.name); !enforced)
+            if (config.value && !config.value->view().empty()) return enforced.error().message;
         if (!config.value || !metadata::is_read_at_start(config.name)) continue;  // without a value it is brought back
         const metadata::ConfigDef* def = metadata::find_broker_config(config.name);
         if (def == nullptr || (name.empty() && def->dynamic == metadata::Dynamic::per_broker)) continue;

@@ -1,0 +1,20 @@
+#pragma once
+// Settings that only work if every node enforces them. Pure.
+
+#include <string_view>
+
+#include <moldau/base/result.h>
+#include <moldau/metadata/image.h>
+
+namespace moldau::metadata {
+
+/// A node that knows these settings announces it in its registration. It is never finalised.
+inline constexpr std::string_view teams_feature = "moldau.teams";
+
+/// Returns true for a setting that can only be set for all brokers, and not in server.properties.
+bool is_cluster_state(std::string_view key);
+
+/// Fails if a registered node would ignore the setting of a topic or of all brokers.
+Result<> check_all_nodes_enforce(const Image& image, std::string_view key);
+
+}  // namespace moldau::metadata

@@ -1,0 +1,68 @@
+// The commands for the rules of topics.
+
+#include <moldau/metadata/topic_rules.h>
+
+#include "arguments/definitions.h"
+
+namespace moldau::cli {
+namespace {
+
+void add_rule_parts(CLI::App& command, RuleCommand& asked) {
+    namespace part = metadata::rule_part;
+    const auto add = [&](std::string_view name, const char* type, const char* help) {
+        const auto take = [&asked, name](const std::string& value) { asked.parts[std::string(name)] = value; };
+        command.add_option_function<std::string>(fmt::format("--{}", name), take, help)->type_name(type);
+    };
+    add(part::prefix, "TEXT", "The rule is for the topics whose names begin so (default: all)");
+    add(part::pattern, "REGEX", "The whole name must match it");
+    add(part::partitions, "RANGE", "Allowed numbers of partitions, such as 1..12");
+    add(part::replicas, "RANGE", "Allowed replication factors, such as 3..");
+    const auto take_settings = [&asked](const std::vector<std::string>& texts) {
+        for (const std::string& text : texts) {
+            const auto [key, value] = or_throw("--config", parse_key_value(text));
+            asked.parts[fmt::format("{}{}", part::config, key)] = value;
+        }
+    };
+    command
+        .add_option_function<std::vector<std::string>>(
+            "-c,--config", take_settings, "A setting's allowed range, or its values with | between; may be repeated")
+        ->type_name("KEY=ALLOWED")
+        ->allow_extra_args(false);
+    command.add_flag("--dry-run", asked.is_dry_run, "Only list the existing topics that would break it");
+}
+
+}  // namespace
+
+void define_rules(CLI::App& root, Plan& plan) {
+    using enum RuleCommand::Verb;
+    CLI::App& group = *root.add_subcommand("rule", "Limit the names, sizes and settings of topics");
+    group.require_subcommand(1);
+    const auto define = [&](RuleCommand::Verb verb, const char* name, const char* help, const char* footer) {
+        const auto asked = std::make_shared<RuleCommand>(verb);
+        CLI::App& command = *group.add_subcommand(name, help);
+        if (verb == set || verb == remove)
+            command.add_option("NAME", asked->name, "The rule's name")->required()->option_text(" ");
+        if (verb == set) add_rule_parts(command, *asked);
+        add_connect_options(command, plan, verb != remove);
+        command.footer(footer);
+        command.callback([asked, &plan] {
+            if (asked->verb == set &&
+                asked->parts.size() == asked->parts.count(std::string(metadata::rule_part::prefix)))
+                throw CLI::RequiredError("--pattern, --partitions, --replicas or --config");
+            for (const auto& [part, value] : asked->parts)
+                if (auto valid = metadata::check_rule_setting(metadata::RuleKey{asked->name, part}.text(), value);
+                    !valid)
+                    throw_wrong_value("--" + part.substr(0, part.find('.')), valid.error().message);
+            plan.command = *asked;
+        });
+    };
+    define(set, "set", "Create a rule, or replace all of its parts",
+           "Examples:\n  moldau rule set all --partitions 1..24 --replicas 3 -c retention.ms=..604800000\n"
+           "  moldau rule set billing --prefix billing. --partitions 1..200 -c 'cleanup.policy=delete|compact'");
+    define(remove, "delete", "Delete a rule", "Examples:\n  moldau rule delete billing");
+    define(list, "list", "List the rules", "Examples:\n  moldau rule list");
+    define(check, "check", "List the existing topics that break a rule",
+           "The exit code is 1 if there are any.\n\nExamples:\n  moldau rule check");
+}
+
+}  // namespace moldau::cli

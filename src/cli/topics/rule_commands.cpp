@@ -1,0 +1,78 @@
+// `moldau rule`.
+
+#include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/rules.h>
+#include <moldau/metadata/topic_rules.h>
+
+#include "commands.h"
+#include "output/table.h"
+
+namespace moldau::cli {
+namespace {
+
+void print_rules(const Context& context, const Rules& rules) {
+    Table table({{"RULE"}, {"PREFIX"}, {"PART"}, {"ALLOWED"}});
+    for (auto [rule, parts] : rules) {
+        const auto prefix = parts.extract(std::string(metadata::rule_part::prefix));
+        for (const auto& [part, value] : parts) table.add({rule, prefix ? prefix.mapped() : "-", part, visible(value)});
+    }
+    Json json;
+    if (rules.empty()) context.note("moldau: there are no rules");
+    context.print(context.json() ? write_rules(json, rules).take() + "\n" : table.empty() ? "" : table.text());
+}
+
+void print_broken_rules(const Context& context, const std::vector<BrokenRule>& broken) {
+    Table table({{"TOPIC"}, {"BREAKS RULE"}, {"REASON"}});
+    for (const auto& [topic, rule, reason] : broken) table.add({topic, rule, visible(reason)});
+    Json json;
+    context.print(context.json() ? write_broken_rules(json, broken).take() + "\n" : table.empty() ? "" : table.text());
+}
+
+/// One request replaces all parts, so that no half of a rule is ever in force.
+runtime::Task<Outcome<>> replace_rule(Session& session, const RuleCommand& asked, const RuleParts& former) {
+    KeyValues added;
+    std::vector<std::string> removed;
+    for (const auto& [part, value] : asked.parts) added.emplace_back(metadata::RuleKey{asked.name, part}.text(), value);
+    for (const auto& [part, value] : former)
+        if (!asked.parts.contains(part)) removed.push_back(metadata::RuleKey{asked.name, part}.text());
+    return change_configs(session, {ConfigEntity::Kind::broker, ""}, added, removed, asked.is_dry_run);
+}
+
+runtime::Task<Outcome<ExitCode>> run_rule_command(const Context& context, const RuleCommand& asked) {
+    using Verb = RuleCommand::Verb;
+    CLI_CO_TRY(rules, co_await fetch_rules(context.session));
+    if (asked.verb == Verb::list) {
+        print_rules(context, rules);
+        co_return ExitCode::ok;
+    }
+    if (asked.verb == Verb::check) {
+        CLI_CO_TRY(broken, co_await find_broken_rules(context.session, rules));
+        print_broken_rules(context, broken);
+        if (broken.empty()) context.note("No topic breaks a rule.");
+        co_return broken.empty() ? ExitCode::ok : ExitCode::failed;
+    }
+    if (asked.verb == Verb::remove && !rules.contains(asked.name))
+        co_return failed(FailureKind::not_found,
+                         fmt::format("there is no rule '{}'; 'moldau rule list' shows all", asked.name));
+    CLI_CO_CHECK(co_await replace_rule(context.session, asked, rules[asked.name]));
+    context.note("{} rule '{}'.",
+                 asked.verb == Verb::remove ? "Deleted"
+                 : asked.is_dry_run         ? "Would set"
+                                            : "Set",
+                 asked.name);
+    if (asked.verb == Verb::remove) co_return ExitCode::ok;
+    rules[asked.name] = asked.parts;
+    CLI_CO_TRY(broken, co_await find_broken_rules(context.session, rules));
+    std::erase_if(broken, [&asked](const BrokenRule& each) { return each.rule != asked.name; });
+    print_broken_rules(context, broken);
+    co_return ExitCode::ok;
+}
+
+}  // namespace
+
+CommandTask rule_command(const Context& context, const RuleCommand& asked) {
+    const Outcome<ExitCode> code = co_await run_rule_command(context, asked);
+    co_return code ? *code : context.report(code.error());
+}
+
+}  // namespace moldau::cli

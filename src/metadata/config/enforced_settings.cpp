@@ -1,0 +1,27 @@
+#include <fmt/format.h>
+
+#include <moldau/config/rule_keys.h>
+#include <moldau/metadata/enforced_settings.h>
+
+namespace moldau::metadata {
+
+bool is_cluster_state(std::string_view key) {
+    return is_rule_key(key);
+}
+
+Result<> check_all_nodes_enforce(const Image& image, std::string_view key) {
+    if (!is_cluster_state(key)) return {};
+    const auto check = [key](const auto& nodes) -> Result<> {
+        for (const auto& [id, node] : nodes)
+            if (!announces(node.features, teams_feature))
+                return fail(Errc::unsupported,
+                            fmt::format("{}: node {} runs Apache Kafka or an older Moldau, and would ignore it. "
+                                        "Upgrade or unregister that node first",
+                                        key, id));
+        return {};
+    };
+    MOLDAU_CHECK(check(image.brokers));
+    return check(image.controllers);
+}
+
+}  // namespace moldau::metadata
