@@ -70,7 +70,7 @@ struct Call {
     }
     /// For a request that is forwarded to the controller.
     net::Origin origin() const {
-        return {peer().principal, peer().has_token_login, peer().address.host, request.client_id};
+        return {peer().principal, peer().has_token_login, peer().address.host, request.client_id, peer().groups};
     }
     bool allows_any(Operation operation, ResourceType type) const {
         return shell.authorizer.allows_any(peer(), operation, type);

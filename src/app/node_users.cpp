@@ -36,7 +36,7 @@ Task<std::optional<service::Principal>> NodeUsers::log_in(http::Caller caller) {
     });
     if (!identity) co_return std::nullopt;
     if (logins_.size() >= max_cached_logins) logins_.clear();
-    const service::Principal principal{identity->principal, host, identity->mechanism};
+    const service::Principal principal{identity->principal, host, identity->mechanism, identity->groups};
     logins_[key] = {principal, home_.now() + login_cache_time};
     co_return principal;
 }
@@ -46,6 +46,7 @@ std::shared_ptr<net::Peer> NodeUsers::peer_of(service::Principal principal) cons
     peer->listener = listener_;
     peer->address.host = std::move(principal.host);
     peer->principal = std::move(principal.name);
+    peer->groups = std::move(principal.groups);
     return peer;
 }
 

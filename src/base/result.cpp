@@ -26,6 +26,8 @@ std::string_view to_string(Errc code) {
             return "closed";
         case Errc::timed_out:
             return "timed out";
+        case Errc::denied:
+            return "denied";
         case Errc::unsupported:
             return "unsupported";
     }

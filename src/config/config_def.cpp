@@ -119,7 +119,8 @@ bool has_no_effect(ResourceType type, std::string_view name) {
     if (def == nullptr) return false;
     // Only the settings of TLS and SASL can differ between listeners.
     const bool is_per_listener = def->name.starts_with("ssl.") || def->name.starts_with("sasl.") ||
-                                 def->name == "connections.max.reauth.ms" || def->name == "principal.builder.class";
+                                 def->name == "connections.max.reauth.ms" || def->name == "principal.builder.class" ||
+                                 def->name.starts_with("moldau.oauthbearer.");
     return def->standing != Standing::works || (name.starts_with("listener.name.") && !is_per_listener);
 }
 

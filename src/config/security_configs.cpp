@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 94> security_config_table{{
+const std::array<ConfigDef, 95> security_config_table{{
     {"allow.everyone.if.no.acl.found", boolean, "false", any, medium, read_only, works,
      "Whether a resource without any ACL is open to everybody.", internal},
     {"authorizer.class.name", string, "", any, low, read_only, works,
@@ -32,6 +32,8 @@ const std::array<ConfigDef, 94> security_config_table{{
      "Time for a new connection's TLS handshake and SASL login."},
     {"moldau.oauthbearer.allow.unsigned", boolean, "false", any, low, read_only, works,
      "Whether OAUTHBEARER accepts unsigned tokens, by which anybody logs in under any name."},
+    {"moldau.oauthbearer.groups.claim", string, "", any, medium, read_only, works,
+     "Claim of a token that lists the user's groups for ACLs, such as groups or realm_access.roles. Empty: none."},
     {"moldau.registry.security", string, "", any, medium, read_only, works,
      "Listener whose TLS and users the schema registry shares. Empty: the best secured one."},
     {"moldau.ssl.reload.handshake", boolean, "true", any, low, read_only, works,

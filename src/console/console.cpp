@@ -89,7 +89,10 @@ class Console final : public service::Service {
             .field("accepts_tokens", logins_.accept_tokens())
             .field("is_read_only", options_.is_read_only)
             .field("has_registry", options_.registry != nullptr);
-        return json_response(json.end_object());
+        json.key("groups").begin_array();
+        if (login)
+            for (const std::string& group : login->groups) json.value(group);
+        return json_response(json.end_array().end_object());
     }
 
     Task<http::Response> serve(const Route& route, const http::Request& request) {
@@ -103,7 +106,10 @@ class Console final : public service::Service {
 
         // An idle session may have lost its connections. A read is repeated then, which would not be safe for a change.
         Login::Lease lease = route.kind == Route::Kind::change ? login->new_session() : login->reuse_session();
-        const RegistryAccess registry{host_.shard, options_.registry, {login->principal, request.caller.address.host}};
+        const RegistryAccess registry{
+            host_.shard,
+            options_.registry,
+            {.name = login->principal, .host = request.caller.address.host, .groups = login->groups}};
         while (true) {
             Call call{input, *lease.session, login, registry, feeds_};
             client::Outcome<http::Response> response = co_await route.handler(call);

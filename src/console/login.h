@@ -43,6 +43,7 @@ class Login final : public client::Connector, public std::enable_shared_from_thi
     bool is_ended() const { return is_ended_; }
 
     std::string principal = service::Principal().name;
+    std::vector<std::string> groups;
 
  private:
     runtime::Shard& shard_;

@@ -60,6 +60,7 @@ runtime::Task<client::Outcome<std::shared_ptr<Login>>> Logins::authenticate(runt
                                   : security::plain_client(secret.user, secret.password);
     const auto login = std::make_shared<Login>(host_, std::move(mechanism));
     login->principal = principal->name;
+    login->groups = principal->groups;
     Login::Lease lease = login->new_session();
     const client::Outcome<> opened = co_await lease.session->open();
     if (login->is_ended()) co_return nullptr;

@@ -84,12 +84,15 @@ void AclIndex::for_each(const AclFilter& filter, const std::function<void(const 
 void AclIndex::consider(const ByPrincipal* entries, const Access& access, AclVerdict& verdict) {
     if (entries == nullptr) return;
     verdict.is_protected = true;
-    for (const std::string_view principal : {access.principal, every_principal}) {
+    const auto consider_principal = [&](std::string_view principal) {
         const std::vector<Entry>* own = entries->find(principal);
-        if (own == nullptr) continue;
+        if (own == nullptr) return;
         for (const Entry& entry : *own)
             if (!is_deny(verdict) && entry.applies_to(access)) verdict.acl = &entry.acl;
-    }
+    };
+    consider_principal(access.principal);
+    consider_principal(every_principal);
+    for (const std::string& group : access.groups) consider_principal(group);
 }
 
 void AclIndex::consider_prefixes(const Access& access, AclVerdict& verdict) const {

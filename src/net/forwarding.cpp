@@ -10,7 +10,7 @@
 namespace moldau::net {
 namespace {
 
-/// Writes what Apache Kafka's DefaultKafkaPrincipalBuilder reads.
+/// Writes what Apache Kafka's DefaultKafkaPrincipalBuilder reads, unless the client has groups.
 Bytes encode_principal(const Origin& origin) {
     const std::size_t colon = origin.principal.find(':');
     protocol::DefaultPrincipalData data;
@@ -18,8 +18,12 @@ Bytes encode_principal(const Origin& origin) {
     data.name = origin.principal.substr(colon + 1);
     data.token_authenticated = origin.has_token_login;
     protocol::Writer writer;
-    writer.integer(std::int16_t{0});
+    writer.integer(origin.groups.empty() ? std::int16_t{0} : principal_with_groups_version);
     data.encode(writer, 0);
+    for (const std::string& group : origin.groups) {
+        writer.integer(static_cast<std::uint16_t>(group.size()));
+        writer.bytes(bytes_of(group));
+    }
     return writer.take();
 }
 
@@ -38,6 +42,9 @@ runtime::Task<Result<Answer>> Channel::send_in_envelope(std::int16_t api_key, st
     if (!reply) co_return std::unexpected(reply.error());
     const ErrorCode error = reply->message.error_code;
     if (error == ErrorCode::not_controller) co_return fail(Errc::io, "it is not the active controller any more");
+    if (error == ErrorCode::principal_deserialization_failure && !origin.groups.empty())
+        co_return fail(Errc::denied,
+                       "the active controller runs Apache Kafka or an older Moldau, and cannot check a user's groups");
     if (error != ErrorCode::none || !reply->message.response_data)
         co_return fail(Errc::unsupported,
                        fmt::format("the controller rejects requests that this broker forwards: {}", error));

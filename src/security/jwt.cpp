@@ -1,5 +1,8 @@
 #include "jwt.h"
 
+#include <set>
+#include <span>
+
 #include <fmt/format.h>
 #include <openssl/core_names.h>
 #include <openssl/ecdsa.h>
@@ -8,6 +11,7 @@
 
 #include <moldau/base/base64.h>
 #include <moldau/base/json_reader.h>
+#include <moldau/security/oauth.h>
 
 #include "fields.h"
 
@@ -112,7 +116,44 @@ bool is_accepted_algorithm(std::string_view name) {
            (name.ends_with("256") || name.ends_with("384") || name.ends_with("512"));
 }
 
+const boost::json::value* find_claim(const boost::json::object& claims, std::string_view path) {
+    if (const boost::json::value* whole = claims.if_contains({path.data(), path.size()})) return whole;
+    for (std::size_t dot = path.find('.'); dot != std::string_view::npos; dot = path.find('.', dot + 1))
+        if (const boost::json::value* outer = claims.if_contains({path.data(), dot}); outer && outer->is_object())
+            if (const boost::json::value* inner = find_claim(outer->get_object(), path.substr(dot + 1))) return inner;
+    return nullptr;
+}
+
+/// A claim with one element may lack the array.
+std::span<const boost::json::value> elements_of(const boost::json::value* claim) {
+    if (claim == nullptr || claim->is_null()) return {};
+    return claim->is_array() ? std::span(claim->get_array().data(), claim->get_array().size()) : std::span(claim, 1);
+}
+
 }  // namespace
+
+bool Jwt::has_audience(std::string_view audience) const {
+    return std::ranges::any_of(elements_of(claims.if_contains("aud")), [audience](const boost::json::value& each) {
+        return each.is_string() && std::string_view(each.get_string()) == audience;
+    });
+}
+
+Result<std::vector<std::string>> Jwt::groups(std::string_view claim) const {
+    // Microsoft Entra ID does this for a user with more than 200 groups.
+    if (find_claim(claims, fmt::format("_claim_names.{}", claim)) ||
+        (claim == "groups" && claims.contains("hasgroups")))
+        return fail(Errc::invalid,
+                    fmt::format("the token only refers to its claim {}; let the provider send fewer groups", claim));
+    std::set<std::string> principals;
+    for (const boost::json::value& name : elements_of(find_claim(claims, claim))) {
+        if (!name.is_string() || name.get_string().size() > max_user_name_bytes || principals.size() == max_groups)
+            return fail(Errc::invalid,
+                        fmt::format("the token's claim {} must list at most {} names of at most {} bytes", claim,
+                                    max_groups, max_user_name_bytes));
+        principals.insert(fmt::format("Group:{}", std::string_view(name.get_string())));
+    }
+    return std::vector(principals.begin(), principals.end());
+}
 
 std::optional<std::int64_t> Jwt::time_ms(std::string_view claim) const {
     constexpr double max_seconds = 1e12;

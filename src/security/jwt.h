@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <boost/json/value.hpp>
 
@@ -23,6 +24,10 @@ struct Jwt {
     std::optional<std::int64_t> time_ms(std::string_view claim) const;
     /// Returns an empty text unless the claim is a string.
     std::string text(std::string_view claim) const;
+    bool has_audience(std::string_view audience) const;
+    /// Returns the principals of the groups in a claim, sorted. Dots lead into objects, unless a name has them itself.
+    /// Fails if some groups may be missing, because their Deny would not apply.
+    Result<std::vector<std::string>> groups(std::string_view claim) const;
 };
 
 /// Checks only the form.

@@ -73,16 +73,6 @@ class ProviderKeys {
     runtime::Guarded<State> state_;
 };
 
-bool has_audience(const Jwt& token, const std::vector<std::string>& audiences) {
-    const auto is_expected = [&audiences](const boost::json::value& value) {
-        return value.is_string() &&
-               std::ranges::count(audiences, std::string(value.get_string().begin(), value.get_string().end())) > 0;
-    };
-    const boost::json::value* claim = token.claims.if_contains("aud");
-    return claim != nullptr &&
-           (claim->is_array() ? std::ranges::any_of(claim->get_array(), is_expected) : is_expected(*claim));
-}
-
 /// The scheme may be in any case, and more than one blank may follow it.
 std::optional<std::string_view> find_bearer_token(const std::vector<std::string_view>& fields) {
     constexpr std::string_view key = "auth=";
@@ -154,9 +144,13 @@ class OauthServer final : public ServerMechanism {
             return fail(
                 Errc::invalid,
                 fmt::format("the token's issuer '{:.200}' is not sasl.oauthbearer.expected.issuer", token.text("iss")));
-        if (!rules_.audiences.empty() && !has_audience(token, rules_.audiences))
+        if (!rules_.audiences.empty() &&
+            std::ranges::none_of(rules_.audiences, std::bind_front(&Jwt::has_audience, &token)))
             return fail(Errc::invalid, "the token names no audience of sasl.oauthbearer.expected.audience");
-        return Identity{.principal = "User:" + subject, .expires_at = Timestamp(*expiry_ms)};
+        MOLDAU_TRY(groups,
+                   rules_.groups_claim.empty() ? std::vector<std::string>() : token.groups(rules_.groups_claim));
+        return Identity{
+            .principal = "User:" + subject, .expires_at = Timestamp(*expiry_ms), .groups = std::move(groups)};
     }
 
     const TokenRules rules_;

@@ -38,6 +38,7 @@ struct HttpCaller {
 struct HttpIdentity {
     std::string principal;
     std::string mechanism;  ///< that has accepted the credentials; empty without SASL
+    std::vector<std::string> groups;
 };
 
 enum class HttpVerdict : std::uint8_t { allowed, unknown_caller, denied };

@@ -21,6 +21,7 @@ enum class Errc {
     closed,          ///< the other side, or we, closed it
     timed_out,
     unsupported,  ///< understood, but not done here
+    denied,       ///< not authorized
 };
 
 std::string_view to_string(Errc code);

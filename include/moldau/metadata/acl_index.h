@@ -3,6 +3,7 @@
 // is cheap to copy. Pure.
 
 #include <functional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,7 @@ struct Access {
     AclOperation operation;
     AclResource resource;
     std::string_view name;
+    std::span<const std::string> groups{};  ///< further principals of the client
 };
 
 struct AclVerdict {

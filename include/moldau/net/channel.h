@@ -45,7 +45,7 @@ class Channel {
                                                                   std::int16_t min_version = 0);
 
     /// Sends a client's request in an Envelope. Errors as of call(); io if the peer is not the active controller;
-    /// unsupported if it rejects the Envelope.
+    /// unsupported if it rejects the Envelope; denied if it cannot take the client's groups.
     template <class Request>
     runtime::Task<Result<Reply<typename Request::Response>>> forward(const Request& request, const Origin& origin,
                                                                      runtime::TimePoint deadline);

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <moldau/base/bytes.h>
 
@@ -29,6 +30,11 @@ struct Origin {
     bool has_token_login = false;
     std::string host;  ///< its address
     std::string client_id;
+    std::vector<std::string> groups{};
 };
+
+/// The version of an Envelope's principal that is followed by its groups. Controllers without groups reject it. They
+/// would skip a tagged field, and then miss a Deny.
+inline constexpr std::int16_t principal_with_groups_version = 10'000;
 
 }  // namespace moldau::net

@@ -38,6 +38,8 @@ struct Peer {
     bool has_token_login = false;  ///< a delegation token has proven the principal
     bool is_forwarded = false;     ///< the client of another node, in an Envelope
     std::int16_t api_key = -1;     ///< of the request that began last; for the audit log
+    /// The principals of the groups in its OAuth token, such as "Group:admins".
+    std::vector<std::string> groups;
 
     // Set by the service, and obeyed by the connection.
     Framing framing = Framing::requests;

@@ -30,7 +30,7 @@ class RemoteController {
     const Leader& leader() const { return leader_; }
 
     /// Asks until a controller has answered or `deadline` has come: a request may be made more than once. Errors:
-    /// would_block if this node leads now: ask it instead; timed_out; closed when this node stops; unsupported.
+    /// would_block if this node leads now: ask it instead; timed_out; closed when this node stops; unsupported; denied.
     /// `origin`: the client whose request it is; null for this node's own.
     template <class Request>
     runtime::Task<Result<typename Request::Response>> ask(const Request& request, runtime::TimePoint deadline,
@@ -82,7 +82,8 @@ runtime::Task<Result<typename Request::Response>> RemoteController::ask(const Re
             auto attempt = origin != nullptr ? via->forward(request, *origin, end) : via->call(request, end);
             auto reply = co_await std::move(attempt);
             if (reply && !is_refused_by_former_controller(reply->message)) co_return std::move(reply->message);
-            if (!reply && reply.error().code == Errc::unsupported) co_return std::unexpected(reply.error());
+            if (!reply && (reply.error().code == Errc::unsupported || reply.error().code == Errc::denied))
+                co_return std::unexpected(reply.error());
             // This node takes the last leader for the next one as long as no other is elected.
             const bool is_gone = !reply && (via->is_refused() || !via->was_connected());
             if (!is_gone) reason = reply ? "it is not the active controller any more" : reply.error().message;

@@ -9,6 +9,9 @@
 
 namespace moldau::security {
 
+/// Of one user.
+inline constexpr std::size_t max_groups = 1000;
+
 struct TokenRules {
     HttpRequest keys;  ///< an http, https or file URL; empty: tokens are not signed, which is for development
     std::int64_t refresh_ms = 3'600'000;
@@ -16,6 +19,7 @@ struct TokenRules {
     std::vector<std::string> audiences{};  ///< empty: any
     std::string subject_claim = "sub";
     std::int64_t skew_ms = 30'000;
+    std::string groups_claim{};  ///< empty: users have no groups
 };
 
 /// Fetches the keys once. Only a file must be readable then: a provider that is down is asked again by later logins.

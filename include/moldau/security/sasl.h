@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <moldau/base/ids.h>
 #include <moldau/base/result.h>
@@ -19,6 +20,7 @@ struct Identity {
     std::string principal;  ///< such as "User:alice"
     bool is_token = false;  ///< proven by a delegation token
     std::optional<Timestamp> expires_at{};
+    std::vector<std::string> groups{};  ///< such as "Group:admins"
 };
 
 struct ScramAccount {

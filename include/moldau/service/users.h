@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <moldau/http/message.h>
 
@@ -14,6 +15,7 @@ struct Principal {
     std::string name = "User:ANONYMOUS";
     std::string host{};       ///< the address of the HTTP client, for ACLs that name hosts
     std::string mechanism{};  ///< of SASL, which has accepted the credentials
+    std::vector<std::string> groups{};
 };
 
 enum class Operation : std::uint8_t { describe, write, remove, alter_configs };

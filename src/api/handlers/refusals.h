@@ -30,6 +30,8 @@ inline protocol::ErrorCode error_of(const Error& error) {
             return protocol::ErrorCode::throttling_quota_exceeded;
         case Errc::invalid:
             return protocol::ErrorCode::invalid_request;
+        case Errc::denied:
+            return protocol::ErrorCode::cluster_authorization_failed;
         default:
             return protocol::ErrorCode::unknown_server_error;
     }

@@ -1,5 +1,9 @@
 #include "acl_authorizer.h"
 
+#include <algorithm>
+
+#include <fmt/ranges.h>
+
 #include <moldau/base/log.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/metrics/shard_metrics.h>
@@ -16,16 +20,21 @@ struct AclDecision {
     const metadata::Acl* acl = nullptr;  ///< in place of the reason
 };
 
+metadata::Access access_of(const net::Peer& peer, Operation operation, ResourceType type, std::string_view name) {
+    return {peer.principal, peer.address.host, operation, type, name, peer.groups};
+}
+
 AclDecision decide_access(const security::AclSettings& settings, const metadata::Image& image,
                           const metadata::Access& access) {
     if (!settings.is_enforced) return {true, "ACLs are off"};
-    if (settings.super_users.contains(access.principal)) return {true, "super user"};
+    const auto is_super = [&settings](std::string_view principal) { return settings.super_users.contains(principal); };
+    if (is_super(access.principal) || std::ranges::any_of(access.groups, is_super)) return {true, "super user"};
     if (image.metadata_version() == 0) return {false, "only super users pass until the ACLs are loaded"};
     // A forged record there would delete local segments, or expose the objects of another topic.
     if (access.resource == ResourceType::topic && access.name == metadata::remote_metadata_topic) {
-        const AclDecision as_node = decide_access(
-            settings, image,
-            {access.principal, access.host, Operation::cluster_action, ResourceType::cluster, cluster_resource});
+        const AclDecision as_node = decide_access(settings, image,
+                                                  {access.principal, access.host, Operation::cluster_action,
+                                                   ResourceType::cluster, cluster_resource, access.groups});
         if (as_node.is_allowed) return as_node;
         const bool only_reads = access.operation == Operation::read || access.operation == Operation::describe ||
                                 access.operation == Operation::describe_configs;
@@ -48,18 +57,18 @@ bool AclAuthorizer::Allowed::covers(const std::shared_ptr<const metadata::Image>
                                     const metadata::Access& access) const {
     const bool is_same_image = !image.owner_before(current) && !current.owner_before(image);
     return is_same_image && operation == access.operation && type == access.resource && name == access.name &&
-           principal == access.principal && host == access.host;
+           principal == access.principal && host == access.host && std::ranges::equal(groups, access.groups);
 }
 
 bool AclAuthorizer::allows(const net::Peer& peer, Operation operation, ResourceType type, std::string_view name) {
-    const metadata::Access access{peer.principal, peer.address.host, operation, type, name};
+    const metadata::Access access = access_of(peer, operation, type, name);
     const auto& image = node_.view(shard_).image;
     Allowed& recent = allowed_[std::hash<std::string_view>{}(name) % allowed_.size()];
     if (recent.covers(image, access)) return true;
     const AclDecision decision = decide_access(settings_, *image, access);
     if (decision.is_allowed && !(audit_.is_enabled() && is_administrative(operation))) {
         if (decision.acl != nullptr && name.size() <= max_remembered_name_bytes)
-            recent = {image, peer.principal, peer.address.host, operation, type, std::string(name)};
+            recent = {image, peer.principal, peer.address.host, operation, type, std::string(name), peer.groups};
         return true;
     }
     const std::string reason = decision.acl != nullptr ? decision.acl->to_string() : std::string(decision.reason);
@@ -76,20 +85,18 @@ bool AclAuthorizer::allows(const net::Peer& peer, Operation operation, ResourceT
 
 bool AclAuthorizer::allows_quietly(const net::Peer& peer, Operation operation, ResourceType type,
                                    std::string_view name) {
-    return decide_access(settings_, *node_.view(shard_).image,
-                         {peer.principal, peer.address.host, operation, type, name})
-        .is_allowed;
+    return decide_access(settings_, *node_.view(shard_).image, access_of(peer, operation, type, name)).is_allowed;
 }
 
 bool AclAuthorizer::allows_any(const net::Peer& peer, Operation operation, ResourceType type) {
     // No resource has this name, so it stands for those that only a wildcard covers.
     if (allows_quietly(peer, operation, type, "")) return true;
-    return node_.view(shard_).image->acl_index.allows_any({peer.principal, peer.address.host, operation, type, ""});
+    return node_.view(shard_).image->acl_index.allows_any(access_of(peer, operation, type, ""));
 }
 
 Authorizer::Filter AclAuthorizer::filter(const net::Peer& peer, Operation operation, ResourceType type) {
     return [&settings = settings_, image = node_.view(shard_).image, &peer, operation, type](std::string_view name) {
-        return decide_access(settings, *image, {peer.principal, peer.address.host, operation, type, name}).is_allowed;
+        return decide_access(settings, *image, access_of(peer, operation, type, name)).is_allowed;
     };
 }
 
@@ -102,6 +109,8 @@ void AclAuthorizer::log_denial(const net::Peer& peer, const metadata::Access& ac
     if (logged_.size() == max_denial_lines_a_minute) return;
     std::string line = fmt::format("{} at {} is denied {} on {} '{:.300}': {}", peer.principal, peer.address.host,
                                    name_of(access.operation), name_of(access.resource), access.name, reason);
+    if (!access.groups.empty())
+        line += fmt::format("; it is in {:.300}", fmt::to_string(fmt::join(access.groups, ", ")));
     if (access.operation == Operation::cluster_action)
         line += fmt::format("; if that is a node, add {} to super.users on all nodes", peer.principal);
     if (logged_.insert(line).second) log::info("{}", line);

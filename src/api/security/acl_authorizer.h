@@ -31,6 +31,7 @@ class AclAuthorizer final : public Authorizer {
         Operation operation{};
         ResourceType type{};
         std::string name;
+        std::vector<std::string> groups;
 
         bool covers(const std::shared_ptr<const metadata::Image>& current, const metadata::Access& access) const;
     };

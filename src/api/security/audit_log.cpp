@@ -1,4 +1,5 @@
 #include <fmt/chrono.h>
+#include <fmt/ranges.h>
 
 #include <moldau/api/audit_log.h>
 #include <moldau/base/json.h>
@@ -21,6 +22,7 @@ std::string audit_fields(const net::Peer& peer, const AuditEvent& event) {
     add("type", event.type);
     add("result", event.result);
     add("principal", event.principal.empty() ? peer.principal : event.principal);
+    if (event.type == "login") add("groups", fmt::to_string(fmt::join(peer.groups, ";")));
     add("address", peer.address.host);
     add("listener", peer.listener);
     if (peer.is_forwarded) json.field("forwarded", true);

@@ -76,7 +76,10 @@ runtime::Task<std::expected<HttpIdentity, HttpVerdict>> identify_http_caller(She
                       &claimed_user] { return check_authorization(settings, header, lookup, mechanism, claimed_user); };
         const Result<Identity> identity =
             co_await runtime::run_on_worker(shell.security->workers, shell.shard, std::move(check));
-        if (identity) peer.principal = identity->principal;
+        if (identity) {
+            peer.principal = identity->principal;
+            peer.groups = identity->groups;
+        }
         report_login(shell, peer, "HTTP", identity ? "" : claimed_user, identity ? nullptr : &identity.error());
         if (!identity) {
             if (shell.notices.http_login_failed.is_due(shell.shard.now()))
@@ -87,7 +90,7 @@ runtime::Task<std::expected<HttpIdentity, HttpVerdict>> identify_http_caller(She
             co_return std::unexpected(HttpVerdict::unknown_caller);
         }
     }
-    co_return HttpIdentity{peer.principal, std::move(mechanism)};
+    co_return HttpIdentity{peer.principal, std::move(mechanism), peer.groups};
 }
 
 runtime::Task<HttpVerdict> check_http_caller(Shell& shell, HttpCaller caller) {
@@ -97,6 +100,7 @@ runtime::Task<HttpVerdict> check_http_caller(Shell& shell, HttpCaller caller) {
     const auto identity = co_await identify_http_caller(shell, peer.listener, std::move(caller));
     if (!identity) co_return identity.error();
     peer.principal = identity->principal;
+    peer.groups = identity->groups;
     const bool is_allowed = shell.authorizer.allows(peer, Operation::describe, ResourceType::cluster, cluster_resource);
     co_return is_allowed ? HttpVerdict::allowed : HttpVerdict::denied;
 }

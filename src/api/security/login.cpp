@@ -89,6 +89,7 @@ std::int64_t begin_session(Shell& shell, net::Peer& peer, LoginState& login, con
     login.has_logged_in = true;
     login.exchange.reset();
     peer.principal = identity.principal;
+    peer.groups = identity.groups;
     peer.has_token_login = identity.is_token;
     peer.framing = net::Framing::requests;
     report_login(shell, peer, login.mechanism, "", nullptr);

@@ -19,7 +19,7 @@ class AclFlags {
     void add_to(CLI::App& command, bool is_listing) {
         command
             .add_option("PRINCIPAL,--principal", principal_,
-                        "A user's name, such as alice or User:alice; '*' is everybody")
+                        "A user's name, such as alice or User:alice, or Group:admins; '*' is everybody")
             ->required(!is_listing)
             ->transform(without_carriage_return)
             ->option_text(" ");
@@ -93,6 +93,7 @@ class AclFlags {
  private:
     static std::string full_principal(const std::string& name) {
         if (name.starts_with("user:")) return "User:" + name.substr(5);
+        if (is_same_word(name.substr(0, 6), "Group:")) return "Group:" + name.substr(6);
         return name.starts_with("User:") ? name : "User:" + name;
     }
 
@@ -184,10 +185,18 @@ void define_acls(CLI::App& root, Plan& plan) {
     auto* denials = revoke->add_flag("--denials", *removes_denials, "Remove what 'acl deny' has added instead");
     revoke->add_flag("--all", *removes_all, "Remove every ACL that names the principal, denials too")
         ->excludes(denials);
-    add("explain", "Tell whether a principal is allowed operations, and why",
-        "The exit code is 6 if one of them is denied.\n\nExamples:\n  moldau acl explain alice --producer --topic "
-        "orders",
-        [](AclFlags& flags) { return AclExplain{flags.acls(AclPermission::allow)}; });
+    auto groups = std::make_shared<std::vector<std::string>>();
+    CLI::App* explain =
+        add("explain", "Tell whether a principal is allowed operations, and why",
+            "The exit code is 6 if one of them is denied.\n\nExamples:\n  moldau acl explain alice --producer --topic "
+            "orders",
+            [groups](AclFlags& flags) { return AclExplain{flags.acls(AclPermission::allow), *groups}; });
+    explain->add_option("--member-of", *groups, "A group in the user's OAuth token; may be repeated")
+        ->type_name("NAME")
+        ->allow_extra_args(false)
+        ->transform([](const std::string& name) {
+            return "Group:" + name.substr(is_same_word(name.substr(0, 6), "Group:") ? 6 : 0);
+        });
 }
 
 }  // namespace moldau::cli

@@ -77,6 +77,7 @@ std::string read_principal(const YamlValue& value) {
         value.reject(fmt::format("'{}' is no principal; write it as User:alice", name));
     std::string type = name.substr(0, colon);
     std::ranges::transform(type, type.begin(), [](unsigned char c) { return std::tolower(c); });
+    if (type == "group") return "Group" + name.substr(colon);
     return type == "user" ? "User" + name.substr(colon) : name;
 }
 

@@ -113,12 +113,16 @@ CommandTask run_command(const Context& context, const AclExplain& asked) {
     if (asked.accesses.front().host == "*" &&
         std::ranges::any_of(*acls, [](const Acl& acl) { return acl.host != "*"; }))
         context.note("moldau: ACLs for certain hosts count only with --host ADDRESS");
+    const auto is_of_group = [](const Acl& acl) { return acl.principal.starts_with("Group:"); };
+    if (asked.groups.empty() && !is_of_group(asked.accesses.front()) && std::ranges::any_of(*acls, is_of_group))
+        context.note("moldau: ACLs for the groups in a token count only with --member-of NAME");
 
     ExitCode code = ExitCode::ok;
     for (const Acl& access : asked.accesses) {
         const metadata::AclVerdict verdict =
-            index.decide({access.principal, access.host, access.operation, access.resource, access.name});
-        const bool is_super = std::ranges::count(settings.super_users, access.principal) > 0;
+            index.decide({access.principal, access.host, access.operation, access.resource, access.name, asked.groups});
+        const bool is_super = std::ranges::count(settings.super_users, access.principal) > 0 ||
+                              std::ranges::find_first_of(asked.groups, settings.super_users) != asked.groups.end();
         const bool is_allowed = is_super || verdict.is_allowed(settings.allows_unprotected);
         const std::string reason = is_super                 ? "it is in super.users"
                                    : verdict.acl != nullptr ? verdict.acl->to_string()

@@ -53,6 +53,7 @@ struct AclClear {
 
 struct AclExplain {
     std::vector<metadata::Acl> accesses;  ///< their permissions do not count
+    std::vector<std::string> groups{};
 };
 
 /// By type. The name is `nullopt` for the default.

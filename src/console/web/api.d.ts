@@ -4,6 +4,7 @@ declare const Chart: any;
 
 interface Session {
   principal: string | null;
+  groups: string[];
   needs_login: boolean;
   accepts_passwords: boolean;
   accepts_tokens: boolean;

@@ -83,12 +83,15 @@ async function logOut() {
 
 function frame() {
   const name = session.needs_login ? session.principal?.replace(/^User:/, '') : 'Anonymous';
+  const groups = session.groups.map((group) => group.replace(/^Group:/, '')).join(', ');
   const skip = button('Skip to the content', () => main.focus());
   skip.classList.add('skip');
   return h('div', { class: 'frame' }, skip,
     h('aside', { class: 'sidebar' }, brand(), navigation,
       h('div', { class: 'account' },
-        h('div', { class: 'who' }, h('div', { title: name }, name), session.is_read_only && h('div', { class: 'muted small' }, 'Read-only')),
+        h('div', { class: 'who' }, h('div', { title: name }, name),
+          groups && h('div', { class: 'muted small', title: `Groups: ${groups}` }, groups),
+          session.is_read_only && h('div', { class: 'muted small' }, 'Read-only')),
         button('Switch between light and dark', switchTheme, { symbol: 'theme', style: 'quiet' }),
         session.needs_login && button('Log out', logOut, { symbol: 'logout', style: 'quiet' }))),
     main);

@@ -12,6 +12,7 @@
 #include <moldau/protocol/messages/envelope.h>
 #include <moldau/protocol/reader.h>
 #include <moldau/protocol/records/default_principal_data.h>
+#include <moldau/security/oauth.h>
 
 #include "handlers.h"
 #include "registry.h"
@@ -23,12 +24,15 @@ using protocol::ErrorCode;
 
 constexpr std::size_t response_size_bytes = 4;  ///< before a response's header
 
-/// Reads what Apache Kafka's DefaultKafkaPrincipalBuilder writes.
-std::optional<protocol::DefaultPrincipalData> read_principal(ByteView bytes) {
+/// Reads what Apache Kafka's DefaultKafkaPrincipalBuilder writes, and the groups that Moldau adds.
+std::optional<protocol::DefaultPrincipalData> read_principal(ByteView bytes, std::vector<std::string>& groups) {
     protocol::Reader reader(bytes);
     const auto version = reader.integer<std::int16_t>();
     auto principal = protocol::DefaultPrincipalData::decode(reader, 0);
-    if (!reader.ok() || version != 0) return std::nullopt;
+    const bool has_groups = version == net::principal_with_groups_version;
+    while (has_groups && reader.ok() && reader.remaining() > 0 && groups.size() <= security::max_groups)
+        groups.emplace_back(text_of(reader.bytes(reader.integer<std::uint16_t>())));
+    if (!reader.ok() || (version != 0 && !has_groups) || groups.size() > security::max_groups) return std::nullopt;
     return principal;
 }
 
@@ -85,7 +89,9 @@ protocol::EnvelopeResponse failed(ErrorCode error) {
 Answer<protocol::EnvelopeResponse> envelope(Call& call, protocol::EnvelopeRequest& request) {
     if (!call.allows(Operation::cluster_action, ResourceType::cluster, cluster_resource))
         co_return failed(ErrorCode::cluster_authorization_failed);
-    const auto principal = request.request_principal ? read_principal(*request.request_principal) : std::nullopt;
+    net::Peer client;
+    const auto principal =
+        request.request_principal ? read_principal(*request.request_principal, client.groups) : std::nullopt;
     if (!principal) co_return failed(ErrorCode::principal_deserialization_failure);
     const auto address = IpAddress::from_bytes(request.client_host_address);
     if (!address) co_return failed(ErrorCode::invalid_request);
@@ -105,7 +111,6 @@ Answer<protocol::EnvelopeResponse> envelope(Call& call, protocol::EnvelopeReques
     if (call.shell.security->settings.acls.is_enforced && call.image().metadata_version() == 0)
         co_return failed(ErrorCode::not_controller);
 
-    net::Peer client;
     client.listener = call.peer().listener;
     client.address.host = address->to_string();
     client.principal = fmt::format("{}:{}", principal->type, principal->name);

@@ -44,6 +44,9 @@ runtime::Task<net::Response> change_token(Call& call, Request& request) {
     controller::TokenCaller caller{call.peer().principal, call.shard().clock().wall_time()};
     if constexpr (is_creation) {
         const std::string owner = controller::token_owner(request, caller.principal);
+        // A login by the token would have no groups, and escape their Deny.
+        if (owner == caller.principal && !call.peer().groups.empty())
+            co_return refuse(call.request, {ErrorCode::delegation_token_request_not_allowed, ""});
         if (owner != caller.principal && !call.allows(Operation::create_tokens, ResourceType::user, owner))
             co_return refuse(call.request, {ErrorCode::delegation_token_authorization_failed, ""});
     } else if (const auto token = find_token_by_hmac(call, request.hmac)) {

@@ -14,6 +14,7 @@ export class ApiError extends Error {
 /** @type {Session} */
 export const session = {
   principal: null,
+  groups: [],
   needs_login: false,
   accepts_passwords: false,
   accepts_tokens: false,

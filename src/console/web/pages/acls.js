@@ -22,7 +22,8 @@ const operationsByResource = {
 
 /** @param {string} name */
 function fullPrincipal(name) {
-  return `User:${name.trim().replace(/^user:\s*/i, '')}`;
+  const type = /^\s*group:/i.test(name) ? 'Group' : 'User';
+  return `${type}:${name.trim().replace(/^(user|group):\s*/i, '')}`;
 }
 
 /**
@@ -43,7 +44,7 @@ function resourcePattern(resource, name, pattern) {
  * @param {() => unknown} onDone
  */
 function addAcls(topic, onDone) {
-  const principal = input('principal', { required: true, placeholder: 'User:alice' });
+  const principal = input('principal', { required: true, placeholder: 'User:alice or Group:admins' });
   const permission = select('permission', ['Allow', 'Deny']);
   const resource = select('resource', Object.keys(operationsByResource));
   const pattern = select('pattern', [['literal', 'Is'], ['prefixed', 'Begins with']]);
