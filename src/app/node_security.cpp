@@ -78,6 +78,7 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
     node.controller_credentials = self->credentials_for(node.controller_listener);
 
     MOLDAU_CHECK(self->secure_services(options));
+    MOLDAU_CHECK(self->load_single_sign_on(options));
 
     const metadata::Image empty;
     const auto number = [&](std::string_view key) {
@@ -99,6 +100,21 @@ Result<> NodeSecurity::secure_services(BrokerOptions& options) {
     MOLDAU_TRY(settings, security::read_listener_tls(options.node.file, name, *services_->settings.find(name)));
     MOLDAU_TRY(context, tls::Context::open(without_certificate(std::move(settings)), host_));
     listener->second.anonymous = std::move(context);
+    return {};
+}
+
+Result<> NodeSecurity::load_single_sign_on(const BrokerOptions& options) {
+    if (!options.console.listener) return {};
+    MOLDAU_TRY(settings, security::read_openid_settings(options.node.file, host_));
+    if (!settings) return {};
+    const security::ListenerSecurity* listener = services_->settings.find(options.console.security);
+    if (listener == nullptr || !listener->mechanisms.contains("OAUTHBEARER"))
+        return fail(Errc::invalid,
+                    fmt::format("single sign-on needs OAUTHBEARER on the console's listener {}; add it to "
+                                "sasl.enabled.mechanisms, or name another in moldau.console.security",
+                                options.console.security));
+    identity_provider_ = std::make_unique<security::OpenIdClient>(std::move(*settings), host_);
+    provider_workers_ = posix::make_workers("sso", login_threads);
     return {};
 }
 
@@ -237,6 +253,7 @@ void NodeSecurity::write_audit_log(bool is_last) {
 
 void NodeSecurity::finish() {
     workers_.reset();
+    provider_workers_.reset();
     write_audit_log(true);
 }
 

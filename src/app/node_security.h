@@ -9,6 +9,7 @@
 #include <moldau/api/api_service.h>
 #include <moldau/api/security.h>
 #include <moldau/monitor/monitor.h>
+#include <moldau/security/openid.h>
 #include <moldau/tls/context.h>
 
 #include "broker_options.h"
@@ -23,6 +24,9 @@ class NodeSecurity {
 
     api::Security& for_services() { return *services_; }
     const security::Host& host() const { return host_; }
+    /// Both return null without single sign-on.
+    security::OpenIdClient* identity_provider() const { return identity_provider_.get(); }
+    runtime::Workers* provider_workers() const { return provider_workers_.get(); }
     /// Returns null for a listener without TLS.
     std::shared_ptr<runtime::Tls> tls_of(const std::string& listener) const;
     /// Returns the TLS by which the console verifies a listener, without the node's certificate. May be null.
@@ -49,6 +53,7 @@ class NodeSecurity {
 
     NodeSecurity() = default;
     Result<> secure_services(BrokerOptions& options);
+    Result<> load_single_sign_on(const BrokerOptions& options);
     net::Credentials credentials_for(const std::string& listener) const;
     /// On any thread.
     std::vector<security::ExpiringCertificate> expiring_certificates() const;
@@ -67,6 +72,8 @@ class NodeSecurity {
     runtime::Guarded<std::set<std::string>> outdated_listeners_;  ///< those whose last reload failed
     std::vector<std::string> host_names_;
     std::unique_ptr<runtime::Workers> workers_;
+    std::unique_ptr<security::OpenIdClient> identity_provider_;
+    std::unique_ptr<runtime::Workers> provider_workers_;  ///< apart, so that browsers cannot delay Kafka's logins
     runtime::Duration reload_interval_{};
     bool is_refreshing_ = false;
     std::string unwritten_;  ///< lines of the audit log

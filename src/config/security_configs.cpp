@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 95> security_config_table{{
+const std::array<ConfigDef, 102> security_config_table{{
     {"allow.everyone.if.no.acl.found", boolean, "false", any, medium, read_only, works,
      "Whether a resource without any ACL is open to everybody.", internal},
     {"authorizer.class.name", string, "", any, low, read_only, works,
@@ -20,6 +20,20 @@ const std::array<ConfigDef, 95> security_config_table{{
      "Secret that signs delegation tokens; the same on all nodes."},
     {"moldau.audit.file", string, "", any, medium, read_only, works,
      "File for the audit log of logins, denials and changes. Empty: none."},
+    {"moldau.console.oidc.ca.file", string, "", any, medium, read_only, works,
+     "PEM file with the authorities of the identity provider's certificate. Empty: the system's."},
+    {"moldau.console.oidc.client.id", string, "", any, medium, read_only, works,
+     "The console's client id at the identity provider."},
+    {"moldau.console.oidc.client.secret", password, nullptr, any, medium, read_only, works,
+     "The console's client secret. None: it is a public client."},
+    {"moldau.console.oidc.issuer", string, "", any, medium, read_only, works,
+     "URL of the OpenID Connect provider for the console's single sign-on. Empty: none."},
+    {"moldau.console.oidc.redirect.url", string, "", any, medium, read_only, works,
+     "The console's URL as browsers reach it, and as the identity provider has it as a redirect URI."},
+    {"moldau.console.oidc.scope", string, "openid profile", any, low, read_only, works,
+     "Scopes that the console asks for, with blanks between."},
+    {"moldau.console.oidc.token", string, "access", one_of("access, id"), low, read_only, works,
+     "The token that logs in at the brokers: id is for providers whose access tokens are not JWTs."},
     {"moldau.console.security", string, "", any, medium, read_only, works,
      "Listener whose TLS and users the web console shares. Empty: the best secured one."},
     {"moldau.http.allowed.hosts", list, "", any, medium, read_only, works,

@@ -45,6 +45,7 @@ moldau_module(console
     records/tail.cpp
     records/viewer.cpp
     responses.cpp
+    single_sign_on.cpp
   USES moldau::client moldau::http moldau::schema moldau::service moldau_re2
   COLD "^(api/|[a-z_]+\\.cpp)"
   PRECOMPILED client)

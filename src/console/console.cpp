@@ -6,6 +6,7 @@
 #include "assets.h"
 #include "logins.h"
 #include "responses.h"
+#include "single_sign_on.h"
 
 namespace moldau::console {
 namespace {
@@ -49,6 +50,14 @@ class Console final : public service::Service {
         server_.serve(Method::post, "/api/login",
                       [this](Request request) { return logins_.log_in(request, input_of(request)); });
         server_.serve(Method::post, "/api/logout", [this](Request request) { return ready(logins_.log_out(request)); });
+        if (options_.identity_provider != nullptr) {
+            sign_on_.emplace(host_, logins_, *options_.identity_provider, *options_.provider_workers);
+            // A cookie applies to the directory of the path that has set it.
+            server_.serve(Method::post, "/api/sso-start",
+                          [this](Request request) { return sign_on_->start(request, input_of(request)); });
+            server_.serve(Method::post, "/api/sso-finish",
+                          [this](Request request) { return sign_on_->finish(request, input_of(request)); });
+        }
         for (const Route& route : api_routes())
             server_.serve(route.kind == Route::Kind::get ? Method::get : Method::post, route.path,
                           [this, &route](Request request) { return serve(route, request); });
@@ -60,6 +69,7 @@ class Console final : public service::Service {
     Task<void> stop() override {
         logins_.stop();
         co_await server_.stop();
+        if (sign_on_) co_await sign_on_->stop();
         co_await feeds_.gate.close();
     }
 
@@ -74,6 +84,9 @@ class Console final : public service::Service {
         write("moldau_console_readers", gauge, feeds_.count, "Searches and tails that are running.");
         write("moldau_console_read_bytes_total", counter, feeds_.read_bytes,
               "Bytes that searches and tails have read.");
+        if (!sign_on_) return;
+        write("moldau_console_sso_logins_total", counter, sign_on_->successes(), "Logins by single sign-on.");
+        write("moldau_console_sso_failures_total", counter, sign_on_->failures(), "Single sign-ons that failed.");
     }
 
  private:
@@ -87,6 +100,7 @@ class Console final : public service::Service {
             .field("needs_login", logins_.are_required())
             .field("accepts_passwords", logins_.accept_passwords())
             .field("accepts_tokens", logins_.accept_tokens())
+            .field("has_sso", sign_on_.has_value())
             .field("is_read_only", options_.is_read_only)
             .field("has_registry", options_.registry != nullptr);
         json.key("groups").begin_array();
@@ -128,6 +142,7 @@ class Console final : public service::Service {
     const service::Host host_;
     const Options options_;
     Logins logins_;
+    std::optional<SingleSignOn> sign_on_;
     Feeds feeds_;
     std::uint64_t requests_ = 0;
     http::Server server_;

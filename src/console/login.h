@@ -36,6 +36,7 @@ class Login final : public client::Connector, public std::enable_shared_from_thi
     /// Closes idle sessions that are too old. Brokers check a password only when a connection is made, so this limits
     /// how long a deleted user has access.
     void close_old_sessions();
+    void close_idle_sessions() { idle_.clear(); }
     bool has_idle_sessions() const { return !idle_.empty(); }
 
     /// Closes all connections and makes no more.
@@ -44,6 +45,7 @@ class Login final : public client::Connector, public std::enable_shared_from_thi
 
     std::string principal = service::Principal().name;
     std::vector<std::string> groups;
+    std::optional<Timestamp> token_expires_at;  ///< after a single sign-on
 
  private:
     runtime::Shard& shard_;

@@ -19,6 +19,12 @@ constexpr runtime::Duration sweep_interval = std::chrono::seconds(10);
 
 }  // namespace
 
+SharedToken share_token(std::string text) {
+    auto token = std::make_shared<SharedToken::element_type>();
+    token->with([&text](std::string& value) { value = std::move(text); });
+    return token;
+}
+
 Logins::Logins(const service::Host& host)
     : host_(host), cookie_name_(fmt::format("moldau-{}-{}", host.node_id, host.listener.endpoint.port)) {
     if (!are_required()) anonymous_ = std::make_shared<Login>(host_, nullptr);
@@ -37,6 +43,12 @@ std::string Logins::key_of(const http::Request& request) const {
     return security::hash(security::Digest::sha256, request.cookie(cookie_name_).value_or(""));
 }
 
+void Logins::end_if_expired(const Entry& entry) const {
+    const std::optional<Timestamp> token_end = entry.login->token_expires_at;
+    if (host_.shard.now() >= entry.expires_at || (token_end && host_.shard.clock().wall_time() >= *token_end))
+        entry.login->end();
+}
+
 std::shared_ptr<Login> Logins::find(const http::Request& request) {
     schedule_sweep();
     if (anonymous_) return anonymous_;
@@ -44,18 +56,19 @@ std::shared_ptr<Login> Logins::find(const http::Request& request) {
     if (found == entries_.end()) return nullptr;
     Entry& entry = found->second;
     entry.used_at = host_.shard.now();
-    if (entry.used_at >= entry.expires_at) entry.login->end();
+    end_if_expired(entry);
     return entry.login->is_ended() ? nullptr : entry.login;
 }
 
 runtime::Task<client::Outcome<std::shared_ptr<Login>>> Logins::authenticate(runtime::Endpoint browser, Secret secret) {
+    const auto current_token = [token = secret.token] { return token->with([](std::string text) { return text; }); };
     // The node's own check names the principal and the mechanism, and audits a failure with the browser's address.
     const std::string authorization =
-        secret.token ? "Bearer " + *secret.token : "Basic " + base64(bytes_of(secret.user + ":" + secret.password));
+        secret.token ? "Bearer " + current_token() : "Basic " + base64(bytes_of(secret.user + ":" + secret.password));
     const auto principal = co_await host_.users.log_in({.address = std::move(browser), .authorization = authorization});
     if (!principal) co_return nullptr;
     const auto scram = security::parse_scram_mechanism(principal->mechanism);
-    auto mechanism = secret.token ? security::bearer_client(*secret.token)
+    auto mechanism = secret.token ? security::renewed_bearer_client(current_token)
                      : scram      ? security::scram_client(*scram, secret.user, secret.password, false)
                                   : security::plain_client(secret.user, secret.password);
     const auto login = std::make_shared<Login>(host_, std::move(mechanism));
@@ -70,8 +83,9 @@ runtime::Task<client::Outcome<std::shared_ptr<Login>>> Logins::authenticate(runt
 }
 
 runtime::Task<http::Response> Logins::log_in(const http::Request& request, Input input) {
-    Secret secret{.token = input.optional_text("token")};
-    if (!secret.token) secret = {.user = input.text("user"), .password = input.text("password")};
+    const std::optional<std::string> token = input.optional_text("token");
+    const Secret secret = token ? Secret{.token = share_token(*token)}
+                                : Secret{.user = input.text("user"), .password = input.text("password")};
     if (const client::Outcome<> checked = input.check(); !checked) co_return error_response(checked.error());
     if (!(secret.token ? accept_tokens() : accept_passwords()))
         co_return error_response(
@@ -80,15 +94,18 @@ runtime::Task<http::Response> Logins::log_in(const http::Request& request, Input
     ++attempts_;
     auto login = co_await authenticate(request.caller.address, secret);
     --attempts_;
-    if (is_stopped_) co_return error_response(503, "the node is stopping");
     if (!login) co_return error_response(login.error());
     if (!*login)
         co_return error_response(401, secret.token ? "the token is not valid" : "the user or the password is wrong");
+    co_return admit(request, std::move(*login));
+}
 
-    log::info("console: {} has logged in from {}", client::visible((*login)->principal), request.caller.address.host);
+http::Response Logins::admit(const http::Request& request, std::shared_ptr<Login> login, bool is_behind_tls) {
+    if (is_stopped_) return error_response(503, "the node is stopping");
+    log::info("console: {} has logged in from {}", client::visible(login->principal), request.caller.address.host);
     http::Response response = done_response();
-    response.headers.emplace_back("Set-Cookie", cookie_header(add(std::move(*login))));
-    co_return response;
+    response.headers.emplace_back("Set-Cookie", cookie_header(cookie_name_, add(std::move(login)), is_behind_tls));
+    return response;
 }
 
 std::string Logins::add(std::shared_ptr<Login> login) {
@@ -107,15 +124,15 @@ std::string Logins::add(std::shared_ptr<Login> login) {
 }
 
 // Without a Path, the cookie applies to the API's directory, also under the prefix of a proxy.
-std::string Logins::cookie_header(std::string_view value) const {
-    return fmt::format("{}={}; HttpOnly; SameSite=Strict{}{}", cookie_name_, value, host_.tls ? "; Secure" : "",
-                       value.empty() ? "; Max-Age=0" : "");
+std::string Logins::cookie_header(std::string_view name, std::string_view value, bool is_behind_tls) const {
+    return fmt::format("{}={}; HttpOnly; SameSite=Strict{}{}", name, value,
+                       host_.tls || is_behind_tls ? "; Secure" : "", value.empty() ? "; Max-Age=0" : "");
 }
 
 http::Response Logins::log_out(const http::Request& request) {
     if (const auto entry = entries_.extract(key_of(request))) entry.mapped().login->end();
     http::Response response = done_response();
-    response.headers.emplace_back("Set-Cookie", cookie_header(""));
+    response.headers.emplace_back("Set-Cookie", cookie_header(cookie_name_, ""));
     return response;
 }
 
@@ -127,7 +144,7 @@ void Logins::schedule_sweep() {
 void Logins::sweep() {
     sweep_timer_.reset();
     for (auto& [key, entry] : entries_) {
-        if (host_.shard.now() >= entry.expires_at) entry.login->end();
+        end_if_expired(entry);
         entry.login->close_old_sessions();
     }
     std::erase_if(entries_, [](const auto& each) { return each.second.login->is_ended(); });

@@ -5,10 +5,16 @@
 #include <memory>
 #include <string>
 
+#include <moldau/runtime/guarded.h>
+
 #include "input.h"
 #include "login.h"
 
 namespace moldau::console {
+
+/// A token that can be renewed while other threads log in with it.
+using SharedToken = std::shared_ptr<runtime::Guarded<std::string>>;
+SharedToken share_token(std::string text);
 
 class Logins {
  public:
@@ -26,6 +32,20 @@ class Logins {
     runtime::Task<http::Response> log_in(const http::Request& request, Input input);
     http::Response log_out(const http::Request& request);
 
+    struct Secret {
+        SharedToken token{};  ///< instead of user and password
+        std::string user{};
+        std::string password{};
+    };
+
+    /// Returns null if the secret is wrong.
+    runtime::Task<client::Outcome<std::shared_ptr<Login>>> authenticate(runtime::Endpoint browser, Secret secret);
+    /// Adds the login. The response sets its cookie. `is_behind_tls`: the browser reaches a proxy by HTTPS.
+    http::Response admit(const http::Request& request, std::shared_ptr<Login> login, bool is_behind_tls = false);
+    const std::string& cookie_name() const { return cookie_name_; }
+    /// An empty value removes the cookie.
+    std::string cookie_header(std::string_view name, std::string_view value, bool is_behind_tls = false) const;
+
     std::size_t size() const { return entries_.size(); }
 
     /// Ends all logins, and accepts no more.
@@ -37,18 +57,11 @@ class Logins {
         runtime::TimePoint expires_at;
         runtime::TimePoint used_at;
     };
-    struct Secret {
-        std::optional<std::string> token{};  ///< instead of user and password
-        std::string user{};
-        std::string password{};
-    };
 
-    /// Returns null if the secret is wrong.
-    runtime::Task<client::Outcome<std::shared_ptr<Login>>> authenticate(runtime::Endpoint browser, Secret secret);
+    void end_if_expired(const Entry& entry) const;
     /// Returns the cookie's value.
     std::string add(std::shared_ptr<Login> login);
     std::string key_of(const http::Request& request) const;
-    std::string cookie_header(std::string_view value) const;
     void schedule_sweep();
     void sweep();
 

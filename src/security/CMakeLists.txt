@@ -14,6 +14,7 @@ moldau_module(security
     node_settings.cpp
     oauth_client.cpp
     oauth_server.cpp
+    openid.cpp
     plain.cpp
     scope.cpp
     scram.cpp

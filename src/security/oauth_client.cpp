@@ -1,5 +1,3 @@
-#include <cctype>
-
 #include <fmt/format.h>
 
 #include <moldau/base/base64.h>
@@ -15,28 +13,10 @@
 namespace moldau::security {
 namespace {
 
-std::string form_encoded(std::string_view text) {
-    std::string encoded;
-    for (const char character : text) {
-        const auto byte = static_cast<unsigned char>(character);
-        const bool is_plain = std::isalnum(byte) != 0 || std::string_view("-._*").contains(character);
-        encoded += is_plain ? std::string(1, character) : fmt::format("%{:02X}", byte);
-    }
-    return encoded;
-}
-
-std::string url_base64(std::string_view text) {
-    std::string encoded = base64(bytes_of(text));
-    std::erase(encoded, '=');
-    std::ranges::replace(encoded, '+', '-');
-    std::ranges::replace(encoded, '/', '_');
-    return encoded;
-}
-
 class OauthClient final : public ClientMechanism {
  public:
     OauthClient(TokenSource source, Host host) : source_(std::move(source)), host_(std::move(host)) {}
-    explicit OauthClient(std::string token) : given_token_(std::move(token)) {}
+    explicit OauthClient(std::function<std::string()> token) : given_token_(std::move(token)) {}
 
     std::string_view name() const override { return "OAUTHBEARER"; }
     std::unique_ptr<ClientExchange> begin(const std::string& /*host*/) override {
@@ -69,7 +49,7 @@ class OauthClient final : public ClientMechanism {
 
     /// Renews the token after three quarters of its life. It stays in use while the provider is down.
     Result<std::string> token() {
-        if (given_token_) return *given_token_;
+        if (given_token_) return given_token_();
         const std::int64_t now_ms = host_.wall_time().value();
         const Token known = token_.with([](const Token& token) { return token; });
         if (now_ms < known.renew_at_ms) return known.text;
@@ -105,7 +85,7 @@ class OauthClient final : public ClientMechanism {
 
     const TokenSource source_{};
     const Host host_{};
-    const std::optional<std::string> given_token_{};
+    const std::function<std::string()> given_token_{};
     runtime::Guarded<Token> token_;
 };
 
@@ -123,7 +103,11 @@ std::shared_ptr<ClientMechanism> oauth_client(TokenSource source, const Host& ho
 }
 
 std::shared_ptr<ClientMechanism> bearer_client(std::string token) {
-    return std::make_shared<OauthClient>(std::move(token));
+    return renewed_bearer_client([token = std::move(token)] { return token; });
+}
+
+std::shared_ptr<ClientMechanism> renewed_bearer_client(std::function<std::string()> current_token) {
+    return std::make_shared<OauthClient>(std::move(current_token));
 }
 
 }  // namespace moldau::security

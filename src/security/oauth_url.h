@@ -1,9 +1,33 @@
 #pragma once
 
+#include <algorithm>
+#include <cctype>
+
+#include <fmt/format.h>
+
+#include <moldau/base/base64.h>
 #include <moldau/security/host.h>
 #include <moldau/security/jaas.h>
 
 namespace moldau::security {
+
+inline std::string form_encoded(std::string_view text) {
+    std::string encoded;
+    for (const char character : text) {
+        const auto byte = static_cast<unsigned char>(character);
+        const bool is_plain = std::isalnum(byte) != 0 || std::string_view("-._*").contains(character);
+        encoded += is_plain ? std::string(1, character) : fmt::format("%{:02X}", byte);
+    }
+    return encoded;
+}
+
+inline std::string url_base64(std::string_view text) {
+    std::string encoded = base64(bytes_of(text));
+    std::erase(encoded, '=');
+    std::ranges::replace(encoded, '+', '-');
+    std::ranges::replace(encoded, '/', '_');
+    return encoded;
+}
 
 inline bool is_file_url(std::string_view url) {
     return url.starts_with("file:");

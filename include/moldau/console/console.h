@@ -5,6 +5,7 @@
 #include <memory>
 
 #include <moldau/registry/registry.h>
+#include <moldau/security/openid.h>
 #include <moldau/service/service.h>
 
 namespace moldau::console {
@@ -12,6 +13,8 @@ namespace moldau::console {
 struct Options {
     registry::Registry* registry = nullptr;  ///< null: it is off on this node
     bool is_read_only = false;
+    security::OpenIdClient* identity_provider = nullptr;  ///< null: no single sign-on
+    runtime::Workers* provider_workers = nullptr;
 };
 
 /// Requires: on `host.shard`.

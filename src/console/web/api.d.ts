@@ -8,6 +8,7 @@ interface Session {
   needs_login: boolean;
   accepts_passwords: boolean;
   accepts_tokens: boolean;
+  has_sso: boolean;
   is_read_only: boolean;
   has_registry: boolean;
 }

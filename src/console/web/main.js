@@ -6,6 +6,7 @@ import { fill, h, icon } from './lib/dom.js';
 import { sentence } from './lib/format.js';
 import { errorState } from './lib/live.js';
 import { currentParts, href } from './lib/location.js';
+import { finishSignOn } from './lib/sso.js';
 import { button, card, emptyState, page } from './lib/widgets.js';
 import { aclsPage } from './pages/acls.js';
 import { brokerPage } from './pages/broker.js';
@@ -110,7 +111,7 @@ async function start(reason) {
   }
   if (session.principal === null) {
     fill(app, loginPage(() => start(), reason));
-    app.querySelector('input')?.focus();
+    /** @type {HTMLElement | null} */ (app.querySelector('input:enabled, button'))?.focus();
     return;
   }
   fill(app, frame());
@@ -128,4 +129,4 @@ addEventListener('keydown', (event) => {
   search.focus();
 });
 Chart.defaults.font.family = getComputedStyle(document.body).fontFamily;
-start();
+finishSignOn().then(() => start(), (error) => start(sentence(error)));

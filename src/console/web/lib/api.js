@@ -18,6 +18,7 @@ export const session = {
   needs_login: false,
   accepts_passwords: false,
   accepts_tokens: false,
+  has_sso: false,
   is_read_only: true,
   has_registry: false,
 };

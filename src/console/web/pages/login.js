@@ -1,9 +1,10 @@
-// Asks for a password or a token.
+// Asks for a password or a token, or leads to the identity provider.
 
 import { post, session } from '../lib/api.js';
 import { fill, h } from '../lib/dom.js';
 import { sentence } from '../lib/format.js';
 import { href } from '../lib/location.js';
+import { startSignOn } from '../lib/sso.js';
 import { emptyState, field, input, notice, reveal, select } from '../lib/widgets.js';
 
 export function brand() {
@@ -25,7 +26,12 @@ export function loginPage(onLogin, reason) {
   const token = input('token', { required: true, type: 'password' });
   const byPassword = h('div', { class: 'stack' }, field('User', user), field('Password', password));
   const byToken = field('OAuth token', token);
-  const method = select('method', [['password', 'Password'], ['token', 'Token']], session.accepts_passwords ? 'password' : 'token');
+  /** @type {[value: string, label: string][]} */
+  const methods = [];
+  if (session.has_sso) methods.push(['sso', 'Single sign-on']);
+  if (session.accepts_passwords) methods.push(['password', 'Password']);
+  if (session.accepts_tokens) methods.push(['token', 'Token']);
+  const method = select('method', methods);
   const showMethod = () => {
     reveal(byPassword, method.value === 'password');
     reveal(byToken, method.value === 'token');
@@ -41,8 +47,12 @@ export function loginPage(onLogin, reason) {
     if (submit.ariaBusy) return;
     submit.ariaBusy = 'true';
     try {
-      await post('login', method.value === 'token' ? { token: token.value.trim() } : { user: user.value, password: password.value });
-      await onLogin();
+      if (method.value === 'sso') {
+        await startSignOn();
+      } else {
+        await post('login', method.value === 'token' ? { token: token.value.trim() } : { user: user.value, password: password.value });
+        await onLogin();
+      }
     } catch (error) {
       fill(message, notice('bad', sentence(error)));
       message.hidden = false;
@@ -51,7 +61,7 @@ export function loginPage(onLogin, reason) {
   };
   return h('main', { class: 'login' }, h('form', { class: 'card stack', onsubmit },
     brand(),
-    h('div', {}, h('h1', {}, 'Log in'), h('p', { class: 'muted' }, 'Use your Kafka credentials. Your ACLs apply.')),
-    session.accepts_passwords && session.accepts_tokens && field('Method', method),
+    h('div', {}, h('h1', {}, 'Log in'), h('p', { class: 'muted' }, !session.has_sso && 'Use your Kafka credentials. ', 'Your ACLs apply.')),
+    methods.length > 1 && field('Method', method),
     byPassword, byToken, message, submit));
 }
