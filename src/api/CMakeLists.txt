@@ -5,6 +5,7 @@ moldau_module(api
     authorized_operations.cpp
     call.cpp
     change_log.cpp
+    checked_produces.cpp
     fetch_session.cpp
     handlers/admin/alter_configs.cpp
     handlers/admin/alter_replica_log_dirs.cpp

@@ -12,6 +12,7 @@
 #include <moldau/protocol/messages/write_txn_markers.h>
 
 #include "call.h"
+#include "checked_produces.h"
 #include "client_telemetry.h"
 #include "handlers.h"
 #include "registry.h"
@@ -198,6 +199,10 @@ runtime::Task<HttpVerdict> ApiServices::check_http(HttpCaller caller) {
 runtime::Task<std::expected<HttpIdentity, HttpVerdict>> ApiServices::identify_http(std::string listener,
                                                                                   HttpCaller caller) {
     return identify_http_caller(*shells_.front(), std::move(listener), std::move(caller));
+}
+
+void ApiServices::set_record_checker(unsigned index, RecordChecker& checker) {
+    shells_[index]->checked_produces = std::make_shared<CheckedProduces>(shells_[index]->shard, checker);
 }
 
 Authorizer& ApiServices::first_authorizer() {

@@ -28,6 +28,7 @@ struct ApiLimits {
 /// partitions takes a fifth of it.
 inline constexpr std::size_t max_request_array_bytes = 32 << 20;
 
+class CheckedProduces;
 struct ClientTelemetry;
 struct Security;
 class TransactionalAppends;
@@ -45,6 +46,7 @@ struct Shell {
     std::unique_ptr<TransactionalAppends> transactional_appends;
     Security* security = nullptr;
     ClientTelemetry* telemetry = nullptr;  ///< null without an HTTP listener
+    std::shared_ptr<CheckedProduces> checked_produces{};  ///< null without a checker
 
     Shell& on_shard(unsigned index) const { return *all[index]; }
     unsigned shard_count() const { return static_cast<unsigned>(all.size()); }

@@ -63,7 +63,7 @@ class Broker {
           controller_server_({*disk_, transport_, control_}, {&controller_services_.on_shard(0)},
                              options_.controller_server),
           monitor_(world_, shards_.control(), node_, security_->for_monitor(services_)),
-          http_services_(options_, *security_, services_, shards_[0], transport_),
+          http_services_(options_, *security_, services_, shards_.all(), transport_),
           mirrors_(mirror::make_mirrors(
               world_, node_, mirror_options(options_.node.file, security_->host(), security_->for_services().workers))),
           tiered_(std::move(tiered)),
@@ -212,6 +212,7 @@ Task<void> Broker::live() {
     co_await mirrors_->stop();
     co_await node_.leave();
     if (remote_) co_await remote_->stop();
+    co_await http_services_.stop_validation();
     co_await node_.stop_coordinating();
     const bool drained = co_await server_.stop(runtime::after(shards_[0].now(), drain_time));
     if (!drained) log::warn("some connections were cut before their requests were answered");

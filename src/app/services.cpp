@@ -5,6 +5,7 @@
 #include <moldau/base/log.h>
 #include <moldau/console/console.h>
 #include <moldau/posix/shards.h>
+#include <moldau/posix/workers.h>
 #include <moldau/registry/registry.h>
 #include <moldau/runtime/endpoint_text.h>
 
@@ -47,21 +48,34 @@ struct Services::Kind {
     std::string_view setting;
 };
 
+/// A turn may compare large schemas or search records, and delays no Kafka client.
+constexpr posix::ShardsOptions service_thread{.count = 1, .slow_turn_limit = std::chrono::seconds(1)};
+
 struct Services::Running {
-    // A turn may compare large schemas or search records, and delays no Kafka client.
-    posix::Shards thread{{.count = 1, .slow_turn_limit = std::chrono::seconds(1)}};
+    posix::Shards thread{service_thread};
     std::optional<NodeUsers> users;
     std::optional<service::Host> host;
     std::unique_ptr<service::Service> service;
 };
 
-Services::Services(const BrokerOptions& options, NodeSecurity& security, api::ApiServices& apis, runtime::Shard& first,
-                   runtime::Transport& transport)
+Services::Services(const BrokerOptions& options, NodeSecurity& security, api::ApiServices& apis,
+                   std::span<runtime::Shard* const> shards, runtime::Transport& transport)
     : options_(options),
       security_(security),
       apis_(apis),
-      first_(first),
-      transport_(std::make_unique<LocalShortcut>(transport)) {}
+      first_(*shards.front()),
+      transport_(std::make_unique<LocalShortcut>(transport)) {
+    if (!options.node.is_broker) return;
+    const auto start_thread = [this]() -> runtime::Shard& {
+        schemas_thread_.emplace(service_thread).start();
+        return (*schemas_thread_)[0];
+    };
+    content_workers_ = posix::make_workers("check", static_cast<unsigned>(shards.size()));
+    validation_ =
+        validation::make_validation(shards, {start_thread, *transport_, own_brokers(), content_workers_.get()});
+    for (const runtime::Shard* shard : shards)
+        apis.set_record_checker(shard->index(), validation_->on_shard(shard->index()));
+}
 
 Services::~Services() {
     join();
@@ -71,6 +85,10 @@ Services::~Services() {
 
 runtime::Transport& Services::local_transport() {
     return *transport_;
+}
+
+registry::Brokers Services::own_brokers() const {
+    return {advertised(options_.node.inter_broker_listener), options_.node.broker_credentials};
 }
 
 Endpoint Services::advertised(const std::string& listener) const {
@@ -92,8 +110,7 @@ Task<Result<>> Services::start(const std::map<std::string, Endpoint>& bound) {
 
     registry::Registry* registry = nullptr;
     const Make make_registry = [&](const service::Host& host) {
-        auto made = registry::make_registry(
-            host, {advertised(options_.node.inter_broker_listener), options_.node.broker_credentials});
+        auto made = registry::make_registry(host, own_brokers());
         registry = made.get();
         return made;
     };
@@ -140,7 +157,15 @@ Task<void> Services::stop() {
         co_await runtime::run_on(first_, running->thread[0], [&] { return running->service->stop(); });
 }
 
+Task<void> Services::stop_validation() {
+    if (validation_) co_await validation_->stop();
+}
+
 void Services::join() {
+    if (schemas_thread_) {
+        schemas_thread_->stop();
+        schemas_thread_->join();
+    }
     for (const auto& running : running_) {
         running->thread.stop();
         running->thread.join();
@@ -152,6 +177,7 @@ Task<std::string> Services::metrics() {
     if (!is_started_) co_return text;
     for (const auto& running : running_)
         co_await runtime::call_on(first_, running->thread[0], [&] { running->service->write_metrics(text); });
+    if (validation_) text += co_await validation_->metrics();
     co_return text;
 }
 

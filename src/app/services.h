@@ -1,11 +1,14 @@
 #pragma once
-// Runs the schema registry and the console, each on a thread of its own. Owned by the broker; on the first shard.
+// Runs the schema registry, the console and the checks of records, each with a thread of its own. Owned by the broker;
+// on the first shard.
 
 #include <map>
 #include <memory>
 #include <vector>
 
+#include <moldau/posix/shards.h>
 #include <moldau/service/service.h>
+#include <moldau/validation/validation.h>
 
 #include "node_security.h"
 
@@ -13,15 +16,17 @@ namespace moldau::app {
 
 class Services {
  public:
-    Services(const BrokerOptions& options, NodeSecurity& security, api::ApiServices& apis, runtime::Shard& first,
-             runtime::Transport& transport);
+    Services(const BrokerOptions& options, NodeSecurity& security, api::ApiServices& apis,
+             std::span<runtime::Shard* const> shards, runtime::Transport& transport);
     ~Services();
 
     /// Starts the services that have a listener. `bound`: the addresses of the Kafka listeners, by name. Requires: the
     /// broker serves clients.
     runtime::Task<Result<>> start(const std::map<std::string, runtime::Endpoint>& bound);
     runtime::Task<void> stop();
-    /// Ends the threads. Requires: stop() has completed; not on a shard.
+    /// The checks of records go on after stop(), while the broker hands its leaderships over.
+    runtime::Task<void> stop_validation();
+    /// Ends the threads. Requires: both stops have completed; not on a shard.
     void join();
 
     /// Returns a transport that reaches this node's listeners at their bound addresses. Requires: start() was called.
@@ -37,6 +42,7 @@ class Services {
     using Make = std::function<std::unique_ptr<service::Service>(const service::Host&)>;
 
     runtime::Task<Result<>> start(const Kind& kind, const ServiceOptions& options, Make make);
+    registry::Brokers own_brokers() const;
     runtime::Endpoint advertised(const std::string& listener) const;
     service::KafkaListener describe(const std::string& listener) const;
 
@@ -46,6 +52,9 @@ class Services {
     runtime::Shard& first_;
     std::unique_ptr<LocalShortcut> transport_;
     std::vector<std::unique_ptr<Running>> running_;  ///< in the order of their start
+    std::optional<posix::Shards> schemas_thread_;
+    std::unique_ptr<runtime::Workers> content_workers_;
+    std::unique_ptr<validation::Validation> validation_;  ///< null on a node that is only a controller
     bool is_started_ = false;
 };
 

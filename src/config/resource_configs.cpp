@@ -5,7 +5,13 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 44> topic_config_table{{
+constexpr const char* topic_name_strategy = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
+constexpr ValidValues subject_name_strategies = one_of(
+    "io.confluent.kafka.serializers.subject.TopicNameStrategy, "
+    "io.confluent.kafka.serializers.subject.RecordNameStrategy, "
+    "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy");
+
+const std::array<ConfigDef, 50> topic_config_table{{
     {"cleanup.policy", list, "delete", elements("compact, delete"), medium, cluster_wide, works,
      "Treatment of old segments: delete, compact or both."},
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
@@ -16,6 +22,18 @@ const std::array<ConfigDef, 44> topic_config_table{{
      cluster_wide, works, "Compression of stored batches; producer keeps what was sent."},
     {"compression.zstd.level", integer, "3", between(-131072, 22), medium, cluster_wide, works,
      "Level of zstd where the broker compresses itself."},
+    {"confluent.key.schema.validation", boolean, "false", any, medium, cluster_wide, works,
+     "Whether each key must have the id of a schema in its subject.", internal},
+    {"confluent.key.subject.name.strategy", string, topic_name_strategy, subject_name_strategies, low, cluster_wide,
+     works,
+     "How the subject of a key is named.", internal},
+    {"confluent.schema.validation.context.name", string, "default", non_empty, low, cluster_wide, works,
+     "The registry's context that has the topic's subjects.", internal},
+    {"confluent.value.schema.validation", boolean, "false", any, medium, cluster_wide, works,
+     "Whether each value must have the id of a schema in its subject.", internal},
+    {"confluent.value.subject.name.strategy", string, topic_name_strategy, subject_name_strategies, low, cluster_wide,
+     works,
+     "How the subject of a value is named.", internal},
     {"delete.retention.ms", long_integer, "86400000", at_least(0), medium, cluster_wide, works,
      "How long tombstones stay after compaction."},
     {"errors.deadletterqueue.group.enable", boolean, "false", any, medium, cluster_wide, works,
@@ -68,6 +86,8 @@ const std::array<ConfigDef, 44> topic_config_table{{
      "The id of the source topic. Set by the mirror.", internal},
     {"moldau.mirror.state", string, nullptr, one_of("mirroring, restoring, paused, promoted, frozen, adopting"), low,
      cluster_wide, works, "The topic's state in its mirror. Set by 'moldau mirror'.", internal},
+    {"moldau.schema.content.validation", boolean, "false", any, medium, cluster_wide, works,
+     "Whether keys and values whose ids are checked must also fit their schemas.", internal},
     {"preallocate", boolean, "false", any, medium, cluster_wide, ignored,
      "Whether segments get their full size at once."},
     {"remote.copy.lag.bytes", long_integer, "-1", at_least(-1), medium, cluster_wide, works,

@@ -5,6 +5,7 @@
 
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/record_checks.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/metadata/topic_rules.h>
 #include <moldau/telemetry/subscriptions.h>
@@ -30,6 +31,19 @@ std::string unknown_key(std::string_view what, std::span<const ConfigDef> table,
     return message;
 }
 
+ApiError check_record_checks(const std::string& topic, const Settings& settings) {
+    metadata::ConfigMap own;
+    for (const auto& [key, value] : settings) own.set(key, value);
+    const metadata::RecordChecks checks = metadata::record_checks_of(own);
+    if (checks.is_on() && (metadata::is_broker_state(topic) || topic == metadata::registry_topic))
+        return {ErrorCode::invalid_config, fmt::format("The records of the internal topic {} have no schemas.", topic)};
+    if (checks.checks_contents && !checks.is_on())
+        return {ErrorCode::invalid_config,
+                "moldau.schema.content.validation=true needs confluent.key.schema.validation=true or "
+                "confluent.value.schema.validation=true"};
+    return {};
+}
+
 ApiError check_topic(const std::string& name, const Settings& settings) {
     if (const auto valid = metadata::check_topic_name(name); !valid) {
         return {ErrorCode::invalid_topic_exception, valid.error().message};
@@ -42,7 +56,7 @@ ApiError check_topic(const std::string& name, const Settings& settings) {
             return {ErrorCode::invalid_config, valid.error().message};
         }
     }
-    return {};
+    return check_record_checks(name, settings);
 }
 
 ApiError refused_keys(std::string_view why, const std::vector<std::string>& keys) {

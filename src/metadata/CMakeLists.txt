@@ -15,6 +15,7 @@ moldau_module(metadata
     image_builder.cpp
     image_difference.cpp
     image_writer.cpp
+    record_checks.cpp
     registrations.cpp
     replica_placement.cpp
     security_records.cpp

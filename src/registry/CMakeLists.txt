@@ -9,6 +9,7 @@ moldau_module(registry
     core/subject.cpp
     core/submission.cpp
     core/versions.cpp
+    driver/directory.cpp
     driver/kafka_reads.cpp
     driver/kafka_writes.cpp
     driver/registry.cpp

@@ -90,4 +90,9 @@ std::vector<std::string> can_read(const Schema& reader, const Schema& writer, Di
     return comparison.messages(entry_of(reader.format()).can_read(reader, writer, comparison));
 }
 
+Result<> Schema::check(const Framed& record) const {
+    MOLDAU_CHECK(decode(record));
+    return {};
+}
+
 }  // namespace moldau::schema

@@ -20,6 +20,7 @@ struct HttpCaller;
 struct HttpIdentity;
 enum class HttpVerdict : std::uint8_t;
 struct RareNotices;
+class RecordChecker;
 struct Security;
 struct Shell;
 
@@ -33,6 +34,9 @@ class ApiServices {
 
     /// What the connections of a shard hand their requests to.
     net::Service& on_shard(unsigned index);
+
+    /// Requires: before the shards serve. `checker` outlives their work.
+    void set_record_checker(unsigned index, RecordChecker& checker);
 
     /// Decides whether a client of the HTTP listener may describe the cluster. On the first of the shards.
     runtime::Task<HttpVerdict> check_http(HttpCaller caller);

@@ -89,6 +89,8 @@ class Schema {
     /// Returns the record as JSON on one line. Errc::invalid names the field; bytes after the record's end are an
     /// error.
     virtual Result<std::string> decode(const Framed& record) const = 0;
+    /// Succeeds if the record fits the schema. Errors as of decode(), which takes any JSON for a JSON Schema.
+    virtual Result<> check(const Framed& record) const;
     /// Returns the full name of the record's Protobuf message, as encode() takes it; else "".
     virtual std::string message_of(const Framed& /*record*/) const { return {}; }
     /// Returns the record for `json`, with the prefix for `id`. It accepts the output of decode(). `message` is the

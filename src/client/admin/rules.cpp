@@ -26,8 +26,11 @@ Task<Outcome<RuledSettings>> fetch_ruled_settings(Session& session, const std::m
         for (const auto& result : answer->results) {
             if (result.error_code != protocol::ErrorCode::none) continue;
             auto& values = settings[result.resource_name.str()];
-            for (const auto& config : result.configs)
-                if (config.value) values[config.name.str()] = config.value->str();
+            for (const auto& config : result.configs) {
+                const metadata::ConfigDef* def = metadata::find_config(metadata::topic_configs(), config.name);
+                if (def != nullptr && config.value && check_value(*def, *config.value))
+                    values[config.name.str()] = config.value->str();
+            }
             // Brokers show an internal setting only where it is set.
             for (const std::string& key : keys)
                 if (const char* value = metadata::find_config(metadata::topic_configs(), key)->default_value)

@@ -23,6 +23,13 @@ Reply get_configs(Call& call) {
     CLI_CO_CHECK(call.input.check());
     CLI_CO_TRY(entries, co_await client::fetch_configs(call.session, entity, {}));
     const auto table = metadata::config_table(static_cast<metadata::ResourceType>(entity.kind));
+    // Brokers hide these until they are set, because tools copy a topic's settings to Apache Kafka.
+    for (const metadata::ConfigDef& def : table) {
+        const bool checks_records = def.name.starts_with("confluent.") || def.name.starts_with("moldau.schema.");
+        if (checks_records && std::ranges::count(entries, def.name, &client::ConfigEntry::name) == 0)
+            entries.push_back({std::string(def.name), def.default_value, "default"});
+    }
+    std::ranges::sort(entries, {}, &client::ConfigEntry::name);
     Json json;
     json.begin_array();
     for (const client::ConfigEntry& entry : entries) {

@@ -10,7 +10,8 @@ bool is_cluster_state(std::string_view key) {
 }
 
 Result<> check_all_nodes_enforce(const Image& image, std::string_view key) {
-    if (!is_cluster_state(key)) return {};
+    const bool checks_records = key == "confluent.key.schema.validation" || key == "confluent.value.schema.validation";
+    if (!checks_records && !is_cluster_state(key)) return {};
     const auto check = [key](const auto& nodes) -> Result<> {
         for (const auto& [id, node] : nodes)
             if (!announces(node.features, teams_feature))

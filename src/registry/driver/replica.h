@@ -2,6 +2,7 @@
 // This node's copy of the registry's state: replays the topic, and writes to it without a lock or an election
 // (docs/adr/0016-schemas-are-appended-conditionally.md). Owned by the registry; on its shard.
 
+#include <atomic>
 #include <functional>
 
 #include <moldau/runtime/async.h>
@@ -42,7 +43,7 @@ class Replica {
     bool is_loaded() const { return is_loaded_; }
     /// Returns whether the last attempt to read the topic succeeded.
     bool is_connected() const { return is_loaded_ && !failing_since_; }
-    /// Changes whenever the store does.
+    /// Changes whenever the store does. On any thread.
     std::uint64_t revision() const { return revision_; }
     const ReplicaCounts& counts() const { return counts_; }
 
@@ -68,7 +69,7 @@ class Replica {
     Store store_;
     Schemas schemas_{store_};
     Offset position_{0};
-    std::uint64_t revision_ = 0;
+    std::atomic<std::uint64_t> revision_ = 0;
     bool is_loaded_ = false;
     bool is_stopping_ = false;
 

@@ -31,6 +31,11 @@ class JsonSchema final : public Schema {
 
     Result<std::string> decode(const Framed& record) const override { return checked_text(text_of(record.data)); }
 
+    Result<> check(const Framed& record) const override {
+        MOLDAU_TRY(value, parse_json_tree(text_of(record.data)));
+        return validate(root(), value);
+    }
+
     Result<std::string> encode(std::int32_t id, std::string_view json, std::string_view /*message*/) const override {
         MOLDAU_TRY(value, parse_json_tree(json));
         MOLDAU_CHECK(validate(root(), value));

@@ -1,4 +1,5 @@
-// Produce: appends begin in the order of arrival before serve() returns; answers follow when they may.
+// Produce: appends begin in the order of arrival before serve() returns, unless records wait for the check of their
+// schemas; answers follow when they may.
 
 #include <chrono>
 #include <map>
@@ -12,6 +13,7 @@
 #include <moldau/protocol/reader.h>
 #include <moldau/replication/partition.h>
 
+#include "checked_produces.h"
 #include "handlers.h"
 #include "leader_hints.h"
 #include "transactional_appends.h"
@@ -97,6 +99,8 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     /// Looks for transactional batches among the parts.
     AppendOutcome check_transaction(const ProduceRequest& request);
     void drop_replaced();
+    void send_out();
+    void report_refusal(const Part& part, std::shared_ptr<Partition> where) const;
     void append_here(const std::vector<Order>& orders, replication::VerificationGuard guard = replication::no_guard);
     void append_there(runtime::Shard& there, std::vector<Order> orders);
     void append_in_transaction(runtime::Shard& there, std::vector<Order> orders);
@@ -120,6 +124,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     runtime::Handler<net::Response> done_;
     std::vector<Topic> topics_;
     std::vector<Part> parts_;
+    std::vector<CheckedBatch> checked_;        ///< they point into `parts_`
     net::RequestBudget::Charge parts_charge_;  ///< until the answer
     std::optional<Producer> producer_;         ///< of transactional batches
     std::string transactional_id_;
@@ -150,15 +155,33 @@ void ProduceOperation::start() {
     for (const auto& topic : request.topic_data) add_parts(topic);
     drop_replaced();
 
-    const AppendOutcome refused = refusal(request);
+    if (const AppendOutcome refused = refusal(request); refused.error != ErrorCode::none) {
+        for (Part& part : parts_) part.outcome = refused;
+        return answer();
+    }
+    CheckedProduces* checks = shell_.checked_produces.get();
+    if (checks == nullptr || checks->decide_now(*raw_.peer, checked_)) return send_out();
+    checks->wait(*raw_.peer, checked_, [keep = shared_from_this()] { keep->send_out(); });
+}
+
+/// The partition must expect the batch again, or it would take the producer's next one for a gap.
+void ProduceOperation::report_refusal(const Part& part, std::shared_ptr<Partition> where) const {
+    if (!where || !protocol::is_retriable(part.outcome.error)) return;
+    runtime::Shard& there = where->shard();
+    if (&there == &home()) return where->on_refusal(part.records, part.outcome.error);
+    there.post([where = std::move(where), records = Bytes(part.records.begin(), part.records.end()),
+                error = part.outcome.error] { where->on_refusal(records, error); });
+}
+
+void ProduceOperation::send_out() {
     std::map<unsigned, std::vector<Order>> by_shard;
     for (std::size_t i = 0; i < parts_.size(); ++i) {
         Part& part = parts_[i];
         std::shared_ptr<Partition> where = std::move(part.where);
         if (part.is_replaced) continue;
-        if (refused.error != ErrorCode::none) {
-            part.outcome = refused;
-        } else if (part.outcome.error == ErrorCode::none) {
+        if (part.outcome.error != ErrorCode::none) {
+            report_refusal(part, std::move(where));
+        } else {
             const unsigned shard = where->shard().index();
             by_shard[shard].push_back({i, std::move(where)});
             ++unappended_;
@@ -195,6 +218,9 @@ void ProduceOperation::add_parts(const ProduceRequest::TopicProduceData& topic) 
         error = ErrorCode::unknown_topic_or_partition;
     }
     topics_.push_back({topic.name.owned(), topic.topic_id});
+    metadata::RecordChecks checks;
+    if (error == ErrorCode::none && shell_.checked_produces)
+        checks = shell_.checked_produces->checks_of(*view.image, known->name);
     for (const auto& partition : topic.partition_data) {
         Part& part = parts_.emplace_back();
         part.topic = topics_.size() - 1;
@@ -213,6 +239,8 @@ void ProduceOperation::add_parts(const ProduceRequest::TopicProduceData& topic) 
             part.outcome.error = ErrorCode::invalid_topic_exception;
             part.outcome.message = fmt::format("'{}' is the broker's own: clients do not write to it", known->name);
         }
+        if (checks.is_on() && part.outcome.error == ErrorCode::none)
+            checked_.push_back({known->name, checks, part.records, &part.outcome});
     }
 }
 

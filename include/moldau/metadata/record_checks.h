@@ -1,0 +1,25 @@
+#pragma once
+// The checks that a topic applies to the schemas of its records (docs/TEAMS.md). Pure.
+
+#include <optional>
+#include <string>
+
+#include <moldau/metadata/image.h>
+
+namespace moldau::metadata {
+
+enum class SubjectStrategy : std::uint8_t { topic, record, topic_and_record };
+
+struct RecordChecks {
+    std::optional<SubjectStrategy> key{};  ///< `nullopt`: keys are not checked
+    std::optional<SubjectStrategy> value{};
+    bool checks_contents = false;
+    std::string context{};  ///< such as ".name"; empty for the default context
+
+    bool is_on() const { return key || value; }
+};
+
+/// `settings`: the topic's own.
+RecordChecks record_checks_of(const ConfigMap& settings);
+
+}  // namespace moldau::metadata

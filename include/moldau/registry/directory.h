@@ -1,0 +1,42 @@
+#pragma once
+// Finds schemas by their ids, for the checks of records. It follows _schemas itself, so it needs no registry on this
+// node. On its own shard.
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include <moldau/registry/registry.h>
+#include <moldau/schema/schema.h>
+
+namespace moldau::registry {
+
+struct ListedSchema {
+    std::set<std::string, std::less<>> subjects{};  ///< without their context; none for an unknown or deleted id
+    schema::SchemaPtr schema{};                     ///< null if it cannot be parsed
+};
+
+struct Listing {
+    std::uint64_t revision = 0;
+    std::map<schema::SchemaId, ListedSchema> schemas{};
+};
+
+class Directory {
+ public:
+    virtual ~Directory() = default;
+
+    /// Lists each of `ids`. With `needs_proof` it knows every schema that was registered before the call. Otherwise it
+    /// responds from memory, also while _schemas is not available. Errors: would_block.
+    virtual runtime::Task<Result<Listing>> find(std::string context, std::set<schema::SchemaId> ids,
+                                                bool needs_proof) = 0;
+    /// Changes whenever the registry does, within about a second. On any thread.
+    virtual std::uint64_t revision() const = 0;
+    /// Fails the calls in progress and all later ones.
+    virtual runtime::Task<void> stop() = 0;
+};
+
+/// Requires: on `shard`.
+std::unique_ptr<Directory> make_directory(runtime::Shard& shard, runtime::Transport& transport, Brokers brokers);
+
+}  // namespace moldau::registry

@@ -1,0 +1,57 @@
+#include <moldau/registry/directory.h>
+
+#include "core/subject.h"
+#include "kafka_topic.h"
+#include "replica.h"
+
+namespace moldau::registry {
+namespace {
+
+class TopicDirectory final : public Directory {
+ public:
+    TopicDirectory(runtime::Shard& shard, runtime::Transport& transport, Brokers brokers)
+        : topic_(shard, transport, std::move(brokers)), replica_(shard, topic_) {
+        replica_.start();
+    }
+
+    runtime::Task<Result<Listing>> find(std::string context, std::set<schema::SchemaId> ids,
+                                        bool needs_proof) override {
+        // A proof is about the last read, so one must come first.
+        Outcome<> current = needs_proof || !replica_.is_loaded() ? co_await replica_.catch_up() : Outcome<>();
+        if (current && needs_proof) current = co_await replica_.catch_up_with_proof();
+        if (!current) co_return fail(Errc::would_block, current.error().message);
+        Listing listing{.revision = replica_.revision()};
+        for (const schema::SchemaId& id : ids) listing.schemas[id] = describe(find_entry(context, id));
+        co_return listing;
+    }
+
+    std::uint64_t revision() const override { return replica_.revision(); }
+    runtime::Task<void> stop() override { return replica_.stop(); }
+
+ private:
+    const IdEntry* find_entry(const std::string& context, const schema::SchemaId& id) const {
+        if (const auto* number = std::get_if<SchemaId>(&id)) return replica_.store().find_id(context, *number);
+        for (const IdEntry* entry : replica_.store().find_guid(schema::id_text(id)))
+            if (entry->stored->context == context) return entry;
+        return nullptr;
+    }
+
+    ListedSchema describe(const IdEntry* entry) {
+        if (entry == nullptr) return {};
+        ListedSchema listed{.schema = replica_.schemas().parse(entry->stored).value_or(nullptr)};
+        for (const VersionKey& key : entry->users)
+            if (!replica_.store().find(key)->is_deleted) listed.subjects.emplace(split_subject(key.subject).name);
+        return listed;
+    }
+
+    KafkaTopic topic_;
+    Replica replica_;
+};
+
+}  // namespace
+
+std::unique_ptr<Directory> make_directory(runtime::Shard& shard, runtime::Transport& transport, Brokers brokers) {
+    return std::make_unique<TopicDirectory>(shard, transport, std::move(brokers));
+}
+
+}  // namespace moldau::registry

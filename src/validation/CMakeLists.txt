@@ -1,0 +1,7 @@
+moldau_module(validation
+  SOURCES
+    batch_check.cpp
+    shard_checker.cpp
+    validation.cpp
+  USES moldau::registry moldau::replication
+  PRECOMPILED node)
