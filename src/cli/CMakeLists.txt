@@ -107,6 +107,7 @@ moldau_module(cli
     mirrors/operations.cpp
     mirrors/reports.cpp
     moves/directory_moves.cpp
+    moves/drain.cpp
     moves/move_file.cpp
     moves/move_watch.cpp
     moves/mover.cpp

@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 87> server_config_table{{
+const std::array<ConfigDef, 88> server_config_table{{
     {"advertised.listeners", list, nullptr, non_empty_elements(), high, read_only, works,
      "Addresses that clients are told to use; the listeners themselves when not set."},
     {"alter.config.policy.class.name", class_name, nullptr, any, low, read_only, works,
@@ -137,6 +137,8 @@ const std::array<ConfigDef, 87> server_config_table{{
     {"metrics.recording.level", string, "INFO", any, low, read_only, ignored, "Detail of recorded metrics."},
     {"metrics.sample.window.ms", long_integer, "30000", at_least(1), low, read_only, ignored,
      "Length of a metric's sample."},
+    {"moldau.drained.brokers", list, "", elements(), low, cluster_wide, works,
+     "Brokers that lead only where no other replica can. Set by 'moldau cluster drain'."},
     {"node.id", integer, nullptr, at_least(0), high, read_only, works, "Number of this node, unique in the cluster."},
     {"num.io.threads", integer, "8", at_least(1), high, cluster_wide, ignored,
      "Threads for requests; here as many shards as cores."},

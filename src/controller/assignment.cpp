@@ -51,7 +51,7 @@ std::optional<metadata::Partition> new_partition(const metadata::Image& image, s
         if (broker != nullptr && broker->active()) partition.isr.push_back(replica);
     }
     if (partition.isr.empty()) return std::nullopt;
-    partition.leader = partition.isr.front();
+    partition.leader = preferred_leader(image, partition.isr);
     partition.replicas = std::move(replicas);
     return partition;
 }

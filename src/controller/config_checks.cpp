@@ -3,6 +3,7 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/base/number.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/record_checks.h>
@@ -79,6 +80,10 @@ ApiError check_broker(const std::string& name, const Settings& settings) {
         if (def == nullptr) continue;  // other nodes may know it
         if (metadata::is_cluster_state(key) && !all_brokers)
             return {ErrorCode::invalid_config, fmt::format("{} can only be set for all brokers", key)};
+        if (key == metadata::drained_brokers_key)
+            for (const std::string& id : metadata::parse_list(value))
+                if (!parse_number<std::int32_t>(id))
+                    return {ErrorCode::invalid_config, fmt::format("{}: '{}' is no broker's id", key, id)};
         if (metadata::is_rule_key(key))
             if (const Result<> valid = metadata::check_rule_setting(key, value); !valid)
                 return {ErrorCode::invalid_config, valid.error().message};

@@ -19,7 +19,7 @@ ApiError elect(const metadata::Image& image, const metadata::ConfigView& config,
     if (type != preferred_election && type != unclean_election)
         return {ErrorCode::invalid_request, fmt::format("Unknown election type {}", type)};
     const metadata::Partition& partition = *topic.partitions.find(index);
-    const NodeId preferred = partition.replicas.front();
+    const NodeId preferred = preferred_leader(image, partition.replicas);
     if (type == preferred_election) {
         if (partition.leader == preferred)
             return {ErrorCode::election_not_needed, "The preferred replica is the leader already."};

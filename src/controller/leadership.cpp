@@ -86,8 +86,8 @@ Records balance_leaders(const metadata::Image& image, const metadata::ConfigView
                         const std::function<bool(NodeId)>& may_lead) {
     return change_some(
         image,
-        [&may_lead](const Partition& partition) {
-            const NodeId preferred = partition.replicas.front();
+        [&](const Partition& partition) {
+            const NodeId preferred = preferred_leader(image, partition.replicas);
             return partition.leader != preferred && may_lead(preferred);
         },
         [&](const metadata::Topic& topic, PartitionIndex index, const Partition& partition) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/assert.h>
+#include <moldau/metadata/enforced_settings.h>
 
 #include "reassignment.h"
 #include "replicas.h"
@@ -51,8 +52,14 @@ Elected elect(const metadata::Image& image, const Partition& before, const Parti
     const std::vector<NodeId>& candidates = after.isr.empty() ? after.elr : after.isr;
     const auto may_lead = [&](NodeId node) { return contains(candidates, node) && available(node); };
     const std::vector<NodeId>& replicas = after.replicas;
-    if (election == Election::preferred && may_lead(replicas.front())) return {replicas.front()};
-    if (may_lead(after.leader)) return {after.leader};
+    const bool may_stay = may_lead(after.leader);
+    if (election != Election::preferred && may_stay) return {after.leader};
+    if (const NodeId first = preferred_leader(image, replicas); may_lead(first)) return {first};
+    const std::set<NodeId> drained = metadata::drained_brokers(image);
+    if (may_stay && !drained.contains(after.leader)) return {after.leader};
+    for (const NodeId node : replicas)
+        if (may_lead(node) && !drained.contains(node)) return {node};
+    if (may_stay) return {after.leader};
     if (const auto found = std::ranges::find_if(replicas, may_lead); found != replicas.end()) return {*found};
     // All may have lost records. The last leader or a crashed replica has the most.
     if (uses_eligible_leaders(image) && candidates.empty() && before.last_known_elr.size() == 1) {
@@ -125,6 +132,12 @@ void set_if_changed(auto& field, const auto& before, const auto& after) {
 }
 
 }  // namespace
+
+NodeId preferred_leader(const metadata::Image& image, const std::vector<NodeId>& replicas) {
+    const std::set<NodeId> drained = metadata::drained_brokers(image);
+    const auto found = std::ranges::find_if(replicas, [&drained](NodeId node) { return !drained.contains(node); });
+    return found == replicas.end() ? replicas.front() : *found;
+}
 
 bool uses_eligible_leaders(const metadata::Image& image) {
     return image.feature_level(metadata::elr_version_feature) > 0;

@@ -16,7 +16,10 @@ using metadata::metadata_version_with_directories;
 /// sync. These replicas are kept in `Partition::elr`, and the in-sync replicas may become none.
 bool uses_eligible_leaders(const metadata::Image& image);
 
-/// How a partition gets its leader. A replica may lead if it is in sync, or eligible while none is in sync, its broker
+/// Returns the first of `replicas` that is not drained, or else the first.
+NodeId preferred_leader(const metadata::Image& image, const std::vector<NodeId>& replicas);
+
+/// How a partition gets its leader. Drained brokers come last. A replica may lead if it is in sync, or eligible while none is in sync, its broker
 /// active and its directory online.
 enum class Election : std::uint8_t {
     clean,      ///< keeps the leader if it may lead, else elects the first replica that may

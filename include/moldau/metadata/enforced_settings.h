@@ -1,6 +1,7 @@
 #pragma once
 // Settings that only work if every node enforces them. Pure.
 
+#include <set>
 #include <string_view>
 
 #include <moldau/base/result.h>
@@ -10,6 +11,10 @@ namespace moldau::metadata {
 
 /// A node that knows these settings announces it in its registration. It is never finalised.
 inline constexpr std::string_view teams_feature = "moldau.teams";
+
+inline constexpr std::string_view drained_brokers_key = "moldau.drained.brokers";
+
+std::set<NodeId> drained_brokers(const Image& image);
 
 /// Returns true for a setting that can only be set for all brokers, and not in server.properties.
 bool is_cluster_state(std::string_view key);

@@ -132,6 +132,15 @@ void define_cluster_moves(CLI::App& cluster, Plan& plan) {
                           "  moldau cluster balance\n"
                           "  moldau cluster balance --throttle 50MiB --execute");
 
+    auto drain = std::make_shared<ClusterDrain>();
+    CLI::App& draining = *cluster.add_subcommand("drain", "Hand a broker's leaderships over, before maintenance");
+    add_broker_id(draining, "BROKER", drain->broker, "The broker's id")->required()->option_text(" ");
+    draining.add_flag("--undo", drain->is_undone, "Let it lead again");
+    finish_definition(
+        draining, plan, drain,
+        "The broker keeps its replicas, and stays drained over restarts. The exit code is 1 if it still leads\n"
+        "a partition.\n\nExamples:\n  moldau cluster drain 2\n  moldau cluster drain 2 --undo");
+
     auto decommission = std::make_shared<ClusterDecommission>();
     CLI::App& emptying = *cluster.add_subcommand("decommission", "Move all replicas off brokers that are to leave");
     emptying

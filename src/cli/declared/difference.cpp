@@ -94,7 +94,7 @@ class BrokerComparison {
         }
         for (const auto& [name, setting] : present) {
             // The controller needs its min.insync.replicas, and an export cannot contain hidden values.
-            if (declared.contains(name) || !setting.value || is_throttle_setting(name) ||
+            if (declared.contains(name) || !setting.value || is_transient_setting(name) ||
                 (is_cluster && name == "min.insync.replicas"))
                 continue;
             if (!report_.prune(kind, change.entity.name, fmt::format("{} {} -> (default)", name, *setting.value)))

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/topic_name.h>
 
 namespace moldau::cli {
@@ -33,8 +34,8 @@ bool is_cluster_topic(std::string_view name) {
     return metadata::is_broker_state(name) || name == "_schemas";
 }
 
-bool is_throttle_setting(std::string_view name) {
-    return name.contains(".replication.throttled.");
+bool is_transient_setting(std::string_view name) {
+    return name.contains(".replication.throttled.") || name == metadata::drained_brokers_key;
 }
 
 }  // namespace moldau::cli

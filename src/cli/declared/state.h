@@ -119,8 +119,8 @@ std::string resource_key(metadata::AclResource resource);
 /// Returns whether the cluster or its registry owns the topic. Such a topic is never exported, changed or pruned.
 bool is_cluster_topic(std::string_view name);
 
-/// Returns whether moves of partitions set and remove this setting. It is never exported or pruned.
-bool is_throttle_setting(std::string_view name);
+/// Moves and maintenance set these for a while, so they are neither exported nor pruned.
+bool is_transient_setting(std::string_view name);
 
 /// Returns the section, which is declared from then on.
 template <class Section>

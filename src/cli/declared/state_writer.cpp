@@ -103,7 +103,7 @@ class StateWriter {
     bool write_settings(std::string_view indent, const SettingStates& settings) {
         bool has_key = false;
         for (const auto& [name, setting] : settings) {
-            if (!setting.value || is_throttle_setting(name)) continue;
+            if (!setting.value || is_transient_setting(name)) continue;
             if (!std::exchange(has_key, true)) line("{}config:", indent);
             line("{}  {}: {}", indent, yaml_text(name), yaml_setting(*setting.value));
         }

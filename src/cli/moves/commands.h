@@ -16,6 +16,9 @@ MoveTask run_move_command(const Context& context, const PartitionElect& asked);
 // directory_moves.cpp
 MoveTask run_move_command(const Context& context, const DirectoryMove& asked);
 
+// drain.cpp
+MoveTask run_move_command(const Context& context, const ClusterDrain& asked);
+
 // planned_commands.cpp
 MoveTask run_move_command(const Context& context, const ClusterBalance& asked);
 MoveTask run_move_command(const Context& context, const ClusterDecommission& asked);

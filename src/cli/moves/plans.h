@@ -61,6 +61,11 @@ struct ClusterDecommission {
     MoveOptions options;
 };
 
+struct ClusterDrain {
+    NodeId broker = no_node;
+    bool is_undone = false;
+};
+
 struct TopicReplication {
     std::vector<std::string> names;
     std::size_t factor = 0;
@@ -68,6 +73,6 @@ struct TopicReplication {
 };
 
 using MoveCommand = std::variant<PartitionMove, DirectoryMove, PartitionMoves, PartitionCancel, PartitionElect,
-                                 ClusterBalance, ClusterDecommission, TopicReplication>;
+                                 ClusterBalance, ClusterDecommission, ClusterDrain, TopicReplication>;
 
 }  // namespace moldau::cli

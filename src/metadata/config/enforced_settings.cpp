@@ -1,12 +1,22 @@
 #include <fmt/format.h>
 
+#include <moldau/base/number.h>
+#include <moldau/config/config_def.h>
 #include <moldau/config/rule_keys.h>
 #include <moldau/metadata/enforced_settings.h>
 
 namespace moldau::metadata {
 
+std::set<NodeId> drained_brokers(const Image& image) {
+    std::set<NodeId> brokers;
+    if (const std::string* list = image.find_config({ResourceType::broker, ""}, drained_brokers_key))
+        for (const std::string& each : parse_list(*list))
+            if (const auto id = parse_number<std::int32_t>(each)) brokers.emplace(*id);
+    return brokers;
+}
+
 bool is_cluster_state(std::string_view key) {
-    return is_rule_key(key);
+    return is_rule_key(key) || key == drained_brokers_key;
 }
 
 Result<> check_all_nodes_enforce(const Image& image, std::string_view key) {

@@ -1,0 +1,95 @@
+// `moldau cluster drain`.
+
+#include <algorithm>
+
+#include <moldau/base/json.h>
+#include <moldau/client/admin/brokers.h>
+#include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/move_requests.h>
+#include <moldau/metadata/enforced_settings.h>
+#include <moldau/protocol/messages/incremental_alter_configs.h>
+
+#include "moves/commands.h"
+
+namespace moldau::cli {
+namespace {
+
+constexpr runtime::Duration drain_poll_interval = std::chrono::milliseconds(100);
+
+/// Changes one element of the list, because commands for other brokers may run at the same time.
+MoveTask mark_drained(Session& session, const ClusterDrain& asked) {
+    constexpr std::int8_t append = 2;
+    constexpr std::int8_t subtract = 3;
+    protocol::IncrementalAlterConfigsRequest request;
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = static_cast<std::int8_t>(ConfigEntity::Kind::broker);
+    auto& config = resource.configs.emplace_back();
+    config.name = protocol::Text::borrow(metadata::drained_brokers_key);
+    config.config_operation = asked.is_undone ? subtract : append;
+    config.value = protocol::Text(fmt::to_string(asked.broker));
+    CLI_CO_TRY(answer, co_await session.call(request));
+    for (const auto& each : answer->responses)
+        if (each.error_code != protocol::ErrorCode::none)
+            co_return std::unexpected(failure_of(each.error_code, "the drain", each.error_message));
+    co_return Outcome<>();
+}
+
+template <class Selects>
+TopicPartitionSet partitions_where(const ClusterInfo& cluster, Selects selects) {
+    TopicPartitionSet names;
+    for (const auto& [topic, info] : cluster.topics)
+        for (const auto& [index, partition] : info.partitions)
+            if (selects(partition)) names.insert({topic, index});
+    return names;
+}
+
+/// Returns the partitions whose leader could not be changed, once the metadata shows all other changes.
+runtime::Task<Outcome<TopicPartitionSet>> shift_leaders(Session& session, const ClusterDrain& asked) {
+    const auto is_misled = [&asked](const PartitionInfo& each) {
+        if (!asked.is_undone) return each.leader == asked.broker;
+        return each.leader != asked.broker && !each.replicas.empty() && each.replicas.front() == asked.broker;
+    };
+    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    TopicPartitionSet misled = partitions_where(session.cluster(), is_misled);
+    CLI_CO_TRY(refusals, co_await elect_leaders(session, misled, Election::preferred));
+    const auto is_refused = [&refusals](const TopicPartition& name) { return refusals.contains(name); };
+    for (const auto deadline = session.deadline(); !misled.empty();) {
+        co_await runtime::sleep_until(session.shard(), session.shard().now() + drain_poll_interval);
+        CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+        misled = partitions_where(session.cluster(), is_misled);
+        if (std::ranges::all_of(misled, is_refused) || session.shard().now() >= deadline) break;
+    }
+    co_return misled;
+}
+
+}  // namespace
+
+MoveTask run_move_command(const Context& context, const ClusterDrain& asked) {
+    Session& session = context.session;
+    CLI_CO_TRY(brokers, co_await fetch_brokers(session));
+    if (!asked.is_undone && !brokers.by_id.contains(asked.broker))
+        co_return failed(FailureKind::not_found,
+                         fmt::format("there is no broker {}; 'moldau cluster describe' shows them", asked.broker));
+    CLI_CO_CHECK(co_await mark_drained(session, asked));
+    CLI_CO_TRY(left, co_await shift_leaders(session, asked));
+    const std::size_t led = partitions_where(session.cluster(), [&asked](const PartitionInfo& each) {
+                                return each.leader == asked.broker;
+                            }).size();
+    Json json;
+    json.begin_object().field("broker", asked.broker.value()).field("drained", !asked.is_undone).field("leaders", led);
+    context.print(context.json() ? json.end_object().take() + "\n"
+                                 : fmt::format("Broker {} is {}drained. Partitions that it leads: {}.\n", asked.broker,
+                                               asked.is_undone ? "not " : "", led));
+    if (left.empty()) co_return Outcome<>();
+    if (asked.is_undone) {
+        context.note("moldau: it is not in sync for {} more; 'moldau partition elect' gives them back later",
+                     left.size());
+        co_return Outcome<>();
+    }
+    co_return failed(FailureKind::other,
+                     fmt::format("it still leads {}, because no other replica is in sync and not drained; 'moldau "
+                                 "partition move' gives a partition other replicas",
+                                 to_text(*left.begin())));
+}
+
+}  // namespace moldau::cli
