@@ -7,6 +7,7 @@ moldau_module(client
     admin/cluster_layout.cpp
     admin/configs.cpp
     admin/delete_records.cpp
+    admin/disk_moves.cpp
     admin/disks.cpp
     admin/group_progress.cpp
     admin/hanging.cpp
@@ -33,6 +34,7 @@ moldau_module(client
     admin/transaction_client.cpp
     admin/users.cpp
     balance/check_moves.cpp
+    balance/disk_layout.cpp
     balance/layout.cpp
     balance/planner.cpp
     coordinators.cpp

@@ -6,6 +6,7 @@
 #include <moldau/base/json.h>
 #include <moldau/client/admin/brokers.h>
 #include <moldau/client/admin/cluster_layout.h>
+#include <moldau/client/admin/disk_moves.h>
 #include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/admin/move_requests.h>
 #include <moldau/client/admin/planner.h>
@@ -107,7 +108,7 @@ ToolTask set_tool_throttles(const Context& context, const ReassignExecute& asked
     std::set<NodeId> brokers;
     for (const auto& [replica, path] : asked.wanted.directories) brokers.insert(replica.broker);
     for (const NodeId broker : brokers)
-        CLI_CO_CHECK(co_await change_directory_throttle(context.session, broker, asked.directory_throttle_bytes));
+        CLI_CO_CHECK(co_await throttle_disk_moves(context.session, broker, asked.directory_throttle_bytes));
     context.print(
         fmt::format("The replica-alter-dir throttle limit was set to {} B/s\n", asked.directory_throttle_bytes));
     co_return Outcome<>();
@@ -120,7 +121,7 @@ ToolTask clear_tool_throttles(const Context& context, const Assignment& wanted) 
     const std::vector<std::string> topics = topics_in(wanted);
     context.print(fmt::format("Clearing broker-level throttles on broker{} {}\n", plural_ending(brokers.size()),
                               joined(brokers)));
-    for (const NodeId id : brokers) CLI_CO_CHECK(co_await change_directory_throttle(context.session, id, std::nullopt));
+    for (const NodeId id : brokers) CLI_CO_CHECK(co_await throttle_disk_moves(context.session, id, std::nullopt));
     context.print(
         fmt::format("Clearing topic-level throttles on topic{} {}\n", plural_ending(topics.size()), joined(topics)));
     co_return co_await clear_throttles(context.session, topics);

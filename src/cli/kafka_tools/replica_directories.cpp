@@ -92,13 +92,6 @@ ToolTask start_tool_directory_moves(const Context& context, ReplicaDirectories t
     }
 }
 
-ToolTask change_directory_throttle(Session& session, NodeId broker, std::optional<std::int64_t> bytes_per_second) {
-    const std::string key = "replica.alter.log.dirs.io.max.bytes.per.second";
-    const ConfigEntity entity{ConfigEntity::Kind::broker, fmt::to_string(broker)};
-    if (!bytes_per_second) return change_configs(session, entity, {}, {key}, false);
-    return change_configs(session, entity, {{key, std::to_string(*bytes_per_second)}}, {}, false);
-}
-
 std::string directory_status_text(const BrokerReplica& replica, const DirectoryState& state,
                                   const std::string& target) {
     const std::string name = kafka_name_of(replica.name);

@@ -20,9 +20,6 @@ runtime::Task<Outcome<DirectoryStates>> fetch_directory_states(Session& session,
 /// Starts the moves and prints a line for each. Waits up to `timeout` for replicas that are new on their brokers.
 ToolTask start_tool_directory_moves(const Context& context, ReplicaDirectories targets, runtime::Duration timeout);
 
-/// Sets the rate of moves between the directories of a broker; `nullopt` removes it.
-ToolTask change_directory_throttle(Session& session, NodeId broker, std::optional<std::int64_t> bytes_per_second);
-
 /// Returns the line of --verify for a replica, without its end.
 std::string directory_status_text(const BrokerReplica& replica, const DirectoryState& state, const std::string& target);
 

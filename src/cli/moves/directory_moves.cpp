@@ -6,9 +6,8 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/json.h>
-#include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/disk_moves.h>
 #include <moldau/config/directory_path.h>
-#include <moldau/protocol/messages/alter_replica_log_dirs.h>
 
 #include "moves/commands.h"
 #include "moves/move_watch.h"
@@ -23,8 +22,6 @@ using protocol::ErrorCode;
 using runtime::Task;
 
 namespace {
-
-constexpr std::string_view directory_rate_key = "replica.alter.log.dirs.io.max.bytes.per.second";
 
 struct MisplacedReplica {
     std::string directory;
@@ -108,21 +105,7 @@ void show_directory_plan(const Context& context, const DirectoryPlan& plan) {
 Task<Outcome<>> start_directory_moves(Session& session, NodeId broker, const DirectoryPlan& plan) {
     TopicPartitionSet names = plan.leaving;
     for (const auto& [name, replica] : plan.replicas) names.insert(name);
-    protocol::AlterReplicaLogDirsRequest request;
-    auto& directory = request.dirs.emplace_back();
-    directory.path = protocol::Text::borrow(plan.target);
-    for (const TopicPartition& name : names) {
-        if (directory.topics.empty() || directory.topics.back().name != name.topic)
-            directory.topics.emplace_back().name = protocol::Text::borrow(name.topic);
-        directory.topics.back().partitions.emplace_back(name.partition);
-    }
-    CLI_CO_TRY(answer, co_await session.call(request, {.node = broker}));
-    for (const auto& topic : answer->results)
-        for (const auto& each : topic.partitions)
-            if (each.error_code != ErrorCode::none)
-                co_return std::unexpected(failure_of(
-                    each.error_code, fmt::format("the move of {}-{}", topic.topic_name, each.partition_index)));
-    co_return Outcome<>();
+    return move_to_disk(session, broker, std::move(names), plan.target);
 }
 
 Task<Outcome<MoveProgress>> poll_directory_moves(Session& session, const DirectoryMove& asked,
@@ -152,10 +135,8 @@ MoveTask run_move_command(const Context& context, const DirectoryMove& asked) {
         if (!plan.replicas.empty() || !plan.leaving.empty()) context.note("moldau: --execute carries this out");
         co_return Outcome<>();
     }
-    const ConfigEntity broker{ConfigEntity::Kind::broker, fmt::to_string(asked.broker)};
     if (const auto rate = asked.options.throttle_bytes)
-        CLI_CO_CHECK(co_await change_configs(session, broker,
-                                             {{std::string(directory_rate_key), std::to_string(*rate)}}, {}, false));
+        CLI_CO_CHECK(co_await throttle_disk_moves(session, asked.broker, static_cast<std::int64_t>(*rate)));
     CLI_CO_CHECK(co_await start_directory_moves(session, asked.broker, plan));
     if (!asked.options.waits) co_return Outcome<>();
 
@@ -166,7 +147,7 @@ MoveTask run_move_command(const Context& context, const DirectoryMove& asked) {
         "The moves go on, with their throttle. Run the command again to finish"));
     if (!names.empty()) print_result(context, fmt::format("Moves completed: {}.", names.size() - rest.replicas.size()));
     // Also the throttle of an interrupted command.
-    const Outcome<> removed = co_await change_configs(session, broker, {}, {std::string(directory_rate_key)}, false);
+    const Outcome<> removed = co_await throttle_disk_moves(session, asked.broker, std::nullopt);
     if (removed) print_result(context, "Removed the throttle.");
     if (!removed && asked.options.throttle_bytes) co_return removed;
     if (rest.replicas.empty()) co_return Outcome<>();

@@ -84,13 +84,19 @@ Result<Reassignment> parse_reassignment(std::string_view text) {
     return parse_targets(text, LogDirs::named);
 }
 
-std::string move_file_of(const Moves& moves) {
+std::string move_file_of(const Moves& moves, const std::vector<DiskMove>& disk_moves) {
     Json json;
     json.begin_object().field("version", 1).key("partitions").begin_array();
     for (const auto& [name, move] : moves) {
         json.begin_object().field("topic", name.topic).field("partition", name.partition);
         write_ids(json, "replicas", move.to);
         write_ids(json, "current_replicas", move.from);
+        json.field("size_bytes", move.size_bytes).end_object();
+    }
+    if (!disk_moves.empty()) json.end_array().key("disk_moves").begin_array();
+    for (const DiskMove& move : disk_moves) {
+        json.begin_object().field("topic", move.name.topic).field("partition", move.name.partition);
+        json.field("broker", move.broker.value()).field("from", move.from).field("to", move.to);
         json.field("size_bytes", move.size_bytes).end_object();
     }
     return json.end_array().end_object().take() + "\n";

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include <moldau/base/result.h>
-#include <moldau/client/admin/layout.h>
+#include <moldau/client/admin/disk_layout.h>
 
 namespace moldau::cli {
 
@@ -28,7 +28,8 @@ Result<std::map<TopicPartition, BrokerIds>> parse_move_file(std::string_view tex
 /// The same for a file whose "log_dirs" may name a directory for each replica.
 Result<Reassignment> parse_reassignment(std::string_view text);
 
-/// Returns such a file. Each entry also has `current_replicas` and `size_bytes`, which readers ignore.
-std::string move_file_of(const Moves& moves);
+/// Returns such a file. Each entry also has `current_replicas` and `size_bytes`, which readers ignore. Any `disk_moves`
+/// are a further member.
+std::string move_file_of(const Moves& moves, const std::vector<DiskMove>& disk_moves = {});
 
 }  // namespace moldau::cli

@@ -3,12 +3,14 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/disk_moves.h>
 #include <moldau/client/admin/move_requests.h>
 #include <moldau/client/admin/planner.h>
 #include <moldau/client/admin/throttle.h>
 
 #include "moves/commands.h"
 #include "moves/move_file.h"
+#include "moves/move_watch.h"
 #include "moves/mover.h"
 #include "output/progress.h"
 #include "output/table.h"
@@ -70,6 +72,44 @@ void print_changed(const Context& context, std::string_view label, const TopicPa
     context.print(context.json() ? json.end_array().take() + "\n" : fmt::format("{}: {}.\n", label, partitions.size()));
 }
 
+Task<Outcome<std::vector<DiskMove>>> fetch_disk_moves(Session& session) {
+    CLI_CO_TRY(disks, co_await fetch_disks(session));
+    co_return running_disk_moves(disks);
+}
+
+Task<Outcome<MoveProgress>> poll_disk_moves(Session& session, std::size_t count) {
+    CLI_CO_TRY(moves, co_await fetch_disk_moves(session));
+    MoveProgress progress{.moves = std::max(count, moves.size()), .running = moves.size()};
+    for (const DiskMove& move : moves) progress.missing_bytes += move.missing_bytes;
+    co_return progress;
+}
+
+/// Removes the throttles of the brokers whose last move between disks has ended.
+MoveTask unthrottle_disks(Session& session, std::vector<DiskMove> ended, std::vector<DiskMove> running) {
+    std::set<NodeId> brokers;
+    for (const DiskMove& move : ended) brokers.insert(move.broker);
+    for (const DiskMove& move : running) brokers.erase(move.broker);
+    for (const NodeId id : brokers) CLI_CO_CHECK(co_await throttle_disk_moves(session, id, std::nullopt));
+    co_return Outcome<>();
+}
+
+/// Returns those of `names` that were moving.
+Task<Outcome<TopicPartitionSet>> cancel_disk_moves(Session& session, const TopicPartitionSet& names) {
+    CLI_CO_TRY(moves, co_await fetch_disk_moves(session));
+    std::vector<DiskMove> others;
+    TopicPartitionSet cancelled;
+    for (const DiskMove& move : moves) {
+        if (names.contains(move.name)) {
+            CLI_CO_CHECK(co_await move_to_disk(session, move.broker, {move.name}, move.from));
+            cancelled.insert(move.name);
+        } else {
+            others.push_back(move);
+        }
+    }
+    CLI_CO_CHECK(co_await unthrottle_disks(session, moves, others));
+    co_return cancelled;
+}
+
 }  // namespace
 
 MoveTask run_move_command(const Context& context, const PartitionMove& asked) {
@@ -102,9 +142,20 @@ MoveTask run_move_command(const Context& context, const PartitionMoves& asked) {
     for (const auto& [name, move] : running)
         table.add({name.topic, std::to_string(name.partition), joined(move.from), joined(move.to),
                    size_text(move.size_bytes), size_text(missing[name])});
-    if (running.empty()) context.note("moldau: no partition is moving");
-    context.print(context.json() ? move_file_of(running) : table.empty() ? "" : table.text());
+    CLI_CO_TRY(within, co_await fetch_disk_moves(context.session));
+    for (const DiskMove& move : within)
+        table.add({move.name.topic, std::to_string(move.name.partition), fmt::format("{}:{}", move.broker, move.from),
+                   fmt::format("{}:{}", move.broker, move.to), size_text(move.size_bytes),
+                   size_text(move.missing_bytes)});
+    if (table.empty()) context.note("moldau: no partition is moving");
+    context.print(context.json() ? move_file_of(running, within) : table.empty() ? "" : table.text());
     if (!asked.waits) co_return Outcome<>();
+    if (!within.empty()) {
+        CLI_CO_CHECK(co_await watch_moves(
+            context, [&] { return poll_disk_moves(context.session, within.size()); }, "The moves go on"));
+        CLI_CO_CHECK(co_await unthrottle_disks(context.session, within, {}));
+        print_result(context, fmt::format("Moves between disks that have ended: {}.", within.size()));
+    }
     co_return co_await finish_moves(context, running);
 }
 
@@ -113,7 +164,11 @@ MoveTask run_move_command(const Context& context, const PartitionCancel& asked) 
     CLI_CO_TRY(moves, co_await fetch_running_moves(context.session));
     std::erase_if(moves, [&names](const auto& each) { return !names.contains(each.first); });
     CLI_CO_TRY(refusals, co_await change_moves(context.session, moves, MoveChange::cancel));
+    Outcome<TopicPartitionSet> within = co_await cancel_disk_moves(context.session, names);
     std::erase_if(names, [&](const auto& name) { return !moves.contains(name) || refusals.contains(name); });
+    if (within) names.merge(*within);
+    // The broker that does not respond may be the reason for the command.
+    if (!within) context.note("moldau: any moves between disks go on: {}", within.error().message);
     print_changed(context, "Moves cancelled", names);
     CLI_CO_TRY(was_throttled, co_await remove_throttles(context.session, moves));
     if (was_throttled) print_result(context, "Removed the throttle.");

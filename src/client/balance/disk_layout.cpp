@@ -1,0 +1,24 @@
+#include <algorithm>
+
+#include <moldau/client/admin/disk_layout.h>
+
+namespace moldau::client {
+
+std::vector<DiskMove> running_disk_moves(const Disks& disks) {
+    std::vector<DiskMove> moves;
+    for (const auto& [broker, own] : disks) {
+        for (const Disk& target : own) {
+            for (const auto& [name, copied_bytes] : target.arriving) {
+                const auto source =
+                    std::ranges::find_if(own, [&](const Disk& each) { return each.replicas.contains(name); });
+                if (source == own.end()) continue;
+                const std::int64_t size = source->replicas.at(name);
+                moves.push_back(
+                    {name, broker, source->path, target.path, size, std::max<std::int64_t>(size - copied_bytes, 0)});
+            }
+        }
+    }
+    return moves;
+}
+
+}  // namespace moldau::client
