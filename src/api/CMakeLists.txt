@@ -15,6 +15,7 @@ moldau_module(api
     handlers/admin/create_topics.cpp
     handlers/admin/delete_records.cpp
     handlers/admin/delete_topics.cpp
+    handlers/admin/describe_balance.cpp
     handlers/admin/describe_client_quotas.cpp
     handlers/admin/describe_cluster.cpp
     handlers/admin/describe_configs.cpp

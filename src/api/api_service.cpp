@@ -205,6 +205,10 @@ void ApiServices::set_record_checker(unsigned index, RecordChecker& checker) {
     shells_[index]->checked_produces = std::make_shared<CheckedProduces>(shells_[index]->shard, checker);
 }
 
+void ApiServices::set_balancer(BalancePort& balancer) {
+    for (const auto& shell : shells_) shell->balance = &balancer;
+}
+
 Authorizer& ApiServices::first_authorizer() {
     return shells_.front()->authorizer;
 }

@@ -28,6 +28,7 @@ struct ApiLimits {
 /// partitions takes a fifth of it.
 inline constexpr std::size_t max_request_array_bytes = 32 << 20;
 
+class BalancePort;
 class CheckedProduces;
 struct ClientTelemetry;
 struct Security;
@@ -47,6 +48,7 @@ struct Shell {
     Security* security = nullptr;
     ClientTelemetry* telemetry = nullptr;  ///< null without an HTTP listener
     std::shared_ptr<CheckedProduces> checked_produces{};  ///< null without a checker
+    BalancePort* balance = nullptr;
 
     Shell& on_shard(unsigned index) const { return *all[index]; }
     unsigned shard_count() const { return static_cast<unsigned>(all.size()); }

@@ -64,6 +64,7 @@
 #include "consumer_group_handlers.h"
 #include "handlers.h"
 #include "handlers/admin/controller_apis.h"
+#include "handlers/admin/describe_balance.h"
 #include "handlers/admin/describe_remote_logs.h"
 #include "handlers/admin/mirror_rules.h"
 #include "handlers/security/security_apis.h"
@@ -164,6 +165,7 @@ std::vector<ServedApi> all_apis() {
         api<protocol::StreamsGroupTopologyDescriptionUpdateRequest, streams_group_topology_description_update>(),
         api<protocol::DescribeMirrorsRequest, describe_mirrors>(),
         api<protocol::DescribeRemoteLogsRequest, describe_remote_logs>(),
+        api<protocol::DescribeBalanceRequest, describe_balance>(),
     };
     for (const auto& more :
          {controller_apis(), acl_apis(), account_apis(), token_apis(), share_apis(), share_state_apis(), telemetry_apis()})

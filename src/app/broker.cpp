@@ -15,6 +15,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/api/api_service.h>
+#include <moldau/balance/balancer.h>
 #include <moldau/base/log.h>
 #include <moldau/cli/exit_code.h>
 #include <moldau/cli/export.h>
@@ -68,6 +69,7 @@ class Broker {
               world_, node_, mirror_options(options_.node.file, security_->host(), security_->for_services().workers))),
           tiered_(std::move(tiered)),
           remote_(tiered_ ? remote::make_remote_storage(world_, node_, tiered_->options()) : nullptr) {
+        services_.set_balancer(*balancer_);
         monitor_.add_metrics([this] { return further_metrics(); });
     }
 
@@ -85,7 +87,7 @@ class Broker {
         std::string text = co_await http_services_.metrics();
         text += co_await mirrors_->metrics();
         if (remote_) text += co_await remote_->metrics();
-        co_return text;
+        co_return text + balancer_->metrics();
     }
 
     Task<void> live();
@@ -123,6 +125,7 @@ class Broker {
     std::unique_ptr<mirror::Mirrors> mirrors_;
     std::unique_ptr<TieredStorage> tiered_;          ///< null without tiered storage
     std::unique_ptr<remote::RemoteStorage> remote_;  ///< likewise
+    std::unique_ptr<balance::Balancer> balancer_ = balance::make_balancer(shards_[0], node_);
 
     std::map<std::string, runtime::Endpoint> bound_;  ///< by the listener's name
 
@@ -210,6 +213,7 @@ Task<void> Broker::live() {
     monitor_.set_phase(monitor::Phase::stopping);
     co_await http_services_.stop();
     co_await mirrors_->stop();
+    co_await balancer_->stop();
     co_await node_.leave();
     if (remote_) co_await remote_->stop();
     co_await http_services_.stop_validation();
@@ -252,6 +256,7 @@ Task<Result<>> Broker::start() {
     server_.accept();
     if (auto started = co_await http_services_.start(bound_); !started) co_return started;
     if (options_.node.is_broker) mirrors_->start(http_services_.local_transport());
+    if (options_.node.is_broker) balancer_->start(http_services_.local_transport());
     if (remote_) remote_->start_backups({http_services_.local_transport(), cli::export_brokers});
     monitor_.set_phase(monitor::Phase::serving);
     const auto took = std::chrono::duration_cast<std::chrono::microseconds>(shards_[0].now() - began_);

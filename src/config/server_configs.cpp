@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 88> server_config_table{{
+const std::array<ConfigDef, 96> server_config_table{{
     {"advertised.listeners", list, nullptr, non_empty_elements(), high, read_only, works,
      "Addresses that clients are told to use; the listeners themselves when not set."},
     {"alter.config.policy.class.name", class_name, nullptr, any, low, read_only, works,
@@ -137,6 +137,22 @@ const std::array<ConfigDef, 88> server_config_table{{
     {"metrics.recording.level", string, "INFO", any, low, read_only, ignored, "Detail of recorded metrics."},
     {"metrics.sample.window.ms", long_integer, "30000", at_least(1), low, read_only, ignored,
      "Length of a metric's sample."},
+    {"moldau.balance.bytes.per.second", long_integer, "20971520", at_least(1024), medium, cluster_wide, works,
+     "Rate at which each broker copies for the balancer, beyond the new records of the moving partitions."},
+    {"moldau.balance.disk.percent", integer, "80", between(20, 100), medium, cluster_wide, works,
+     "The balancer moves replicas off a disk that is fuller than that; 100: never."},
+    {"moldau.balance.enable", boolean, "false", any, medium, cluster_wide, works,
+     "Whether the cluster moves replicas and leaders by itself."},
+    {"moldau.balance.interval.ms", integer, "30000", at_least(100), low, cluster_wide, works,
+     "Pause between the balancer's measurements of disks and traffic."},
+    {"moldau.balance.lost.broker.ms", long_integer, "1800000", at_least(-1), medium, cluster_wide, works,
+     "The balancer replaces the replicas of a broker that is away for so long; -1: never."},
+    {"moldau.balance.max.moves", integer, "4", between(1, 1000), medium, cluster_wide, works,
+     "Partitions that the balancer moves at a time."},
+    {"moldau.balance.paused", boolean, "false", any, medium, cluster_wide, works,
+     "Whether the balancer starts nothing for now."},
+    {"moldau.balance.settle.ms", integer, "300000", at_least(0), medium, cluster_wide, works,
+     "The balancer waits for so long after a broker has started, and averages traffic over that time."},
     {"moldau.drained.brokers", list, "", elements(), low, cluster_wide, works,
      "Brokers that lead only where no other replica can. Set by 'moldau cluster drain'."},
     {"node.id", integer, nullptr, at_least(0), high, read_only, works, "Number of this node, unique in the cluster."},

@@ -15,6 +15,7 @@ class SeriesTable;
 
 namespace moldau::api {
 
+class BalancePort;
 struct ClientTelemetry;
 struct HttpCaller;
 struct HttpIdentity;
@@ -35,8 +36,9 @@ class ApiServices {
     /// What the connections of a shard hand their requests to.
     net::Service& on_shard(unsigned index);
 
-    /// Requires: before the shards serve. `checker` outlives their work.
+    /// Both require: before the shards serve. The argument outlives their work.
     void set_record_checker(unsigned index, RecordChecker& checker);
+    void set_balancer(BalancePort& balancer);
 
     /// Decides whether a client of the HTTP listener may describe the cluster. On the first of the shards.
     runtime::Task<HttpVerdict> check_http(HttpCaller caller);

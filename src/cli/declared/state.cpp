@@ -35,7 +35,8 @@ bool is_cluster_topic(std::string_view name) {
 }
 
 bool is_transient_setting(std::string_view name) {
-    return name.contains(".replication.throttled.") || name == metadata::drained_brokers_key;
+    return name.contains(".replication.throttled.") || name == metadata::drained_brokers_key ||
+           name == "moldau.balance.paused";
 }
 
 }  // namespace moldau::cli

@@ -22,6 +22,7 @@ Client::Client(Target& target, Outcomes& outcomes)
     discover_apis(Port::broker);
     discover_apis(Port::controller);
     ports_["DescribeMirrors"].push_back(Port::broker);  // listed only for Moldau's client
+    ports_["DescribeBalance"].push_back(Port::broker);
     ports_["DescribeRemoteLogs"].push_back(Port::broker);
     refresh();
 }

@@ -1,0 +1,11 @@
+moldau_module(balance
+  SOURCES
+    balancer.cpp
+    core/disk_relief.cpp
+    core/membership.cpp
+    core/plans.cpp
+    core/policy.cpp
+    core/traffic.cpp
+  USES moldau::client moldau::node
+  COLD ^balancer
+  PRECOMPILED node)

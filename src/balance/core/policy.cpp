@@ -1,0 +1,187 @@
+#include "core/policy.h"
+
+#include <algorithm>
+
+namespace moldau::balance {
+
+using client::TopicPartition;
+
+namespace {
+
+/// Missing replicas matter more than the margin of a disk.
+constexpr std::int64_t emergency_disk_percent = 95;
+
+bool names_broker(const std::vector<NodeId>& brokers, NodeId id) {
+    return std::ranges::count(brokers, id) > 0;
+}
+
+client::BrokerIds all_but(client::BrokerIds brokers, const client::BrokerIds& others) {
+    std::erase_if(brokers, [&others](NodeId id) { return names_broker(others, id); });
+    return brokers;
+}
+
+bool names_any(const std::vector<NodeId>& brokers, const std::set<NodeId>& ids) {
+    return std::ranges::find_first_of(brokers, ids) != brokers.end();
+}
+
+}  // namespace
+
+/// The result of one pass over the image.
+struct Policy::Partitions {
+    client::Moves running;
+    client::TopicPartitionSet misled;  ///< a few whose preferred leader is in sync and does not lead
+    std::string lagging;               ///< names a replica that is neither in sync nor lost
+
+    Partitions(const metadata::Image& image, const std::set<NodeId>& lost, std::size_t max_misled) {
+        for (const auto& [topic, state] : image.topics_by_name)
+            for (const auto& [index, partition] : state->partitions)
+                add({topic, index.value()}, partition, lost, max_misled);
+    }
+
+    void add(const TopicPartition& name, const metadata::Partition& partition, const std::set<NodeId>& lost,
+             std::size_t max_misled) {
+        const std::vector<NodeId>& replicas = partition.replicas;
+        if (!partition.adding_replicas.empty() || !partition.removing_replicas.empty())
+            running[name] = {all_but(replicas, partition.adding_replicas),
+                             all_but(replicas, partition.removing_replicas)};
+        if (partition.leader == no_node) return;
+        if (partition.leader != replicas.front() && names_broker(partition.isr, replicas.front()) &&
+            misled.size() < max_misled)
+            misled.insert(name);
+        for (const NodeId id : replicas)
+            if (lagging.empty() && !names_broker(partition.isr, id) && !lost.contains(id))
+                lagging = fmt::format("broker {} is not in sync for {}", id, to_text(name));
+    }
+};
+
+Step Policy::next(const metadata::Image& image, const std::optional<Survey>& survey, const Settings& settings,
+                  runtime::TimePoint now) {
+    settings_ = settings;
+    now_ = now;
+    membership_.observe(image, now);
+    lost_ = membership_.lost(settings, now);
+    if (survey) {
+        traffic_.add(survey->traffic, now, settings.settle_time);
+        has_disk_moves_ = !running_disk_moves(survey->disks).empty();
+    }
+    const Partitions partitions(image, lost_, settings.max_moves);
+    Step step = decide(image, partitions, survey);
+
+    // A throttle also counts the new records of a moving partition, once for each follower.
+    step.bytes_per_second = settings.bytes_per_second;
+    step.is_copying = has_disk_moves_;
+    for (const auto& [name, move] : client::with_running(step.started.moves, partitions.running)) {
+        if (move.added().empty()) continue;
+        const auto followers = static_cast<double>(move.from.size() + move.added().size() - 1);
+        step.bytes_per_second += static_cast<std::int64_t>(traffic_.of(name).written * followers);
+        step.is_copying = true;
+    }
+    if (step.is_copying) copied_at_ = now;
+    return step;
+}
+
+Step Policy::decide(const metadata::Image& image, const Partitions& partitions, const std::optional<Survey>& survey) {
+    const std::string unrest = membership_.unrest(settings_, now_);
+    if (!settings_.is_enabled || settings_.is_paused || !unrest.empty()) {
+        plan_ = {};
+        if (!settings_.is_enabled) return {State::off};
+        return settings_.is_paused ? Step{State::paused} : Step{State::waiting, unrest};
+    }
+    if (std::exchange(planned_brokers_, membership_.running()) != membership_.running()) {
+        plan_ = {};
+        resting_replicas_.clear();
+        resting_leaders_.clear();
+    }
+    if (!partitions.running.empty() || has_disk_moves_) {
+        Step step{State::moving, plan_.reason.empty() ? "moves are running" : plan_.reason};
+        for (const auto& [name, move] : partitions.running)
+            if (names_any(move.to, lost_)) step.cancelled[name] = move;
+        return step;
+    }
+    if (!partitions.misled.empty())
+        return {.state = State::moving,
+                .reason = plan_.reason.empty() ? "some preferred replicas do not lead" : plan_.reason,
+                .elections = partitions.misled};
+    if (plan_.is_empty()) {
+        if (!survey) return {.state = State::moving, .reason = plan_.reason, .needs_survey = true};
+        Step idle = make_plan(image, partitions, survey->disks);
+        if (plan_.is_empty()) {
+            plan_ = {};
+            return idle;
+        }
+    }
+    if (plan_.cause > Cause::full_disk && !partitions.lagging.empty()) {
+        plan_ = {};
+        return {State::waiting, partitions.lagging};
+    }
+    return {State::moving, plan_.reason, take_batch(image)};
+}
+
+Step Policy::make_plan(const metadata::Image& image, const Partitions& partitions, const client::Disks& disks) {
+    if (!std::ranges::all_of(planned_brokers_, [&disks](NodeId id) { return disks.contains(id); }))
+        return {State::waiting, "not all brokers have reported their disks"};
+    std::string obstacle;
+    const auto adopt = [&](Plan plan) {
+        if (obstacle.empty()) obstacle = plan.reason;
+        plan_ = std::move(plan);
+        return !plan_.is_empty();
+    };
+    if (!lost_.empty() && adopt(replace_lost(layout_of(image, disks, emergency_disk_percent), lost_))) return {};
+
+    client::Layout layout = layout_of(image, disks, settings_.disk_percent - 2 * disk_margin_percent);
+    std::erase_if(layout.partitions, [this](const auto& each) { return names_any(each.replicas, lost_); });
+    const client::TopicPartitionSet pinned = pinned_by(resting_replicas_);
+    if (adopt(relieve_disks(layout, disks, settings_.disk_percent, pinned))) {
+        // Brokers delete the files of a moved replica with a delay.
+        if (copied_at_ && now_ - *copied_at_ < settings_.settle_time) plan_ = {};
+        return {State::waiting, "a disk is full, but the last moves may still free space"};
+    }
+    if (adopt(even_replicas(layout, pinned)) || adopt(even_leaders(layout)) || adopt(plan_for_traffic(layout)))
+        return {};
+    if (!obstacle.empty()) return {State::blocked, obstacle};
+    return partitions.lagging.empty() ? Step{State::balanced} : Step{State::waiting, partitions.lagging};
+}
+
+// A consumer that reads a backlog must not move leaders.
+Plan Policy::plan_for_traffic(const client::Layout& layout) {
+    uneven_since_ = traffic_.is_uneven(layout) ? std::optional(uneven_since_.value_or(now_)) : std::nullopt;
+    if (!uneven_since_ || now_ - *uneven_since_ < 3 * settings_.settle_time) return {};
+    client::Moves moves = traffic_.spread_leaders(layout, pinned_by(resting_leaders_));
+    if (moves.empty()) return {};
+    return {Cause::traffic, "the leaders of one broker have much more traffic than the mean", std::move(moves)};
+}
+
+client::TopicPartitionSet Policy::pinned_by(RestingSince& resting) const {
+    std::erase_if(resting, [this](const auto& each) { return now_ - each.second >= rest_time; });
+    client::TopicPartitionSet names;
+    for (const auto& [name, since] : resting) names.insert(name);
+    return names;
+}
+
+Plan Policy::take_batch(const metadata::Image& image) {
+    Plan batch{plan_.cause, plan_.reason};
+    for (; !plan_.disk_moves.empty() && batch.disk_moves.size() < settings_.max_moves; plan_.disk_moves.pop_back()) {
+        resting_replicas_[batch.disk_moves.emplace_back(plan_.disk_moves.back()).name] = now_;
+        has_disk_moves_ = true;
+    }
+    while (!plan_.moves.empty() && batch.moves.size() + batch.disk_moves.size() < settings_.max_moves) {
+        auto move = plan_.moves.extract(plan_.moves.begin());
+        const metadata::TopicPtr topic = image.find_topic(std::string_view(move.key().topic));
+        const metadata::Partition* partition =
+            topic ? topic->partitions.find(PartitionIndex(move.key().partition)) : nullptr;
+        if (partition == nullptr || partition->leader == no_node || partition->replicas != move.mapped().from) continue;
+        if (plan_.cause == Cause::traffic) resting_leaders_[move.key()] = now_;
+        if (plan_.cause == Cause::full_disk) resting_replicas_[move.key()] = now_;
+        batch.moves.insert(std::move(move));
+    }
+    return batch;
+}
+
+void Policy::on_failure(const Step& step) {
+    plan_ = {};
+    if (step.started.cause != Cause::full_disk) return;
+    for (const auto& [name, move] : step.started.moves) resting_replicas_.erase(name);
+    for (const client::DiskMove& move : step.started.disk_moves) resting_replicas_.erase(move.name);
+}
+
+}  // namespace moldau::balance

@@ -1,0 +1,75 @@
+#pragma once
+// Decides what the balancer does next (ADR 0022). It keeps a plan and hands it out a few partitions at a time. Pure.
+//
+//   state     meaning
+//   off       moldau.balance.enable is false
+//   paused    moldau.balance.paused is true; running moves go on
+//   waiting   brokers come and go, or replicas are not in sync
+//   moving    moves run, its own or an operator's
+//   blocked   something should move and cannot
+//   balanced  nothing is to be done
+
+#include <optional>
+
+#include "core/membership.h"
+#include "core/plans.h"
+#include "core/traffic.h"
+
+namespace moldau::balance {
+
+enum class State : std::uint8_t { off, paused, waiting, moving, blocked, balanced };
+
+struct Survey {
+    client::Disks disks;
+    TrafficCounts traffic;
+};
+
+struct Step {
+    State state = State::off;
+    std::string reason{};
+    Plan started{};
+    client::Moves cancelled{};              ///< they wait for a lost broker
+    client::TopicPartitionSet elections{};  ///< of preferred leaders
+    std::int64_t bytes_per_second = 0;      ///< the throttle for the started and running moves
+    bool is_copying = false;                ///< moves run or start, so throttles must stay
+    bool needs_survey = false;
+};
+
+class Policy {
+ public:
+    /// A partition that was moved for a full disk or for its traffic is not moved for these reasons, or to even out
+    /// replicas, again within this time, unless the set of brokers changes.
+    static constexpr runtime::Duration rest_time = std::chrono::hours(24);
+
+    /// A new plan is made only with a `survey`, which must be newer than the last step.
+    Step next(const metadata::Image& image, const std::optional<Survey>& survey, const Settings& settings,
+              runtime::TimePoint now);
+    /// Reports that a step was not carried out.
+    void on_failure(const Step& step);
+
+ private:
+    struct Partitions;
+    using RestingSince = std::map<client::TopicPartition, runtime::TimePoint>;
+
+    Step decide(const metadata::Image& image, const Partitions& partitions, const std::optional<Survey>& survey);
+    /// Returns the state for an empty plan.
+    Step make_plan(const metadata::Image& image, const Partitions& partitions, const client::Disks& disks);
+    Plan plan_for_traffic(const client::Layout& layout);
+    Plan take_batch(const metadata::Image& image);
+    client::TopicPartitionSet pinned_by(RestingSince& resting) const;
+
+    Settings settings_;
+    runtime::TimePoint now_{};
+    Membership membership_;
+    std::set<NodeId> lost_;
+    std::set<NodeId> planned_brokers_;
+    Traffic traffic_;
+    Plan plan_;
+    bool has_disk_moves_ = false;
+    RestingSince resting_replicas_;
+    RestingSince resting_leaders_;
+    std::optional<runtime::TimePoint> copied_at_;  ///< when moves last ran
+    std::optional<runtime::TimePoint> uneven_since_;
+};
+
+}  // namespace moldau::balance
