@@ -106,6 +106,7 @@ moldau_module(cli
     mirrors/definition.cpp
     mirrors/operations.cpp
     mirrors/reports.cpp
+    moves/balancer_commands.cpp
     moves/directory_moves.cpp
     moves/drain.cpp
     moves/move_file.cpp

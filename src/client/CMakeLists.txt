@@ -2,6 +2,7 @@ moldau_module(client
   SOURCES
     admin/acl_patterns.cpp
     admin/acls.cpp
+    admin/balancer.cpp
     admin/brokers.cpp
     admin/certificates.cpp
     admin/cluster_layout.cpp

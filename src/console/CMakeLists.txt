@@ -13,6 +13,7 @@ add_custom_command(OUTPUT "${asset_table}"
 moldau_module(console
   SOURCES
     "${asset_table}"
+    api/balancer.cpp
     api/cluster.cpp
     api/configs.cpp
     api/group_survey.cpp

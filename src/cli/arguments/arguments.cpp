@@ -215,6 +215,7 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
     define_partition(root, plan);
     define_config(root, plan);
     define_cluster(root, plan);
+    define_balancer(root, plan);
     define_produce(root, plan);
     define_consume(root, plan);
     define_schema(root, plan);

@@ -119,6 +119,20 @@ void define_partition(CLI::App& root, Plan& plan) {
     define_elect(partition, plan);
 }
 
+void define_balancer(CLI::App& root, Plan& plan) {
+    CLI::App& group = *root.add_subcommand("balancer", "Let the cluster move replicas and leaders by itself");
+    group.require_subcommand(1);
+    const auto define = [&](BalancerVerb verb, const char* name, const char* help) {
+        finish_definition(*group.add_subcommand(name, help), plan, std::make_shared<BalancerVerb>(verb),
+                          fmt::format("Examples:\n  moldau balancer {}", name));
+    };
+    define(BalancerVerb::status, "status", "Show its state and its last moves, with their reasons");
+    define(BalancerVerb::enable, "enable", "Set moldau.balance.enable for all brokers");
+    define(BalancerVerb::disable, "disable", "Turn it off");
+    define(BalancerVerb::pause, "pause", "Let it start no moves for now");
+    define(BalancerVerb::resume, "resume", "End the pause");
+}
+
 void define_cluster_moves(CLI::App& cluster, Plan& plan) {
     auto balance = std::make_shared<ClusterBalance>();
     CLI::App& balancing = *cluster.add_subcommand("balance", "Even out replicas, leaders and bytes among the brokers");

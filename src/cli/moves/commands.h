@@ -16,6 +16,9 @@ MoveTask run_move_command(const Context& context, const PartitionElect& asked);
 // directory_moves.cpp
 MoveTask run_move_command(const Context& context, const DirectoryMove& asked);
 
+// balancer_commands.cpp
+MoveTask run_move_command(const Context& context, BalancerVerb verb);
+
 // drain.cpp
 MoveTask run_move_command(const Context& context, const ClusterDrain& asked);
 

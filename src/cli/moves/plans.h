@@ -66,6 +66,8 @@ struct ClusterDrain {
     bool is_undone = false;
 };
 
+enum class BalancerVerb : std::uint8_t { status, enable, disable, pause, resume };
+
 struct TopicReplication {
     std::vector<std::string> names;
     std::size_t factor = 0;
@@ -73,6 +75,6 @@ struct TopicReplication {
 };
 
 using MoveCommand = std::variant<PartitionMove, DirectoryMove, PartitionMoves, PartitionCancel, PartitionElect,
-                                 ClusterBalance, ClusterDecommission, ClusterDrain, TopicReplication>;
+                                 ClusterBalance, ClusterDecommission, ClusterDrain, TopicReplication, BalancerVerb>;
 
 }  // namespace moldau::cli

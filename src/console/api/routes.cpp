@@ -17,6 +17,8 @@ std::span<const Route> api_routes() {
         {change, "/api/moves/start", start_moves},
         {change, "/api/moves/cancel", cancel_moves},
         {change, "/api/moves/finish", finish_moves},
+        {get, "/api/balancer", get_balancer},
+        {change, "/api/balancer/pause", change_balancer_pause},
         {get, "/api/topics", get_topics},
         {get, "/api/topic", get_topic},
         {change, "/api/topic/create", create_topic},

@@ -21,6 +21,9 @@ struct Route {
 
 std::span<const Route> api_routes();
 
+// balancer.cpp
+Reply get_balancer(Call& call);
+Reply change_balancer_pause(Call& call);
 // cluster.cpp
 Reply get_cluster(Call& call);
 Reply get_health(Call& call);

@@ -52,6 +52,8 @@ interface Rule { name: string; parts: Record<string, string> }
 interface BrokenRule { topic: string; rule: string; reason: string }
 
 interface Move extends PartitionName { from: number[]; to: number[]; bytes: number; missing_bytes?: number }
+interface BalancerAction { time: number; text: string }
+interface Balancer { broker: number; state: string; reason: string; actions: BalancerAction[] }
 interface RunningMoves { moves: Move[]; misled: number; throttle: string | null }
 interface BrokerLoad { id: number; replicas: number; new_replicas: number; leaders: number; new_leaders: number }
 interface MovePlan { moves: Move[]; brokers: BrokerLoad[] }

@@ -7,6 +7,7 @@ import { bytes, plural } from '../lib/format.js';
 import { live } from '../lib/live.js';
 import { Table } from '../lib/table.js';
 import { action, card, emptyState, meter, notice, page } from '../lib/widgets.js';
+import { balancerCard } from './balancer.js';
 import { moveColumns, openPlan } from './move-plan.js';
 
 /** @import { View } from '../lib/location.js' */
@@ -52,17 +53,19 @@ export function movesPage({ signal }) {
     empty: emptyState('moves', 'No replica is moving', 'Balance the cluster here, or move replicas from the page of a topic or a broker.'),
   });
   const tableCard = card('Running moves', table.element, cancelAll);
+  const showBalancer = balancerCard();
 
-  /** @param {RunningMoves} running */
-  const show = ({ moves, misled, throttle }) => {
+  /** @param {[RunningMoves, Balancer | null]} loaded */
+  const show = ([{ moves, misled, throttle }, balancer]) => {
     table.show(moves);
     if (cancelAll) cancelAll.hidden = moves.length === 0;
     const limit = throttle && `Copying is throttled to ${bytes(Number(throttle))}/s for each broker.`;
     const leaders = misled > 0 && ` ${plural(misled, 'partition')} can return to the preferred leader.`;
     const banner = moves.length ? limit && notice('info', limit) : (limit || leaders) && notice('warn', [limit, leaders], action('Finish', finish));
-    return [h('div', { hidden: !banner }, banner), tableCard];
+    return [h('div', { hidden: !banner }, banner), tableCard, showBalancer(balancer)];
   };
-  const content = live(signal, { load: () => get('moves', {}, signal), show, everyMs: 2000 });
+  const load = () => Promise.all([get('moves', {}, signal), get('balancer', {}, signal).catch(() => null)]);
+  const content = live(signal, { load, show, everyMs: 2000 });
   const balance = () => openPlan({ title: 'Balance the cluster', goal: () => ({ goal: 'balance' }) });
   return page({ title: 'Moves', note: 'Replicas on their way to other brokers', actions: action('Balance the cluster', balance, { symbol: 'moves', style: 'primary' }) },
     content.element);
