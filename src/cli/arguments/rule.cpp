@@ -37,14 +37,14 @@ void define_rules(CLI::App& root, Plan& plan) {
     using enum RuleCommand::Verb;
     CLI::App& group = *root.add_subcommand("rule", "Limit the names, sizes and settings of topics");
     group.require_subcommand(1);
-    const auto define = [&](RuleCommand::Verb verb, const char* name, const char* help, const char* footer) {
+    const auto define = [&](RuleCommand::Verb verb, const char* name, const char* help, const char* notes) {
         const auto asked = std::make_shared<RuleCommand>(verb);
         CLI::App& command = *group.add_subcommand(name, help);
         if (verb == set || verb == remove)
             command.add_option("NAME", asked->name, "The rule's name")->required()->option_text(" ");
         if (verb == set) add_rule_parts(command, *asked);
         add_connect_options(command, plan, verb != remove);
-        command.footer(footer);
+        command.footer(notes);
         command.callback([asked, &plan] {
             if (asked->verb == set &&
                 asked->parts.size() == asked->parts.count(std::string(metadata::rule_part::prefix)))
