@@ -7,6 +7,7 @@
 
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/topics.h>
+#include <moldau/config/rule_keys.h>
 #include <moldau/protocol/messages/alter_client_quotas.h>
 #include <moldau/protocol/messages/create_topics.h>
 #include <moldau/protocol/messages/delete_topics.h>
@@ -53,6 +54,17 @@ Place place_of_refusal(std::string_view message, const SettingStates& settings, 
     return *place;
 }
 
+/// Returns the changes of rules for topics, or all others.
+std::vector<SettingsChange> select_settings(std::vector<SettingsChange> changes, bool wants_rules) {
+    const auto is_unwanted = [wants_rules](std::string_view key) { return metadata::is_rule_key(key) != wants_rules; };
+    for (SettingsChange& change : changes) {
+        std::erase_if(change.set, [&](const auto& each) { return is_unwanted(each.first); });
+        std::erase_if(change.removed, is_unwanted);
+    }
+    std::erase_if(changes, [](const SettingsChange& each) { return each.set.empty() && each.removed.empty(); });
+    return changes;
+}
+
 class ChangeSender {
  public:
     ChangeSender(Session& session, const BrokerChanges& changes, bool validates)
@@ -68,9 +80,12 @@ class ChangeSender {
         co_return std::move(refusals_);
     }
 
-    Task<Outcome<>> change_settings() {
+    Task<Outcome<>> change_settings() { return alter(select_settings(changes_.settings, false)); }
+    Task<Outcome<>> change_rules() { return alter(select_settings(changes_.settings, true)); }
+
+    Task<Outcome<>> alter(std::vector<SettingsChange> settings) {
         const auto records_of = [](const SettingsChange& each) { return each.set.size() + each.removed.size(); };
-        for (const auto batch : request_batches(changes_.settings, records_of)) {
+        for (const auto batch : request_batches(settings, records_of)) {
             protocol::IncrementalAlterConfigsRequest request;
             request.validate_only = validates_;
             for (const SettingsChange& change : batch) add_resource(change, request);
@@ -238,16 +253,18 @@ class ChangeSender {
 Task<Outcome<std::vector<Failure>>> validate_changes(Session& session, const BrokerChanges& changes) {
     ChangeSender sender(session, changes, true);
     std::vector steps{&ChangeSender::change_settings, &ChangeSender::create_topics, &ChangeSender::grow_topics,
-                      &ChangeSender::change_quotas};
+                      &ChangeSender::change_quotas, &ChangeSender::change_rules};
     co_return co_await sender.run(std::move(steps));
 }
 
 Task<Outcome<std::vector<Failure>>> execute_changes(Session& session, const BrokerChanges& changes) {
     ChangeSender sender(session, changes, false);
-    // ACLs come before the topics that they protect, and before the users whom they limit.
+    // ACLs come before the topics that they protect, and before the users whom they limit. Rules come after
+    // the topics, because an export may have topics that are older than a rule and break it.
     std::vector steps{&ChangeSender::change_settings, &ChangeSender::create_acls,   &ChangeSender::create_topics,
-                      &ChangeSender::grow_topics,     &ChangeSender::change_quotas, &ChangeSender::set_passwords,
-                      &ChangeSender::delete_topics,   &ChangeSender::delete_users,  &ChangeSender::delete_acls};
+                      &ChangeSender::grow_topics,     &ChangeSender::change_rules,  &ChangeSender::change_quotas,
+                      &ChangeSender::set_passwords,   &ChangeSender::delete_topics, &ChangeSender::delete_users,
+                      &ChangeSender::delete_acls};
     co_return co_await sender.run(std::move(steps));
 }
 
