@@ -20,6 +20,10 @@ class IoPool {
     /// Begins with one thread, and throws where the system does not give that. `name`: of its threads, as debuggers and
     /// profilers show them. Requires: max_threads > 0.
     explicit IoPool(const char* name, unsigned max_threads, StartThread start_thread = start_std_thread);
+    struct OnDemand {};
+    /// Begins without a thread.
+    IoPool(const char* name, unsigned max_threads, OnDemand)
+        : name_(name), max_threads_(max_threads), start_thread_(start_std_thread) {}
     ~IoPool();  ///< waits for what runs and drops what is queued
 
     /// Runs as many at once as there may be threads; fewer while the system gives no more. What one thread posts begins

@@ -7,7 +7,7 @@ namespace {
 
 class WorkerPool final : public runtime::Workers {
  public:
-    WorkerPool(const char* name, unsigned max_threads) : pool_(name, max_threads) {}
+    WorkerPool(const char* name, unsigned max_threads) : pool_(name, max_threads, IoPool::OnDemand{}) {}
     void post(runtime::Work& work) override { pool_.post(work); }
 
  private:
