@@ -38,6 +38,9 @@ if(TARGET moldau)
       if(name MATCHES "^(tiering|restore)_test$" AND (shards EQUAL 1 OR MOLDAU_SANITIZE STREQUAL "address"))
         continue()
       endif()
+      if(name MATCHES "^(rules|sign_on)_test$" AND shards EQUAL 1)
+        continue()
+      endif()
       add_test(NAME integration.${name}.${shards}_shards COMMAND "${Python3_EXECUTABLE}" "${test}")
       set_tests_properties(integration.${name}.${shards}_shards PROPERTIES TIMEOUT ${timeout}
         SKIP_REGULAR_EXPRESSION "OK \\(skipped="

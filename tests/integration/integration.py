@@ -5,6 +5,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 
@@ -39,6 +40,13 @@ def secured_broker(protocol, environment=None, **overrides):
 def wait_for_log(broker_under_test, text):
     server = broker_under_test.server
     processes.wait_until(lambda: any(text in line for line in server.lines()), f"'{text}' in the log", server=server)
+
+
+def metric(port, beginning):
+    """Returns the sum of the samples that begin so."""
+    with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as response:
+        lines = response.read().decode().splitlines()
+    return sum(float(line.split()[-1]) for line in lines if line.startswith(beginning))
 
 
 def start_client(*arguments):

@@ -6,7 +6,6 @@ import subprocess
 import tempfile
 import time
 import unittest
-import urllib.request
 
 import integration
 from integration import processes
@@ -51,9 +50,7 @@ class OneNode(unittest.TestCase):
         return sorted(self.root.glob(f"{topic}-*/0/*{suffix}"))
 
     def metric(self, name):
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.metrics_port}/metrics") as response:
-            lines = response.read().decode().splitlines()
-        return sum(float(line.split()[-1]) for line in lines if line.startswith(name))
+        return integration.metric(self.metrics_port, name)
 
     def start_reader(self):
         command = ["kcat", "-b", self.node.address, "-C", "-t", "t", "-e", "-q", *NO_RESET]

@@ -148,6 +148,23 @@ class ConsoleTest(AccessPages, GroupPages, RecordPages, unittest.TestCase):
         page.wait(lambda: not shop.api.get("moves")["moves"], "the end of the moves")
         self.assertEqual(shop.api.post("moves/plan", goal="balance")["moves"], [])
 
+    def test_rules_and_the_balancer_are_shown(self):
+        page, shop = self.page, self.shop
+        shop.run("rule", "set", "money", "--prefix", "pay", "--partitions", "6..12", "--config", "retention.ms=1000..")
+        self.addCleanup(shop.run, "rule", "delete", "money")
+        page.click("Rules")
+        page.see_row("money", "pay*")
+        page.see_row("payments", "money")
+        page.inspect("rules")
+        shop.run("balancer", "enable")
+        self.addCleanup(shop.run, "balancer", "disable")
+        page.click("Moves")
+        page.click("Pause")
+        page.wait(lambda: page.has_control("Resume"), "the pause")
+        page.inspect("balancer")
+        page.click("Resume")
+        page.wait(lambda: page.has_control("Pause"), "the end of the pause")
+
     def test_topics_are_created_changed_and_deleted(self):
         page, shop = self.page, self.shop
         page.open("topics")

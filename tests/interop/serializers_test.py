@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Confluent's serializers for Python, Go and JavaScript, and the command line, read each other's records."""
+"""Confluent's serializers for Python, Go and JavaScript, and the command line, read each other's records.
+
+The topics check ids and contents, and their leader is not the node with the registry.
+"""
 
 import json
 import subprocess
@@ -10,10 +13,13 @@ from interop import apache_kafka, moldau_broker, processes
 
 # isort: split
 import client_packages
+from cluster import Cluster
 from schema_registry import Registry
 
 SCHEMAS = apache_kafka.INTEROP / "schemas"
 LANGUAGES = ("python", "go", "js")
+CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
+CHECKS = ("--config=confluent.value.schema.validation=true", "--config=moldau.schema.content.validation=true")
 ORDERS = [
     {
         "id": 2**52,
@@ -44,7 +50,7 @@ def values_of(text):
     return [json.loads(line) for line in text.split("\n")[:-1]]
 
 
-class Serializers(interop.BrokerTest):
+class Serializers(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         if interop.target != "moldau":
@@ -54,8 +60,9 @@ class Serializers(interop.BrokerTest):
         except apache_kafka.Unavailable as missing:
             raise unittest.SkipTest(str(missing)) from missing
         cls.registry = Registry(processes.free_ports(1)[0])
-        cls.broker_options = {"overrides": {"moldau.registry.listener": cls.registry.address}}
-        super().setUpClass()
+        cls.cluster = Cluster(["broker,controller", "broker"], overrides={"min.insync.replicas": 1})
+        cls.cluster.node(2).own_settings["moldau.registry.listener"] = cls.registry.address
+        cls.address = cls.enterClassContext(cls.cluster).bootstrap
 
     def client(self, language, *arguments, stdin=()):
         done = subprocess.run(
@@ -70,27 +77,31 @@ class Serializers(interop.BrokerTest):
 
     def moldau(self, *arguments, stdin=None):
         done = moldau_broker.run(
-            *arguments, "--bootstrap", self.broker.address, "--registry", self.registry.url, stdin=stdin
+            *arguments, "--bootstrap", self.address, "--registry", self.registry.url, stdin=stdin
         )
         self.assertEqual(done.stderr, "")
         return done.stdout
 
     def exchange(self, kind, schema, source, values, *flags):
         topic = f"orders-{kind}"
-        moldau_broker.run("topic", "create", topic, "--partitions", "1", "--bootstrap", self.broker.address)
+        moldau_broker.run("topic", "create", topic, "--replica-assignment", "1", *CHECKS, "--bootstrap", self.address)
         arguments = (self.registry.url, kind, topic, schema)
         for language in LANGUAGES:
             records = self.client(language, "write", *arguments, stdin=values)
             self.assertEqual(
                 [bool(record["header"]) for record in records], [False] * len(values) + [True] * len(values)
             )
-            self.client("python", "send", self.broker.address, topic, stdin=records)
+            for codec in CODECS:  # librdkafka compresses a batch only if it shrinks.
+                self.client("python", "send", self.address, topic, codec, stdin=records * 5)
         moldau_broker.run("schema", "register", f"{topic}-value", *source, "--registry", self.registry.url)
         self.assertEqual(self.registry.get(f"/subjects/{topic}-value/versions"), [1], "all spellings are one schema")
         self.moldau("produce", topic, "--schema", *flags, stdin=lines_of(values))
 
-        expected = values * (2 * len(LANGUAGES) + 1)
-        records = self.client("python", "receive", self.broker.address, topic, len(expected))
+        with self.assertRaisesRegex(AssertionError, "INVALID_RECORD"):
+            self.client("python", "send", self.address, topic, "zstd", stdin=[records[0] | {"value": "dGV4dA=="}] * 50)
+
+        expected = values * (2 * 5 * len(CODECS) * len(LANGUAGES) + 1)
+        records = self.client("python", "receive", self.address, topic, len(expected))
         for language in LANGUAGES:
             with self.subTest(reader=language):
                 self.assertEqual(self.client(language, "read", *arguments, stdin=records), expected)
@@ -105,7 +116,7 @@ class Serializers(interop.BrokerTest):
         self.exchange("json", SCHEMAS / "order.json", [str(SCHEMAS / "order.json")], ORDERS)
 
     def test_protobuf(self):
-        descriptors = self.broker.directory / "order.descriptors"
+        descriptors = self.cluster.directory / "order.descriptors"
         subprocess.run(
             ["protoc", "--include_imports", f"-o{descriptors}", "order.proto"], cwd=SCHEMAS, check=True, timeout=60
         )

@@ -47,7 +47,7 @@ class Console:
         method, content = ("GET", None) if body is None else ("POST", json.dumps(body))
         connection.request(method, path, content, {**common, **(headers or {})})
         response = connection.getresponse()
-        self.cookie = response.getheader("Set-Cookie", self.cookie)
+        self.cookie = response.headers.get("Set-Cookie", self.cookie)  # the first
         return response
 
     def _open(self, path, body=None):

@@ -14,6 +14,11 @@ def avro_record(name, *fields):
     return json.dumps({"type": "record", "name": name, "fields": listed}, separators=(",", ":"))
 
 
+def framed(schema_id, data=b""):
+    """Returns a key or value with the prefix of Confluent's serializers."""
+    return b"\0" + schema_id.to_bytes(4, "big") + data
+
+
 class Rejected(Exception):
     def __init__(self, status, body):
         super().__init__(f"{status}: {body}")

@@ -115,10 +115,36 @@ def url_base64(data):
     return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
 
 
+def token_login(token_file):
+    """Returns the settings of a client."""
+    handler = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler"
+    return {
+        "security.protocol": "SASL_PLAINTEXT",
+        "sasl.mechanism": "OAUTHBEARER",
+        "sasl.jaas.config": f"{OAUTH_MODULE} required;",
+        "sasl.login.callback.handler.class": handler,
+        "sasl.oauthbearer.token.endpoint.url": f"file://{token_file}",
+    }
+
+
+# For a node whose listener PLAINTEXT takes tokens with groups. Nodes log in with a password.
+RIGHTS_BY_GROUP = {
+    "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
+    "sasl.enabled.mechanisms": "PLAIN,OAUTHBEARER",
+    "sasl.mechanism.inter.broker.protocol": "PLAIN",
+    "listener.name.plaintext.plain.sasl.jaas.config": plain_users(node="node-secret"),
+    "listener.name.plaintext.oauthbearer.sasl.jaas.config": f"{OAUTH_MODULE} required;",
+    "moldau.oauthbearer.groups.claim": "groups",
+    "authorizer.class.name": AUTHORIZER,
+    "super.users": "User:node;User:ANONYMOUS;Group:admins",
+}
+
+
 class Provider:
     """An OAuth provider on loopback: /keys and, for the client `app` with the secret `app-secret`, /token."""
 
     ISSUER, AUDIENCE = "https://issuer.test", "kafka"
+    BASIC = "Basic " + base64.b64encode(b"app:app-secret").decode()
 
     def __init__(self, directory):
         self._directory, self.keys, self.key_id = pathlib.Path(directory), [], None
@@ -127,15 +153,11 @@ class Provider:
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
-                self.respond(200, {"keys": provider.keys})
+                self.respond(200, provider.get(self.path))
 
             def do_POST(self):
                 form = self.rfile.read(int(self.headers["Content-Length"])).decode()
-                is_known = self.headers["Authorization"] == "Basic " + base64.b64encode(b"app:app-secret").decode()
-                if (is_known or "client_secret=app-secret" in form) and "grant_type=client_credentials" in form:
-                    self.respond(200, {"access_token": provider.token(), "token_type": "bearer", "expires_in": 600})
-                else:
-                    self.respond(401, {"error": "invalid_client"})
+                self.respond(*provider.grant(form, self.headers["Authorization"]))
 
             def respond(self, status, content):
                 body = json.dumps(content).encode()
@@ -155,6 +177,22 @@ class Provider:
     def close(self):
         self._server.shutdown()
         self._server.server_close()
+
+    def get(self, _path):
+        return {"keys": self.keys}
+
+    def grant(self, form, authorization):
+        """Returns the status and the content for a request to /token."""
+        is_known = authorization == self.BASIC or "client_secret=app-secret" in form
+        if is_known and "grant_type=client_credentials" in form:
+            return 200, {"access_token": self.token(), "token_type": "bearer", "expires_in": 600}
+        return 401, {"error": "invalid_client"}
+
+    def client_file(self, name, **claims):
+        """Returns a file for --command-config that logs in with a token."""
+        token = self._directory / f"{name}.token"
+        token.write_text(self.token(**{"sub": name} | claims))
+        return write_properties(self._directory / f"{name}.properties", token_login(token))
 
     def broker_settings(self):
         return {

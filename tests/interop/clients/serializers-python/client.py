@@ -51,11 +51,12 @@ def read(url, kind, topic, path):
         print(json.dumps(value))
 
 
-def send(address, topic):
-    producer = Producer({"bootstrap.servers": address, "enable.idempotence": True})
+def send(address, topic, codec="none"):
+    settings = {"enable.idempotence": True, "compression.type": codec, "linger.ms": 100}
+    producer, errors = Producer({"bootstrap.servers": address} | settings), []
     for data, headers in records():
-        producer.produce(topic, data, headers=headers)
-    assert producer.flush(60) == 0
+        producer.produce(topic, data, headers=headers, on_delivery=lambda error, _: errors.append(error))
+    assert producer.flush(60) == 0 and not any(errors), errors
 
 
 def receive(address, topic, count):
