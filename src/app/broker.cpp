@@ -255,6 +255,7 @@ Task<Result<>> Broker::start() {
     if (auto unfenced = co_await node_.unfence(); !unfenced) co_return unfenced;
     server_.accept();
     if (auto started = co_await http_services_.start(bound_); !started) co_return started;
+    http_services_.start_validation(node_);
     if (options_.node.is_broker) mirrors_->start(http_services_.local_transport());
     if (options_.node.is_broker) balancer_->start(http_services_.local_transport());
     if (remote_) remote_->start_backups({http_services_.local_transport(), cli::export_brokers});

@@ -157,6 +157,10 @@ Task<void> Services::stop() {
         co_await runtime::run_on(first_, running->thread[0], [&] { return running->service->stop(); });
 }
 
+void Services::start_validation(const node::Node& node) {
+    if (validation_) validation_->start([this, &node]() -> const metadata::Image& { return *node.view(first_).image; });
+}
+
 Task<void> Services::stop_validation() {
     if (validation_) co_await validation_->stop();
 }

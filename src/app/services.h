@@ -24,6 +24,7 @@ class Services {
     /// broker serves clients.
     runtime::Task<Result<>> start(const std::map<std::string, runtime::Endpoint>& bound);
     runtime::Task<void> stop();
+    void start_validation(const node::Node& node);
     /// The checks of records go on after stop(), while the broker hands its leaderships over.
     runtime::Task<void> stop_validation();
     /// Ends the threads. Requires: both stops have completed; not on a shard.

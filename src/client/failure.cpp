@@ -74,7 +74,9 @@ std::string reason_of(ErrorCode error, const std::optional<protocol::Text>& mess
     if (error == ErrorCode::unknown_topic_or_partition) reason = "it does not exist";
     if (reason.ends_with('.')) reason.remove_suffix(1);
     std::string text = fmt::format("{} ({})", reason, protocol::name_of(error));
-    if (const std::string_view hint = advice(error); !hint.empty()) text += fmt::format("; {}", hint);
+    // Moldau gives this code for several passing obstacles, and names them.
+    const bool is_explained = error == ErrorCode::not_enough_replicas && message && !message->view().empty();
+    if (const std::string_view hint = advice(error); !hint.empty() && !is_explained) text += fmt::format("; {}", hint);
     return text;
 }
 

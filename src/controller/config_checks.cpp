@@ -38,6 +38,11 @@ ApiError check_record_checks(const std::string& topic, const Settings& settings)
     const metadata::RecordChecks checks = metadata::record_checks_of(own);
     if (checks.is_on() && (metadata::is_broker_state(topic) || topic == metadata::registry_topic))
         return {ErrorCode::invalid_config, fmt::format("The records of the internal topic {} have no schemas.", topic)};
+    if (const std::string* takes_letters = own.find("errors.deadletterqueue.group.enable");
+        checks.is_on() && takes_letters != nullptr && metadata::parse_boolean(*takes_letters))
+        return {ErrorCode::invalid_config, "A dead-letter topic cannot check schemas, because it would reject letters."};
+    if (checks.context.find_first_of(": ") != std::string::npos)
+        return {ErrorCode::invalid_config, "confluent.schema.validation.context.name has no colons or blanks; write for example .shop"};
     if (checks.checks_contents && !checks.is_on())
         return {ErrorCode::invalid_config,
                 "moldau.schema.content.validation=true needs confluent.key.schema.validation=true or "
@@ -78,7 +83,7 @@ ApiError check_broker(const std::string& name, const Settings& settings) {
         if (def == nullptr && key.starts_with("moldau.") && !metadata::is_mirror_key(key))
             return {ErrorCode::invalid_config, unknown_key("broker config name", metadata::broker_configs(), key)};
         if (def == nullptr) continue;  // other nodes may know it
-        if (metadata::is_cluster_state(key) && !all_brokers)
+        if ((metadata::is_cluster_state(key) || key.starts_with("moldau.balance.")) && !all_brokers)
             return {ErrorCode::invalid_config, fmt::format("{} can only be set for all brokers", key)};
         if (key == metadata::drained_brokers_key)
             for (const std::string& id : metadata::parse_list(value))

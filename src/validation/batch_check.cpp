@@ -16,6 +16,7 @@ class FieldCheck {
         : is_key_(is_key),
           strategy_(is_key ? batch.checks.key : batch.checks.value),
           topic_(batch.topic),
+          context_(batch.checks.context),
           known_(known),
           findings_(findings) {}
 
@@ -64,7 +65,9 @@ class FieldCheck {
             return reject(fmt::format("passes the limit of {} schemas in one batch", max_schemas_in_batch));
         findings_.ids.insert(framed.id);
         const auto found = known_.find(framed.id);
-        if (found == known_.end() || found->second->subjects.empty()) return doubt(framed.id, "is not registered");
+        if (found == known_.end() || found->second->subjects.empty())
+            return doubt(framed.id,
+                         context_.empty() ? "is not registered" : "is not registered in context " + context_);
         schema_ = found->second->schema.get();
         const bool is_by_record = strategy_ != SubjectStrategy::topic;
         if (is_by_record && schema_ == nullptr) return reject_unparsed(framed.id);
@@ -83,6 +86,7 @@ class FieldCheck {
     const bool is_key_;
     const std::optional<SubjectStrategy> strategy_;
     const std::string& topic_;
+    const std::string& context_;
     const KnownSchemas& known_;
     Findings& findings_;
     std::optional<schema::SchemaId> accepted_id_;  ///< of the last record

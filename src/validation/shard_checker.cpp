@@ -109,7 +109,8 @@ void ShardChecker::conclude(api::CheckedBatch& batch, Findings findings) {
     }
     if (error != ErrorCode::none && shard_.now() >= next_log_line_at_) {
         next_log_line_at_ = shard_.now() + rejection_log_interval;
-        log::info("topic {} rejects a batch: {}", batch.topic, findings.outcome.message.value_or(""));
+        log::info("topic {} rejects a batch of {} (client '{:.100}'): {}", batch.topic, batch.request->peer->principal,
+                  batch.request->client_id, findings.outcome.message.value_or(""));
     }
     *batch.outcome = std::move(findings.outcome);
     batch.is_decided = true;

@@ -10,6 +10,13 @@ namespace {
 
 using runtime::Task;
 
+bool has_checked_topic(const metadata::Image& image) {
+    bool is_found = false;
+    for (const auto& [resource, settings] : image.configs)
+        is_found = is_found || metadata::record_checks_of(settings).is_on();
+    return is_found;
+}
+
 class NodeValidation final : public Validation {
  public:
     NodeValidation(std::span<runtime::Shard* const> shards, Options options)
@@ -23,11 +30,17 @@ class NodeValidation final : public Validation {
 
     api::RecordChecker& on_shard(unsigned index) override { return *checkers_[index]; }
 
+    void start(std::function<const metadata::Image&()> image) override {
+        runtime::spawn(first_, preload(std::move(image), preloading_.enter()));
+    }
+
     Task<void> stop() override {
         is_stopped_ = true;
+        stopped_.notify_all();
         if (thread_ != nullptr) co_await runtime::run_on(first_, *thread_, [this] { return directory().stop(); });
         for (const auto& each : checkers_)
             co_await runtime::run_on(first_, each->shard(), [&each] { return each->stop(); });
+        co_await preloading_.close();
     }
 
     Task<std::string> metrics() override {
@@ -57,6 +70,16 @@ class NodeValidation final : public Validation {
     }
 
  private:
+    Task<void> preload(std::function<const metadata::Image&()> image, [[maybe_unused]] runtime::Gate::Hold hold) {
+        for (decltype(metadata::Image::configs) seen; !is_stopped_ && thread_ == nullptr;) {
+            if (std::exchange(seen, image().configs) != image().configs && has_checked_topic(image())) {
+                (void)co_await find(first_, "", {}, false);
+            } else {
+                co_await stopped_.wait(first_.now() + std::chrono::seconds(1));
+            }
+        }
+    }
+
     Task<Result<registry::Listing>> find(runtime::Shard& home, std::string context, std::set<schema::SchemaId> ids,
                                          bool needs_proof) {
         runtime::Shard* thread = co_await runtime::call_on(home, first_, [this] {
@@ -81,6 +104,8 @@ class NodeValidation final : public Validation {
     std::unique_ptr<registry::Directory> directory_;
     std::atomic<bool> has_directory_ = false;  ///< publishes it to the shards
     bool is_stopped_ = false;
+    runtime::Signal stopped_{first_};
+    runtime::Gate preloading_{first_};
 };
 
 }  // namespace

@@ -69,6 +69,15 @@ class CheckedRecordsTest(unittest.TestCase):
         self.registry.call("DELETE", "/subjects/late-value")
         processes.wait_until(lambda: self.errors("late", [record]), "a rejection")
 
+    def test_retry_of_a_stored_batch_succeeds_after_its_schema_was_deleted(self):
+        self.create("retry", VALUES)
+        record = framed(self.registry.register("retry-value", avro_record("retry")))
+        batch = wire.idempotent_batch(record, 7, 0)
+        self.assertEqual(self.connection.produce("retry", batch), 0)
+        self.registry.call("DELETE", "/subjects/retry-value")
+        processes.wait_until(lambda: self.errors("retry", [record]), "a rejection")
+        self.assertEqual(self.connection.produce("retry", batch), 0)
+
     def test_requests_keep_their_order_while_one_waits(self):
         self.create("order", VALUES)
         record = framed(self.registry.register("order-value", avro_record("order")))
@@ -113,6 +122,8 @@ class CheckedRecordsTest(unittest.TestCase):
             self.assertEqual(refusal.exception.code, code)
 
     def test_invalid_settings_are_rejected(self):
+        for other in ("errors.deadletterqueue.group.enable=true", "confluent.schema.validation.context.name=:.a:"):
+            self.assertIn("INVALID_CONFIG", self.site.rejects("topic", "create", "dlq.x", "-c", VALUES, "-c", other))
         self.assertIn("needs confluent.", self.site.rejects("topic", "create", "x", "-c", CONTENTS))
         self.assertIn("TopicNameStrategy", self.site.rejects("topic", "create", "x", "-c", f"{STRATEGY}Mine"))
         self.registry.register("any", '"int"')

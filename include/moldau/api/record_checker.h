@@ -5,6 +5,7 @@
 #include <string>
 
 #include <moldau/metadata/record_checks.h>
+#include <moldau/net/service.h>
 #include <moldau/replication/partition.h>
 
 namespace moldau::api {
@@ -14,6 +15,7 @@ struct CheckedBatch {
     metadata::RecordChecks checks;
     ByteView records;                     ///< as the client has sent them
     replication::AppendOutcome* outcome;  ///< gets an error unless the batch may be appended
+    const net::Request* request;
     bool is_decided = false;
 };
 

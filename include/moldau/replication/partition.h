@@ -93,6 +93,9 @@ struct AppendRequest {
     protocol::AppendOrigin origin = protocol::AppendOrigin::client;
     VerificationGuard guard = no_guard;    ///< of begin_verification(), once the coordinator has confirmed it
     std::int16_t transaction_version = 0;  ///< of the coordinator that sends a marker
+    /// The result for a batch that is not stored yet. The retry of a stored one must succeed, or its producer sends
+    /// later batches again under new sequences.
+    const AppendOutcome* veto = nullptr;
 };
 
 /// Ends a producer's transaction in a partition.

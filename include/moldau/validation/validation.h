@@ -1,5 +1,5 @@
 #pragma once
-// Checks produced records against the schema registry (ADR 0021). Nothing of it runs before the first record for a
+// Checks produced records against the schema registry (ADR 0021). It reads no schemas before the cluster has a
 // checked topic. Owned by app; on the first shard.
 
 #include <functional>
@@ -22,6 +22,8 @@ class Validation {
  public:
     virtual ~Validation() = default;
     virtual api::RecordChecker& on_shard(unsigned index) = 0;
+    /// Loads the schemas once `image` has a checked topic, so that they are known in an outage of _schemas.
+    virtual void start(std::function<const metadata::Image&()> image) = 0;
     /// Gives all batches that wait, now or later, a retriable error.
     virtual runtime::Task<void> stop() = 0;
     /// Returns its part of /metrics.

@@ -237,6 +237,7 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
                 .log_start = log_start,
                 .end = end};
     }
+    if (request.veto != nullptr) return refuse_for_now(records, *request.veto);
     if (config_.mirror_state == metadata::MirrorState::frozen && !batch.is_control()) return refuse_read_only();
     // Not for what is here already: producers would take it as not stored, and may send it again as new records.
     if (request.acks_all && !followers_.has_enough(config_.min_insync_replicas))

@@ -81,6 +81,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
         AppendOutcome outcome;
         bool waits = false;        ///< for its commit, or for the confirmation of its leader
         bool is_replaced = false;  ///< a later part is for the same partition, and alone counts
+        bool is_checked = false;   ///< until the append, `outcome` is the verdict on its schemas
     };
     /// A part on its way. Partitions keep operations that wait there: one that kept partitions in turn, and was kept
     /// by another of them, would outlive a node that ends at once.
@@ -100,7 +101,6 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     AppendOutcome check_transaction(const ProduceRequest& request);
     void drop_replaced();
     void send_out();
-    void report_refusal(const Part& part, std::shared_ptr<Partition> where) const;
     void append_here(const std::vector<Order>& orders, replication::VerificationGuard guard = replication::no_guard);
     void append_there(runtime::Shard& there, std::vector<Order> orders);
     void append_in_transaction(runtime::Shard& there, std::vector<Order> orders);
@@ -164,24 +164,13 @@ void ProduceOperation::start() {
     checks->wait(*raw_.peer, checked_, [keep = shared_from_this()] { keep->send_out(); });
 }
 
-/// The partition must expect the batch again, or it would take the producer's next one for a gap.
-void ProduceOperation::report_refusal(const Part& part, std::shared_ptr<Partition> where) const {
-    if (!where || !protocol::is_retriable(part.outcome.error)) return;
-    runtime::Shard& there = where->shard();
-    if (&there == &home()) return where->on_refusal(part.records, part.outcome.error);
-    there.post([where = std::move(where), records = Bytes(part.records.begin(), part.records.end()),
-                error = part.outcome.error] { where->on_refusal(records, error); });
-}
-
 void ProduceOperation::send_out() {
     std::map<unsigned, std::vector<Order>> by_shard;
     for (std::size_t i = 0; i < parts_.size(); ++i) {
         Part& part = parts_[i];
         std::shared_ptr<Partition> where = std::move(part.where);
         if (part.is_replaced) continue;
-        if (part.outcome.error != ErrorCode::none) {
-            report_refusal(part, std::move(where));
-        } else {
+        if (part.outcome.error == ErrorCode::none || part.is_checked) {
             const unsigned shard = where->shard().index();
             by_shard[shard].push_back({i, std::move(where)});
             ++unappended_;
@@ -239,8 +228,8 @@ void ProduceOperation::add_parts(const ProduceRequest::TopicProduceData& topic) 
             part.outcome.error = ErrorCode::invalid_topic_exception;
             part.outcome.message = fmt::format("'{}' is the broker's own: clients do not write to it", known->name);
         }
-        if (checks.is_on() && part.outcome.error == ErrorCode::none)
-            checked_.push_back({known->name, checks, part.records, &part.outcome});
+        part.is_checked = checks.is_on() && part.outcome.error == ErrorCode::none;
+        if (part.is_checked) checked_.push_back({known->name, checks, part.records, &part.outcome, &raw_});
     }
 }
 
@@ -283,10 +272,11 @@ void ProduceOperation::append_here(const std::vector<Order>& orders, replication
     protocol::RequestAllowance allowance;
     for (const Order& order : orders)
         allowance.decompressed_bytes += usual_compression * parts_[order.part].records.size();
-    const replication::AppendRequest how{
+    replication::AppendRequest how{
         .acks_all = acks_ == acks_of_all, .produce_version = raw_.api_version, .allowance = &allowance, .guard = guard};
     for (const Order& order : orders) {
         Part& part = parts_[order.part];
+        how.veto = part.outcome.error != ErrorCode::none ? &part.outcome : nullptr;
         // The check and the append are in one turn of the partition's shard, so no other batch comes between them.
         const bool is_allowed =
             part.expected_log_end == no_offset || part.expected_log_end == order.where->log().log_end();
@@ -357,8 +347,9 @@ void ProduceOperation::appended(const std::vector<Order>& orders) {
     std::size_t final_now = 0;
     for (const Order& order : orders) {
         Part& part = parts_[order.part];
-        part.waits = (acks_ == acks_of_all && part.outcome.error == ErrorCode::none) ||
-                     (acks_ != 0 && part.outcome.error == ErrorCode::out_of_order_sequence_number);
+        const bool needs_leader = part.outcome.error == ErrorCode::out_of_order_sequence_number ||
+                                  (part.is_checked && part.outcome.error == ErrorCode::invalid_record);
+        part.waits = (acks_ == acks_of_all && part.outcome.error == ErrorCode::none) || (acks_ != 0 && needs_leader);
         if (!part.waits) ++final_now;
     }
     const auto keep = shared_from_this();
@@ -374,7 +365,7 @@ void ProduceOperation::appended(const std::vector<Order>& orders) {
 }
 
 /// A former leader lacks the batches that its successor has taken, and producers take a gap for the loss of records.
-/// Runs on the partition's shard.
+/// It may also reject the schema of such a batch. Runs on the partition's shard.
 runtime::Task<void> ProduceOperation::confirm_gap(std::shared_ptr<ProduceOperation> operation, Order order) {
     const runtime::TimePoint now = order.where->shard().now();
     const ErrorCode doubt =
