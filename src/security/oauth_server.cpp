@@ -149,6 +149,11 @@ class OauthServer final : public ServerMechanism {
             return fail(Errc::invalid, "the token names no audience of sasl.oauthbearer.expected.audience");
         MOLDAU_TRY(groups,
                    rules_.groups_claim.empty() ? std::vector<std::string>() : token.groups(rules_.groups_claim));
+        if (!rules_.groups_claim.empty() && groups.empty() && !has_warned_of_groups_.exchange(true))
+            log::warn(
+                "the token of '{}' has no groups in the claim '{}', so no denial for a group applies. If that user has "
+                "groups, check moldau.oauthbearer.groups.claim and the provider. This is logged once",
+                subject, rules_.groups_claim);
         return Identity{
             .principal = "User:" + subject, .expires_at = Timestamp(*expiry_ms), .groups = std::move(groups)};
     }
@@ -156,6 +161,7 @@ class OauthServer final : public ServerMechanism {
     const TokenRules rules_;
     const Host host_;
     ProviderKeys keys_{rules_, host_};
+    std::atomic<bool> has_warned_of_groups_ = false;
 };
 
 }  // namespace

@@ -45,10 +45,14 @@ class TeamsTest(unittest.TestCase):
             member.write("shop-a", ["a"])  # The broker remembers this decision.
             self.assertIn("AUTHORIZATION_FAILED", user.rejects("produce", "shop-a", stdin="a\n").upper())
             user.rejects("topic", "delete", "shop-a")
+        cluster.node(2).wait_for_log("has no groups in the claim 'realm.roles'")
+        self.assertIn("Group:a", admin.rejects("acl", "deny", "Groups:a", "--operation", "Read", "--topic", "t"))
         with wire.Connection(cluster.node(2).port) as connection:
             secured.log_in_by_token(connection, provider.token(realm={"roles": ["interns"]}))
             response = connection.call(CREATE_DELEGATION_TOKEN, 1, struct.pack(">iq", 0, -1))
             self.assertEqual(struct.unpack_from(">h", response), (TOKEN_REQUEST_NOT_ALLOWED,))
+        admin.run("acl", "grant", "Group:ops", "--operation", "Describe,Alter,AlterConfigs", "--cluster")
+        self.assertIn("may not describe", alice_in("ops").rejects("cluster", "drain", 2))
         explain = ("acl", "explain", "alice", "--topic", "shop-a", "--operation", "Write", "--member-of", "shop")
         self.assertIn("Allow Group:shop", admin.run(*explain))
         self.assertIn("Deny Group:interns", admin.attempt(*explain, "--member-of", "interns").stdout)
@@ -67,7 +71,9 @@ class TeamsTest(unittest.TestCase):
         cluster.node(2).own_settings["moldau.registry.listener"] = registry.address
         site = Site(self.enterContext(cluster).bootstrap)
         site.run("topic", "create", "_schemas", "--replica-assignment", 2, "-c", "cleanup.policy=compact")
+        registry.register("t-value", avro_record("r"))
         site.run("topic", "create", "t", "--replica-assignment", 1, "-c", "confluent.value.schema.validation=true")
+        cluster.node(1).wait_for_log("loaded 1 schemas")
         cluster.wait_until_in_sync("t")
         connection = self.enterContext(wire.Connection(cluster.node(1).port))
         for number in range(20):

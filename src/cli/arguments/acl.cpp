@@ -94,6 +94,8 @@ class AclFlags {
     static std::string full_principal(const std::string& name) {
         if (name.starts_with("user:")) return "User:" + name.substr(5);
         if (is_same_word(name.substr(0, 6), "Group:")) return "Group:" + name.substr(6);
+        if (is_same_word(name.substr(0, 7), "Groups:"))
+            throw CLI::ValidationError("PRINCIPAL", "write a group as Group:" + name.substr(7));
         return name.starts_with("User:") ? name : "User:" + name;
     }
 

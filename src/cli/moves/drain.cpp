@@ -7,6 +7,7 @@
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/move_requests.h>
 #include <moldau/metadata/enforced_settings.h>
+#include <moldau/protocol/messages/describe_balance.h>
 #include <moldau/protocol/messages/incremental_alter_configs.h>
 
 #include "moves/commands.h"
@@ -62,6 +63,22 @@ runtime::Task<Outcome<TopicPartitionSet>> shift_leaders(Session& session, const 
     co_return misled;
 }
 
+/// Asks the broker itself, because Metadata hides the topics that the user may not describe.
+MoveTask check_hidden_leaders(Session& session, NodeId broker) {
+    if (!session.cluster().brokers.contains(broker)) co_return Outcome<>();
+    protocol::DescribeBalanceRequest request;
+    request.include_traffic = true;
+    CLI_CO_TRY(answer, co_await session.call(request, {.node = broker}));
+    if (answer->error_code != protocol::ErrorCode::none)
+        co_return std::unexpected(failure_of(answer->error_code, "the broker's partitions"));
+    for (const auto& led : answer->traffic)
+        if (!session.cluster().topics.contains(led.topic.str()))
+            co_return failed(FailureKind::other,
+                             "the broker still leads topics that you may not describe; repeat the command with "
+                             "Describe on all topics");
+    co_return Outcome<>();
+}
+
 }  // namespace
 
 MoveTask run_move_command(const Context& context, const ClusterDrain& asked) {
@@ -72,6 +89,7 @@ MoveTask run_move_command(const Context& context, const ClusterDrain& asked) {
                          fmt::format("there is no broker {}; 'moldau cluster describe' shows them", asked.broker));
     CLI_CO_CHECK(co_await mark_drained(session, asked));
     CLI_CO_TRY(left, co_await shift_leaders(session, asked));
+    if (!asked.is_undone) CLI_CO_CHECK(co_await check_hidden_leaders(session, asked.broker));
     const std::size_t led = partitions_where(session.cluster(), [&asked](const PartitionInfo& each) {
                                 return each.leader == asked.broker;
                             }).size();

@@ -87,7 +87,11 @@ Result<ValueTest> parse_limit(std::string_view part, std::string_view text) {
     if (text.empty() || text.size() > max_rule_value_bytes)
         return fail(Errc::invalid, fmt::format("the value needs 1 to {} bytes", max_rule_value_bytes));
     if (part == rule_part::pattern) return parse_name_pattern(text);
-    if (part == rule_part::partitions || part == rule_part::replicas) return parse_ranges(text, false);
+    if (part == rule_part::partitions || part == rule_part::replicas) {
+        if (text == "0" || text.starts_with('-'))
+            return fail(Errc::invalid, "a topic has at least 1; for no limit write 1..");
+        return parse_ranges(text, false);
+    }
     if (!part.starts_with(rule_part::config))
         return fail(Errc::invalid,
                     "after a rule's name, which has no dot, comes prefix, pattern, partitions, replicas or config.KEY");
