@@ -34,19 +34,30 @@ Settings read_settings(const metadata::ConfigView& config) {
     const auto number = [&](std::string_view key) {
         return metadata::parse_integer(config.broker_value(key).value_or(""));
     };
+    const auto duration = [&](std::string_view key) {
+        return std::min<runtime::Duration>(runtime::duration_of_ms(number(key)),
+                                           std::chrono::years(1));  // sums must fit
+    };
     const std::int64_t lost_ms = number("moldau.balance.lost.broker.ms");
     return {.is_enabled = flag("moldau.balance.enable"),
             .is_paused = flag("moldau.balance.paused"),
-            .interval = runtime::duration_of_ms(number("moldau.balance.interval.ms")),
-            .settle_time = runtime::duration_of_ms(number("moldau.balance.settle.ms")),
+            .interval = duration("moldau.balance.interval.ms"),
+            .settle_time = duration("moldau.balance.settle.ms"),
             .lost_after = lost_ms < 0 ? runtime::Duration(-1) : runtime::duration_of_ms(lost_ms),
             .bytes_per_second = std::min(number("moldau.balance.bytes.per.second"), std::int64_t{1} << 50),
             .max_moves = static_cast<std::size_t>(number("moldau.balance.max.moves")),
-            .disk_percent = number("moldau.balance.disk.percent")};
+            .disk_percent = number("moldau.balance.disk.percent"),
+            .delete_delay = duration("log.segment.delete.delay.ms")};
 }
 
 bool can_balance(const metadata::BrokerRegistration& broker) {
     return broker.active() && announces(broker.features, metadata::teams_feature);
+}
+
+bool is_offline(const metadata::Image& image, const client::TopicPartition& name) {
+    const metadata::TopicPtr topic = image.find_topic(std::string_view(name.topic));
+    const metadata::Partition* partition = topic ? topic->partitions.find(PartitionIndex(name.partition)) : nullptr;
+    return partition != nullptr && partition->leader == no_node;
 }
 
 Outcome<> first_failure(const Outcome<client::PartitionRefusals>& refusals) {
@@ -165,7 +176,7 @@ class BrokerBalancer final : public Balancer {
         if (!step.needs_survey) enter(step.state, step.reason);
         const Outcome<> done = step.needs_survey ? surveyed : co_await carry_out(step);
         if (done || is_stopped_) co_return;
-        term_->policy.on_failure(step);
+        term_->policy.on_failure();
         enter(State::blocked, done.error().message);
     }
 
@@ -190,7 +201,7 @@ class BrokerBalancer final : public Balancer {
         client::Session& session = term_->session;
         CLI_CO_CHECK(first_failure(co_await change_moves(session, step.cancelled, client::MoveChange::cancel)));
         for (const auto& [name, move] : step.cancelled)
-            note(fmt::format("cancels the move of {}, because it waits for a lost broker", to_text(name)));
+            note(fmt::format("cancels the move of {}, because it is stuck and a broker is lost", to_text(name)));
         CLI_CO_CHECK(first_failure(co_await elect_leaders(session, step.elections, client::Election::preferred)));
         if (!step.started.is_empty()) co_return co_await start_moves(step);
         if (!step.is_copying) co_return step.state == State::moving ? Outcome<>() : co_await remove_throttles();
@@ -205,7 +216,8 @@ class BrokerBalancer final : public Balancer {
         const Plan& batch = step.started;
         // This broker's metadata may lack a move that has just begun.
         CLI_CO_TRY(running, co_await client::fetch_running_moves(session));
-        if (!running.empty()) co_return client::failed(client::FailureKind::other, "other moves have begun");
+        if (std::ranges::any_of(running, [this](const auto& each) { return !is_offline(*image(), each.first); }))
+            co_return client::failed(client::FailureKind::other, "other moves have begun");
         term_->may_have_throttles = true;
         CLI_CO_CHECK(co_await throttle(batch.moves, step.bytes_per_second));
         CLI_CO_CHECK(

@@ -41,7 +41,7 @@ std::string Membership::unrest(const Settings& settings, runtime::TimePoint now)
     const std::set<NodeId> given_up = lost(settings, now);
     for (const auto& [id, broker] : brokers_) {
         if (broker.is_away() && (!broker.has_replicas || given_up.contains(id))) continue;
-        if (broker.is_drained) return fmt::format("broker {} is drained", id);
+        if (broker.is_away() && broker.is_drained) return fmt::format("broker {} is drained", id);
         if (broker.is_away())
             return fmt::format("broker {} is away, but not for moldau.balance.lost.broker.ms yet", id);
     }

@@ -53,8 +53,8 @@ Spread spread_after(const Layout& layout, const client::Moves& moves, Cause coun
 Plan even_out(const Layout& layout, Cause counted) {
     const Spread before = spread_after(layout, {}, counted);
     if (before.is_tolerated) return {};
-    Result<client::Moves> moves =
-        plan_moves(layout, {.evens_replicas = counted == Cause::replicas, .evens_leaders = true});
+    Result<client::Moves> moves = plan_moves(
+        layout, {.evens_replicas = counted == Cause::replicas, .evens_leaders = true, .ignores_bytes = true});
     if (!moves) return {.reason = moves.error().message};
     if (spread_after(layout, *moves, counted).sum_of_squares >= before.sum_of_squares) return {};
     return {counted,
@@ -63,13 +63,15 @@ Plan even_out(const Layout& layout, Cause counted) {
             std::move(*moves)};
 }
 
-client::LayoutBroker layout_broker(const std::vector<client::Disk>& disks, std::int64_t percent) {
+client::LayoutBroker layout_broker(const std::vector<client::Disk>& disks, std::int64_t percent, Room room) {
     // With a room of 0, a full broker would still get empty partitions.
     client::LayoutBroker broker{.state = BrokerState::cordoned, .room_bytes = -1};
     for (const client::Disk& disk : disks) {
         if (disk.is_cordoned) continue;
-        broker.state = BrokerState::running;
-        broker.room_bytes += std::max<std::int64_t>(room_up_to(disk, percent), 0);
+        const std::int64_t bytes = std::max<std::int64_t>(room_up_to(disk, percent), 0);
+        const bool is_first = std::exchange(broker.state, BrokerState::running) != BrokerState::running;
+        broker.room_bytes =
+            is_first || room == Room::of_all_disks ? broker.room_bytes + bytes : std::min(broker.room_bytes, bytes - 1);
     }
     return broker;
 }
@@ -83,12 +85,12 @@ std::int64_t room_up_to(const client::Disk& disk, std::int64_t percent) {
     return std::min(disk.free_bytes - disk.total_bytes / 100 * (100 - percent), plenty_bytes);
 }
 
-Layout layout_of(const metadata::Image& image, const client::Disks& disks, std::int64_t percent) {
+Layout layout_of(const metadata::Image& image, const client::Disks& disks, std::int64_t percent, Room room) {
     Layout layout;
     std::set<NodeId> cordoned;
     for (const auto& [id, registration] : image.brokers) {
         client::LayoutBroker& broker = layout.brokers[id] = {BrokerState::stopped};
-        if (registration.active() && disks.contains(id)) broker = layout_broker(disks.at(id), percent);
+        if (registration.active() && disks.contains(id)) broker = layout_broker(disks.at(id), percent, room);
         broker.rack = registration.rack.value_or("");
         if (broker.state == BrokerState::cordoned) cordoned.insert(id);
     }

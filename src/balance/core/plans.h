@@ -27,9 +27,12 @@ inline constexpr std::int64_t disk_margin_percent = 5;
 /// Returns the bytes that fit until the disk is that full; negative if it is fuller.
 std::int64_t room_up_to(const client::Disk& disk, std::int64_t percent);
 
+/// A broker chooses the disk for a new replica itself, so only the room of its fullest disk is certain.
+enum class Room : std::uint8_t { of_fullest_disk, of_all_disks };
+
 /// Brokers have room until their disks are `percent` full. Leaves out the partitions that no move may name, because a
 /// replica is on a cordoned broker. Requires: no partition is moving.
-client::Layout layout_of(const metadata::Image& image, const client::Disks& disks, std::int64_t percent);
+client::Layout layout_of(const metadata::Image& image, const client::Disks& disks, std::int64_t percent, Room room);
 
 /// Skips partitions that have no leader, or more replicas than there are brokers.
 Plan replace_lost(client::Layout layout, const std::set<NodeId>& lost);

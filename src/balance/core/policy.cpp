@@ -10,6 +10,7 @@ namespace {
 
 /// Missing replicas matter more than the margin of a disk.
 constexpr std::int64_t emergency_disk_percent = 95;
+constexpr runtime::Duration least_stall = std::chrono::minutes(1);
 
 bool names_broker(const std::vector<NodeId>& brokers, NodeId id) {
     return std::ranges::count(brokers, id) > 0;
@@ -24,15 +25,30 @@ bool names_any(const std::vector<NodeId>& brokers, const std::set<NodeId>& ids) 
     return std::ranges::find_first_of(brokers, ids) != brokers.end();
 }
 
+CopiedBytes copied_bytes_of(const client::Moves& moves, const client::Disks& disks) {
+    CopiedBytes copied;
+    for (const auto& [name, move] : moves) {
+        std::int64_t& bytes = copied[name];
+        for (const NodeId id : move.added())
+            if (disks.contains(id))
+                for (const client::Disk& disk : disks.at(id))
+                    bytes += disk.replicas.contains(name) ? disk.replicas.at(name) : 0;
+    }
+    return copied;
+}
+
 }  // namespace
 
 /// The result of one pass over the image.
 struct Policy::Partitions {
-    client::Moves running;
+    client::Moves running;             ///< without those that have no leader: they can neither end nor be cancelled
     client::TopicPartitionSet misled;  ///< a few whose preferred leader is in sync and does not lead
-    std::string lagging;               ///< names a replica that is neither in sync nor lost
+    std::string lagging;               ///< names a replica that is drained, or neither in sync nor lost
+    bool needs_repair = false;
+    std::set<NodeId> drained;
 
-    Partitions(const metadata::Image& image, const std::set<NodeId>& lost, std::size_t max_misled) {
+    Partitions(const metadata::Image& image, const std::set<NodeId>& lost, std::size_t max_misled)
+        : drained(metadata::drained_brokers(image)) {
         for (const auto& [topic, state] : image.topics_by_name)
             for (const auto& [index, partition] : state->partitions)
                 add({topic, index.value()}, partition, lost, max_misled);
@@ -41,16 +57,19 @@ struct Policy::Partitions {
     void add(const TopicPartition& name, const metadata::Partition& partition, const std::set<NodeId>& lost,
              std::size_t max_misled) {
         const std::vector<NodeId>& replicas = partition.replicas;
+        if (partition.leader == no_node) return;
         if (!partition.adding_replicas.empty() || !partition.removing_replicas.empty())
             running[name] = {all_but(replicas, partition.adding_replicas),
                              all_but(replicas, partition.removing_replicas)};
-        if (partition.leader == no_node) return;
+        needs_repair = needs_repair || names_any(replicas, lost);
         if (partition.leader != replicas.front() && names_broker(partition.isr, replicas.front()) &&
-            misled.size() < max_misled)
+            !drained.contains(replicas.front()) && misled.size() < max_misled)
             misled.insert(name);
-        for (const NodeId id : replicas)
+        for (const NodeId id : replicas) {
+            if (lagging.empty() && drained.contains(id)) lagging = fmt::format("broker {} is drained", id);
             if (lagging.empty() && !names_broker(partition.isr, id) && !lost.contains(id))
                 lagging = fmt::format("broker {} is not in sync for {}", id, to_text(name));
+        }
     }
 };
 
@@ -65,6 +84,10 @@ Step Policy::next(const metadata::Image& image, const std::optional<Survey>& sur
         has_disk_moves_ = !running_disk_moves(survey->disks).empty();
     }
     const Partitions partitions(image, lost_, settings.max_moves);
+    if (survey) {
+        const CopiedBytes copied = copied_bytes_of(partitions.running, survey->disks);
+        if (std::exchange(copied_bytes_, copied) != copied) advanced_at_ = now;
+    }
     Step step = decide(image, partitions, survey);
 
     // A throttle also counts the new records of a moving partition, once for each follower.
@@ -91,13 +114,9 @@ Step Policy::decide(const metadata::Image& image, const Partitions& partitions, 
         plan_ = {};
         resting_replicas_.clear();
         resting_leaders_.clear();
+        departures_.clear();
     }
-    if (!partitions.running.empty() || has_disk_moves_) {
-        Step step{State::moving, plan_.reason.empty() ? "moves are running" : plan_.reason};
-        for (const auto& [name, move] : partitions.running)
-            if (names_any(move.to, lost_)) step.cancelled[name] = move;
-        return step;
-    }
+    if (!partitions.running.empty() || has_disk_moves_) return watch_moves(partitions);
     if (!partitions.misled.empty())
         return {.state = State::moving,
                 .reason = plan_.reason.empty() ? "some preferred replicas do not lead" : plan_.reason,
@@ -117,29 +136,65 @@ Step Policy::decide(const metadata::Image& image, const Partitions& partitions, 
     return {State::moving, plan_.reason, take_batch(image)};
 }
 
+Step Policy::watch_moves(const Partitions& partitions) {
+    Step step{State::moving, plan_.reason.empty() ? "moves are running" : plan_.reason};
+    const bool is_stuck =
+        !copied_bytes_.empty() && !partitions.running.empty() &&
+        now_ - advanced_at_ > std::max({2 * settings_.settle_time, 2 * settings_.interval, least_stall});
+    if (is_stuck) {
+        plan_ = {};
+        step = {State::blocked, fmt::format("the move of {} copies nothing; 'moldau partition cancel --all' ends it",
+                                            to_text(partitions.running.begin()->first))};
+    }
+    for (const auto& [name, move] : partitions.running)
+        if (names_any(move.added(), lost_) || (is_stuck && partitions.needs_repair)) step.cancelled[name] = move;
+    return step;
+}
+
 Step Policy::make_plan(const metadata::Image& image, const Partitions& partitions, const client::Disks& disks) {
     if (!std::ranges::all_of(planned_brokers_, [&disks](NodeId id) { return disks.contains(id); }))
         return {State::waiting, "not all brokers have reported their disks"};
+    rest_arrived_replicas(disks);
     std::string obstacle;
     const auto adopt = [&](Plan plan) {
         if (obstacle.empty()) obstacle = plan.reason;
         plan_ = std::move(plan);
         return !plan_.is_empty();
     };
-    if (!lost_.empty() && adopt(replace_lost(layout_of(image, disks, emergency_disk_percent), lost_))) return {};
+    const std::int64_t percent = settings_.disk_percent;
+    client::Layout layout =
+        layout_of(image, disks, percent == 100 ? percent : percent - 2 * disk_margin_percent, Room::of_fullest_disk);
+    if (!lost_.empty()) {
+        Plan plan = replace_lost(layout, lost_);
+        if (plan.is_empty())
+            plan = replace_lost(layout_of(image, disks, emergency_disk_percent, Room::of_all_disks), lost_);
+        if (adopt(std::move(plan))) return {};
+    }
 
-    client::Layout layout = layout_of(image, disks, settings_.disk_percent - 2 * disk_margin_percent);
     std::erase_if(layout.partitions, [this](const auto& each) { return names_any(each.replicas, lost_); });
     const client::TopicPartitionSet pinned = pinned_by(resting_replicas_);
     if (adopt(relieve_disks(layout, disks, settings_.disk_percent, pinned))) {
         // Brokers delete the files of a moved replica with a delay.
-        if (copied_at_ && now_ - *copied_at_ < settings_.settle_time) plan_ = {};
+        if (copied_at_ && now_ - *copied_at_ < settings_.settle_time + settings_.delete_delay) plan_ = {};
         return {State::waiting, "a disk is full, but the last moves may still free space"};
     }
-    if (adopt(even_replicas(layout, pinned)) || adopt(even_leaders(layout)) || adopt(plan_for_traffic(layout)))
+    if (adopt(plan_for_replicas(layout, pinned)) || adopt(even_leaders(layout)) || adopt(plan_for_traffic(layout)))
         return {};
     if (!obstacle.empty()) return {State::blocked, obstacle};
     return partitions.lagging.empty() ? Step{State::balanced} : Step{State::waiting, partitions.lagging};
+}
+
+// Racks or disks may need several plans. A later one must not take an earlier one back.
+Plan Policy::plan_for_replicas(const client::Layout& layout, client::TopicPartitionSet pinned) {
+    std::erase_if(departures_, [this](const auto& each) { return now_ - each.second >= rest_time; });
+    Plan plan = even_replicas(layout, pinned);
+    const auto returns = [this](const auto& move) {
+        return std::ranges::any_of(move.second.added(),
+                                   [&](NodeId id) { return departures_.contains({move.first, id}); });
+    };
+    if (std::ranges::none_of(plan.moves, returns)) return plan;
+    for (const auto& [replica, time] : departures_) pinned.insert(replica.first);
+    return even_replicas(layout, pinned);
 }
 
 // A consumer that reads a backlog must not move leaders.
@@ -161,7 +216,7 @@ client::TopicPartitionSet Policy::pinned_by(RestingSince& resting) const {
 Plan Policy::take_batch(const metadata::Image& image) {
     Plan batch{plan_.cause, plan_.reason};
     for (; !plan_.disk_moves.empty() && batch.disk_moves.size() < settings_.max_moves; plan_.disk_moves.pop_back()) {
-        resting_replicas_[batch.disk_moves.emplace_back(plan_.disk_moves.back()).name] = now_;
+        reliefs_.push_back(batch.disk_moves.emplace_back(plan_.disk_moves.back()));
         has_disk_moves_ = true;
     }
     while (!plan_.moves.empty() && batch.moves.size() + batch.disk_moves.size() < settings_.max_moves) {
@@ -171,17 +226,24 @@ Plan Policy::take_batch(const metadata::Image& image) {
             topic ? topic->partitions.find(PartitionIndex(move.key().partition)) : nullptr;
         if (partition == nullptr || partition->leader == no_node || partition->replicas != move.mapped().from) continue;
         if (plan_.cause == Cause::traffic) resting_leaders_[move.key()] = now_;
-        if (plan_.cause == Cause::full_disk) resting_replicas_[move.key()] = now_;
+        if (plan_.cause == Cause::full_disk)
+            for (const NodeId broker : move.mapped().added()) reliefs_.push_back({move.key(), broker, "", ""});
+        if (plan_.cause == Cause::replicas)
+            for (const NodeId broker : all_but(move.mapped().from, move.mapped().to))
+                departures_[{move.key(), broker}] = now_;
         batch.moves.insert(std::move(move));
     }
     return batch;
 }
 
-void Policy::on_failure(const Step& step) {
-    plan_ = {};
-    if (step.started.cause != Cause::full_disk) return;
-    for (const auto& [name, move] : step.started.moves) resting_replicas_.erase(name);
-    for (const client::DiskMove& move : step.started.disk_moves) resting_replicas_.erase(move.name);
+// A move that has failed or was cancelled must be tried again, because its disk is still full.
+void Policy::rest_arrived_replicas(const client::Disks& disks) {
+    for (const client::DiskMove& move : std::exchange(reliefs_, {})) {
+        if (!disks.contains(move.broker)) continue;
+        for (const client::Disk& disk : disks.at(move.broker))
+            if ((move.to.empty() || disk.path == move.to) && disk.replicas.contains(move.name))
+                resting_replicas_[move.name] = now_;
+    }
 }
 
 }  // namespace moldau::balance

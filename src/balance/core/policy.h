@@ -28,12 +28,14 @@ struct Step {
     State state = State::off;
     std::string reason{};
     Plan started{};
-    client::Moves cancelled{};              ///< they wait for a lost broker
+    client::Moves cancelled{};              ///< they wait for a lost broker, or hold up its replacement
     client::TopicPartitionSet elections{};  ///< of preferred leaders
     std::int64_t bytes_per_second = 0;      ///< the throttle for the started and running moves
     bool is_copying = false;                ///< moves run or start, so throttles must stay
     bool needs_survey = false;
 };
+
+using CopiedBytes = std::map<client::TopicPartition, std::int64_t>;
 
 class Policy {
  public:
@@ -45,16 +47,19 @@ class Policy {
     Step next(const metadata::Image& image, const std::optional<Survey>& survey, const Settings& settings,
               runtime::TimePoint now);
     /// Reports that a step was not carried out.
-    void on_failure(const Step& step);
+    void on_failure() { plan_ = {}; }
 
  private:
     struct Partitions;
     using RestingSince = std::map<client::TopicPartition, runtime::TimePoint>;
 
     Step decide(const metadata::Image& image, const Partitions& partitions, const std::optional<Survey>& survey);
+    Step watch_moves(const Partitions& partitions);
     /// Returns the state for an empty plan.
     Step make_plan(const metadata::Image& image, const Partitions& partitions, const client::Disks& disks);
+    Plan plan_for_replicas(const client::Layout& layout, client::TopicPartitionSet pinned);
     Plan plan_for_traffic(const client::Layout& layout);
+    void rest_arrived_replicas(const client::Disks& disks);
     Plan take_batch(const metadata::Image& image);
     client::TopicPartitionSet pinned_by(RestingSince& resting) const;
 
@@ -65,10 +70,14 @@ class Policy {
     std::set<NodeId> planned_brokers_;
     Traffic traffic_;
     Plan plan_;
+    CopiedBytes copied_bytes_;          ///< of the running moves
+    runtime::TimePoint advanced_at_{};  ///< when that last changed
     bool has_disk_moves_ = false;
+    std::vector<client::DiskMove> reliefs_;  ///< started since the last plan; an empty `to` is any disk of the broker
     RestingSince resting_replicas_;
     RestingSince resting_leaders_;
-    std::optional<runtime::TimePoint> copied_at_;  ///< when moves last ran
+    std::map<std::pair<client::TopicPartition, NodeId>, runtime::TimePoint> departures_;  ///< within rest_time
+    std::optional<runtime::TimePoint> copied_at_;                                         ///< when moves last ran
     std::optional<runtime::TimePoint> uneven_since_;
 };
 

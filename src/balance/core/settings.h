@@ -16,6 +16,7 @@ struct Settings {
     std::int64_t bytes_per_second = 0;
     std::size_t max_moves = 1;
     std::int64_t disk_percent = 100;
+    runtime::Duration delete_delay{};  ///< log.segment.delete.delay.ms
 
     bool operator==(const Settings&) const = default;
 };

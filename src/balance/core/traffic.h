@@ -20,6 +20,7 @@ using TrafficCounts = std::map<client::TopicPartition, TrafficCount>;
 struct Rates {
     double written = 0;
     double total = 0;
+    double recent = 0;  ///< the total of the last interval alone
 };
 
 class Traffic {
@@ -28,7 +29,8 @@ class Traffic {
     void add(const TrafficCounts& counts, runtime::TimePoint now, runtime::Duration memory);
     Rates of(const client::TopicPartition& name) const;
 
-    /// Returns whether the busiest broker's preferred partitions have clearly more traffic than the mean.
+    /// Returns whether the busiest broker's preferred partitions have clearly more traffic than the mean, both on
+    /// average and in the last interval. A large burst stays in the average for long.
     bool is_uneven(const client::Layout& layout) const;
     /// Exchanges busy leaders for quiet ones, which keeps their numbers even. Leaves `pinned` alone.
     client::Moves spread_leaders(const client::Layout& layout, const client::TopicPartitionSet& pinned) const;
@@ -40,7 +42,7 @@ class Traffic {
         double weight = 0;
     };
 
-    std::map<NodeId, double> loads_in(const client::Layout& layout) const;
+    std::map<NodeId, double> loads_in(const client::Layout& layout, double Rates::* rate) const;
 
     std::map<client::TopicPartition, Meter> meters_;
     runtime::TimePoint counted_at_{};

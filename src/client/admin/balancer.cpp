@@ -11,7 +11,7 @@ namespace {
 Task<Outcome<>> set_balancer_flag(Session& session, std::string key, bool value) {
     CLI_CO_CHECK(co_await session.open());
     if (!session.offers(protocol::DescribeBalanceRequest::api_key))
-        co_return failed(FailureKind::other, "this node has no balancer; ask a broker that runs a current Moldau");
+        co_return failed(FailureKind::other, "the bootstrap node has no balancer; upgrade it, or name another");
     co_return co_await change_configs(session, {ConfigEntity::Kind::broker, ""}, {{key, fmt::to_string(value)}}, {},
                                       false);
 }
@@ -41,7 +41,8 @@ Task<Outcome<BalancerStatus>> fetch_balancer_status(Session& session) {
 }
 
 Task<Outcome<>> enable_balancer(Session& session, bool is_enabled) {
-    return set_balancer_flag(session, "moldau.balance.enable", is_enabled);
+    if (is_enabled) CLI_CO_CHECK(co_await pause_balancer(session, false));
+    co_return co_await set_balancer_flag(session, "moldau.balance.enable", is_enabled);
 }
 
 Task<Outcome<>> pause_balancer(Session& session, bool is_paused) {

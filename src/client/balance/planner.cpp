@@ -37,7 +37,7 @@ class Planner {
     Result<Moves> plan() && {
         for (const Topic topic : topics_) MOLDAU_CHECK(meet_requirements(topic));
         even_out(&Broker::replicas);
-        if (goals_.evens_replicas) even_bytes();
+        if (goals_.evens_replicas && !goals_.ignores_bytes) even_bytes();
         if (goals_.evens_leaders) even_leaders();
         Moves moves;
         for (const Partition& partition : partitions_) {

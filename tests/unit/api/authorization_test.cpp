@@ -36,6 +36,7 @@
 #include <moldau/protocol/messages/delete_share_group_offsets.h>
 #include <moldau/protocol/messages/delete_topics.h>
 #include <moldau/protocol/messages/describe_acls.h>
+#include <moldau/protocol/messages/describe_balance.h>
 #include <moldau/protocol/messages/describe_client_quotas.h>
 #include <moldau/protocol/messages/describe_cluster.h>
 #include <moldau/protocol/messages/describe_configs.h>
@@ -530,6 +531,9 @@ TEST_F(Authorization, EachApiAsksForWhatApacheKafkaAsksFor) {
     versions.client_software_name = versions.client_software_version = "x";
     EXPECT_EQ(ask(versions).error_code, ErrorCode::none);
     EXPECT_EQ(asked(), Asked{});
+
+    EXPECT_EQ(ask(protocol::DescribeBalanceRequest()).error_code, ErrorCode::cluster_authorization_failed);
+    EXPECT_EQ(asked(), Asked{"describe cluster kafka-cluster"});
 
     // It leaves out the topics that the client may not describe. This node has no tiered ones.
     EXPECT_TRUE(ask(protocol::DescribeRemoteLogsRequest()).replicas.empty());

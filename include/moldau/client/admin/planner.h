@@ -16,6 +16,7 @@ struct PlanGoals {
     std::map<std::string, std::size_t> replication_factors{};  ///< by topic
     bool evens_replicas = false;  ///< spreads partitions over racks, and evens out the brokers' replicas and bytes
     bool evens_leaders = false;
+    bool ignores_bytes = false;  ///< `evens_replicas` does not exchange large replicas for small ones
 };
 
 /// Returns moves that reach the goals and copy few replicas. No move takes a partition to fewer racks unless the goals
