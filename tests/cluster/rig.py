@@ -38,8 +38,8 @@ target = "moldau"
 class Load:
     """One run of the load program (tests/cluster/load). `kind`: "produce", "consume", "copy" or "check-copy"."""
 
-    def __init__(self, cluster, kind, topic=TOPIC, **options):
-        words = [LOAD, kind, "--brokers", cluster.bootstrap, "--topic", topic, "--partitions", str(PARTITIONS)]
+    def __init__(self, cluster, kind, topic=TOPIC, partitions=PARTITIONS, **options):
+        words = [LOAD, kind, "--brokers", cluster.bootstrap, "--topic", topic, "--partitions", str(partitions)]
         for name, value in options.items():
             words += [f"--{name.replace('_', '-')}", str(value)]
         self.times = ()

@@ -257,7 +257,7 @@ class FailureTest(OneNode):
         self.node = moldau_broker.MoldauBroker(home, overrides=SMALL | tiers.NODE | directory_settings(self.root))
         properties = secured.write_properties(home / "format.properties", self.node.configuration())
         cluster_id = first.run("cluster", "id").strip()
-        moldau_broker.run("storage", "format", "--config", str(properties), f"--cluster-id={cluster_id}", "--standalone")
+        moldau_broker.run("storage", "format", "--config", properties, f"--cluster-id={cluster_id}", "--standalone")
         self.site = Site(self.enterContext(self.node).address)
         self.assertEqual(self.site.run("cluster", "id").strip(), cluster_id)
         self.fill()

@@ -336,8 +336,8 @@ class Cluster:
         return processes.wait_until(self.active_controller, "an active controller")
 
     def wait_until_complete(self):
-        """Waits until every broker's view has all brokers unfenced."""
-        everyone = {node.id for node in self.brokers}
+        """Waits until every broker's view has all brokers unfenced, but for idle ones that do not run."""
+        everyone = {node.id for node in self.brokers if node.is_running or node not in self.idle}
 
         def is_complete():
             views = self.views()

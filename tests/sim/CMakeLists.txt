@@ -41,7 +41,7 @@ moldau_precompiled(moldau_sim_scenarios ASIO)
 
 add_library(moldau_sim_broker STATIC broker/real_broker.cpp)
 target_link_libraries(moldau_sim_broker PUBLIC moldau_sim_scenarios moldau::api moldau::mirror moldau::net moldau::node
-  moldau::remote)
+  moldau::balance moldau::remote)
 moldau_precompiled(moldau_sim_broker ASIO node)
 
 add_library(moldau_sim_mirror STATIC mirror/clients.cpp mirror/history.cpp mirror/operator.cpp mirror/scenario.cpp)
@@ -94,6 +94,7 @@ else()
   endforeach()
   run_brokers(cluster_of_5 --brokers 5 --seeds 1..20)
   run_brokers(tiered --brokers 3 --tiered --seeds 1..10)
+  run_brokers(balanced --brokers 5 --balanced --seeds 1..6)
   run_brokers(mirrors --mirrors --seeds 1..12)
   foreach(seed IN ITEMS 1407 10634 20601 30254 40972 41262 44590 53345 80176)
     run_brokers(mirrors_seed_${seed} --mirrors --seed ${seed})

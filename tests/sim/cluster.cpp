@@ -83,6 +83,7 @@ class ClusterRun {
         if (options.on_log) log::set_sink([this](log::Level, std::string_view line) { tell(line); }, log::Level::debug);
         draw_group_settings();
         if (options.is_tiered) tiers_.emplace(workload_, deployment_, features_);
+        if (options.is_balanced) draw_balancer_settings();
     }
 
     ~ClusterRun() {
@@ -139,6 +140,17 @@ class ClusterRun {
         deployment_.set(prefix + "heartbeat.interval.ms", sharing_random_.between(100, 1'000));
         deployment_.set(prefix + "assignment.interval.ms",
                         sharing_random_.coin() ? 0 : sharing_random_.between(1, 1'000));
+    }
+
+    /// The times are so short that ordinary faults count as lost brokers, and interrupt the moves.
+    void draw_balancer_settings() {
+        SimRandom random = simulation_.split("balancer");
+        deployment_.set_text("moldau.balance.enable", "true");
+        deployment_.set("moldau.balance.interval.ms", random.between(200, 1'000));
+        deployment_.set("moldau.balance.settle.ms", random.between(0, 2'000));
+        deployment_.set("moldau.balance.lost.broker.ms", random.between(500, 6'000));
+        deployment_.set("moldau.balance.max.moves", random.between(2, 8));
+        deployment_.set("moldau.balance.bytes.per.second", random.between(200'000, 5'000'000));
     }
 
     /// Prefixes a line of a broker's log with the time and the host.

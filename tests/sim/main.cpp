@@ -31,6 +31,7 @@ struct Options {
     std::vector<std::string> without;
     bool mirrors = false;
     bool tiered = false;
+    bool balanced = false;
     bool keep_going = false;
     bool log = false;
     bool verbose = false;
@@ -95,6 +96,7 @@ std::string arguments_of(const Options& options, std::uint64_t seed) {
     if (options.brokers != 1) arguments += fmt::format(" --brokers {}", options.brokers);
     if (options.mirrors) arguments += " --mirrors";
     if (options.tiered) arguments += " --tiered";
+    if (options.balanced) arguments += " --balanced";
     if (!options.without.empty()) arguments += fmt::format(" --without {}", fmt::join(options.without, ","));
     if (!options.with.empty()) arguments += fmt::format(" --with {}", fmt::join(options.with, ","));
     return arguments;
@@ -107,6 +109,7 @@ bool run_seed(sim::Scenario& scenario, const Options& options, std::uint64_t see
     set_last_words(seed);
     sim::RunOptions run{.seed = seed, .shards = std::nullopt, .on_trace = nullptr, .forced = forced_features(options)};
     run.is_tiered = options.tiered;
+    run.is_balanced = options.balanced;
     if (options.shards != "draw") run.shards = static_cast<unsigned>(std::stoul(options.shards));
     const auto print = [](std::string_view line) { fmt::print("  {}\n", line); };
     if (options.verbose) run.on_trace = print;
@@ -155,6 +158,7 @@ int main(int argc, char** argv) {
         ->check(CLI::IsMember({1, 3, 4, 5}));
     app.add_flag("--mirrors", options.mirrors, "Two clusters of three brokers that mirror a topic");
     app.add_flag("--tiered", options.tiered, "The topics of a cluster are tiered")->needs("--brokers");
+    app.add_flag("--balanced", options.balanced, "A cluster balances itself")->needs("--brokers");
     app.add_option("--with", options.with, "Features and faults that every run of a cluster has")
         ->delimiter(',')
         ->check(CLI::IsMember(sim::feature_names()));

@@ -87,6 +87,7 @@ struct RunOptions {
     std::function<void(std::string_view)> on_log = nullptr;
     ForcedFeatures forced = {};  ///< only for clusters
     bool is_tiered = false;      ///< likewise
+    bool is_balanced = false;    ///< likewise
 };
 
 struct Report {

@@ -18,6 +18,7 @@ struct ProduceOptions : Target {
     int rate = 600;  ///< records a second over all partitions
     int keys = 10;   ///< in each partition
     std::size_t value_bytes = 100;
+    std::string latencies_file;
 };
 /// Sends records until SIGTERM, reads all of them back, and prints what became of them.
 void produce(const ProduceOptions& options);

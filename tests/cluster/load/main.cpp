@@ -28,6 +28,7 @@ int main(int argc, char** argv) {
     produce.add_option("--rate", production.rate, "Records a second");
     produce.add_option("--keys", production.keys, "Keys in each partition");
     produce.add_option("--value-bytes", production.value_bytes, "Size of a record's value");
+    produce.add_option("--latencies", production.latencies_file, "File for each record's time in ns and latency in us");
 
     moldau::load::ConsumeOptions consumption;
     CLI::App& consume = *app.add_subcommand("consume", "A consumer group that commits its offsets");

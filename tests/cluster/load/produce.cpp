@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <charconv>
+#include <fstream>
 
 #include <fmt/format.h>
 
@@ -41,6 +42,7 @@ class Producer {
     std::map<std::string, std::int64_t> errors_;  ///< those that an application would see
     Clock::duration longest_stall_{};             ///< of this program: a pause that is not the cluster's
     Progress progress_;
+    std::ofstream latencies_{options_.latencies_file};
     Client client_;
 };
 
@@ -68,6 +70,8 @@ void Producer::take_report(const rd_kafka_message_t& message) {
     const Clock::time_point now = Clock::now();
     ledgers_[partition].acknowledge(reinterpret_cast<std::intptr_t>(message._private), message.offset);
     pauses_[partition].add_event(now);
+    if (latencies_.is_open())
+        latencies_ << now.time_since_epoch().count() << ' ' << rd_kafka_message_latency(&message) << '\n';
     // Records sent before a fault may be acknowledged after it. Only one that was sent later shows progress.
     progress_.advance(message.partition, now - std::chrono::microseconds(rd_kafka_message_latency(&message)));
 }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <moldau/api/api_service.h>
+#include <moldau/balance/balancer.h>
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 #include <moldau/metadata/feature_levels.h>
@@ -174,6 +175,8 @@ class RealBroker final : public BrokerProcess {
         if (auto unfenced = co_await node_.unfence(); !unfenced) co_return unfenced;
         server_.accept();
         if (node_.options().is_broker) mirrors_->start(world_.transport);
+        if (node_.options().is_broker && node_.options().file.contains("moldau.balance.enable"))
+            balancer_->start(world_.transport);
         serving_ = true;
         co_return Result<>{};
     }
@@ -191,6 +194,7 @@ class RealBroker final : public BrokerProcess {
         }
         while (!self.stopping_) co_await self.stop_.wait();
         co_await self.mirrors_->stop();
+        co_await self.balancer_->stop();
         co_await self.node_.leave();
         if (self.remote_) co_await self.remote_->stop();
         co_await self.node_.stop_coordinating();
@@ -219,6 +223,7 @@ class RealBroker final : public BrokerProcess {
     std::unique_ptr<mirror::Mirrors> mirrors_;
     std::shared_ptr<StoreAccess> store_;
     std::unique_ptr<remote::RemoteStorage> remote_;
+    std::unique_ptr<balance::Balancer> balancer_ = balance::make_balancer(world_.shard(0), node_);
     runtime::Signal stop_;
     bool serving_ = false;
     bool stopping_ = false;
