@@ -255,3 +255,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The backup to remote storage has failed for {{ $value | humanizeDuration }}"
+
+      - alert: MoldauBalancerBlocked
+        expr: moldau_balancer_state{state="blocked"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The balancer cannot make a necessary move; 'moldau balancer status' names the cause"

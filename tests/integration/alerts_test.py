@@ -91,6 +91,7 @@ CAUSES = {
     "MoldauRemoteBacklogGrows": {"moldau_remote_backlog_bytes": "0+1000000000x30"},
     "MoldauRemoteGap": {"moldau_remote_gaps": "1x30"},
     "MoldauRemoteBackupFails": {"moldau_remote_backup_failing_seconds": "0+60x30"},
+    "MoldauBalancerBlocked": {"moldau_balancer_state": "1x30"},
 }
 LAG_ALERTS = {
     "MoldauConsumerGroupFallsBehind": "moldau_group_lag",
@@ -100,9 +101,10 @@ LAG_ALERTS = {
 
 def node_series(cluster_id, node, values, role="leader"):
     labels = {"moldau_node_info": f', cluster_id="{cluster_id}"', "moldau_quorum_role": f', role="{role}"'}
+    all_labels = labels | {"moldau_balancer_state": ', state="blocked"'}
     target = f'job="moldau", instance="{cluster_id}-{node}"'
     return [
-        {"series": f"{name}{{{target}{labels.get(name, '')}}}", "values": each}
+        {"series": f"{name}{{{target}{all_labels.get(name, '')}}}", "values": each}
         for name, each in (dict.fromkeys(labels, "1x30") | values).items()
     ]
 
