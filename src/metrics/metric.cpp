@@ -74,7 +74,8 @@ HistogramByApi::HistogramByApi(MetricList& list, std::string_view name, std::str
 
 void HistogramByApi::add_to(Series& sum, unsigned /*shard*/) const {
     for (std::size_t i = 0; i < by_api_.size(); ++i)
-        if (!by_api_[i].is_empty()) by_api_[i].add_to(sum[index_of_api(i > max_apis ? own_api : i)]);
+        if (!by_api_[i].is_empty())
+            by_api_[i].add_to(sum[index_of_api(i > max_apis ? first_own_api + i - max_apis - 1 : i)]);
 }
 
 ErrorCounter::ErrorCounter(MetricList& list, std::string_view name, std::string_view help)

@@ -139,14 +139,16 @@ class HistogramByApi final : public Metric {
     HistogramByApi(MetricList& list, std::string_view name, std::string_view help);
     void record(std::int16_t api_key, std::chrono::nanoseconds duration) {
         const auto index = static_cast<std::uint16_t>(api_key);
-        by_api_[index < max_apis ? index : max_apis + (index == own_api ? 1 : 0)].record(duration);
+        const std::size_t own = index - first_own_api;
+        by_api_[index < max_apis ? index : max_apis + (own < max_own_apis ? 1 + own : 0)].record(duration);
     }
     void add_to(Series& sum, unsigned shard) const override;
 
  private:
     static constexpr std::size_t max_apis = 96;
-    static constexpr std::size_t own_api = 20'000;
-    std::array<DurationBuckets, max_apis + 2> by_api_{};  ///< the last two are of unknown keys and of Moldau's own API
+    static constexpr std::size_t first_own_api = 20'000;
+    static constexpr std::size_t max_own_apis = 3;
+    std::array<DurationBuckets, max_apis + 1 + max_own_apis> by_api_{};  ///< Kafka's, unknown keys, Moldau's own
 };
 
 /// A counter for each API and error code that has occurred.
