@@ -182,6 +182,10 @@ class MirrorTest(unittest.TestCase):
         a.write(TOPIC, ["committed"])
         b.run("mirror", "create", "dr", "--source", a.bootstrap, "--topics", TOPIC, "--execute")
         b.wait_for("dr", TOPIC, high_watermark=1)
+        # A leader that takes over alone may not know this commit, and then copies nothing more.
+        b.run("partition", "move", TOPIC, "--replicas", "1,2", "--execute")
+        processes.wait_until(lambda: second.wait_for_leader(TOPIC).id == 1, "node 1 as the leader")
+        b.wait_for("dr", TOPIC, high_watermark=1)
         a.run("mirror", "create", "back", "--source", b.bootstrap, "--topics", TOPIC, "--execute")
         second.node(2).stop()
         a.write(TOPIC, ["uncommitted"])
