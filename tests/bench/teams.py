@@ -40,47 +40,46 @@ FORMATS = {
 }
 
 
-def flood(node, topic, record):
-    """Sends one prepared request again and again, five at a time, so that the broker is the limit."""
-    request = wire.request(
-        wire.PRODUCE, wire.PRODUCE_VERSION, 1, wire.produce_body(topic, [(0, wire.record_batch([record] * 250))], 1)
-    )
-    with wire.Connection(node.port) as connection:
-        connection.socket.sendall(request * 4)
-        wire.produced(connection.answer(1))
-        connection.socket.sendall(request)
-        begun, cpu_s, size = time.monotonic(), node.server.cpu_seconds(), 0
-        while size < 1e9 and time.monotonic() - begun < 2:
+def burst(connection, request):
+    """Sends a prepared request 200 times, five at a time, so that the broker is the limit. Returns MB/s."""
+    begun = time.monotonic()
+    for number in range(204):
+        if number < 200:
             connection.socket.sendall(request)
+        if number >= 4:
             wire.produced(connection.answer(1))
-            size += len(request)
-        seconds, cpu_s = time.monotonic() - begun, node.server.cpu_seconds() - cpu_s
-    return {"produce, MB/s": size / 1e6 / seconds, "CPU s per GB": cpu_s * 1e9 / size}
+    return 200 * len(request) / 1e6 / (time.monotonic() - begun)
 
 
-def checks(_, rounds):
+def checks(stack, rounds):
+    """Short bursts alternate on one node, because the speed of the page cache drifts."""
+    registry = Registry(processes.free_ports(1)[0])
+    node = stack.enter_context(MoldauBroker(overrides={"moldau.registry.listener": registry.address}))
+    connection, site = stack.enter_context(wire.Connection(node.port)), Site(node.address)
     cases = [("unchecked", "AVRO", ()), ("ids", "AVRO", (IDS,))] + [(kind, kind, (IDS, CONTENTS)) for kind in FORMATS]
-    for _ in range(rounds):
-        cases[:2] = cases[1::-1]
-        for name, kind, flags in cases:
-            registry = Registry(processes.free_ports(1)[0])
-            with MoldauBroker(overrides={"moldau.registry.listener": registry.address}) as node:
-                schema, record = FORMATS[kind]
-                Site(node.address).run("topic", "create", "t", "--partitions", 1, *flags)
-                yield name, flood(node, "t", framed(registry.register("t-value", schema, schemaType=kind), record))
+    requests = {}
+    for topic, kind, flags in cases:
+        schema, record = FORMATS[kind]
+        site.run("topic", "create", topic, "--partitions", 1, *flags)
+        batch = wire.record_batch([framed(registry.register(f"{topic}-value", schema, schemaType=kind), record)] * 250)
+        requests[topic] = wire.request(wire.PRODUCE, wire.PRODUCE_VERSION, 1, wire.produce_body(topic, [(0, batch)], 1))
+    for topic, _, _ in cases[1:]:
+        for number in range(rounds * (10 if topic == "ids" else 2)):
+            rates = {name: burst(connection, requests[name]) for name in (topic, "unchecked")[:: (-1) ** number]}
+            yield topic, {"produce, MB/s": rates[topic], "share of unchecked": rates[topic] / rates["unchecked"]}
 
 
 def balance(_, rounds):
     partitions = 30
     for _ in range(rounds):
-        with self_balancing.make_cluster({"moldau.balance.interval.ms": 1000}) as cluster:
+        with self_balancing.make_cluster({"moldau.balance.interval.ms": 30_000}) as cluster:
             Site(cluster.bootstrap).run("topic", "create", rig.TOPIC, "--partitions", partitions)
             latencies = cluster.directory / "latencies"
-            load = rig.Load(cluster, "produce", partitions=partitions, rate=2000, value_bytes=1024, latencies=latencies)
+            load = rig.Load(cluster, "produce", partitions=partitions, rate=1000, value_bytes=1024, latencies=latencies)
             load.wait_for_progress()
             spans = {}
             for name, phase in (
-                ("three nodes", lambda _: time.sleep(20)),
+                ("three nodes", lambda _: time.sleep(30)),
                 ("growing to five", self_balancing.grow),
                 ("kill -9 until new leaders", lambda it, load=load: (it.node(1).kill(), load.wait_for_progress())),
                 ("replacing its replicas", self_balancing.wait_until_balanced),
@@ -88,13 +87,13 @@ def balance(_, rounds):
                 begun = time.monotonic_ns()
                 phase(cluster)
                 spans[name] = range(begun, time.monotonic_ns())
+            for name, counts in zip(("replicas", "leaders"), self_balancing.count(cluster), strict=True):
+                yield name, {"fewest at the end": min(counts.values()), "most at the end": max(counts.values())}
             rig.FaultTest().check_records(load.finish())
             samples = [tuple(map(int, line.split())) for line in latencies.read_text().splitlines()]
             for name, span in spans.items():
                 p99 = statistics.quantiles((us for end, us in samples if end - 1000 * us in span), n=100)[-1]
                 yield name, {"p99, ms": p99 / 1000, "duration, s": len(span) / 1e9}
-            for name, counts in zip(("replicas", "leaders"), self_balancing.count(cluster), strict=True):
-                yield name, {"fewest at the end": min(counts.values()), "most at the end": max(counts.values())}
 
 
 if __name__ == "__main__":

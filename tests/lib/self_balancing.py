@@ -13,7 +13,7 @@ SETTINGS = {
     "moldau.balance.lost.broker.ms": 1500,
     "moldau.balance.disk.percent": 100,  # The nodes share this machine's disk, however full it is.
 }
-WAIT_S = 240
+WAIT_S = 360
 
 
 def make_cluster(settings):

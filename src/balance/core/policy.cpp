@@ -10,6 +10,9 @@ namespace {
 
 /// Missing replicas matter more than the margin of a disk.
 constexpr std::int64_t emergency_disk_percent = 95;
+/// A move delays the records of its partition for up to half a second. Pauses in proportion to the moved traffic keep
+/// those records far below 1 % of all. They add at most so many intervals to a plan.
+constexpr double intervals_for_all_traffic = 8;
 constexpr runtime::Duration least_stall = std::chrono::minutes(1);
 
 bool names_broker(const std::vector<NodeId>& brokers, NodeId id) {
@@ -133,6 +136,7 @@ Step Policy::decide(const metadata::Image& image, const Partitions& partitions, 
         plan_ = {};
         return {State::waiting, partitions.lagging};
     }
+    if (now_ < next_batch_at_) return {State::moving, plan_.reason};
     return {State::moving, plan_.reason, take_batch(image)};
 }
 
@@ -233,6 +237,8 @@ Plan Policy::take_batch(const metadata::Image& image) {
                 departures_[{move.key(), broker}] = now_;
         batch.moves.insert(std::move(move));
     }
+    const auto pause = intervals_for_all_traffic * traffic_.written_share(batch.moves) * settings_.interval;
+    next_batch_at_ = now_ + std::chrono::duration_cast<runtime::Duration>(pause);
     return batch;
 }
 

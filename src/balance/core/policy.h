@@ -70,6 +70,7 @@ class Policy {
     std::set<NodeId> planned_brokers_;
     Traffic traffic_;
     Plan plan_;
+    runtime::TimePoint next_batch_at_ = runtime::TimePoint::min();
     CopiedBytes copied_bytes_;          ///< of the running moves
     runtime::TimePoint advanced_at_{};  ///< when that last changed
     bool has_disk_moves_ = false;

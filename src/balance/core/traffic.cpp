@@ -116,6 +116,17 @@ Rates Traffic::of(const client::TopicPartition& name) const {
     return {meter.weighted.written / meter.weight, meter.weighted.total / meter.weight, meter.weighted.recent};
 }
 
+double Traffic::written_share(const client::Moves& moves) const {
+    double all = 0;
+    double moved = 0;
+    for (const auto& [name, meter] : meters_) {
+        const double rate = of(name).written + 1;
+        all += rate;
+        if (moves.contains(name)) moved += rate;
+    }
+    return all > 0 ? moved / all : 0;
+}
+
 Loads Traffic::loads_in(const client::Layout& layout, double Rates::* rate) const {
     Loads loads;
     for (const auto& [id, broker] : layout.brokers)

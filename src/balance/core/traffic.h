@@ -28,6 +28,8 @@ class Traffic {
     /// `memory`: older traffic fades with that time constant.
     void add(const TrafficCounts& counts, runtime::TimePoint now, runtime::Duration memory);
     Rates of(const client::TopicPartition& name) const;
+    /// Returns the share of these partitions in all written bytes; their share by number while no rate is known.
+    double written_share(const client::Moves& moves) const;
 
     /// Returns whether the busiest broker's preferred partitions have clearly more traffic than the mean, both on
     /// average and in the last interval. A large burst stays in the average for long.

@@ -39,6 +39,18 @@ TEST(Balance, NewBrokerWaitsUntilARollingRestartHasEnded) {
     EXPECT_EQ(world.leaders(), Counts(4, 6));
 }
 
+TEST(Balance, MoveOfMostOfTheTrafficIsFollowedByAPause) {
+    World world(1);
+    world.cluster.create_topic("t", 4);
+    world.loads[{"t", 0}].bytes_per_second = megabyte;
+    world.settings.max_moves = 1;
+    world.start(2);
+    world.run(8min);
+    EXPECT_EQ(world.moves, 1);
+    world.run(3min);
+    EXPECT_EQ(world.moves, 2);
+}
+
 TEST(Balance, PauseStartsNothing) {
     World world(1);
     world.cluster.create_topic("t", 8);
