@@ -18,8 +18,8 @@ Task<void> StoreCheck::keep_marker([[maybe_unused]] runtime::Gate::Hold hold) {
     for (bool has_failed = false; !is_closed_;) {
         if (feed_.is_loaded() && feed_.newest_copies(1).empty()) {
             Result<> marked = co_await bucket_.find_marker(shard_, feed_.owner(), node_.options().id);
-            if (!marked && marked.error().code == Errc::not_found)
-                marked = co_await bucket_.write_marker(shard_, feed_.owner());
+            // SeaweedFS creates a missing bucket at the first write.
+            if (!marked) marked = co_await bucket_.write_marker(shard_, feed_.owner());
             if (!std::exchange(has_failed, !marked) && !marked && !is_closed_)
                 log::warn("the cluster's first copy waits until this broker reaches the store: {}",
                           marked.error().message);
