@@ -119,7 +119,7 @@ bool is_accepted_algorithm(std::string_view name) {
 const boost::json::value* find_claim(const boost::json::object& claims, std::string_view path) {
     if (const boost::json::value* whole = claims.if_contains({path.data(), path.size()})) return whole;
     for (std::size_t dot = path.find('.'); dot != std::string_view::npos; dot = path.find('.', dot + 1))
-        if (const boost::json::value* outer = claims.if_contains({path.data(), dot}); outer && outer->is_object())
+        if (const boost::json::value* outer = claims.if_contains(path.substr(0, dot)); outer && outer->is_object())
             if (const boost::json::value* inner = find_claim(outer->get_object(), path.substr(dot + 1))) return inner;
     return nullptr;
 }

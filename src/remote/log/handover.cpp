@@ -19,7 +19,7 @@ Result<> check_controller_error(ErrorCode error) {
 Task<Result<>> reorder_replicas(runtime::Shard& home, node::Node& node, std::string topic, PartitionIndex index,
                                 std::vector<NodeId> replicas) {
     protocol::AlterPartitionReassignmentsRequest request;
-    request.topics.emplace_back().name = std::move(topic);
+    request.topics.emplace_back().name = topic;
     request.topics.back().partitions.push_back({index, std::move(replicas)});
     const auto response = co_await node.controller().ask(home, request, handover_timeout);
     if (!response) co_return std::unexpected(response.error());
@@ -30,7 +30,7 @@ Task<Result<>> reorder_replicas(runtime::Shard& home, node::Node& node, std::str
 
 Task<Result<>> elect_preferred(runtime::Shard& home, node::Node& node, std::string topic, PartitionIndex index) {
     protocol::ElectLeadersRequest request;
-    request.topic_partitions.emplace().push_back({protocol::Text(std::move(topic)), {index}});
+    request.topic_partitions.emplace().push_back({protocol::Text(topic), {index}});
     const auto response = co_await node.controller().ask(home, request, handover_timeout);
     if (!response) co_return std::unexpected(response.error());
     const auto& results = response->replica_election_results;
