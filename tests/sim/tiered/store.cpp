@@ -146,6 +146,15 @@ void SimStore::remove(const std::string& key) {
     if (copy->second.objects.empty()) copies_.erase(copy);
 }
 
+std::int64_t SimStore::first_copied_offset(const Model::Partition& partition) const {
+    std::int64_t first = copied_end(partition);
+    for (const auto& [name, copy] : copies_)
+        if (name.topic == partition.topic && name.partition.value() == partition.index && !removed_.contains(name) &&
+            copy.objects.size() == tiering::object_kinds.size())
+            first = std::min(first, name.start.value());
+    return first;
+}
+
 std::int64_t SimStore::copied_end(const Model::Partition& partition) const {
     const auto found = copied_ends_.find(partition);
     return found == copied_ends_.end() ? 0 : found->second;

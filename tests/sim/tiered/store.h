@@ -36,6 +36,8 @@ class SimStore {
     const std::map<tiering::SegmentName, Copy>& copies() const { return copies_; }
     /// Returns the highest end of a copy that has ever been complete.
     std::int64_t copied_end(const Model::Partition& partition) const;
+    /// Returns the start of the oldest copy of which nothing is removed; without one, copied_end().
+    std::int64_t first_copied_offset(const Model::Partition& partition) const;
 
  private:
     class Access;

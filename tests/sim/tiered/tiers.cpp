@@ -73,6 +73,9 @@ Tiers::Tiers(Workload& workload, Deployment& deployment, const Features& feature
     workload.topic_configs = {{"remote.storage.enable", "true"},
                               {"local.retention.bytes", std::to_string(random_.coin() ? 0 : random_.below(40'000))},
                               {"segment.ms", std::to_string(random_.between(500, 10'000))}};
+    workload.is_copy_expired = [this](const Model::Partition& partition, std::int64_t offset) {
+        return partition.topic == expiring_topic && offset < store_.first_copied_offset(partition);
+    };
     // A broker estimates the bytes of copies that overlap.
     workload.model.topic_retains(expiring_topic, retention_bytes_ / 2);
 }

@@ -253,9 +253,13 @@ class Consumer {
                     read(*cursor, partition, rpc->peer_life());
                     continue;
                 }
+                // A leader that is replaced and does not know it yet misses the copies that its successor has deleted.
+                const auto& is_expired = session_.workload().is_copy_expired;
+                const bool may_miss_copy = is_expired && is_expired(cursor->partition, cursor->offset);
                 // A leader that has just come back tells nobody where the log ends before all that it has is durable.
                 session_.judge("fetch", partition.error_code, rpc->peer_life(),
-                               {ErrorCode::offset_out_of_range, ErrorCode::not_leader_or_follower});
+                               {ErrorCode::offset_out_of_range, ErrorCode::not_leader_or_follower,
+                                may_miss_copy ? ErrorCode::kafka_storage_error : ErrorCode::none});
                 end_fetch_session();
                 cursor->is_due = false;
                 if (partition.error_code == ErrorCode::offset_out_of_range)

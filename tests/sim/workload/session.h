@@ -27,6 +27,8 @@ struct Workload {
     Model& model;
     std::vector<runtime::Endpoint> brokers;                   ///< to begin with
     std::function<bool(Model::Life)> disk_refused;            ///< whether the life's disk was full or failed a call
+    /// Whether retention has removed the remote copy of an offset. Null without tiers.
+    std::function<bool(const Model::Partition&, std::int64_t)> is_copy_expired{};
     std::function<std::uint64_t(Model::Life)> segment_bytes;  ///< log.segment.bytes, the largest batch of a life
     std::set<std::string> topics = {};                 ///< whose creation was acknowledged, and that are not deleted
     std::map<std::string, GroupModel> groups = {};     ///< by group id
