@@ -44,6 +44,7 @@ Result<> LogLoader::load() {
     log_.log_start_ = std::max(log_.log_start_, first);
     if (log_.epochs_.truncate_from_end(log_.log_end_)) log_.epochs_dirty_ = true;
     if (log_.epochs_.truncate_from_start(log_.log_start_)) log_.epochs_dirty_ = true;
+    if (has_remote_part(log_.config_.tiering)) restore_first_epochs();
     // After a crash what was read is in the page cache at best: it counts when the next flush has covered it.
     log_.durable_end_ = options_.clean_shutdown ? log_.log_end_ : std::min(options_.recovery_point, log_.log_end_);
     log_.recovery_point_ = log_.durable_end_;

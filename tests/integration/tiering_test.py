@@ -60,6 +60,18 @@ class OneNode(unittest.TestCase):
 
 
 class ReadingTest(OneNode):
+    def test_records_before_the_first_stored_epoch_are_copied(self):
+        self.start()
+        tiers.create(self.site, "t", **{"remote.copy.lag.ms": 3_600_000, "local.retention.bytes": -2})
+        self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        self.node.stop()
+        self.assertEqual(self.objects(), [])
+        (self.node.data / "t-0/leader-epoch-checkpoint").write_text("0\n1\n0 1500\n")
+        self.node.start()
+        self.site.run("config", "alter", "--topic", "t", "--add=remote.copy.lag.ms=0", "--add=local.retention.bytes=0")
+        tiers.wait_until_released(self.node.data / "t-0")
+        self.assertEqual(self.site.read("t", *NO_RESET), RECORDS)
+
     def test_all_readers_see_both_tiers_after_a_kill(self):
         self.start()
         self.fill()
