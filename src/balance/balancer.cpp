@@ -55,8 +55,7 @@ bool can_balance(const metadata::BrokerRegistration& broker) {
 }
 
 bool is_offline(const metadata::Image& image, const client::TopicPartition& name) {
-    const metadata::TopicPtr topic = image.find_topic(std::string_view(name.topic));
-    const metadata::Partition* partition = topic ? topic->partitions.find(PartitionIndex(name.partition)) : nullptr;
+    const metadata::Partition* partition = find_partition(image, name);
     return partition != nullptr && partition->leader == no_node;
 }
 

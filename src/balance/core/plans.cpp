@@ -85,6 +85,11 @@ std::int64_t room_up_to(const client::Disk& disk, std::int64_t percent) {
     return std::min(disk.free_bytes - disk.total_bytes / 100 * (100 - percent), plenty_bytes);
 }
 
+const metadata::Partition* find_partition(const metadata::Image& image, const client::TopicPartition& name) {
+    const metadata::TopicPtr topic = image.find_topic(std::string_view(name.topic));
+    return topic ? topic->partitions.find(PartitionIndex(name.partition)) : nullptr;
+}
+
 Layout layout_of(const metadata::Image& image, const client::Disks& disks, std::int64_t percent, Room room) {
     Layout layout;
     std::set<NodeId> cordoned;

@@ -27,6 +27,9 @@ inline constexpr std::int64_t disk_margin_percent = 5;
 /// Returns the bytes that fit until the disk is that full; negative if it is fuller.
 std::int64_t room_up_to(const client::Disk& disk, std::int64_t percent);
 
+/// Returns null if the partition does not exist.
+const metadata::Partition* find_partition(const metadata::Image& image, const client::TopicPartition& name);
+
 /// A broker chooses the disk for a new replica itself, so only the room of its fullest disk is certain.
 enum class Room : std::uint8_t { of_fullest_disk, of_all_disks };
 

@@ -11,7 +11,7 @@ namespace {
 /// Missing replicas matter more than the margin of a disk.
 constexpr std::int64_t emergency_disk_percent = 95;
 /// A move delays the records of its partition for up to half a second. Pauses in proportion to the moved traffic keep
-/// those records far below 1 % of all. They add at most so many intervals to a plan.
+/// the share of delayed records small. They add at most so many intervals to a plan.
 constexpr double intervals_for_all_traffic = 8;
 constexpr runtime::Duration least_stall = std::chrono::minutes(1);
 
@@ -225,9 +225,7 @@ Plan Policy::take_batch(const metadata::Image& image) {
     }
     while (!plan_.moves.empty() && batch.moves.size() + batch.disk_moves.size() < settings_.max_moves) {
         auto move = plan_.moves.extract(plan_.moves.begin());
-        const metadata::TopicPtr topic = image.find_topic(std::string_view(move.key().topic));
-        const metadata::Partition* partition =
-            topic ? topic->partitions.find(PartitionIndex(move.key().partition)) : nullptr;
+        const metadata::Partition* partition = find_partition(image, move.key());
         if (partition == nullptr || partition->leader == no_node || partition->replicas != move.mapped().from) continue;
         if (plan_.cause == Cause::traffic) resting_leaders_[move.key()] = now_;
         if (plan_.cause == Cause::full_disk)

@@ -8,7 +8,7 @@
 
 namespace moldau::balance {
 
-/// What a leader has counted since it opened the partition.
+/// The byte counters of a partition at its leader. They start when that broker opens the partition.
 struct TrafficCount {
     NodeId leader;
     std::int64_t written_bytes = 0;
