@@ -13,6 +13,7 @@ moldau_module(storage
     cleaner/segment_writer.cpp
     cleaner/transaction_tracker.cpp
     dry_run_disk.cpp
+    first_epochs.cpp
     flush_job.cpp
     flush_scheduler.cpp
     index_file.cpp

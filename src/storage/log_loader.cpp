@@ -10,6 +10,8 @@
 #include <moldau/storage/log_names.h>
 #include <moldau/storage/partition_metadata.h>
 
+#include "first_epochs.h"
+
 namespace moldau::storage {
 
 Result<std::unique_ptr<Log>> Log::open(const LogOptions& options) {
@@ -44,7 +46,8 @@ Result<> LogLoader::load() {
     log_.log_start_ = std::max(log_.log_start_, first);
     if (log_.epochs_.truncate_from_end(log_.log_end_)) log_.epochs_dirty_ = true;
     if (log_.epochs_.truncate_from_start(log_.log_start_)) log_.epochs_dirty_ = true;
-    if (has_remote_part(log_.config_.tiering)) restore_first_epochs();
+    if (has_remote_part(log_.config_.tiering))
+        log_.epochs_dirty_ |= restore_first_epochs(log_.epochs_, log_.segments_, log_.log_start_, log_.scratch_);
     // After a crash what was read is in the page cache at best: it counts when the next flush has covered it.
     log_.durable_end_ = options_.clean_shutdown ? log_.log_end_ : std::min(options_.recovery_point, log_.log_end_);
     log_.recovery_point_ = log_.durable_end_;

@@ -41,7 +41,6 @@ class LogLoader {
     Result<> rename_marked(const Marked& file);
     Result<> remove_file(std::string_view name);
     Result<> load_epochs();
-    void restore_first_epochs();
 
     /// With what needs no reading; its indexes are another matter.
     std::unique_ptr<Segment> segment_of(Offset base, const Files& files) const;

@@ -3,6 +3,7 @@
 #include <moldau/storage/log.h>
 #include <moldau/storage/log_names.h>
 
+#include "first_epochs.h"
 #include "segment.h"
 
 namespace moldau::storage {
@@ -25,6 +26,8 @@ Result<> Log::rebuild_producers(Timestamp now, bool replay_without_snapshot, Off
 }
 
 void Log::set_config(const LogConfig& config) {
+    if (has_remote_part(config.tiering) && !has_remote_part(config_.tiering))
+        epochs_dirty_ |= restore_first_epochs(epochs_, segments_, log_start_, scratch_);
     config_ = config;
     if (!has_remote_part(config_.tiering)) static_cast<void>(advance_log_start(first_segment_base()));
     forget_deleted_transactions();

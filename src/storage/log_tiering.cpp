@@ -4,7 +4,6 @@
 // with a sync of the directory between them, and a power cut never leaves a gap.
 
 #include <algorithm>
-#include <ranges>
 
 #include <fmt/format.h>
 
@@ -13,7 +12,6 @@
 #include <moldau/storage/log.h>
 #include <moldau/storage/log_names.h>
 
-#include "log_loader.h"
 #include "retention_scan.h"
 #include "segment.h"
 
@@ -44,29 +42,6 @@ Result<> SegmentExport::verify() const {
     }
     if (!scanner.status()) return damaged(scanner.next_position(), scanner.status().error());
     return {};
-}
-
-// A crash can take back an advance of the log start after the epochs were trimmed to it. Records without an epoch are
-// never copied, and would hold up all later ones. If they cannot be read, the copy reports that.
-void LogLoader::restore_first_epochs() {
-    const std::optional<EpochStart> earliest = log_.epochs_.earliest();
-    if (!earliest || earliest->start_offset <= log_.log_start_) return;
-    LeaderEpochCache epochs;
-    for (const auto& segment : log_.segments_ | std::views::drop(log_.segment_index_of(log_.log_start_))) {
-        if (segment->base() >= earliest->start_offset) break;
-        const auto file = segment->file();
-        if (!file) return;
-        BatchScanner scanner(**file, 0, segment->size_bytes(), BatchScanner::Depth::headers, log_.scratch_);
-        while (scanner.next() && scanner.batch().base_offset() < earliest->start_offset) {
-            const LeaderEpoch epoch = scanner.batch().partition_leader_epoch();
-            if (epoch < epochs.latest_epoch().value_or(LeaderEpoch(0)) || epoch > earliest->epoch) return;
-            epochs.assign(epoch, std::max(scanner.batch().base_offset(), log_.log_start_));
-        }
-        if (!scanner.status()) return;
-    }
-    for (const auto& [epoch, start] : log_.epochs_.entries()) epochs.assign(epoch, start);
-    log_.epochs_ = std::move(epochs);
-    log_.epochs_dirty_ = true;
 }
 
 Offset Log::local_start() const {
@@ -107,8 +82,8 @@ Result<std::optional<SegmentExport>> Log::export_segment(Offset offset, Offset s
         (config_.copy_lag_bytes >= 0 && std::cmp_greater_equal(bytes_from(end), config_.copy_lag_bytes));
     if (!is_due) return std::nullopt;
     if (!epochs_.epoch_of(std::max(segment.base(), log_start_)))
-        return fail(Errc::unsupported, fmt::format("{} has records without a leader epoch; a restart finds it, unless "
-                                                   "they are of Kafka before 0.11, which cannot be tiered",
+        return fail(Errc::unsupported, fmt::format("{} has records without a leader epoch: they are damaged, or of "
+                                                   "Kafka before 0.11. Trim the topic past them",
                                                    segment.path(suffix::log)));
     MOLDAU_CHECK(segment.transaction_index().complete());
     MOLDAU_TRY(snapshot, snapshot_at_segment(index + 1));
