@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -26,6 +27,13 @@ std::string_view find_damage(const RemoteSegment& segment, const storage::Stored
     return has_other_epoch ? "the leader epoch does not fit the segment" : "";
 }
 
+/// Returns nothing unless `bytes` begin with a whole batch.
+ByteView first_batch_of(ByteView bytes) {
+    const protocol::ParsedBatch parsed = protocol::parse_batch(bytes);
+    const bool is_whole = parsed.status != protocol::BatchStatus::corrupt && parsed.size_bytes <= bytes.size();
+    return is_whole ? bytes.first(parsed.size_bytes) : ByteView();
+}
+
 Result<std::vector<storage::CompletedTransaction>> parse_aborted(const RemoteSegment& segment, ByteView index) {
     std::vector<storage::CompletedTransaction> aborted;
     for (Offset before = segment.name.start - 1; !index.empty(); before = aborted.back().last_offset) {
@@ -44,10 +52,9 @@ Result<Piece> verify_piece(const RemoteSegment& segment, std::uint64_t position,
     std::string_view damage;
     std::size_t size = 0;
     for (Offset next = segment.name.start; damage.empty() && size < piece.bytes.size();) {
-        const ByteView rest = ByteView(piece.bytes).subspan(size);
-        const protocol::ParsedBatch parsed = protocol::parse_batch(rest);
-        if (parsed.status == protocol::BatchStatus::corrupt || parsed.size_bytes > rest.size()) break;
-        const storage::StoredBatch stored(rest.first(parsed.size_bytes));
+        const ByteView batch = first_batch_of(ByteView(piece.bytes).subspan(size));
+        if (batch.empty()) break;
+        const storage::StoredBatch stored(batch);
         damage = find_damage(segment, stored, next);
         if (!damage.empty()) {
             // The offset of the batch before may be the wrong one.
@@ -55,7 +62,7 @@ Result<Piece> verify_piece(const RemoteSegment& segment, std::uint64_t position,
             break;
         }
         next = stored.view().next_offset();
-        size += parsed.size_bytes;
+        size += batch.size();
         piece.batches.push_back(
             {stored.view().base_offset(), next, size, stored.view().max_timestamp(), stored.view().is_transactional()});
     }
@@ -64,6 +71,29 @@ Result<Piece> verify_piece(const RemoteSegment& segment, std::uint64_t position,
                     fmt::format("at position {}: {}", position + size, damage.empty() ? "no whole batch" : damage));
     piece.bytes.resize(piece.batches.back().end_position);
     return piece;
+}
+
+std::optional<IntactBatch> find_after_damage(const RemoteSegment& segment, std::uint64_t position, ByteView bytes,
+                                             ByteView offset_index) {
+    const auto is_intact = [&](ByteView batch) {
+        return !batch.empty() && find_damage(segment, storage::StoredBatch(batch), segment.name.start).empty();
+    };
+    // If the first batch looks intact, its offsets contradict those of the second. Either may be wrong.
+    const ByteView first = first_batch_of(bytes);
+    const std::size_t damaged = is_intact(first) ? first.size() : 0;
+    std::set<std::uint64_t> starts{damaged};
+    for (std::size_t at = 0; at + offset_entry_bytes <= offset_index.size(); at += offset_entry_bytes) {
+        const std::uint64_t start = load_big_endian<std::uint32_t>(&offset_index[at + 4]);
+        if (start > position + damaged && start < position + bytes.size()) starts.insert(start - position);
+    }
+    while (!starts.empty()) {
+        const std::uint64_t start = starts.extract(starts.begin()).value();
+        const ByteView batch = first_batch_of(bytes.subspan(start));
+        if (start > damaged && is_intact(batch))
+            return IntactBatch{position + start, storage::StoredBatch(batch).view().base_offset()};
+        if (!batch.empty()) starts.insert(start + batch.size());
+    }
+    return std::nullopt;
 }
 
 Result<SegmentIndex> SegmentIndex::parse(const RemoteSegment& segment, const Manifest& manifest, ByteView indexes,
@@ -136,6 +166,16 @@ void SegmentIndex::learn(const Piece& piece) {
         return !is_before && !is_after;
     });
     marks_.insert(std::ranges::lower_bound(marks_, first.position, {}, &Mark::position), {first, end});
+}
+
+void SegmentIndex::split_at(const IntactBatch& batch) {
+    const auto next = std::ranges::lower_bound(marks_.begin() + 1, marks_.end(), batch.position, {}, &Mark::position);
+    if (next == marks_.end() || batch.first <= std::prev(next)->offset || batch.first >= next->offset) return;
+    if (next->position == batch.position) {
+        next->offset = batch.first;
+    } else {
+        marks_.insert(next, {batch.position, batch.first});
+    }
 }
 
 Offset SegmentIndex::first_candidate(Timestamp target) const {

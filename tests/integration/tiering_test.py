@@ -64,13 +64,18 @@ class ReadingTest(OneNode):
         self.start()
         tiers.create(self.site, "t", **{"remote.copy.lag.ms": 3_600_000, "local.retention.bytes": -2})
         self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        tiers.create(self.site, "later", remote_storage_enable="false")
+        self.site.write("later", RECORDS, *tiers.SMALL_BATCHES)
         self.node.stop()
         self.assertEqual(self.objects(), [])
-        (self.node.data / "t-0/leader-epoch-checkpoint").write_text("0\n1\n0 1500\n")
+        for topic in ("t", "later"):
+            (self.node.data / f"{topic}-0/leader-epoch-checkpoint").write_text("0\n1\n0 1500\n")
         self.node.start()
         self.site.run("config", "alter", "--topic", "t", "--add=remote.copy.lag.ms=0", "--add=local.retention.bytes=0")
-        tiers.wait_until_released(self.node.data / "t-0")
-        self.assertEqual(self.site.read("t", *NO_RESET), RECORDS)
+        tiers.enable(self.site, "later")
+        for topic in ("t", "later"):
+            tiers.wait_until_released(self.node.data / f"{topic}-0")
+            self.assertEqual(self.site.read(topic, *NO_RESET), RECORDS)
 
     def test_all_readers_see_both_tiers_after_a_kill(self):
         self.start()
@@ -247,11 +252,24 @@ class FailureTest(OneNode):
         tiers.wait_until_released(self.node.data / "t-0")
         self.assertEqual(self.site.read("t"), RECORDS)
 
+    def test_first_copy_of_a_single_node_waits_for_the_folder_in_its_share(self):
+        self.start(directory_settings(self.root / "moldau"))
+        tiers.create(self.site, "t")
+        self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        integration.wait_for_log(self.node, "create or mount it")
+        self.assertEqual(tiers.segment_bases(self.node.data / "t-0")[0], 0)
+        (self.directory / "share/moldau").mkdir(parents=True)
+        (self.directory / "share").rename(self.root)
+        tiers.wait_until_released(self.node.data / "t-0")
+        self.assertEqual(self.site.read("t", *NO_RESET), RECORDS)
+
     def test_damaged_segment_of_the_only_replica_does_not_stop_the_copies(self):
         self.start()
         tiers.create(self.site, "t", remote_storage_enable="false")
         self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
-        second = tiers.segment_bases(self.node.data / "t-0")[1]
+        # The first batch's number of records is the offset of the second.
+        second = int.from_bytes(min(self.node.data.glob("t-0/*.log")).read_bytes()[57:61])
+        self.assertLess(second, tiers.segment_bases(self.node.data / "t-0")[1])
         tiers.damage_first_batch(self.node.data / "t-0")
         tiers.enable(self.site, "t")
         tiers.wait_until_released(self.node.data / "t-0")

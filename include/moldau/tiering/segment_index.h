@@ -4,6 +4,7 @@
 // The indexes have no checksum, so they only say where to look. Each piece corrects the marks at its two ends.
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include <moldau/storage/producer_state.h>
@@ -29,6 +30,16 @@ struct Piece {
 /// Keeps the batches before the first one that is cut or damaged. Errors: corrupt if there are none.
 Result<Piece> verify_piece(const RemoteSegment& segment, std::uint64_t position, Bytes bytes);
 
+struct IntactBatch {
+    std::uint64_t position = 0;  ///< in the segment
+    Offset first;
+};
+
+/// Returns the first batch after the damage for which verify_piece() rejects `bytes`. It follows only the batches'
+/// sizes and `offset_index`, because a record's value may look like a batch.
+std::optional<IntactBatch> find_after_damage(const RemoteSegment& segment, std::uint64_t position, ByteView bytes,
+                                             ByteView offset_index);
+
 class SegmentIndex {
  public:
     /// `indexes`: the whole object. Errors: corrupt for a damaged index of transactions.
@@ -41,6 +52,8 @@ class SegmentIndex {
     ObjectPart piece_after(const ObjectPart& piece) const;
     /// Corrects the marks. Afterwards piece_for() returns this piece only for offsets that no other one holds.
     void learn(const Piece& piece);
+    /// Lets a piece begin there, unless that contradicts the other marks.
+    void split_at(const IntactBatch& batch);
 
     /// Returns an offset such that all earlier batches have lower timestamps.
     Offset first_candidate(Timestamp target) const;

@@ -178,6 +178,20 @@ Task<Result<tiering::Piece>> Bucket::load_piece(runtime::Shard& home, const Remo
     });
 }
 
+Task<Result<std::optional<tiering::IntactBatch>>> Bucket::find_after_damage(runtime::Shard& home,
+                                                                            const RemoteSegment& segment,
+                                                                            tiering::ObjectPart damaged) {
+    return run(home, Operation::download, [this, &segment, damaged]() -> Result<std::optional<tiering::IntactBatch>> {
+        MOLDAU_TRY(indexes, get_indexes(segment));
+        // The damage may be in the last batch of the part.
+        const std::uint64_t size_bytes = std::min<std::uint64_t>(damaged.size_bytes + options_.max_piece_bytes,
+                                                                 segment.size_bytes - damaged.position);
+        MOLDAU_TRY(bytes, get_exactly(key_of(segment, ObjectKind::log), {damaged.position, size_bytes}));
+        return tiering::find_after_damage(segment, damaged.position, bytes,
+                                          indexes.manifest.part_of(indexes.bytes, IndexKind::offsets));
+    });
+}
+
 Task<Result<storage::LogState>> Bucket::load_state(runtime::Shard& home, const RemoteSegment& segment) {
     return run(home, Operation::download, [this, &segment]() -> Result<storage::LogState> {
         MOLDAU_TRY(indexes, get_indexes(segment));

@@ -48,6 +48,10 @@ class Bucket {
     /// Returns at least one batch, even if that is larger than `part`.
     runtime::Task<Result<tiering::Piece>> load_piece(runtime::Shard& home, const tiering::RemoteSegment& segment,
                                                      tiering::ObjectPart part);
+    /// `damaged`: a part that load_piece() rejects as corrupt.
+    runtime::Task<Result<std::optional<tiering::IntactBatch>>> find_after_damage(runtime::Shard& home,
+                                                                                 const tiering::RemoteSegment& segment,
+                                                                                 tiering::ObjectPart damaged);
     runtime::Task<Result<storage::LogState>> load_state(runtime::Shard& home, const tiering::RemoteSegment& segment);
 
     /// A broker's marker shows that it uses this store. A missing one counts as no failure in the metrics.

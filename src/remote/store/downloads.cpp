@@ -134,6 +134,7 @@ Task<void> Downloads::load_piece(PieceKey key, [[maybe_unused]] runtime::Gate::H
     PieceEntry& entry = pieces_.at(key);
     const SegmentPtr segment = entry.segment;
     Result<tiering::Piece> piece = co_await bucket_.load_piece(shard_, *segment, entry.part);
+    if (!piece && piece.error().code == Errc::corrupt) co_await isolate_damage(*segment, entry.part);
     if (!piece) co_await hold_failure(*segment, piece.error(), entry.failure);
     piece_bytes_used_ -= entry.bytes;
     if (piece) {
@@ -146,6 +147,16 @@ Task<void> Downloads::load_piece(PieceKey key, [[maybe_unused]] runtime::Gate::H
     }
     ports_.notify(segment->partition());
     admit_queued();
+}
+
+Task<void> Downloads::isolate_damage(const tiering::RemoteSegment& segment, tiering::ObjectPart damaged) {
+    auto entry = indexes_.find(segment.name.id);
+    if (entry == indexes_.end() || entry->second.isolated.contains(damaged.position)) co_return;
+    const auto intact = co_await bucket_.find_after_damage(shard_, segment, damaged);
+    entry = indexes_.find(segment.name.id);
+    if (!intact || entry == indexes_.end() || !entry->second.index) co_return;
+    entry->second.isolated.insert(damaged.position);
+    if (*intact) entry->second.index->split_at(**intact);
 }
 
 Task<void> Downloads::load_index(SegmentPtr segment, [[maybe_unused]] runtime::Gate::Hold hold) {

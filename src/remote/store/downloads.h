@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "store/bucket.h"
 #include "store/piece_file.h"
@@ -42,6 +43,7 @@ class Downloads {
         std::optional<Error> failure{};
         std::size_t bytes = 0;
         runtime::TimePoint used_at{};
+        std::set<std::uint64_t> isolated{};  ///< the positions of damage that was searched to its end
     };
     struct PieceEntry {
         tiering::SegmentPtr segment;
@@ -57,6 +59,8 @@ class Downloads {
 
     runtime::Task<void> load_index(tiering::SegmentPtr segment, runtime::Gate::Hold hold);
     runtime::Task<void> load_piece(PieceKey key, runtime::Gate::Hold hold);
+    /// Ends a damaged piece before its next intact batch, so that the later records stay readable.
+    runtime::Task<void> isolate_damage(const tiering::RemoteSegment& segment, tiering::ObjectPart damaged);
     /// Sets `failure` for an error that readers should get. Completes when the download may be tried again.
     runtime::Task<void> hold_failure(const tiering::RemoteSegment& segment, const Error& error,
                                      std::optional<Error>& failure);

@@ -34,7 +34,12 @@ class SegmentIndexTest : public testing::Test {
             const ObjectPart part = index.piece_for(offset);
             const ByteView bytes = ByteView(log).subspan(part.position, part.size_bytes);
             const Result<Piece> piece = verify_piece(segment, part.position, Bytes(bytes.begin(), bytes.end()));
-            if (!piece) return false;
+            if (!piece) {
+                const auto intact =
+                    find_after_damage(segment, part.position, ByteView(log).subspan(part.position), indexes);
+                if (intact) index.split_at(*intact);
+                continue;
+            }
             index.learn(*piece);
             if (index.piece_for(offset).position == part.position)
                 return piece->batches.front().first <= offset && offset < piece->batches.back().end;
@@ -66,6 +71,24 @@ TEST_F(SegmentIndexTest, NoChangedByteIsServed) {
         const Result<Piece> piece = verify_piece(segment, 0, damaged);
         EXPECT_TRUE(!piece || piece->bytes.size() <= at) << at;
     }
+}
+
+TEST_F(SegmentIndexTest, DamageHidesOnlyItsOwnBatch) {
+    const std::size_t batch_bytes = log.size() / 20;
+    constexpr std::size_t in_size = 10;
+    for (std::size_t damaged = 0; damaged < 20; ++damaged)
+        for (const std::size_t at : {in_size, batch_bytes - 1}) {
+            log[damaged * batch_bytes + at] ^= 1;
+            for (std::int64_t offset = first_offset; offset < end_offset; ++offset)
+                EXPECT_EQ(finds(Offset(offset)), std::cmp_not_equal((offset - first_offset) / 2, damaged))
+                    << damaged << " " << at << " " << offset;
+            log[damaged * batch_bytes + at] ^= 1;
+        }
+}
+
+TEST_F(SegmentIndexTest, ReadingResumesAfterBothBatchesWhoseOffsetsOverlap) {
+    --log[log.size() / 20 + 7];
+    EXPECT_EQ(find_after_damage(segment, 0, log, indexes).value().first, Offset(first_offset + 4));
 }
 
 }  // namespace
