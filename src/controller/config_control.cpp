@@ -109,6 +109,7 @@ metadata::Image image_after(const metadata::Image& image, const Records& made) {
 /// Only changed settings count, so that a topic that is older than a rule can still be altered.
 ApiError check_rules_after(const metadata::TopicRules& rules, const metadata::Image& image,
                            const metadata::ConfigView& config, const std::string& topic, const Records& made) {
+    if (rules.names().empty()) return {};
     const metadata::Image after = image_after(image, made);
     return check_rules(rules, {.name = topic,
                                .setting = [&](std::string_view key) { return config.at(after).topic_value(topic, key); },
