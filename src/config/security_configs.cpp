@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 102> security_config_table{{
+const std::array<ConfigDef, 103> security_config_table{{
     {"allow.everyone.if.no.acl.found", boolean, "false", any, medium, read_only, works,
      "Whether a resource without any ACL is open to everybody.", internal},
     {"authorizer.class.name", string, "", any, low, read_only, works,
@@ -48,6 +48,8 @@ const std::array<ConfigDef, 102> security_config_table{{
      "Whether OAUTHBEARER accepts unsigned tokens, by which anybody logs in under any name."},
     {"moldau.oauthbearer.groups.claim", string, "", any, medium, read_only, works,
      "Claim of a token that lists the user's groups for ACLs, such as groups or realm_access.roles. Empty: none."},
+    {"moldau.oauthbearer.groups.claim.optional", boolean, "false", any, medium, read_only, works,
+     "Whether a token without that claim has no groups. Otherwise the denials of all groups apply to it."},
     {"moldau.registry.security", string, "", any, medium, read_only, works,
      "Listener whose TLS and users the schema registry shares. Empty: the best secured one."},
     {"moldau.ssl.reload.handshake", boolean, "true", any, low, read_only, works,

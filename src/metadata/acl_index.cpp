@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <moldau/metadata/acl_index.h>
+#include <moldau/metadata/group_principals.h>
 
 namespace moldau::metadata {
 namespace {
@@ -92,7 +93,21 @@ void AclIndex::consider(const ByPrincipal* entries, const Access& access, AclVer
     };
     consider_principal(access.principal);
     consider_principal(every_principal);
-    for (const std::string& group : access.groups) consider_principal(group);
+    const auto consider_denials_of_groups = [&] {
+        for (auto each = entries->lower_bound(group_principal_prefix); each != entries->end(); ++each) {
+            const auto& [principal, own] = *each;
+            if (!principal.starts_with(group_principal_prefix)) return;
+            for (const Entry& entry : own)
+                if (entry.acl.permission != AclPermission::allow && entry.applies_to(access)) verdict.acl = &entry.acl;
+        }
+    };
+    for (const std::string& group : access.groups) {
+        if (group == unknown_groups) {
+            consider_denials_of_groups();
+        } else {
+            consider_principal(group);
+        }
+    }
 }
 
 void AclIndex::consider_prefixes(const Access& access, AclVerdict& verdict) const {

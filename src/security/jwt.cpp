@@ -11,6 +11,7 @@
 
 #include <moldau/base/base64.h>
 #include <moldau/base/json_reader.h>
+#include <moldau/metadata/group_principals.h>
 #include <moldau/security/oauth.h>
 
 #include "fields.h"
@@ -138,6 +139,11 @@ bool Jwt::has_audience(std::string_view audience) const {
     });
 }
 
+bool Jwt::has_claim(std::string_view path) const {
+    const boost::json::value* claim = find_claim(claims, path);
+    return claim != nullptr && !claim->is_null();
+}
+
 Result<std::vector<std::string>> Jwt::groups(std::string_view claim) const {
     // Microsoft Entra ID does this for a user with more than 200 groups.
     if (find_claim(claims, fmt::format("_claim_names.{}", claim)) ||
@@ -150,7 +156,7 @@ Result<std::vector<std::string>> Jwt::groups(std::string_view claim) const {
             return fail(Errc::invalid,
                         fmt::format("the token's claim {} must list at most {} names of at most {} bytes", claim,
                                     max_groups, max_user_name_bytes));
-        principals.insert(fmt::format("Group:{}", std::string_view(name.get_string())));
+        principals.insert(fmt::format("{}{}", metadata::group_principal_prefix, std::string_view(name.get_string())));
     }
     return std::vector(principals.begin(), principals.end());
 }

@@ -25,6 +25,7 @@ struct Jwt {
     /// Returns an empty text unless the claim is a string.
     std::string text(std::string_view claim) const;
     bool has_audience(std::string_view audience) const;
+    bool has_claim(std::string_view path) const;
     /// Returns the principals of the groups in a claim, sorted. Dots lead into objects, unless a name has them itself.
     /// Fails if some groups may be missing, because their Deny would not apply.
     Result<std::vector<std::string>> groups(std::string_view claim) const;

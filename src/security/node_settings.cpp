@@ -105,7 +105,8 @@ class SaslReader {
             .audiences = scope.list("sasl.oauthbearer.expected.audience"),
             .subject_claim = scope.get("sasl.oauthbearer.sub.claim.name"),
             .skew_ms = std::clamp<std::int64_t>(scope.number("sasl.oauthbearer.clock.skew.seconds"), 0, 86'400) * 1000,
-            .groups_claim = scope.get("moldau.oauthbearer.groups.claim")};
+            .groups_claim = scope.get("moldau.oauthbearer.groups.claim"),
+            .is_groups_claim_optional = scope.flag("moldau.oauthbearer.groups.claim.optional")};
         const bool is_signed = !rules.keys.url.empty();
         if (!is_signed && !scope.flag("moldau.oauthbearer.allow.unsigned"))
             return fail(Errc::invalid,

@@ -4,6 +4,7 @@
 #include <moldau/base/utc.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/listeners.h>
+#include <moldau/metadata/group_principals.h>
 #include <moldau/runtime/guarded.h>
 #include <moldau/security/oauth.h>
 
@@ -147,15 +148,22 @@ class OauthServer final : public ServerMechanism {
         if (!rules_.audiences.empty() &&
             std::ranges::none_of(rules_.audiences, std::bind_front(&Jwt::has_audience, &token)))
             return fail(Errc::invalid, "the token names no audience of sasl.oauthbearer.expected.audience");
-        MOLDAU_TRY(groups,
-                   rules_.groups_claim.empty() ? std::vector<std::string>() : token.groups(rules_.groups_claim));
-        if (!rules_.groups_claim.empty() && groups.empty() && !has_warned_of_groups_.exchange(true))
-            log::warn(
-                "the token of '{}' has no groups in the claim '{}', so no denial for a group applies. If that user has "
-                "groups, check moldau.oauthbearer.groups.claim and the provider. This is logged once",
-                subject, rules_.groups_claim);
+        MOLDAU_TRY(groups, groups_of(token, subject));
         return Identity{
             .principal = "User:" + subject, .expires_at = Timestamp(*expiry_ms), .groups = std::move(groups)};
+    }
+
+    Result<std::vector<std::string>> groups_of(const Jwt& token, std::string_view subject) {
+        if (rules_.groups_claim.empty()) return {};
+        MOLDAU_TRY(groups, token.groups(rules_.groups_claim));
+        if (rules_.is_groups_claim_optional || token.has_claim(rules_.groups_claim)) return groups;
+        if (!has_warned_of_groups_.exchange(true))
+            log::warn(
+                "the token of '{}' lacks the claim '{}', so the denials of all groups apply. Check "
+                "moldau.oauthbearer.groups.claim and the provider. If it omits the claim only for users without "
+                "groups, set moldau.oauthbearer.groups.claim.optional=true. This is logged once",
+                subject, rules_.groups_claim);
+        return std::vector{std::string(metadata::unknown_groups)};
     }
 
     const TokenRules rules_;

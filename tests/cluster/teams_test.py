@@ -45,7 +45,6 @@ class TeamsTest(unittest.TestCase):
             member.write("shop-a", ["a"])  # The broker remembers this decision.
             self.assertIn("AUTHORIZATION_FAILED", user.rejects("produce", "shop-a", stdin="a\n").upper())
             user.rejects("topic", "delete", "shop-a")
-        cluster.node(2).wait_for_log("has no groups in the claim 'realm.roles'")
         self.assertIn("Group:a", admin.rejects("acl", "deny", "Groups:a", "--operation", "Read", "--topic", "t"))
         with wire.Connection(cluster.node(2).port) as connection:
             secured.log_in_by_token(connection, provider.token(realm={"roles": ["interns"]}))
@@ -56,6 +55,31 @@ class TeamsTest(unittest.TestCase):
         explain = ("acl", "explain", "alice", "--topic", "shop-a", "--operation", "Write", "--member-of", "shop")
         self.assertIn("Allow Group:shop", admin.run(*explain))
         self.assertIn("Deny Group:interns", admin.attempt(*explain, "--member-of", "interns").stdout)
+
+    def test_token_without_the_claim_escapes_no_denial(self):
+        provider = secured.Provider(self.enterContext(tempfile.TemporaryDirectory()))
+        self.addCleanup(provider.close)
+        settings = secured.RIGHTS_BY_GROUP | provider.broker_settings()
+        cluster = self.enterContext(SaslCluster(["controller", "broker"], overrides=settings))
+        claims = {"admin": {"groups": ["admins"]}, "empty": {"groups": []}, "misspelled": {"group": ["interns"]}}
+        admin, empty, misspelled = (
+            Site(cluster.bootstrap, "--command-config", provider.client_file(name, sub="alice", **claim))
+            for name, claim in claims.items()
+        )
+        admin.run("acl", "grant", "User:alice", "--operation", "All", "--topic", "shop-*")
+        admin.run("acl", "grant", "Group:bank", "--operation", "All", "--topic", "bank-*")
+        admin.run("acl", "deny", "Group:interns", "--operation", "Write,Delete", "--topic", "*")
+        misspelled.run("topic", "create", "shop-a")
+        misspelled.rejects("topic", "create", "bank-a")
+        empty.write("shop-a", ["a"])
+        self.assertIn("AUTHORIZATION_FAILED", misspelled.rejects("produce", "shop-a", stdin="a\n").upper())
+        misspelled.rejects("topic", "delete", "shop-a")
+        broker = cluster.node(2)
+        broker.wait_for_log("lacks the claim 'groups'")
+        broker.stop()
+        broker.properties.write_text(broker.properties.read_text() + "moldau.oauthbearer.groups.claim.optional=true\n")
+        broker.start()
+        processes.wait_until(lambda: misspelled.attempt("topic", "delete", "shop-a").returncode == 0, "the deletion")
 
     def test_rule_for_replicas_holds_for_moves(self):
         site = Site(self.enterContext(Cluster(["broker,controller", "broker"])).bootstrap)

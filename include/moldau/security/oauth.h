@@ -20,6 +20,7 @@ struct TokenRules {
     std::string subject_claim = "sub";
     std::int64_t skew_ms = 30'000;
     std::string groups_claim{};  ///< empty: users have no groups
+    bool is_groups_claim_optional = false;
 };
 
 /// Fetches the keys once. Only a file must be readable then: a provider that is down is asked again by later logins.
