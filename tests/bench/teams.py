@@ -69,6 +69,12 @@ def checks(stack, rounds):
             yield topic, {"produce, MB/s": rates[topic], "share of unchecked": rates[topic] / rates["unchecked"]}
 
 
+def processor_ticks():
+    """Returns the time that the host has withheld from this virtual machine, and all time."""
+    ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text().split()[1:9]]
+    return ticks[-1], sum(ticks)
+
+
 def balance(_, rounds):
     partitions = 30
     for _ in range(rounds):
@@ -84,9 +90,11 @@ def balance(_, rounds):
                 ("kill -9 until new leaders", lambda it, load=load: (it.node(1).kill(), load.wait_for_progress())),
                 ("replacing its replicas", self_balancing.wait_until_balanced),
             ):
-                begun = time.monotonic_ns()
+                begun, ticks = time.monotonic_ns(), processor_ticks()
                 phase(cluster)
                 spans[name] = range(begun, time.monotonic_ns())
+                stolen, total = (now - then for now, then in zip(processor_ticks(), ticks, strict=True))
+                yield name, {"stolen by the host, %": 100 * stolen / total}
             for name, counts in zip(("replicas", "leaders"), self_balancing.count(cluster), strict=True):
                 yield name, {"fewest at the end": min(counts.values()), "most at the end": max(counts.values())}
             rig.FaultTest().check_records(load.finish())
