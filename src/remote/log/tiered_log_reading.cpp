@@ -78,7 +78,10 @@ Result<std::optional<RemoteRecords>> TieredLog::read_downloaded(const storage::R
                                                                 bool lists_aborted) {
     if (!snapshot_.copies || is_closed_) return std::nullopt;
     follow_deletions();
-    if (request.from < log().log_start()) return std::nullopt;  // the reader is woken, and finds it out of range
+    // The reader finds it out of range next time. A follower may learn of a deletion before it gets the new log start.
+    if (request.from <
+        tiering::start_after_deletions(*snapshot_.copies, readable_chain(), log().log_start(), log().local_start()))
+        return std::nullopt;
     storage::ReadRequest rest = request;
     MOLDAU_TRY(place, locate(rest.from));
     if (!place) return std::nullopt;
