@@ -38,6 +38,7 @@ struct Cursor {
     std::uint64_t served = 0;               ///< the fetch that brought records last
     Model::Reading reading = {};
     std::map<std::int64_t, std::uint64_t> sizes = {};  ///< of batches, by base offset
+    std::map<Model::Life, std::int64_t> fetched_starts = {};  ///< the log start in the last response of each life
 };
 
 class Consumer {
@@ -164,7 +165,8 @@ class Consumer {
         Model::OutOfRange told{
             .offset = cursor.offset, .told_by = cursor.life, .committed = cursor.committed_before, .life = life};
         co_await begin_at_log_start(cursor);
-        told.log_start = cursor.offset;
+        // A leader that has crashed may be behind the log start that it gave to its followers.
+        told.log_start = std::max(cursor.offset, cursor.fetched_starts[life]);
         told.start_told_by = cursor.life;
         session_.model().out_of_range(cursor.partition, told);
     }
@@ -250,6 +252,7 @@ class Consumer {
                 if (cursor == nullptr) co_return;
                 if (partition.error_code == ErrorCode::none) {
                     if (!partition.records.view().empty()) cursor->served = fetches_;
+                    cursor->fetched_starts[rpc->peer_life()] = partition.log_start_offset.value();
                     read(*cursor, partition, rpc->peer_life());
                     continue;
                 }

@@ -70,6 +70,7 @@ class ConsumerMember {
         id_ = Uuid::from_halves(session_.random().next(), session_.random().next()).to_string();
         epoch_ = joining_epoch;
         highest_epoch_ = 0;
+        abandoned_joins_ = 0;
         asked_since_.reset();
         certain_until_ = {};
         forget_partitions();
@@ -134,6 +135,7 @@ class ConsumerMember {
                            ErrorCode::unreleased_instance_id, ErrorCode::fenced_instance_id});
         const ErrorCode error = answer ? answer->error_code : ErrorCode::network_exception;
         tells_all_ = error != ErrorCode::none;
+        if (!answer && epoch_ == joining_epoch) ++abandoned_joins_;
         if (error == ErrorCode::none) {
             take(*answer);
         } else if (is_about_membership(error)) {
@@ -180,6 +182,11 @@ class ConsumerMember {
     }
 
     void join_again(ErrorCode error) {
+        // A join that arrives after it was given up can advance the epoch without the member's knowledge.
+        if (error == ErrorCode::fenced_member_epoch && abandoned_joins_ > 0) {
+            --abandoned_joins_;
+            certain_until_ = {};
+        }
         if (is_certain())
             check(fmt::format("{} is told {} before its time was over", identity(), protocol::name_of(error)));
         count("a consumer group's member was left behind");
@@ -378,6 +385,7 @@ class ConsumerMember {
     TimePoint certain_until_{};
     unsigned certain_since_ = 0;  ///< the coordinator then, by CoordinatorClient::times_lost()
     unsigned joined_at_ = 0;      ///< the same
+    unsigned abandoned_joins_ = 0;
     bool joins_lasting_group_ = false;
     std::map<std::int32_t, std::int64_t> next_;  ///< to be committed, by partition
 };
