@@ -1,7 +1,7 @@
 #include <algorithm>
 
+#include <moldau/config/group_principals.h>
 #include <moldau/metadata/acl_index.h>
-#include <moldau/metadata/group_principals.h>
 
 namespace moldau::metadata {
 namespace {

@@ -11,7 +11,7 @@
 
 #include <moldau/base/base64.h>
 #include <moldau/base/json_reader.h>
-#include <moldau/metadata/group_principals.h>
+#include <moldau/config/group_principals.h>
 #include <moldau/security/oauth.h>
 
 #include "fields.h"

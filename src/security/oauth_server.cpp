@@ -3,8 +3,8 @@
 #include <moldau/base/log.h>
 #include <moldau/base/utc.h>
 #include <moldau/config/config_def.h>
+#include <moldau/config/group_principals.h>
 #include <moldau/config/listeners.h>
-#include <moldau/metadata/group_principals.h>
 #include <moldau/runtime/guarded.h>
 #include <moldau/security/oauth.h>
 
