@@ -21,8 +21,8 @@ TOOLS = {
 
 
 def comparable(text):
-    """Returns the words of each line, without eligible leaders, synonyms and APIs that the broker lacks."""
-    text = re.sub(r"\tElr:.*|synonyms=.*|.*UNSUPPORTED.*", "", text)
+    """Returns the words of each line, without eligible leaders, synonyms and APIs that only one side knows."""
+    text = re.sub(r"\tElr:.*|synonyms=.*|.*UNSUPPORTED.*|.*\(200\d\d\): .*", "", text)
     return [line.rstrip(",").split() for line in text.splitlines() if line.strip()]
 
 
