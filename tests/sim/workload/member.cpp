@@ -32,6 +32,11 @@ constexpr std::initializer_list<ErrorCode> left_behind = {ErrorCode::unknown_mem
 constexpr std::initializer_list<ErrorCode> left_behind_with_commit = {
     ErrorCode::unknown_member_id, ErrorCode::illegal_generation, ErrorCode::rebalance_in_progress,
     ErrorCode::fenced_instance_id, ErrorCode::group_id_not_found};
+/// A coordinator that is cut off from the controller does not know a new topic.
+constexpr std::initializer_list<ErrorCode> left_behind_or_new_topic = {
+    ErrorCode::unknown_member_id, ErrorCode::illegal_generation, ErrorCode::rebalance_in_progress,
+    ErrorCode::fenced_instance_id, ErrorCode::group_id_not_found, ErrorCode::unknown_topic_id,
+    ErrorCode::unknown_topic_or_partition};
 
 class Member {
  public:
@@ -268,8 +273,9 @@ class Member {
         protocol::OffsetCommitRequest request = commit_request(generation);
         auto& part = request.topics.front().partitions.emplace_back();
         part.committed_offset = Offset(0);
-        const auto answer = co_await client_.ask(std::move(request), "commit of an earlier generation", first_error,
-                                                 left_behind_with_commit);
+        const auto bearable = session_.workload().is_cluster ? left_behind_or_new_topic : left_behind_with_commit;
+        const auto answer =
+            co_await client_.ask(std::move(request), "commit of an earlier generation", first_error, bearable);
         if (answer && first_error(*answer) == ErrorCode::none)
             session_.model().broken(fmt::format("{} commits as of generation {} in {}", id_, generation, generation_));
     }
