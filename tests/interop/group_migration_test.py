@@ -48,12 +48,13 @@ class Counting:
         self.instances[name] = processes.Server(name, command, place.with_suffix(".log"))
 
     def members(self):
-        """Returns the ids of the members once both have a standby task."""
+        """Returns the ids of the members once both work, and both stateful tasks have a standby."""
 
         def find():
             described = self.cli("group", "describe", APPLICATION, "--members", "-o", "json", check=False)
             members = json.loads(described or "[]")[0]["members"] if "members" in described else []
-            return len(members) == 2 and all(each["standby_tasks"] for each in members) and members
+            standbys = sum(len(each["standby_tasks"]) for each in members)
+            return len(members) == standbys == 2 and all(each["active_tasks"] for each in members) and members
 
         return {each["member"] for each in processes.wait_until(find, "two members", WAIT_S, poll_s=0.5)}
 
