@@ -31,7 +31,8 @@ class ImageTest(unittest.TestCase):
         return self.engine.podman("run", "--rm", "--network=none", containers.IMAGE, *command).stdout
 
     def test_libraries_that_are_loaded_at_first_use_are_installed(self):
-        sources = "".join(path.read_text() for path in (moldau_broker.ROOT / "src/security").glob("*.cpp"))
+        paths = [*(moldau_broker.ROOT / "src").rglob("*.cpp"), *(moldau_broker.ROOT / "include").rglob("*.h")]
+        sources = "".join(path.read_text() for path in paths)
         libraries = re.findall(r'"(lib\w+\.so\.\d+)"', sources)
         self.assertGreaterEqual(len(libraries), 2)
         installed = self.run_once("/sbin/ldconfig", "--print-cache").split()
