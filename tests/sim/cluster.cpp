@@ -267,6 +267,8 @@ class ClusterRun {
         for (const auto* group : {&group_, &sharing_group_})
             for (const runtime::Endpoint& broker : *group ? workload_.brokers : std::vector<runtime::Endpoint>())
                 spawn_client([&](const World& world) { return audit_offsets(workload_, world, **group, broker); });
+        if (features_.has(Feature::cut_off))
+            spawn_client([&](const World& world) { return probe_coordinators(workload_, world, *group_); });
     }
 
     /// `topics`: those of the other clients, which are created after the group's settings.

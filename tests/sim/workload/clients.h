@@ -127,6 +127,9 @@ runtime::Task<> check_committed_offsets(Workload& workload, runtime::World world
 
 /// Asks one broker for the group's offsets until the workload converges, whether or not it coordinates the group.
 runtime::Task<> audit_offsets(Workload& workload, runtime::World world, MemberPlan plan, runtime::Endpoint broker);
+/// Commits for one new group after another, and asks every broker for the offset. Members stay with a former
+/// coordinator until its lease ends; only a new client reaches the successor before that.
+runtime::Task<> probe_coordinators(Workload& workload, runtime::World world, MemberPlan plan);
 
 /// Runs all of its transactions; counts `done` up.
 runtime::Task<> transact(Workload& workload, runtime::World world, TransactorPlan plan, unsigned& done);

@@ -76,6 +76,25 @@ class Member {
         }
     }
 
+    /// Commits once without joining, and asks each broker for that offset.
+    Task<> probe() {
+        co_await client_.find();
+        protocol::OffsetCommitRequest request = commit_request(-1);
+        request.topics.front().partitions.emplace_back().committed_offset = Offset(1);
+        model_.attempted(0, 1);
+        const auto answer = co_await client_.ask(std::move(request), "commit without a member", first_error,
+                                                 {ErrorCode::unknown_topic_id, ErrorCode::unknown_topic_or_partition});
+        if (answer && first_error(*answer) == ErrorCode::none) {
+            model_.acknowledged(0, 1);
+            owned_.insert(0);
+            for (const runtime::Endpoint& broker : session_.workload().brokers) {
+                session_.prefer(broker);
+                co_await fetch_offsets();
+            }
+        }
+        co_await session_.pause(milliseconds(200), milliseconds(1000));
+    }
+
  private:
     template <class Request>
     Request of_member() const {
@@ -354,6 +373,14 @@ Task<> be_member(Workload& workload, runtime::World world, MemberPlan plan, unsi
 Task<> audit_offsets(Workload& workload, runtime::World world, MemberPlan plan, runtime::Endpoint broker) {
     Member member(workload, world, plan, fmt::format("auditor{}-{}", plan.id, broker.host));
     co_await member.audit(std::move(broker));
+}
+
+Task<> probe_coordinators(Workload& workload, runtime::World world, MemberPlan plan) {
+    for (unsigned round = 0; !workload.converging; ++round) {
+        plan.group = fmt::format("probe{}", round);
+        Member member(workload, world, plan, plan.group);
+        co_await member.probe();
+    }
 }
 
 Task<> check_committed_offsets(Workload& workload, runtime::World world, MemberPlan plan, unsigned& done) {
