@@ -393,7 +393,10 @@ void World::lose_data() {
     at(chance_.between(1, timeout_us_ / 2), [this] { lose_data(); });
     Place& place = places_[static_cast<std::size_t>(chance_.below(static_cast<std::int64_t>(places_.size())))];
     Node& node = *place.node;
-    const auto has_records = [](const Place& each) { return each.node->disk().durable_log().end() > Offset(0); };
+    // A majority of empty voters founds a new cluster, and a log without committed records may still become empty.
+    const auto has_records = [](const Place& each) {
+        return each.node->state().end > Offset(0) && each.node->disk().durable_log().end() > Offset(0);
+    };
     if (!have_all_recovered() || !std::ranges::all_of(places_, has_records)) return;
     Disk disk = node.disk();
     disk.crash(chance_);
