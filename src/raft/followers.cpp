@@ -27,7 +27,8 @@ void Followers::note_contact(const Context& context, const ReplicaKey& replica, 
     progress_of(context, replica).fetched_at = now.monotonic;
 }
 
-void Followers::note_fetch(const Context& context, const ReplicaKey& replica, Offset durable_end, Now now) {
+void Followers::note_fetch(const Context& context, const ReplicaKey& replica, Offset durable_end,
+                           Offset known_high_watermark, Now now) {
     if (replica.id < NodeId(0)) return;
     const Offset log_end = context.log().end();
     Progress& progress = progress_of(context, replica);
@@ -39,6 +40,7 @@ void Followers::note_fetch(const Context& context, const ReplicaKey& replica, Of
     progress.leader_end_at_last_fetch = log_end;
     progress.last_fetch = now.wall;
     progress.durable_end = durable_end;
+    progress.has_reached_high_watermark |= known_high_watermark >= Offset(0) && durable_end >= known_high_watermark;
 }
 
 void Followers::identify(const VoterSet& voters) {
@@ -87,7 +89,7 @@ bool Followers::hears_majority(const Context& context, const VoterSet& voters, M
 bool Followers::is_caught_up(const ReplicaKey& replica, Now now) const {
     const auto found = replicas_.find(replica);
     return found != replicas_.end() && found->second.last_caught_up != no_timestamp &&
-           now.wall - found->second.last_fetch < caught_up_within_ms;
+           found->second.has_reached_high_watermark && now.wall - found->second.last_fetch < caught_up_within_ms;
 }
 
 std::vector<ReplicaKey> Followers::successors(const Context& context) const {

@@ -17,6 +17,7 @@ class Followers {
         Timestamp last_fetch = no_timestamp;
         Timestamp last_caught_up = no_timestamp;
         Offset leader_end_at_last_fetch = no_offset;
+        bool has_reached_high_watermark = false;
     };
 
     explicit Followers(Now elected) : elected_at_(elected.monotonic) {}
@@ -24,7 +25,8 @@ class Followers {
     /// The replica lives, and follows this leader.
     void note_contact(const Context& context, const ReplicaKey& replica, Now now);
     /// It has all before `durable_end` on disk, and the same as the leader has there.
-    void note_fetch(const Context& context, const ReplicaKey& replica, Offset durable_end, Now now);
+    void note_fetch(const Context& context, const ReplicaKey& replica, Offset durable_end,
+                    Offset known_high_watermark, Now now);
 
     /// Carries the progress of static voters over to their keys in `voters`, which have directory ids.
     void identify(const VoterSet& voters);
@@ -38,6 +40,7 @@ class Followers {
     /// caught up does not count, because it may be recovering and unable to vote.
     bool hears_majority(const Context& context, const VoterSet& voters, MonotonicMs since) const;
     /// It has reached the leader's end, and fetched within the last hour: as a voter it would not hold up commits.
+    /// It has also reached a high watermark that it knew. Before that a new node is recovering, and would not vote.
     bool is_caught_up(const ReplicaKey& replica, Now now) const;
 
     /// The other voters, the most advanced first.

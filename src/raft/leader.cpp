@@ -222,9 +222,9 @@ class Leader final : public Role {
             }
             return rpc::reply(context, *this, message, std::move(response));
         }
-        followers_->note_fetch(context, replica, asked.fetch_offset, now);
         // Before version 18 a request does not tell what its sender knows.
         const bool tells = asked.high_watermark != Offset(std::numeric_limits<std::int64_t>::max());
+        followers_->note_fetch(context, replica, asked.fetch_offset, tells ? asked.high_watermark : Offset(0), now);
         fetches_.push_back({.request = {.peer = message.peer,
                                         .correlation = message.correlation,
                                         .body = Request(protocol::FetchRequest{}),

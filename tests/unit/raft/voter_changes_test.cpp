@@ -16,7 +16,13 @@ TEST_F(QuorumTest, VotersAreAddedOnceCaughtUpAndOneAtATime) {
     EXPECT_EQ(ask(request)->error_code, ErrorCode::request_timed_out) << "its own epoch is not committed";
     ask(fetch(second, LeaderEpoch(1), Offset(3), LeaderEpoch(1)));
     EXPECT_EQ(ask(request)->error_code, ErrorCode::request_timed_out) << "the new one has not fetched";
-    ask(fetch(added, LeaderEpoch(1), Offset(3), LeaderEpoch(1)));
+    auto at_end = fetch(added, LeaderEpoch(1), Offset(3), LeaderEpoch(1));
+    at_end.topics.front().partitions.front().high_watermark = no_offset;
+    ask(at_end);
+    EXPECT_TRUE(ask(request)) << "without a high watermark the new one is still recovering, and would not vote";
+    ASSERT_EQ(core->voters().size(), 3U);
+    at_end.topics.front().partitions.front().high_watermark = Offset(3);
+    ask(at_end);
     EXPECT_FALSE(ask(request));
     EXPECT_EQ(core->voters().size(), 4U) << "it counts once it is appended";
     sent.clear();
