@@ -301,6 +301,8 @@ class Follower final : public Role {
         if (is_last) {
             fetching_.reset();
             context.set_installing(id);
+            // With the old one, the next fetch would tell the leader that a recovery has ended.
+            leaders_high_watermark_ = no_offset;
         }
         return true;
     }
