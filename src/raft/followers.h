@@ -25,8 +25,8 @@ class Followers {
     /// The replica lives, and follows this leader.
     void note_contact(const Context& context, const ReplicaKey& replica, Now now);
     /// It has all before `durable_end` on disk, and the same as the leader has there.
-    void note_fetch(const Context& context, const ReplicaKey& replica, Offset durable_end,
-                    Offset known_high_watermark, Now now);
+    void note_fetch(const Context& context, const ReplicaKey& replica, Offset durable_end, Offset known_high_watermark,
+                    Now now);
 
     /// Carries the progress of static voters over to their keys in `voters`, which have directory ids.
     void identify(const VoterSet& voters);
