@@ -159,7 +159,9 @@ class Follower final : public Role {
     // The first fetch after a start repeats a committed batch, because voters on old volumes may have used the same
     // epochs and offsets for other records.
     Request next_fetch(const Context& context) const {
-        protocol::FetchRequest request = rpc::fetch_request(context, election_.epoch, leaders_high_watermark_);
+        // A high watermark in a counted fetch tells the leader that this replica can vote.
+        const bool hides = context.recovery() != RecoveryState::none && context.may_acknowledge();
+        auto request = rpc::fetch_request(context, election_.epoch, hides ? no_offset : leaders_high_watermark_);
         if (!context.unverified()) return request;
         request.replica_state.replica_id = no_node;  // this is not its progress
         auto& partition = request.topics.front().partitions.front();
@@ -301,8 +303,6 @@ class Follower final : public Role {
         if (is_last) {
             fetching_.reset();
             context.set_installing(id);
-            // With the old one, the next fetch would tell the leader that a recovery has ended.
-            leaders_high_watermark_ = no_offset;
         }
         return true;
     }

@@ -10,6 +10,11 @@ namespace {
 constexpr std::int64_t observer_session_ms = 5 * 60 * 1000;
 constexpr std::int64_t caught_up_within_ms = 60 * 60 * 1000;
 
+/// A replica that is still recovering does not vote. Its fetches name no high watermark.
+bool has_recovered(const Followers::Progress& progress) {
+    return progress.last_caught_up != no_timestamp && progress.has_reached_high_watermark;
+}
+
 }  // namespace
 
 // A static voter has no directory id in the set: there the latest fetch counts, whichever directory it came from. An
@@ -40,7 +45,8 @@ void Followers::note_fetch(const Context& context, const ReplicaKey& replica, Of
     progress.leader_end_at_last_fetch = log_end;
     progress.last_fetch = now.wall;
     progress.durable_end = durable_end;
-    progress.has_reached_high_watermark |= known_high_watermark >= Offset(0) && durable_end >= known_high_watermark;
+    progress.has_reached_high_watermark = known_high_watermark >= Offset(0) &&
+                                          (progress.has_reached_high_watermark || durable_end >= known_high_watermark);
 }
 
 void Followers::identify(const VoterSet& voters) {
@@ -82,14 +88,14 @@ std::optional<MonotonicMs> Followers::last_contact(const Voter& voter) const {
 bool Followers::hears_majority(const Context& context, const VoterSet& voters, MonotonicMs since) const {
     static constexpr MonotonicMs never{std::numeric_limits<std::int64_t>::min()};
     return majority(context, voters, since, never, [](const Progress& progress) {
-               return progress.last_caught_up == no_timestamp ? never : progress.fetched_at.value_or(never);
+               return has_recovered(progress) ? progress.fetched_at.value_or(never) : never;
            }) >= since;
 }
 
 bool Followers::is_caught_up(const ReplicaKey& replica, Now now) const {
     const auto found = replicas_.find(replica);
-    return found != replicas_.end() && found->second.last_caught_up != no_timestamp &&
-           found->second.has_reached_high_watermark && now.wall - found->second.last_fetch < caught_up_within_ms;
+    return found != replicas_.end() && has_recovered(found->second) &&
+           now.wall - found->second.last_fetch < caught_up_within_ms;
 }
 
 std::vector<ReplicaKey> Followers::successors(const Context& context) const {

@@ -59,9 +59,7 @@ class Node {
     /// Requires: the node is down.
     void replace_disk(Disk disk) { disk_ = std::move(disk); }
     /// Whether the node runs, and has durably ended any recovery.
-    bool has_recovered() const { return is_up() && had_recovered(); }
-    /// The same for the last process, if none runs.
-    bool had_recovered() const { return saved_recovery_ == raft::RecoveryState::none; }
+    bool has_recovered() const { return is_up() && saved_recovery_ == raft::RecoveryState::none; }
 
     // Requires: is_up().
     void receive(const raft::Message& message);

@@ -285,9 +285,6 @@ void World::client() {
 void World::change_voters() {
     if (faults_ended_) return;
     at(chance_.between(1, 4 * timeout_us_), [this] { change_voters(); });
-    // Operators change the voters of a healthy quorum. With fewer voters, one that recovers might never finish.
-    const auto is_recovering = [](const Place& place) { return !place.node->had_recovered(); };
-    if (std::ranges::any_of(std::span(places_).first(voters_), is_recovering)) return;
     const auto changed = static_cast<std::size_t>(chance_.below(static_cast<std::int64_t>(places_.size())));
     const raft::ReplicaKey key = places_[changed].node->key();
     for (const Place& place : places_) {

@@ -45,7 +45,7 @@ TEST_F(QuorumTest, VotersAreAddedOnceCaughtUpAndOneAtATime) {
 
 TEST_F(QuorumTest, RemovalIsRefusedWithoutAMajorityOfTheRemainingVoters) {
     lead();
-    ask(fetch(second, LeaderEpoch(1), Offset(3), LeaderEpoch(1)));
+    ask(fetch(second, LeaderEpoch(1), Offset(3), LeaderEpoch(1), Offset(3)));
     const auto removal_of = [](const ReplicaKey& voter) {
         protocol::RemoveRaftVoterRequest request;
         request.cluster_id.reset();
@@ -58,9 +58,14 @@ TEST_F(QuorumTest, RemovalIsRefusedWithoutAMajorityOfTheRemainingVoters) {
     EXPECT_EQ(refusal->error_code, ErrorCode::request_timed_out);
     EXPECT_EQ(core->voters().size(), 3U);
 
-    ask(fetch(third, LeaderEpoch(1), Offset(3), LeaderEpoch(1)));
+    for (const Offset known : {Offset(3), no_offset})
+        ask(fetch(third, LeaderEpoch(1), Offset(3), LeaderEpoch(1), known));
+    ask(removal_of(second));
+    ASSERT_EQ(core->voters().size(), 3U) << "the third voter has begun to recover, and would not vote";
+
+    ask(fetch(third, LeaderEpoch(1), Offset(3), LeaderEpoch(1), Offset(3)));
     tick(now_ms + 2900);
-    ask(fetch(second, LeaderEpoch(1), Offset(3), LeaderEpoch(1)));
+    ask(fetch(second, LeaderEpoch(1), Offset(3), LeaderEpoch(1), Offset(3)));
     tick(now_ms + 200);
     EXPECT_TRUE(ask(removal_of(second))) << "the third voter has been silent for more than 1.5 fetch timeouts";
     EXPECT_FALSE(ask(removal_of(third)));
@@ -69,8 +74,8 @@ TEST_F(QuorumTest, RemovalIsRefusedWithoutAMajorityOfTheRemainingVoters) {
 
 TEST_F(QuorumTest, LeaderThatIsRemovedResignsOnceThatIsCommitted) {
     lead();
-    ask(fetch(second, LeaderEpoch(1), Offset(3), LeaderEpoch(1)));
-    ask(fetch(third, LeaderEpoch(1), Offset(3), LeaderEpoch(1)));
+    ask(fetch(second, LeaderEpoch(1), Offset(3), LeaderEpoch(1), Offset(3)));
+    ask(fetch(third, LeaderEpoch(1), Offset(3), LeaderEpoch(1), Offset(3)));
     protocol::RemoveRaftVoterRequest request;
     request.cluster_id.reset();
     request.voter_id = self.id;
