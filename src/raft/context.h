@@ -70,6 +70,9 @@ class Context {
 
     /// False from resign() on, while the log is being replaced by a snapshot, and during recovery.
     bool may_stand() const;
+    /// How often this replica has given up a pre-vote because its log is empty and a voter refused.
+    int yielded_rounds() const { return yielded_rounds_; }
+    void note_yielded_round() { ++yielded_rounds_; }
     void retire() { retired_ = true; }
     const std::optional<SnapshotId>& installing() const { return installing_; }
     void set_installing(std::optional<SnapshotId> id) { installing_ = id; }
@@ -127,6 +130,7 @@ class Context {
     std::optional<MonotonicMs> wake_at_;
     Output output_;
     std::vector<Outgoing> unsent_;  ///< bounded by the other members' connections: each waits for its answer
+    int yielded_rounds_ = 0;
 };
 
 }  // namespace moldau::raft

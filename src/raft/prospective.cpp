@@ -10,6 +10,9 @@
 namespace moldau::raft {
 namespace {
 
+/// Time enough for a voter with records to win. There is a limit because that voter may be recovering, and never stand.
+constexpr int max_yielded_rounds = 10;
+
 class Prospective final : public Role {
  public:
     Prospective(const ElectionState& election, Member former_leader)
@@ -26,7 +29,12 @@ class Prospective final : public Role {
 
     RolePtr tick(Context& context, Now now) override {
         const bool is_over = now.monotonic >= deadline_;
-        if (ballot_->is_won() && context.may_stand()) return candidate(election_.epoch + 1, context.self(), now);
+        // An empty log also gets the votes of lost volumes. After epoch 0, any other voter may hold committed records.
+        const bool heeds_all = context.log().end() == Offset(0) && election_.epoch > LeaderEpoch(0) && context.yielded_rounds() < max_yielded_rounds;
+        const bool yields = heeds_all && !ballot_->refusing_voters().empty();
+        const bool waits = heeds_all && !is_over && !ballot_->silent_voters().empty();
+        if (ballot_->is_won() && !yields && !waits && context.may_stand())
+            return candidate(election_.epoch + 1, context.self(), now);
         if (is_over && !ballot_->refusing_voters().empty())
             context.report(log::Level::warn,
                            fmt::format("controller {} cannot be elected: controllers [{}] do not respond, and [{}] "
@@ -34,7 +42,8 @@ class Prospective final : public Role {
                                        "recovering",
                                        context.self().id, fmt::join(ballot_->silent_voters(), ","),
                                        fmt::join(ballot_->refusing_voters(), ",")));
-        if (is_over || ballot_->is_lost() || !context.may_stand()) {
+        if (is_over || yields || ballot_->is_lost() || !context.may_stand()) {
+            if (yields) context.note_yielded_round();
             if (!former_leader_.endpoints.empty()) return follower(election_, std::move(former_leader_));
             // After a clear no it waits at random, as do others in its place. Without a majority of answers it asks on.
             return unattached(election_, is_over ? std::optional<std::int64_t>(0) : std::nullopt);

@@ -77,6 +77,44 @@ TEST_F(RecoveryTest, EmptyVoterDoesNotStandAfterHearingOfAnEpoch) {
     EXPECT_EQ(core->role(), RoleKind::unattached);
 }
 
+TEST_F(RecoveryTest, EmptyVoterInLaterEpochHeedsOneRefusal) {
+    open({.election = in_epoch(2), .control = three_voters()});
+    tick(2000);
+    answer_vote(second, LeaderEpoch(2), true);
+    ASSERT_EQ(core->role(), RoleKind::prospective) << "the second voter may have lost records that the third has";
+    answer_vote(third, LeaderEpoch(2), false);
+    EXPECT_EQ(core->role(), RoleKind::unattached);
+    EXPECT_EQ(core->epoch(), LeaderEpoch(2));
+}
+
+TEST_F(RecoveryTest, EmptyVoterInLaterEpochStandsIfTheRefusingVoterNeverDoes) {
+    open({.election = in_epoch(2), .control = three_voters()});
+    for (int round = 0; round < 10; ++round) {
+        tick(now_ms + 2000);
+        answer_vote(second, LeaderEpoch(2), true);
+        answer_vote(third, LeaderEpoch(2), false);
+    }
+    tick(now_ms + 2000);
+    answer_vote(second, LeaderEpoch(2), true);
+    EXPECT_EQ(core->role(), RoleKind::candidate);
+}
+
+TEST_F(RecoveryTest, EmptyVoterInLaterEpochStandsWhenAllAgree) {
+    open({.election = in_epoch(2), .control = three_voters()});
+    tick(2000);
+    answer_vote(second, LeaderEpoch(2), true);
+    answer_vote(third, LeaderEpoch(2), true);
+    EXPECT_EQ(core->role(), RoleKind::candidate);
+}
+
+TEST_F(RecoveryTest, EmptyVoterInLaterEpochStandsWhenTheRestStaySilent) {
+    open({.election = in_epoch(2), .control = three_voters()});
+    tick(2000);
+    answer_vote(second, LeaderEpoch(2), true);
+    tick(4000);
+    EXPECT_EQ(core->role(), RoleKind::candidate);
+}
+
 TEST_F(RecoveryTest, FetchesAreNotCountedUntilAllEpochsAreHeard) {
     start(RecoveryState::log_lost);
     follow_second(5);
@@ -90,10 +128,12 @@ TEST_F(RecoveryTest, FetchesAreNotCountedUntilAllEpochsAreHeard) {
     // The leader may have committed more on the strength of the lost log.
     const Message counted = next_fetch(second);
     EXPECT_EQ(sender_of(counted), self.id);
+    EXPECT_EQ(only(body<protocol::FetchRequest>(counted)).high_watermark, no_offset) << "it has not recovered";
     answer(counted, fetched(LeaderEpoch(5), Offset(4), batch(Offset(2), LeaderEpoch(5))));
     EXPECT_EQ(core->recovery(), RecoveryState::log_lost);
     answer(next_fetch(second), fetched(LeaderEpoch(5), Offset(4), batch(Offset(3), LeaderEpoch(5))));
     EXPECT_EQ(core->recovery(), RecoveryState::none);
+    EXPECT_EQ(only(body<protocol::FetchRequest>(next_fetch(second))).high_watermark, Offset(4));
 }
 
 TEST_F(RecoveryTest, VoterWithoutVotesVotesOnlyAboveAllHeardEpochs) {
