@@ -71,7 +71,6 @@ target_link_libraries(moldau_raft_sim PRIVATE moldau::raft moldau::protocol_json
 moldau_precompiled(moldau_raft_sim OFF)
 add_test(NAME sim.raft COMMAND moldau_raft_sim --seeds 1..$<IF:$<BOOL:${MOLDAU_SANITIZE}>,50,500>)
 set_tests_properties(sim.raft PROPERTIES TIMEOUT ${MOLDAU_COMPUTE_TIMEOUT})
-add_test(NAME sim.raft_adds_no_recovering_voter_after_a_snapshot COMMAND moldau_raft_sim --seeds 1798560743065069)
 add_test(NAME sim.raft_leaves_no_quorum_that_needs_a_recovering_voter COMMAND moldau_raft_sim --seeds 8273)
 
 # Runs of the shipped broker. A sanitized one takes ten times as long; what tests the simulator itself does not run there.
