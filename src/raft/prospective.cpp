@@ -30,7 +30,8 @@ class Prospective final : public Role {
     RolePtr tick(Context& context, Now now) override {
         const bool is_over = now.monotonic >= deadline_;
         // An empty log also gets the votes of lost volumes. After epoch 0, any other voter may hold committed records.
-        const bool heeds_all = context.log().end() == Offset(0) && election_.epoch > LeaderEpoch(0) && context.yielded_rounds() < max_yielded_rounds;
+        const bool heeds_all = context.log().end() == Offset(0) && election_.epoch > LeaderEpoch(0) &&
+                               context.yielded_rounds() < max_yielded_rounds;
         const bool yields = heeds_all && !ballot_->refusing_voters().empty();
         const bool waits = heeds_all && !is_over && !ballot_->silent_voters().empty();
         if (ballot_->is_won() && !yields && !waits && context.may_stand())
