@@ -95,7 +95,7 @@ else()
   endforeach()
   run_brokers(cluster_of_5 --brokers 5 --seeds 1..20)
   run_brokers(tiered --brokers 3 --tiered --seeds 1..8)
-  run_brokers(replaced_leader_misses_expired_copy --brokers 3 --tiered --seed 100735)
+  run_brokers(replaced_leader_misses_expired_copy --brokers 3 --tiered --seed 100735 --without foreign-releases)
   run_brokers(log_start_falls_behind_the_epochs --brokers 3 --tiered --seed 400059)
   run_brokers(follower_learns_of_a_deleted_copy_first --brokers 3 --tiered --seed 800507)
   run_brokers(leader_returns_behind_the_log_start --brokers 3 --tiered --seed 800019)
@@ -110,7 +110,7 @@ else()
   foreach(features IN ITEMS separate-controllers,dynamic-voters,internal-listener,stop lost-volume lost-volume,full-stop
           lost-volume,full-stop,dynamic-voters restored-volume,full-stop undeclared-copy deleted-quorum-state,kill
           exchanged-addresses distance metadata-backlog connection-limit session-limit fetch-sizes blocked-fetches
-          second-disk second-disk,failing-disk share-group cut-off hung-disk late-requests,isolate)
+          second-disk second-disk,failing-disk share-group,foreign-releases cut-off hung-disk late-requests,isolate)
     string(MAKE_C_IDENTIFIER "${features}" name)
     run_brokers(cluster_with_${name} --brokers 3 --seed 2 --without all --with ${features})
   endforeach()
@@ -119,16 +119,23 @@ else()
           1798035087000394)
     run_brokers(cluster_seed_${seed} --brokers 3 --seed ${seed} --without deployment)
   endforeach()
-  run_brokers(cluster_with_idle_follower_on_failed_disk --brokers 3 --seed 16000028 --with second-disk)
-  run_brokers(cluster_with_unreported_move_to_failed_disk --brokers 3 --seed 18000185)
-  run_brokers(cluster_with_unreported_move_of_empty_replica --brokers 3 --seed 20001007 --with share-group)
-  run_brokers(cluster_with_restart_between_crash_and_lost_volume --brokers 3 --seed 20002110 --with share-group)
-  run_brokers(cluster_with_leader_that_loses_its_unsynced_tail --brokers 3 --seed 20100238 --with share-group)
-  run_brokers(cluster_with_crash_beside_failed_disk --brokers 3 --seed 16000023 --with second-disk)
-  run_brokers(cluster_with_stale_leader_during_verification --brokers 3 --seed 12000169 --without second-disk)
-  run_brokers(cluster_with_full_disk_during_replay --brokers 3 --seed 11000246 --without second-disk)
+  run_brokers(cluster_with_idle_follower_on_failed_disk --brokers 3 --seed 16000028 --with second-disk
+    --without foreign-releases)
+  run_brokers(cluster_with_unreported_move_to_failed_disk --brokers 3 --seed 18000185 --without foreign-releases)
+  run_brokers(cluster_with_unreported_move_of_empty_replica --brokers 3 --seed 20001007 --with share-group
+    --without foreign-releases)
+  run_brokers(cluster_with_restart_between_crash_and_lost_volume --brokers 3 --seed 20002110 --with share-group
+    --without foreign-releases)
+  run_brokers(cluster_with_leader_that_loses_its_unsynced_tail --brokers 3 --seed 20100238 --with share-group
+    --without foreign-releases)
+  run_brokers(cluster_with_crash_beside_failed_disk --brokers 3 --seed 16000023 --with second-disk
+    --without foreign-releases)
+  run_brokers(cluster_with_stale_leader_during_verification --brokers 3 --seed 12000169
+    --without second-disk,foreign-releases)
+  run_brokers(cluster_with_full_disk_during_replay --brokers 3 --seed 11000246
+    --without second-disk,foreign-releases)
   run_brokers(cluster_with_heartbeats_faster_than_connects --brokers 3 --seed 200085 --with lost-volume,restored-volume
-    --without second-disk)
+    --without second-disk,foreign-releases)
   foreach(brokers IN ITEMS 1 3)
     add_test(NAME sim.same_seed_same_history_${brokers}
       COMMAND ${CMAKE_COMMAND} -D FIRST=$<TARGET_FILE:moldau_sim> -D SECOND=$<TARGET_FILE:moldau_sim> -D SEEDS=1..4

@@ -48,6 +48,7 @@ constexpr FeatureRow feature_rows[] = {
     {Feature::second_disk, "second-disk", 250},
     {Feature::failing_disk, "failing-disk", 500},
     {Feature::share_group, "share-group", 400},
+    {Feature::foreign_releases, "foreign-releases", 500},
     {Feature::cut_off, "cut-off", 350},
     {Feature::hung_disk, "hung-disk", 250},
     {Feature::late_requests, "late-requests", 300},
@@ -77,6 +78,7 @@ Features::Features(Simulation& simulation, ForcedFeatures forced)
     for (const FeatureRow& row : feature_rows) {
         if (row.feature == Feature::full_stop && !has(Feature::lost_volume) && !has(Feature::restored_volume)) continue;
         if (row.feature == Feature::failing_disk && !has(Feature::second_disk)) continue;
+        if (row.feature == Feature::foreign_releases && !has(Feature::share_group)) continue;
         if (row.per_mille > 0) decide(row.feature, simulation.split(row.name).chance(row.per_mille));
     }
 }

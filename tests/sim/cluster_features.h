@@ -48,6 +48,7 @@ enum class Feature : std::uint8_t {
     second_disk,
     failing_disk,
     share_group,
+    foreign_releases,
     cut_off,
     hung_disk,
     late_requests,

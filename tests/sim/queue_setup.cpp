@@ -40,6 +40,7 @@ Queue draw_queue(SimRandom& random, Deployment& deployment, const Features& feat
                       .starts_at_latest = random.chance(300),
                       .has_moving_replicas = features.has(Feature::second_disk)},
             .reads_committed = reads_committed,
+            .has_foreign_releases = features.has(Feature::foreign_releases),
             .lock_duration = std::chrono::milliseconds(lock_ms),
             .leader_epoch_at = [&deployment](Model::Life life, const Model::Partition& partition) {
                 return find_leader_epoch(deployment, life, partition);

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,10 +21,13 @@ struct Queue {
     TopicPlan topic;
     QueueModel::Rules rules;
     bool reads_committed = false;  ///< only transactions write to the topic
+    bool has_foreign_releases = false;
     std::chrono::milliseconds lock_duration{};
     /// Returns the leader epoch of a partition as a broker knows it now; nullopt unless that life serves.
     std::function<std::optional<LeaderEpoch>(Model::Life, const Model::Partition&)> leader_epoch_at;
     QueueModel model{rules};
+    /// By partition, to any member.
+    std::map<std::int32_t, Offset> last_delivered{};
     bool is_paused = false;  ///< members leave the group and close their sessions
     bool is_over = false;    ///< they do so for good
     unsigned active = 0;     ///< memberships and share sessions

@@ -83,6 +83,7 @@ class ShareFetcher {
             if (misbehaves(15)) co_await session_.pause(milliseconds(0), 2 * queue_.lock_duration);
             const bool only_acknowledges = !held_.empty() && session_.random().chance(400);
             goes_on = only_acknowledges ? co_await acknowledge() : co_await fetch();
+            if (goes_on && queue_.has_foreign_releases && misbehaves(300)) goes_on = co_await release_foreign_record();
             if (!held_.empty()) co_await session_.pause(milliseconds(0), milliseconds(40));
         }
         if (goes_on && epoch_ > 0 && session_.random().chance(700)) {
@@ -193,6 +194,20 @@ class ShareFetcher {
         co_return true;
     }
 
+    /// Releases a record that another member may hold, as a member does whose lock has expired. It must have no effect.
+    Task<bool> release_foreign_record() {
+        const auto last = queue_.last_delivered.find(home_);
+        if (!held_.empty() || last == queue_.last_delivered.end()) co_return true;
+        protocol::ShareAcknowledgeRequest request;
+        prepare(request);
+        auto& batch = entry_for(request.topics[0], home_).acknowledgement_batches.emplace_back();
+        batch.first_offset = batch.last_offset = last->second;
+        batch.acknowledge_types.push_back(static_cast<std::int8_t>(Verdict::release));
+        const auto answer = co_await session_.ask(rpc_, std::move(request));
+        if (!answer) co_return false;
+        co_return has_lasted("share acknowledge", answer->message.error_code);
+    }
+
     Task<bool> fetch() {
         SimRandom& random = session_.random();
         protocol::ShareFetchRequest request;
@@ -249,6 +264,7 @@ class ShareFetcher {
                     report(session_.workload().transactions.read({queue_.topic.name, index}, held.record.id));
                 report(queue_.model.delivered(held.record, held.delivery));
                 held_.insert_or_assign({index, offset}, held);
+                queue_.last_delivered[index] = offset;
                 session_.workload().simulation.count(range.delivery_count == 1 ? "share deliveries"
                                                                                : "share redeliveries");
             }
