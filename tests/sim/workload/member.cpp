@@ -92,6 +92,7 @@ class Member {
                 co_await fetch_offsets();
             }
         }
+        if (session_.workload().has_few_connections) session_.disconnect();
         co_await session_.pause(milliseconds(200), milliseconds(1000));
     }
 

@@ -44,6 +44,7 @@ struct Workload {
     /// metadata.
     bool is_cluster = false;
     bool has_few_fetch_sessions = false;  ///< a consumer may lose its session to a follower
+    bool has_few_connections = false;     ///< max.connections leaves no room for abandoned ones
     std::map<std::string, std::string> topic_configs = {};  ///< of every topic that is created
 };
 
@@ -54,6 +55,9 @@ class Session {
 
     /// A connection to the partition's leader, or to any broker where the topic is empty. Tries until there is one.
     runtime::Task<std::shared_ptr<Rpc>> connect(Model::Partition partition);
+    void disconnect() {
+        if (rpc_) rpc_->close(Errc::closed, "the client is done");
+    }
     /// Forgets who leads, after an error that says so.
     void forget() { leader_.reset(); }
     /// connect() goes there until forget() is called: a group's coordinator.
