@@ -50,6 +50,7 @@ struct AddPartitions {
     std::span<const std::pair<std::string, PartitionIndex>> partitions;
     bool verify_only = false;
     std::int16_t client_version = 0;
+    std::uint64_t connection = 0;  ///< of the producer; a newer one has a higher number. 0 if a broker asks
 };
 struct EndTransaction {
     std::string_view transactional_id;
@@ -57,6 +58,8 @@ struct EndTransaction {
     bool commit = false;
     std::int16_t client_version = 0;
     ProducerId new_id = no_producer_id;  ///< to be used if the epochs of the present one are used up
+    std::uint64_t connection = 0;        ///< as in AddPartitions
+    bool client_retries = true;          ///< it repeats the request after a retriable error
 };
 /// All partitions of an ended transaction have their markers.
 struct FinishTransaction {

@@ -72,12 +72,14 @@ class TransactionMachineTest : public testing::Test {
         return call<PartitionErrors>(AddPartitions{.transactional_id = "t",
                                                    .producer = producer,
                                                    .partitions = one_partition,
-                                                   .client_version = version})
+                                                   .client_version = version,
+                                                   .connection = connection})
             .front();
     }
     ProducerAnswer end(const Producer& producer, bool commit, std::int16_t version = 0) {
         EndTransaction request{
             .transactional_id = "t", .producer = producer, .commit = commit, .client_version = version};
+        request.connection = connection;
         auto answer = call<ProducerAnswer>(request);
         if (answer.needs_new_id) {
             request.new_id = ++last_id;
@@ -94,12 +96,60 @@ class TransactionMachineTest : public testing::Test {
     }
 
     TransactionOptions options;
+    std::uint64_t connection = 1;
     std::int64_t now_ms = 0;
     std::shared_ptr<const metadata::Image> image = std::make_shared<metadata::Image>();
     std::vector<Record> log;
     ProducerId last_id{100};
     std::unique_ptr<TransactionMachine> machine = std::make_unique<TransactionMachine>(options);
 };
+
+TEST_F(TransactionMachineTest, LateEndsLeaveTheNextTransactionOpen) {
+    const Producer producer = init().producer;
+    for (const bool commit : {true, false}) {
+        connection = 1;
+        add(producer);
+        connection = 3;
+        EXPECT_EQ(end(producer, commit).error, ErrorCode::none);
+        finish();
+        add(producer);
+        for (connection = 1; connection < 3; ++connection)
+            EXPECT_EQ(end(producer, commit).error, ErrorCode::coordinator_load_in_progress);
+        EXPECT_TRUE(finish().empty());
+        EXPECT_EQ(end(producer, !commit).error, ErrorCode::none);
+        EXPECT_EQ(finish().at(0).commit, !commit);
+    }
+}
+
+TEST_F(TransactionMachineTest, RepeatedEndOnAnOlderConnectionSucceeds) {
+    const Producer producer = init().producer;
+    connection = 2;
+    add(producer);
+    connection = 1;
+    EXPECT_EQ(end(producer, true).error, ErrorCode::coordinator_load_in_progress);
+    EXPECT_EQ(end(producer, true).error, ErrorCode::none);
+}
+
+TEST_F(TransactionMachineTest, NewCoordinatorWantsOnlyAnAmbiguousEndRepeated) {
+    const Producer producer = init().producer;
+    add(producer);
+    restart();
+    EXPECT_EQ(end(producer, true).error, ErrorCode::coordinator_load_in_progress);
+    ++connection;
+    EXPECT_EQ(end(producer, true).error, ErrorCode::none);
+    finish();
+    add(producer, epoch_bumping_version);
+    restart();
+    EXPECT_EQ(end(producer, true, epoch_bumping_version).error, ErrorCode::none);
+}
+
+TEST_F(TransactionMachineTest, NewCoordinatorTrustsAClientThatNeverRetries) {
+    const Producer producer = init().producer;
+    add(producer);
+    restart();
+    const EndTransaction request{.transactional_id = "t", .producer = producer, .client_retries = false};
+    EXPECT_EQ(call<ProducerAnswer>(request).error, ErrorCode::none);
+}
 
 TEST_F(TransactionMachineTest, CommitReachesThePartitionsOfTheTransaction) {
     const Producer producer = init().producer;

@@ -35,7 +35,8 @@ Answer<protocol::AddOffsetsToTxnResponse> add_offsets_to_txn(Call& call, protoco
                               coordinator::partition_of(request.group_id, count));
     const coordinator::AddPartitions addition{.transactional_id = request.transactional_id,
                                               .producer = {request.producer_id, request.producer_epoch},
-                                              .partitions = {&partition, 1}};
+                                              .partitions = {&partition, 1},
+                                              .connection = call.peer().id};
     const auto answered = co_await ask_transaction(call.shell, addition, caller_of(call));
     const ErrorCode error = answered ? answered->front() : answered.error();
     response.error_code = known_to(call, error, first_version_with_producer_fenced);

@@ -66,7 +66,8 @@ runtime::Task<PartitionErrors> add(Call& call, std::string_view id, coordinator:
         .producer = producer,
         .partitions = partitions,
         .verify_only = verify_only,
-        .client_version = is_broker ? coordinator::epoch_bumping_version : std::int16_t{0}};
+        .client_version = is_broker ? coordinator::epoch_bumping_version : std::int16_t{0},
+        .connection = is_broker ? 0 : call.peer().id};
     auto answered = co_await ask_transaction(call.shell, addition, caller_of(call));
     PartitionErrors errors = answered ? std::move(*answered) : PartitionErrors(partitions.size(), answered.error());
     for (ErrorCode& error : errors) error = known_to(call, error, first_version_with_producer_fenced);

@@ -24,7 +24,10 @@ Answer<protocol::EndTxnResponse> end_txn(Call& call, protocol::EndTxnRequest& re
         .transactional_id = request.transactional_id,
         .producer = {request.producer_id, request.producer_epoch},
         .commit = request.committed,
-        .client_version = bumps ? coordinator::epoch_bumping_version : std::int16_t{0}};
+        .client_version = bumps ? coordinator::epoch_bumping_version : std::int16_t{0},
+        .connection = call.peer().id,
+        // KafkaJS never repeats EndTxn. Unlike newer clients, it does not name itself in ApiVersions.
+        .client_retries = !call.peer().client_software_name.empty()};
     const coordinator::ProducerAnswer answer = co_await ask_transaction(call, end);
     response.error_code = known_to(call, answer.error, first_version_with_producer_fenced);
     if (answer.error == ErrorCode::none) {

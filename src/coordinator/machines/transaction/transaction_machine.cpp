@@ -5,6 +5,7 @@
 #include <moldau/coordinator/transaction_machine.h>
 #include <moldau/metadata/feature_levels.h>
 
+#include "late_ends.h"
 #include "transaction_invariants.h"
 #include "transaction_records.h"
 #include "transaction_state.h"
@@ -44,6 +45,7 @@ struct TransactionMachine::State {
     std::map<Offset, std::string> ending{};  ///< by the offset of the record that decided it
     /// What records do not say of transactions that are being written.
     std::map<std::string, ProducerEpoch, std::less<>> last_epochs{};
+    LateEnds late_ends{};
     std::int64_t next_timeout_check_ms = never_ms;
     std::int64_t next_expiry_check_ms = never_ms;
     std::string next_to_expire{};  ///< where the search goes on; empty: from the first
@@ -96,6 +98,8 @@ void TransactionMachine::handle(Ticket ticket, const AddPartitions& request, con
     if (!request.verify_only) {
         const Transition done = add(*current, request, context.wall_time);
         if (done.next) state_->write(request.transactional_id, *done.next, context, out);
+        if (done.error == ErrorCode::none)
+            state_->late_ends.note_addition(request.transactional_id, request.connection);
         return out.answer(ticket, PartitionErrors(count, done.error));
     }
     ErrorCode error = ErrorCode::none;
@@ -114,12 +118,20 @@ void TransactionMachine::handle(Ticket ticket, const AddPartitions& request, con
     out.answer(ticket, std::move(errors));
 }
 
-void TransactionMachine::handle(Ticket ticket, const EndTransaction& request, const Caller&, const Context& context,
-                                TransactionOutput& out) {
+void TransactionMachine::handle(Ticket ticket, const EndTransaction& request, const Caller& caller,
+                                const Context& context, TransactionOutput& out) {
     out.must_be_current = true;  // a former coordinator would take it for a repetition, or fence the producer
     const Transaction* current = state_->find(request.transactional_id);
     if (current == nullptr) return out.answer(ticket, ProducerAnswer{.error = ErrorCode::invalid_producer_id_mapping});
-    state_->give(ticket, request.transactional_id, end(*current, request, context.wall_time), context, out);
+    const Transition done = end(*current, request, context.wall_time);
+    const bool is_ambiguous = done.next && request.client_version < epoch_bumping_version;
+    if (is_ambiguous &&
+        !state_->late_ends.admit(request.transactional_id, request.connection, request.client_retries)) {
+        out.note("transaction of '{}' stays open until client '{}' at {} repeats its EndTxn, which may be a late one",
+                 request.transactional_id, caller.client_id, caller.host);
+        return out.answer(ticket, ProducerAnswer{.error = ErrorCode::coordinator_load_in_progress});
+    }
+    state_->give(ticket, request.transactional_id, done, context, out);
 }
 
 void TransactionMachine::handle(Ticket ticket, const FinishTransaction& request, const Caller&, const Context& context,
@@ -179,11 +191,13 @@ Result<> TransactionMachine::replay(const LogEntry& entry, const protocol::Recor
     const auto last_epoch = state_->last_epochs.extract(*id);
     if (!record.value) {
         state_->transactions.erase(*id);
+        state_->late_ends.forget(*id);
         return {};
     }
     MOLDAU_TRY(transaction, read_transaction(*record.value));
     transaction.recorded_at = offset;
     if (last_epoch) transaction.last_epoch = last_epoch.mapped();
+    if (transaction.state != TransactionState::ongoing) state_->late_ends.forget(*id);
     if (transaction.is_ending()) state_->ending.emplace(offset, *id);
     state_->transactions.insert_or_assign(*std::move(id), std::move(transaction));
     return {};
