@@ -10,6 +10,7 @@ moldau_module(api
     handlers/admin/alter_configs.cpp
     handlers/admin/alter_replica_log_dirs.cpp
     handlers/admin/api_versions.cpp
+    handlers/admin/back_up_records.cpp
     handlers/admin/controller_apis.cpp
     handlers/admin/create_partitions.cpp
     handlers/admin/create_topics.cpp
@@ -28,6 +29,7 @@ moldau_module(api
     handlers/admin/elect_leaders.cpp
     handlers/admin/envelope.cpp
     handlers/admin/list_config_resources.cpp
+    handlers/admin/restore_records.cpp
     handlers/admin/unregister_broker.cpp
     handlers/admin/update_features.cpp
     handlers/data/empty_fetch.cpp

@@ -64,8 +64,10 @@
 #include "consumer_group_handlers.h"
 #include "handlers.h"
 #include "handlers/admin/controller_apis.h"
+#include "handlers/admin/back_up_records.h"
 #include "handlers/admin/describe_balance.h"
 #include "handlers/admin/describe_remote_logs.h"
+#include "handlers/admin/restore_records.h"
 #include "handlers/admin/mirror_rules.h"
 #include "handlers/security/security_apis.h"
 #include "share_handlers.h"
@@ -166,6 +168,8 @@ std::vector<ServedApi> all_apis() {
         api<protocol::DescribeMirrorsRequest, describe_mirrors>(),
         api<protocol::DescribeRemoteLogsRequest, describe_remote_logs>(),
         api<protocol::DescribeBalanceRequest, describe_balance>(),
+        api<protocol::BackUpRecordsRequest, back_up_records>(),
+        api<protocol::RestoreRecordsRequest, restore_records>(),
     };
     for (const auto& more :
          {controller_apis(), acl_apis(), account_apis(), token_apis(), share_apis(), share_state_apis(), telemetry_apis()})

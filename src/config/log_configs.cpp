@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 119> log_config_table{{
+const std::array<ConfigDef, 121> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -144,8 +144,12 @@ const std::array<ConfigDef, 119> log_config_table{{
      "Address of the schema registry, as host:port. Empty: none."},
     {"moldau.remote.backup.interval.ms", long_integer, "60000", at_least(0), low, read_only, works,
      "Pause between backups of topics, settings, ACLs, group offsets and schemas to remote storage; 0: none."},
+    {"moldau.remote.backup.records", boolean, "false", any, medium, cluster_wide, works,
+     "Whether the backups in remote storage also hold the records that no remote segment has."},
     {"moldau.remote.cache.bytes", long_integer, "268435456", at_least(1048576), medium, read_only, works,
      "Memory for records that are read from remote storage. It is used only while they are read."},
+    {"moldau.remote.delete.delay.ms", long_integer, "86400000", at_least(0), medium, cluster_wide, works,
+     "How long the objects of deleted records stay in remote storage, so that they can be restored."},
     {"moldau.remote.instance.role", boolean, "false", any, low, read_only, works,
      "Whether the instance metadata service of EC2 may be asked for the store's credentials."},
     {"moldau.shards", integer, "0", between(0, 1024), medium, read_only, works,

@@ -11,7 +11,7 @@ constexpr ValidValues subject_name_strategies = one_of(
     "io.confluent.kafka.serializers.subject.RecordNameStrategy, "
     "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy");
 
-const std::array<ConfigDef, 50> topic_config_table{{
+const std::array<ConfigDef, 51> topic_config_table{{
     {"cleanup.policy", list, "delete", elements("compact, delete"), medium, cluster_wide, works,
      "Treatment of old segments: delete, compact or both."},
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
@@ -86,6 +86,8 @@ const std::array<ConfigDef, 50> topic_config_table{{
      "The id of the source topic. Set by the mirror.", internal},
     {"moldau.mirror.state", string, nullptr, one_of("mirroring, restoring, paused, promoted, frozen, adopting"), low,
      cluster_wide, works, "The topic's state in its mirror. Set by 'moldau mirror'.", internal},
+    {"moldau.remote.backup.records", boolean, "false", any, medium, cluster_wide, works,
+     "Whether the backups in remote storage also hold the records that no remote segment has."},
     {"moldau.schema.content.validation", boolean, "false", any, medium, cluster_wide, works,
      "Whether keys and values whose ids are checked must also fit their schemas.", internal},
     {"preallocate", boolean, "false", any, medium, cluster_wide, ignored,
@@ -180,7 +182,7 @@ const std::array<ConfigDef, 3> client_metrics_config_table{{
      "Prefixes of the metrics that are pushed; * for all."},
 }};
 
-const std::array<BrokerKey, 32> topic_broker_keys{{
+const std::array<BrokerKey, 33> topic_broker_keys{{
     {"cleanup.policy", "log.cleanup.policy"},
     {"compression.gzip.level", "compression.gzip.level"},
     {"compression.lz4.level", "compression.lz4.level"},
@@ -203,6 +205,7 @@ const std::array<BrokerKey, 32> topic_broker_keys{{
     {"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"},
     {"min.insync.replicas", "min.insync.replicas"},
     {"moldau.durability", "moldau.durability"},
+    {"moldau.remote.backup.records", "moldau.remote.backup.records"},
     {"preallocate", "log.preallocate"},
     {"remote.copy.lag.bytes", "log.remote.copy.lag.bytes"},
     {"remote.copy.lag.ms", "log.remote.copy.lag.ms"},

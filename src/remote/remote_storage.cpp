@@ -1,5 +1,6 @@
 #include <moldau/base/log.h>
 #include <moldau/metadata/tiered_topics.h>
+#include <moldau/protocol/messages/back_up_records.h>
 #include <moldau/protocol/messages/describe_remote_logs.h>
 #include <moldau/remote/remote_storage.h>
 
@@ -143,6 +144,13 @@ class BrokerStorage final : public RemoteStorage {
 
     Task<Response> describe(runtime::Shard& home) override {
         return runtime::run_on(home, first_, [this] { return describe_here(); });
+    }
+
+    Task<protocol::BackUpRecordsResponse> back_up(runtime::Shard& /*home*/,
+                                                  const protocol::BackUpRecordsRequest& /*request*/) override {
+        protocol::BackUpRecordsResponse response;
+        response.error_code = protocol::ErrorCode::unsupported_version;
+        co_return response;
     }
 
     Task<std::string> metrics() override {

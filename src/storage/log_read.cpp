@@ -83,7 +83,7 @@ Result<std::uint64_t> Log::end_position(std::size_t segment, Offset up_to) {
 }
 
 Result<LogSlice> Log::read(const ReadRequest& request) {
-    if (request.from < local_start() || request.from > log_end_)
+    if (request.from < (request.reads_deleted ? first_segment_base() : local_start()) || request.from > log_end_)
         return fail(Errc::not_found, fmt::format("{}: offset {} is outside of {} to {}", directory_, request.from,
                                                  local_start(), log_end_));
     LogSlice slice;

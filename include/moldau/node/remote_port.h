@@ -4,6 +4,8 @@
 #include <moldau/runtime/shard.h>
 
 namespace moldau::protocol {
+struct BackUpRecordsRequest;
+struct BackUpRecordsResponse;
 struct DescribeRemoteLogsResponse;
 }  // namespace moldau::protocol
 
@@ -16,6 +18,9 @@ class RemotePort {
     virtual void on_views() = 0;
     /// Requires: called on `home`.
     virtual runtime::Task<protocol::DescribeRemoteLogsResponse> describe(runtime::Shard& home) = 0;
+    /// Requires: called on `home`.
+    virtual runtime::Task<protocol::BackUpRecordsResponse> back_up(runtime::Shard& home,
+                                                                   const protocol::BackUpRecordsRequest& request) = 0;
 };
 
 }  // namespace moldau::node

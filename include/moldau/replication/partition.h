@@ -306,6 +306,9 @@ class Partition {
     /// Drops the local records of a follower or an adopting leader in `epoch`, which goes on at `state.end`.
     /// Errors: would_block; corrupt; io.
     runtime::Task<Result<>> restart_at(storage::LogState state, LeaderEpoch epoch);
+    /// Appends batches of a backup that continue the log at `from`, and lets it begin at `start`. Errors: would_block;
+    /// invalid unless the topic is being restored and the log reaches `from`; others as append_fetched().
+    Result<> append_restored(ByteView records, Offset from, Offset start);
 
     // As a leader.
 
@@ -356,6 +359,8 @@ class Partition {
 
     /// when_acknowledged() for coroutines of this shard.
     runtime::Task<protocol::ErrorCode> acknowledged(Offset end);
+    /// The same, but completes with request_timed_out at `deadline`.
+    runtime::Task<protocol::ErrorCode> acknowledged_by(Offset end, runtime::TimePoint deadline);
 
     /// DeleteRecords: moves the log start up to `before`; no_offset stands for the high watermark. The caller makes the
     /// new start durable, and retention removes the segments below it (PartitionManager::commit_log_starts).
@@ -431,6 +436,8 @@ class Partition {
  private:
     /// Appends batches of another log, up to the first one with a later epoch than allowed.
     Result<> append_copies(ByteView records, LeaderEpoch last_allowed_epoch);
+    /// Appends batches of another cluster as their leader, and follows that cluster's log start.
+    Result<> append_foreign(ByteView records, Offset source_start);
     /// Goes on as the leader of a copy whose log was truncated.
     void restart_leadership();
     AppendOutcome refuse_read_only() const;

@@ -72,6 +72,7 @@ struct ReadRequest {
     std::size_t max_bytes = 0;
     Offset up_to;               ///< exclusive: no batch from here on
     bool at_least_one = false;  ///< the first batch in full even where it is larger than max_bytes
+    bool reads_deleted = false;  ///< `from` may be below the log start, as long as a segment holds it
 };
 
 struct TimestampAndOffset {

@@ -12,12 +12,13 @@ enum class Tiering : std::uint8_t {
     none,
     copying,
     frozen,  ///< remote.log.copy.disable: its copies are read and expire, but it gets no more
+    ending,  ///< the tiering is turned off, but the log may start before the first segment until other replicas agree
     ended,   ///< remote.log.delete.on.disable: its copies are deleted
 };
 
 /// Returns true if the log may start before its first segment.
 constexpr bool has_remote_part(Tiering tiering) {
-    return tiering == Tiering::copying || tiering == Tiering::frozen;
+    return tiering == Tiering::copying || tiering == Tiering::frozen || tiering == Tiering::ending;
 }
 
 struct LogConfig {
@@ -39,6 +40,7 @@ struct LogConfig {
     std::int64_t write_back_bytes = 4 << 20;              ///< our own: writeback to the device begins after so many
     LeaderEpoch foreign_end{0};  ///< batches of earlier epochs were copied from another cluster
     Tiering tiering = Tiering::none;
+    bool has_remote_storage = false;          ///< of the node
     std::int64_t local_retention_ms = -1;     ///< local.retention.ms, −1: for ever
     std::int64_t local_retention_bytes = -1;  ///< local.retention.bytes, −1: no bound
     std::int64_t copy_lag_ms = 0;             ///< remote.copy.lag.ms, −1: no bound

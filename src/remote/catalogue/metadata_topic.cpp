@@ -32,22 +32,13 @@ std::unexpected<Error> metadata_unavailable(ErrorCode error) {
 }
 
 Task<Result<Offset>> append_to_own(std::shared_ptr<replication::Partition> partition, Bytes& batch) {
-    struct Outcome {
-        explicit Outcome(runtime::Shard& shard) : changed(shard) {}
-        std::optional<ErrorCode> error;
-        runtime::Signal changed;
-    };
     const replication::AppendOutcome appended =
         partition->append(batch, {.acks_all = true, .produce_version = protocol::ProduceRequest::max_version});
     if (appended.error != ErrorCode::none) co_return metadata_unavailable(appended.error);
-    const auto outcome = std::make_shared<Outcome>(partition->shard());
-    partition->when_acknowledged(appended.end, [outcome](ErrorCode error) {
-        outcome->error = error;
-        outcome->changed.notify_all();
-    });
-    if (!outcome->error) co_await outcome->changed.wait(partition->shard().now() + request_timeout);
-    if (outcome->error == ErrorCode::none) co_return appended.end;
-    co_return metadata_unavailable(outcome->error.value_or(ErrorCode::request_timed_out));
+    const ErrorCode error =
+        co_await partition->acknowledged_by(appended.end, partition->shard().now() + request_timeout);
+    if (error != ErrorCode::none) co_return metadata_unavailable(error);
+    co_return appended.end;
 }
 
 }  // namespace

@@ -307,6 +307,21 @@ runtime::Task<ErrorCode> Partition::acknowledged(Offset end) {
     });
 }
 
+runtime::Task<ErrorCode> Partition::acknowledged_by(Offset end, runtime::TimePoint deadline) {
+    struct Outcome {
+        explicit Outcome(runtime::Shard& shard) : changed(shard) {}
+        std::optional<ErrorCode> error;
+        runtime::Signal changed;
+    };
+    const auto outcome = std::make_shared<Outcome>(tools_.shard);
+    when_acknowledged(end, [outcome](ErrorCode error) {
+        outcome->error = error;
+        outcome->changed.notify_all();
+    });
+    if (!outcome->error) co_await outcome->changed.wait(deadline);
+    co_return outcome->error.value_or(ErrorCode::request_timed_out);
+}
+
 DeletionOutcome Partition::delete_records(Offset before) {
     if (const ErrorCode error = check_serving(no_leader_epoch); error != ErrorCode::none) return {.error = error};
     if (metadata::is_read_only(config_.mirror_state)) return {.error = ErrorCode::policy_violation};
@@ -461,7 +476,8 @@ EpochEndOutcome Partition::epoch_end(LeaderEpoch current_leader_epoch, LeaderEpo
 }
 
 Result<std::optional<storage::Expiry>> Partition::find_expired() {
-    if (closed_ != ErrorCode::none) return std::nullopt;
+    // A restore compares the log with its backup before it opens the topic.
+    if (closed_ != ErrorCode::none || is_adopting()) return std::nullopt;
     const Timestamp now = tools_.shard.clock().wall_time();
     log_->remove_expired_producers(now);
     guards_.remove_expired(now, log_->config().producer_id_expiration_ms);

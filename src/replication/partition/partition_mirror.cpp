@@ -21,6 +21,26 @@ bool Partition::copies_in(LeaderEpoch epoch) const {
 
 Result<> Partition::append_mirrored(ByteView records, Offset source_start) {
     MOLDAU_ASSERT(copies_in(core_.leader_epoch()));
+    return append_foreign(records, source_start);
+}
+
+Result<> Partition::append_restored(ByteView records, Offset from, Offset start) {
+    if (!led_epoch()) return fail(Errc::would_block, "this broker does not lead the partition");
+    if (!is_adopting() || !leads_copy_) return fail(Errc::invalid, "the topic is not being restored");
+    if (start > log_->log_end() && log_->size_bytes() == 0) {
+        const Result<> moved = log_->begin_truncation(start, tools_.shard.clock().wall_time());
+        if (log_->failure()) on_durable();
+        MOLDAU_CHECK(moved);
+        restart_leadership();
+    }
+    if (log_->has_unsynced_truncation()) return fail(Errc::would_block, "the start of the log is not on disk yet");
+    if (std::max(from, start) > log_->log_end())
+        return fail(Errc::invalid, fmt::format("the log ends at offset {}, before offset {}", log_->log_end(),
+                                               std::max(from, start)));
+    return append_foreign(records, start);
+}
+
+Result<> Partition::append_foreign(ByteView records, Offset source_start) {
     const Offset first = log_->log_end();
     const Offset start = log_->log_start();
     const std::uint64_t truncations = log_->truncations();

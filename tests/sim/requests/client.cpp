@@ -24,6 +24,8 @@ Client::Client(Target& target, Outcomes& outcomes)
     ports_["DescribeMirrors"].push_back(Port::broker);  // listed only for Moldau's client
     ports_["DescribeBalance"].push_back(Port::broker);
     ports_["DescribeRemoteLogs"].push_back(Port::broker);
+    ports_["BackUpRecords"].push_back(Port::broker);
+    ports_["RestoreRecords"].push_back(Port::broker);
     refresh();
 }
 

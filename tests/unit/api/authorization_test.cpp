@@ -20,6 +20,7 @@
 #include <moldau/protocol/messages/alter_share_group_offsets.h>
 #include <moldau/protocol/messages/api_versions.h>
 #include <moldau/protocol/messages/assign_replicas_to_dirs.h>
+#include <moldau/protocol/messages/back_up_records.h>
 #include <moldau/protocol/messages/begin_quorum_epoch.h>
 #include <moldau/protocol/messages/broker_heartbeat.h>
 #include <moldau/protocol/messages/broker_registration.h>
@@ -59,6 +60,7 @@
 #include <moldau/protocol/messages/fetch.h>
 #include <moldau/protocol/messages/fetch_snapshot.h>
 #include <moldau/protocol/messages/find_coordinator.h>
+#include <moldau/protocol/messages/get_telemetry_subscriptions.h>
 #include <moldau/protocol/messages/heartbeat.h>
 #include <moldau/protocol/messages/incremental_alter_configs.h>
 #include <moldau/protocol/messages/init_producer_id.h>
@@ -75,12 +77,12 @@
 #include <moldau/protocol/messages/offset_fetch.h>
 #include <moldau/protocol/messages/offset_for_leader_epoch.h>
 #include <moldau/protocol/messages/produce.h>
+#include <moldau/protocol/messages/push_telemetry.h>
 #include <moldau/protocol/messages/remove_raft_voter.h>
 #include <moldau/protocol/messages/renew_delegation_token.h>
+#include <moldau/protocol/messages/restore_records.h>
 #include <moldau/protocol/messages/sasl_authenticate.h>
 #include <moldau/protocol/messages/sasl_handshake.h>
-#include <moldau/protocol/messages/get_telemetry_subscriptions.h>
-#include <moldau/protocol/messages/push_telemetry.h>
 #include <moldau/protocol/messages/share_acknowledge.h>
 #include <moldau/protocol/messages/share_fetch.h>
 #include <moldau/protocol/messages/share_group_describe.h>
@@ -534,6 +536,11 @@ TEST_F(Authorization, EachApiAsksForWhatApacheKafkaAsksFor) {
 
     EXPECT_EQ(ask(protocol::DescribeBalanceRequest()).error_code, ErrorCode::cluster_authorization_failed);
     EXPECT_EQ(asked(), Asked{"describe cluster kafka-cluster"});
+
+    EXPECT_EQ(ask(protocol::BackUpRecordsRequest()).error_code, ErrorCode::cluster_authorization_failed);
+    EXPECT_EQ(asked(), Asked{"cluster_action cluster kafka-cluster"});
+    EXPECT_EQ(ask(protocol::RestoreRecordsRequest()).error_code, ErrorCode::cluster_authorization_failed);
+    EXPECT_EQ(asked(), Asked{"cluster_action cluster kafka-cluster"});
 
     // It leaves out the topics that the client may not describe. This node has no tiered ones.
     EXPECT_TRUE(ask(protocol::DescribeRemoteLogsRequest()).replicas.empty());
