@@ -538,9 +538,9 @@ TEST_F(Authorization, EachApiAsksForWhatApacheKafkaAsksFor) {
     EXPECT_EQ(asked(), Asked{"describe cluster kafka-cluster"});
 
     EXPECT_EQ(ask(protocol::BackUpRecordsRequest()).error_code, ErrorCode::cluster_authorization_failed);
-    EXPECT_EQ(asked(), Asked{"cluster_action cluster kafka-cluster"});
+    EXPECT_EQ(asked(), Asked{"cluster action cluster kafka-cluster"});
     EXPECT_EQ(ask(protocol::RestoreRecordsRequest()).error_code, ErrorCode::cluster_authorization_failed);
-    EXPECT_EQ(asked(), Asked{"cluster_action cluster kafka-cluster"});
+    EXPECT_EQ(asked(), Asked{"cluster action cluster kafka-cluster"});
 
     // It leaves out the topics that the client may not describe. This node has no tiered ones.
     EXPECT_TRUE(ask(protocol::DescribeRemoteLogsRequest()).replicas.empty());
