@@ -18,7 +18,6 @@
 #include <moldau/balance/balancer.h>
 #include <moldau/base/log.h>
 #include <moldau/cli/exit_code.h>
-#include <moldau/cli/export.h>
 #include <moldau/config/config_def.h>
 #include <moldau/monitor/monitor.h>
 #include <moldau/net/server.h>
@@ -258,7 +257,7 @@ Task<Result<>> Broker::start() {
     http_services_.start_validation(node_);
     if (options_.node.is_broker) mirrors_->start(http_services_.local_transport());
     if (options_.node.is_broker) balancer_->start(http_services_.local_transport());
-    if (remote_) remote_->start_backups({http_services_.local_transport(), cli::export_brokers});
+    if (remote_) remote_->start_backups({http_services_.local_transport()});
     monitor_.set_phase(monitor::Phase::serving);
     const auto took = std::chrono::duration_cast<std::chrono::microseconds>(shards_[0].now() - began_);
     for (const auto& [key, value] : options_.node.file) {

@@ -54,20 +54,8 @@ moldau_module(cli
     container/logins.cpp
     container/settings.cpp
     container/setup.cpp
-    declared/broker_requests.cpp
     declared/commands.cpp
-    declared/difference.cpp
-    declared/entries.cpp
     declared/files.cpp
-    declared/present_state.cpp
-    declared/report.cpp
-    declared/schema_difference.cpp
-    declared/state.cpp
-    declared/state_reader.cpp
-    declared/state_writer.cpp
-    declared/strimzi_reader.cpp
-    declared/yaml_tree.cpp
-    declared/yaml_value.cpp
     groups/group_delete.cpp
     groups/group_delete_offsets.cpp
     groups/group_describe.cpp
@@ -176,7 +164,7 @@ moldau_module(cli
     transactions/txn_fence.cpp
     transactions/txn_find_hanging.cpp
     transactions/txn_list.cpp
-  USES moldau::client moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
-    moldau::tls moldau::objects moldau::tiering CLI11::CLI11 moldau_yaml
+  USES moldau::client moldau::declared moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
+    moldau::tls moldau::objects moldau::tiering CLI11::CLI11
   COLD "^(arguments|cluster|completion|container|declared|groups|kafka_tools|migration|mirrors|moves|remote|schemas|security|storage|topics|transactions)/"
   PRECOMPILED client)

@@ -23,11 +23,14 @@ moldau_module(client
     admin/partition_producers.cpp
     admin/problems.cpp
     admin/quorum.cpp
+    admin/quotas.cpp
     admin/remote_logs.cpp
     admin/replication.cpp
     admin/reset.cpp
+    admin/retry.cpp
     admin/rules.cpp
     admin/saved_tails.cpp
+    admin/single_partition.cpp
     admin/stuck_moves.cpp
     admin/survey.cpp
     admin/throttle.cpp
@@ -60,6 +63,7 @@ moldau_module(client
     schemas/schema_decoder.cpp
     schemas/reference_resolver.cpp
     schemas/registry_client.cpp
+    schemas/schemas_topic.cpp
     session.cpp
     time_span.cpp
   USES moldau::protocol moldau::runtime moldau::net moldau::metadata moldau::raft moldau::storage moldau::schema

@@ -37,7 +37,6 @@ moldau_module(console
     login.cpp
     logins.cpp
     records/feed.cpp
-    records/fetch.cpp
     records/field.cpp
     records/filter.cpp
     records/scan.cpp

@@ -13,6 +13,6 @@ moldau_module(remote
     remote_storage.cpp
     store/bucket.cpp
     store/downloads.cpp
-  USES moldau::client moldau::node moldau::objects moldau::tiering
+  USES moldau::client moldau::declared moldau::node moldau::objects moldau::tiering
   COLD .
   PRECOMPILED node)

@@ -9,6 +9,7 @@ moldau_module(schema
     comparison.cpp
     context.cpp
     findings.cpp
+    guess_format.cpp
     json/compiler.cpp
     json/inclusion.cpp
     json/json_schema.cpp

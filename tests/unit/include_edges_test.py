@@ -14,7 +14,7 @@ FORBIDDEN_STD = {"thread", "random", "mutex", "condition_variable", "future"}
 CLOCK_USE = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock|random_device)\b")
 # The client declares its oldest names in the namespace cli, so the include edges alone would allow these.
 CLI_NAME = re.compile(r"\bcli::|\busing namespace (moldau::)?cli\b|\bExitCode\b")
-WITHOUT_CLI_NAMES = {"console", "registry"}
+WITHOUT_CLI_NAMES = {"console", "declared", "registry"}
 
 
 def edges():

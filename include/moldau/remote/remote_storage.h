@@ -24,8 +24,6 @@ struct RemoteOptions {
 
 struct BackupOptions {
     runtime::Transport& transport;  ///< reaches the brokers of this cluster
-    /// cli::export_brokers()
-    std::function<runtime::Task<client::Outcome<std::string>>(client::Session&)> export_state;
 };
 
 class RemoteStorage : public node::RemotePort {

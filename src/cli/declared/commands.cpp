@@ -1,14 +1,15 @@
 #include "declared/commands.h"
 
-#include <moldau/cli/export.h>
 #include <moldau/client/admin/acl_patterns.h>
+#include <moldau/client/net_connector.h>
+#include <moldau/declared/broker_requests.h>
+#include <moldau/declared/present_state.h>
+#include <moldau/declared/schema_difference.h>
+#include <moldau/declared/state_writer.h>
 
-#include "declared/broker_requests.h"
 #include "declared/files.h"
-#include "declared/present_state.h"
-#include "declared/schema_difference.h"
-#include "declared/state_writer.h"
 #include "schemas/connection.h"
+#include "security/commands.h"
 
 namespace moldau::cli {
 namespace {
@@ -27,8 +28,20 @@ bool has_registry(const Context& context) {
                                           (brokers.front().host == "127.0.0.1" || brokers.front().host == "localhost"));
 }
 
+runtime::Task<bool> can_log_in(const Context& context, security::ScramMechanism mechanism, const std::string& user,
+                               const std::string& password) {
+    if (context.security == nullptr || !context.security->settings.login) co_return false;
+    net::Credentials credentials = context.security->credentials();
+    credentials.login = security::scram_client(mechanism, user, password, false);
+    NetConnector connector(context.world.shard, context.world.transport, std::move(credentials));
+    Session session(context.world.shard, connector, {context.session.bootstrap(), context.session.timeout()});
+    const Outcome<> opened = co_await session.open();
+    session.close();
+    co_return opened.has_value();
+}
+
 /// Protects the users that the nodes and this command may need from --prune.
-runtime::Task<void> keep_privileged_users(const Context& context, Declaration& declaration) {
+runtime::Task<void> keep_privileged_users(const Context& context, declared::Declaration& declaration) {
     if (!declaration.state.users && !declaration.state.acls && !declaration.state.quotas) co_return;
     if (context.security != nullptr && !context.security->settings.user.empty())
         declaration.kept.privileged_users.insert(context.security->settings.user);
@@ -48,12 +61,12 @@ ExitCode report_refusals(const Context& context, const std::vector<Failure>& fai
 }
 
 /// Returns the reasons why the changes cannot be made.
-runtime::Task<std::vector<Failure>> find_refusals(const Context& context, const DifferenceReport& report,
-                                                  const BrokerChanges& changes, bool executes) {
+runtime::Task<std::vector<Failure>> find_refusals(const Context& context, const declared::DifferenceReport& report,
+                                                  const declared::BrokerChanges& changes, bool executes) {
     std::vector<Failure> refusals;
     for (const std::string& problem : report.problems()) refusals.push_back({FailureKind::invalid, problem});
     if (!refusals.empty()) co_return refusals;
-    Outcome<std::vector<Failure>> validated = co_await validate_changes(context.session, changes);
+    Outcome<std::vector<Failure>> validated = co_await declared::validate_changes(context.session, changes);
     if (!validated) co_return std::vector{validated.error()};
     refusals = std::move(*validated);
     // A user with only the right to describe may still see the difference.
@@ -66,14 +79,14 @@ runtime::Task<std::vector<Failure>> find_refusals(const Context& context, const 
 }
 
 /// Schemas come first, because the registry cannot validate them in advance.
-runtime::Task<std::vector<Failure>> make_changes(Session& session, const BrokerChanges& changes,
-                                                 SchemaDifference* schemas) {
+runtime::Task<std::vector<Failure>> make_changes(Session& session, const declared::BrokerChanges& changes,
+                                                 declared::SchemaDifference* schemas) {
     if (schemas != nullptr) {
         Outcome<> done = schemas->register_schemas();
         if (done) done = schemas->prune();
         if (!done) co_return std::vector{done.error()};
     }
-    const Outcome<std::vector<Failure>> refusals = co_await execute_changes(session, changes);
+    const Outcome<std::vector<Failure>> refusals = co_await declared::execute_changes(session, changes);
     co_return refusals ? *refusals : std::vector{refusals.error()};
 }
 
@@ -81,21 +94,22 @@ runtime::Task<std::vector<Failure>> make_changes(Session& session, const BrokerC
 
 Outcome<> read_files_to_apply(Environment& environment, Apply& asked) {
     MOLDAU_TRY(declaration, read_declaration(environment, asked.paths));
-    asked.declaration = std::make_shared<const Declaration>(std::move(declaration));
+    asked.declaration = std::make_shared<const declared::Declaration>(std::move(declaration));
     return {};
 }
 
 CommandTask apply_declaration(const Context& context, const Apply& asked) {
-    Declaration declaration = *asked.declaration;
+    declared::Declaration declaration = *asked.declaration;
     for (const std::string& note : declaration.notes) context.note("moldau: {}", note);
-    const Outcome<ClusterState> present = co_await fetch_declared_sections(context, declaration.state);
+    const declared::PasswordCheck has_password = std::bind_front(can_log_in, std::cref(context));
+    const auto present = co_await declared::fetch_declared_sections(context.session, declaration.state, has_password);
     if (!present) co_return context.report(present.error());
     co_await keep_privileged_users(context, declaration);
-    DifferenceReport report(asked.prunes);
-    const BrokerChanges changes = find_broker_changes(declaration, *present, report);
+    declared::DifferenceReport report(asked.prunes);
+    const declared::BrokerChanges changes = declared::find_broker_changes(declaration, *present, report);
 
     std::optional<RegistryClient> registry;
-    std::optional<SchemaDifference> schemas;
+    std::optional<declared::SchemaDifference> schemas;
     if (declaration.state.schemas.subjects || declaration.state.schemas.compatibility) {
         if (!has_registry(context))
             co_return context.report(
@@ -123,13 +137,8 @@ CommandTask apply_declaration(const Context& context, const Apply& asked) {
     co_return ExitCode::ok;
 }
 
-runtime::Task<Outcome<std::string>> export_brokers(Session& session) {
-    CLI_CO_TRY(state, co_await fetch_whole_state(session));
-    co_return write_state(state);
-}
-
 CommandTask export_state(const Context& context) {
-    Outcome<ClusterState> state = co_await fetch_whole_state(context.session);
+    Outcome<declared::ClusterState> state = co_await declared::fetch_whole_state(context.session);
     if (!state) co_return context.report(state.error());
     std::vector<std::string> notes;
     for (const auto& [name, setting] : *state->config)
@@ -138,11 +147,11 @@ CommandTask export_state(const Context& context) {
     if (const Outcome<Users> users = co_await fetch_users(context.session, std::nullopt); users && !users->empty())
         notes.emplace_back("the users of SCRAM are not exported, because the brokers hide their passwords");
 
-    Outcome<SchemaStates> schemas = failed(FailureKind::unreachable, "");
+    Outcome<declared::SchemaStates> schemas = failed(FailureKind::unreachable, "");
     if (has_registry(context)) {
         Outcome<RegistryClient> registry = connect_to_registry(*context.connect, context.security);
         if (!registry) co_return context.report(registry.error());
-        schemas = fetch_schema_states(*registry, notes);
+        schemas = declared::fetch_schema_states(*registry, notes);
     }
     if (schemas)
         state->schemas = std::move(*schemas);
@@ -151,7 +160,7 @@ CommandTask export_state(const Context& context) {
     else
         notes.push_back(fmt::format("schemas are not exported; {}", registry_advice));
 
-    context.print(write_state(*state));
+    context.print(declared::write_state(*state));
     for (const std::string& note : notes) context.note("moldau: {}", note);
     co_return ExitCode::ok;
 }

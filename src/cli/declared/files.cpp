@@ -5,10 +5,10 @@
 #include <filesystem>
 #include <set>
 
+#include <moldau/declared/declaration_reader.h>
 #include <moldau/posix/private_files.h>
 
-#include "declared/state_reader.h"
-#include "declared/strimzi_reader.h"
+#include "input/encoding.h"
 #include "input/standard_input.h"
 #include "schemas/schema_file.h"
 #include "security/commands.h"
@@ -58,7 +58,7 @@ Outcome<std::vector<std::string>> files_at(const std::string& path) {
     return files;
 }
 
-DocumentSources sources_beside(const std::string& file, Environment& environment) {
+declared::DocumentSources sources_beside(const std::string& file, Environment& environment) {
     const std::filesystem::path directory = std::filesystem::path(file).parent_path();
     return {.password_file = [directory](const std::string& path) { return read_password_file(directory / path); },
             .variable = [&environment](const std::string& name) { return environment.variable(name); },
@@ -69,62 +69,31 @@ DocumentSources sources_beside(const std::string& file, Environment& environment
                 }};
 }
 
-Outcome<> read_declaring_file(Environment& environment, const std::string& file, StrimziReader& strimzi,
-                              Declaration& declaration) {
-    YamlReading reading{file == "-" ? "standard input" : file};
+Outcome<> read_declaring_file(Environment& environment, const std::string& file, declared::DeclarationReader& reader) {
+    using declared::max_yaml_bytes;
+    const std::string name = file == "-" ? "standard input" : file;
     const Result<std::string> bytes = file == "-" ? read_standard_input(environment.terminal(), max_yaml_bytes)
                                                   : posix::read_small_file(file, max_yaml_bytes);
     if (!bytes && bytes.error().code != Errc::invalid) return std::unexpected(failure_of(bytes.error()));
     if (!bytes || bytes->size() > max_yaml_bytes)
         return failed(FailureKind::invalid,
-                      fmt::format("{} is larger than {} MiB; split it", reading.file, max_yaml_bytes >> 20));
-    const Result<std::vector<YamlPtr>> documents = parse_yaml(reading.file, *bytes);
-    if (!documents) return failed(FailureKind::invalid, documents.error().message);
+                      fmt::format("{} is larger than {} MiB; split it", name, max_yaml_bytes >> 20));
     // A failed command before a pipe or a redirection leaves this, and --prune would delete the missing objects.
-    if (bytes->empty()) return failed(FailureKind::invalid, reading.file + " is empty");
-    const DocumentSources sources = sources_beside(file, environment);
-    for (const YamlPtr& node : *documents) {
-        const YamlValue document(*node, reading);
-        if (StrimziReader::is_resource(document))
-            strimzi.read(document);
-        else
-            read_state_document(document, sources, declaration);
-        if (reading.mistake) return failed(FailureKind::invalid, *reading.mistake);
-    }
-    std::ranges::move(reading.notes, std::back_inserter(declaration.notes));
-    return {};
+    if (bytes->empty()) return failed(FailureKind::invalid, name + " is empty");
+    Result<std::string> text = utf8_of(*bytes);
+    if (!text) return failed(FailureKind::invalid, std::move(text).error().within(name).message);
+    return reader.read(name, *text, sources_beside(file, environment));
 }
 
 }  // namespace
 
-Outcome<Declaration> read_declaration(Environment& environment, const std::vector<std::string>& paths) {
-    Declaration declaration;
-    StrimziReader strimzi(declaration);
+Outcome<declared::Declaration> read_declaration(Environment& environment, const std::vector<std::string>& paths) {
+    declared::DeclarationReader reader;
     for (const std::string& path : paths) {
         MOLDAU_TRY(files, files_at(path));
-        for (const std::string& file : files)
-            MOLDAU_CHECK(read_declaring_file(environment, file, strimzi, declaration));
+        for (const std::string& file : files) MOLDAU_CHECK(read_declaring_file(environment, file, reader));
     }
-    if (const Result<> finished = strimzi.finish(); !finished)
-        return failed(FailureKind::invalid, finished.error().message);
-    return declaration;
-}
-
-Outcome<Declaration> read_declaration_text(const std::string& name, std::string_view text) {
-    const Result<std::vector<YamlPtr>> documents = parse_yaml(name, text);
-    if (!documents) return failed(FailureKind::invalid, documents.error().message);
-    const auto no_file = [] { return failed(FailureKind::invalid, "it may not refer to a file"); };
-    const DocumentSources sources{
-        .password_file = [&](const std::string&) -> Outcome<std::string> { return no_file(); },
-        .variable = [](const std::string&) { return std::optional<std::string>(); },
-        .schema_file = [&](const std::string&, std::optional<schema::Format>) -> Outcome<SchemaText> {
-            return no_file();
-        }};
-    Declaration declaration;
-    YamlReading reading{name};
-    for (const YamlPtr& node : *documents) read_state_document(YamlValue(*node, reading), sources, declaration);
-    if (reading.mistake) return failed(FailureKind::invalid, *reading.mistake);
-    return declaration;
+    return reader.finish();
 }
 
 }  // namespace moldau::cli

@@ -5,15 +5,17 @@
 #include <string>
 #include <vector>
 
-namespace moldau::cli {
-
+namespace moldau::declared {
 struct Declaration;
+}  // namespace moldau::declared
+
+namespace moldau::cli {
 
 struct Apply {
     std::vector<std::string> paths;  ///< files and directories; "-" is standard input
     bool executes = false;
     bool prunes = false;
-    std::shared_ptr<const Declaration> declaration;  ///< read before the command connects
+    std::shared_ptr<const declared::Declaration> declaration;  ///< read before the command connects
 };
 
 struct Export {};

@@ -5,10 +5,10 @@
 #include <moldau/base/number.h>
 #include <moldau/client/admin/mirrors.h>
 #include <moldau/config/config_def.h>
+#include <moldau/declared/exported_state.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/topic_name.h>
 
-#include "declared/files.h"
 #include "manifests.h"
 #include "topics/selection.h"
 
@@ -130,7 +130,8 @@ Outcome<> choose_steps(const ClusterInfo& cluster, const MirrorOverview& overvie
 }
 
 Outcome<> select_topics(const RemoteCommand& asked, std::size_t brokers, RestorePlan& plan) {
-    MOLDAU_TRY(declaration, read_declaration_text(plan.name.key(), plan.backup.declaration));
+    MOLDAU_TRY(declaration, read_exported_state(plan.name.key(), plan.backup.declaration));
+    plan.problems.insert(plan.problems.end(), declaration.skipped.begin(), declaration.skipped.end());
     std::map<std::string, TopicState> declared =
         std::exchange(declaration.state.topics, {}).value_or(decltype(declared)());
     std::vector<std::string> names;

@@ -5,13 +5,15 @@
 #include <string>
 #include <vector>
 
+#include <moldau/declared/state.h>
 #include <moldau/tiering/backup.h>
 #include <moldau/tiering/restoration.h>
 
-#include "declared/state.h"
 #include "store.h"
 
 namespace moldau::cli {
+
+using namespace declared;
 
 struct RestoredTopic {
     enum class Step : std::uint8_t {

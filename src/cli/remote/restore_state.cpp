@@ -7,9 +7,9 @@
 #include <moldau/client/group_client.h>
 #include <moldau/client/latest_records.h>
 #include <moldau/client/offsets.h>
+#include <moldau/declared/broker_requests.h>
+#include <moldau/declared/present_state.h>
 
-#include "declared/broker_requests.h"
-#include "declared/present_state.h"
 #include "remote/restore_steps.h"
 
 namespace moldau::cli {
@@ -107,7 +107,7 @@ Task<Outcome<>> restore_settings(const Context& context, ClusterState settings, 
             declared.acls.reset();
         }
     }
-    CLI_CO_TRY(present, co_await fetch_declared_sections(context, declared));
+    CLI_CO_TRY(present, co_await fetch_declared_sections(context.session, declared));
     // Each new cluster has this setting.
     if (present.config) present.config->erase("min.insync.replicas");
     keep_absent(declared.config, present.config);

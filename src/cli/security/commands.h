@@ -34,9 +34,6 @@ std::string client_file(const std::vector<runtime::Endpoint>& bootstrap, metadat
                         std::string_view trusted_pem, std::string_view mechanism, std::string_view user,
                         std::string_view password);
 
-using QuotaValues = std::map<QuotaEntity, std::map<std::string, double>>;
-/// Returns the quotas of all entities that include `entity`.
-runtime::Task<Outcome<QuotaValues>> fetch_quotas(Session& session, const QuotaEntity& entity);
 /// Returns the principals in super.users; none if the broker hides them.
 runtime::Task<std::vector<std::string>> fetch_super_users(Session& session);
 

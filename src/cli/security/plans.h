@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include <moldau/client/admin/quotas.h>
 #include <moldau/metadata/acl.h>
 
 namespace moldau::cli {
@@ -55,9 +56,6 @@ struct AclExplain {
     std::vector<metadata::Acl> accesses;  ///< their permissions do not count
     std::vector<std::string> groups{};
 };
-
-/// By type. The name is `nullopt` for the default.
-using QuotaEntity = std::map<std::string, std::optional<std::string>>;
 
 struct QuotaList {
     QuotaEntity entity;

@@ -2,8 +2,7 @@
 
 #include <moldau/client/admin/cluster_layout.h>
 #include <moldau/client/offsets.h>
-
-#include "records/fetch.h"
+#include <moldau/client/single_partition.h>
 
 namespace moldau::console {
 
@@ -11,7 +10,7 @@ runtime::Task<client::Outcome<client::TopicPartitionSet>> fetch_partitions(clien
                                                                            std::optional<std::string> topic) {
     client::TopicPartitionSet partitions;
     if (topic) {
-        CLI_CO_TRY(indexes, co_await find_partitions(session, *topic, std::nullopt));
+        CLI_CO_TRY(indexes, co_await client::find_partition_indexes(session, *topic, std::nullopt));
         for (const std::int32_t index : indexes) partitions.insert({*topic, index});
         co_return partitions;
     }

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include <moldau/client/schemas_topic.h>
 #include <moldau/client/session.h>
 #include <moldau/client/topic_partition.h>
 
@@ -12,7 +13,7 @@ namespace moldau::console {
 
 /// Returns whether the cluster or its schema registry keeps the topic for itself. Requires: `cluster` has it.
 inline bool is_internal(const client::ClusterInfo& cluster, const std::string& topic) {
-    return cluster.topics.at(topic).internal || topic == "_schemas";
+    return cluster.topics.at(topic).internal || topic == client::schemas_topic;
 }
 
 /// Fetches the metadata of one topic, or of all. Returns the partitions.

@@ -1,12 +1,12 @@
 // Writes one record: a new one, or the copy of another.
 
 #include <moldau/client/partitioner.h>
+#include <moldau/client/single_partition.h>
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/messages/produce.h>
 
 #include "api/routes.h"
 #include "api/single_record.h"
-#include "records/fetch.h"
 #include "responses.h"
 
 namespace moldau::console {
@@ -81,7 +81,7 @@ Bytes batch_of(const NewRecord& record, Timestamp now) {
 
 /// Does not try again, because the user can see whether the record has arrived, and a second try may duplicate it.
 Reply send_record(client::Session& session, Destination destination, const NewRecord& record) {
-    CLI_CO_TRY(indexes, co_await find_partitions(session, destination.topic, destination.partition));
+    CLI_CO_TRY(indexes, co_await client::find_partition_indexes(session, destination.topic, destination.partition));
     client::TopicPartition partition{destination.topic, indexes[session.shard().random().below(indexes.size())]};
     if (record.key && !destination.partition)
         partition.partition =

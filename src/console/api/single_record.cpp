@@ -1,16 +1,17 @@
 #include "api/single_record.h"
 
-#include "records/fetch.h"
+#include <moldau/client/single_partition.h>
 
 namespace moldau::console {
 
 runtime::Task<client::Outcome<>> visit_record(Call& call, Viewer& viewer,
                                               std::function<void(const ViewedRecord&)> visit) {
-    const FetchOrder order{{call.input.text("topic"), call.input.index("partition")},
-                           Offset(call.input.integer("offset", 0, Input::max_int64 - 1))};
+    const client::FetchOrder order{{call.input.text("topic"), call.input.index("partition")},
+                                   Offset(call.input.integer("offset", 0, Input::max_int64 - 1))};
     CLI_CO_CHECK(call.input.check());
-    CLI_CO_CHECK(co_await find_partitions(call.session, order.partition.topic, order.partition.partition));
-    CLI_CO_TRY(fetched, co_await fetch_once(call.session, order));
+    CLI_CO_CHECK(
+        co_await client::find_partition_indexes(call.session, order.partition.topic, order.partition.partition));
+    CLI_CO_TRY(fetched, co_await client::fetch_once(call.session, order));
     bool is_found = false;
     const auto take = [&](const ViewedRecord& record) {
         visit(record);

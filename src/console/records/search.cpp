@@ -4,9 +4,8 @@
 
 #include <moldau/base/number.h>
 #include <moldau/client/offsets.h>
+#include <moldau/client/single_partition.h>
 #include <moldau/protocol/message_set.h>
-
-#include "records/fetch.h"
 
 namespace moldau::console {
 namespace {
@@ -81,7 +80,7 @@ class Search final : public Feed {
     }
 
     Task<Outcome<OffsetRanges>> find_ranges() {
-        CLI_CO_TRY(indexes, co_await find_partitions(session(), topic_, partition_));
+        CLI_CO_TRY(indexes, co_await client::find_partition_indexes(session(), topic_, partition_));
         if (options_.cursor) std::erase_if(indexes, [this](auto index) { return !options_.cursor->contains(index); });
         offline_ = std::erase_if(indexes, [this](auto index) { return session().leader_of(topic_, index) == no_node; });
         CLI_CO_TRY(starts, co_await offsets_at(indexes, client::earliest_offset));
@@ -109,8 +108,8 @@ class Search final : public Feed {
     }
 
     Task<Outcome<>> perform(Scan::Read read) {
-        FetchOrder order{{topic_, read.partition}, read.range.begin, read.max_bytes, read_committed_};
-        CLI_CO_TRY(fetched, co_await fetch_once(session(), std::move(order)));
+        client::FetchOrder order{{topic_, read.partition}, read.range.begin, read.max_bytes, read_committed_};
+        CLI_CO_TRY(fetched, co_await client::fetch_once(session(), std::move(order)));
         if (fetched.partitions.empty()) co_return co_await skip_deleted(read);
         const client::FetchedPartition& partition = fetched.partitions.front();
         const auto visit = [this](const ViewedRecord& record) {

@@ -1,8 +1,7 @@
 #include "records/tail.h"
 
 #include <moldau/client/offsets.h>
-
-#include "records/fetch.h"
+#include <moldau/client/single_partition.h>
 
 namespace moldau::console {
 namespace {
@@ -20,7 +19,7 @@ class Tail final : public Feed {
 
  private:
     runtime::Task<client::Outcome<>> run() override {
-        CLI_CO_TRY(indexes, co_await find_partitions(session(), topic_, partition_));
+        CLI_CO_TRY(indexes, co_await client::find_partition_indexes(session(), topic_, partition_));
         client::Outage outage(session().shard());
         CLI_CO_TRY(starts, co_await client::list_offsets(session(), topic_, indexes, client::latest_offset,
                                                          read_committed_, outage));

@@ -66,9 +66,9 @@ void KafkaTopic::close() {
 
 Task<Outcome<std::optional<KafkaTopic::Leader>>> KafkaTopic::find_leader() {
     if (leader_ && !is_leader_stale_) co_return leader_;
-    const auto refreshed = co_await session_.refresh(std::vector<std::string>{schemas_topic});
+    const auto refreshed = co_await session_.refresh(std::vector{std::string(schemas_topic)});
     if (!refreshed) co_return retry_after(refreshed.error());
-    const client::TopicInfo* topic = session_.topic(schemas_topic);
+    const client::TopicInfo* topic = session_.topic(std::string(schemas_topic));
     if (topic == nullptr) co_return retry_after(ErrorCode::unknown_server_error);
     if (topic->error == ErrorCode::unknown_topic_or_partition) co_return std::nullopt;
     if (topic->error != ErrorCode::none) co_return retry_after(topic->error);

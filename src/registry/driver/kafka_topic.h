@@ -3,6 +3,7 @@
 
 #include <moldau/client/net_connector.h>
 #include <moldau/client/records_reader.h>
+#include <moldau/client/schemas_topic.h>
 #include <moldau/client/session.h>
 #include <moldau/registry/registry.h>
 
@@ -38,8 +39,6 @@ class KafkaTopic final : public Topic {
 
     // kafka_writes.cpp
 
-    /// Returns the controller's error code.
-    runtime::Task<Outcome<protocol::ErrorCode>> request_topic(std::int16_t replicas, bool is_dry_run);
     runtime::Task<Outcome<>> create();
     runtime::Task<Outcome<>> check_cleanup_policy();
     runtime::Task<Outcome<>> check_other_registry();
@@ -62,7 +61,7 @@ class KafkaTopic final : public Topic {
     NodeId writer_node_ = no_node;
 };
 
-inline constexpr const char* schemas_topic = "_schemas";
+using client::schemas_topic;
 
 std::unexpected<Problem> retry_after(const client::Failure& failure);
 std::unexpected<Problem> retry_after(protocol::ErrorCode error);

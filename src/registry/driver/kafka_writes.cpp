@@ -5,7 +5,6 @@
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/conditional_append.h>
 #include <moldau/protocol/messages/api_versions.h>
-#include <moldau/protocol/messages/create_topics.h>
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/protocol/messages/describe_groups.h>
 #include <moldau/protocol/messages/find_coordinator.h>
@@ -24,7 +23,6 @@ namespace {
 constexpr const char* election_group = "schema-registry";
 constexpr const char* offsets_topic = "__consumer_offsets";
 constexpr std::int8_t topic_resource = 2;
-constexpr std::int16_t default_replicas = -1;
 constexpr std::int32_t request_timeout_ms = 2000;
 constexpr runtime::Duration writer_timeout = std::chrono::seconds(4);
 constexpr std::int16_t api_versions_with_features = 3;
@@ -66,52 +64,23 @@ Outcome<Appended> outcome_of(const protocol::ProduceResponse& response) {
 
 }  // namespace
 
-Task<Outcome<ErrorCode>> KafkaTopic::request_topic(std::int16_t replicas, bool is_dry_run) {
-    protocol::CreateTopicsRequest request;
-    request.timeout_ms = request_timeout_ms;
-    request.validate_only = is_dry_run;
-    auto& topic = request.topics.emplace_back();
-    topic.name = protocol::Text::borrow(schemas_topic);
-    topic.num_partitions = 1;
-    topic.replication_factor = replicas;
-    // JSON's escapes can make a record several times as large as its schema.
-    for (const auto& [name, value] : {std::pair("cleanup.policy", "compact"), std::pair("max.message.bytes", "8388608"),
-                                      std::pair("min.insync.replicas", replicas == 3 ? "2" : "1"),
-                                      std::pair("unclean.leader.election.enable", "false")}) {
-        auto& config = topic.configs.emplace_back();
-        config.name = protocol::Text::borrow(name);
-        config.value = protocol::Text::borrow(value);
-    }
-    const auto response = co_await admin_.call(request);
-    if (!response) co_return retry_after(response.error());
-    co_return response->message.topics.empty() ? ErrorCode::unknown_server_error
-                                               : response->message.topics[0].error_code;
-}
-
 Task<Outcome<>> KafkaTopic::create() {
-    // The controller also counts the brokers that are down, but not those of a new cluster that have never started.
-    const Outcome<ErrorCode> by_default = co_await request_topic(default_replicas, true);
-    if (!by_default) co_return std::unexpected(by_default.error());
-    if (*by_default == ErrorCode::invalid_replication_factor)
-        co_return problem(Code::store_failed,
-                          "The topic _schemas cannot be created, because the cluster has fewer brokers than "
-                          "default.replication.factor. Start the others.");
-    for (std::int16_t replicas = 3;; --replicas) {
-        const Outcome<ErrorCode> error = co_await request_topic(replicas, false);
-        if (!error) co_return std::unexpected(error.error());
-        if (*error == ErrorCode::invalid_replication_factor && replicas > 1) continue;
-        if (*error == ErrorCode::none) log::info("schema registry: created _schemas with {} replicas", replicas);
-        if (*error == ErrorCode::none || *error == ErrorCode::topic_already_exists) co_return Outcome<>();
-        const client::Failure failure = client::failure_of(*error, "Creating the topic _schemas");
-        co_return problem(failure.retriable ? Code::no_leader : Code::store_failed, failure.message);
-    }
+    const client::SchemasTopicOptions options{
+        .timeout = std::chrono::milliseconds(request_timeout_ms), .on_created = [](std::int16_t count) {
+            log::info("schema registry: created _schemas with {} replicas", count);
+        }};
+    const client::Outcome<> created = co_await client::create_schemas_topic(admin_, options);
+    if (created) co_return Outcome<>();
+    if (created.error().retriable || created.error().code == client::FailureKind::unreachable)
+        co_return retry_after(created.error());
+    co_return problem(Code::store_failed, created.error().message);
 }
 
 Task<Outcome<>> KafkaTopic::prepare_writes() {
-    const auto refreshed = co_await admin_.refresh(std::vector<std::string>{schemas_topic, offsets_topic});
+    const auto refreshed = co_await admin_.refresh(std::vector<std::string>{std::string(schemas_topic), offsets_topic});
     if (!refreshed) co_return retry_after(refreshed.error());
-    const auto is_missing = [this](const char* name) {
-        const client::TopicInfo* topic = admin_.topic(name);
+    const auto is_missing = [this](std::string_view name) {
+        const client::TopicInfo* topic = admin_.topic(std::string(name));
         return topic != nullptr && topic->error == ErrorCode::unknown_topic_or_partition;
     };
     // Without that topic there are no groups, and asking for one would create it.

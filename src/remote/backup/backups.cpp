@@ -7,6 +7,8 @@
 #include <moldau/client/group_client.h>
 #include <moldau/client/latest_records.h>
 #include <moldau/client/offsets.h>
+#include <moldau/declared/present_state.h>
+#include <moldau/declared/state_writer.h>
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/runtime/all.h>
@@ -39,7 +41,7 @@ Backups::Backups(runtime::Shard& shard, const node::Node& node, Bucket& bucket, 
     : shard_(shard),
       node_(node),
       bucket_(bucket),
-      options_(std::move(options)),
+      options_(options),
       interval_(interval),
       connector_(shard, options_.transport, node.options().broker_credentials) {
     connector_.set_client_id("moldau-backup");
@@ -89,8 +91,8 @@ Task<Outcome<>> Backups::back_up(TopicId owner) {
         session_ = std::make_unique<client::Session>(shard_, connector_,
                                                      client::SessionOptions{{{own->host, own->port}}, cluster_timeout});
     Backup backup{.cluster_id = node_.cluster_id()};
-    CLI_CO_TRY(declaration, co_await options_.export_state(*session_));
-    backup.declaration = std::move(declaration);
+    CLI_CO_TRY(state, co_await declared::fetch_whole_state(*session_));
+    backup.declaration = declared::write_state(state);
     CLI_CO_CHECK(co_await add_topics(backup));
     CLI_CO_CHECK(co_await add_groups(backup));
     CLI_CO_CHECK(co_await add_schemas(backup));

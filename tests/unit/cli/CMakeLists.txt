@@ -4,7 +4,6 @@ moldau_unit_test(cli
     cluster_commands_test.cpp
     commands_test.cpp
     container_settings_test.cpp
-    declared_test.cpp
     group_commands_test.cpp
     group_reader_test.cpp
     group_values_test.cpp

@@ -1,0 +1,66 @@
+#include "entries.h"
+
+#include <limits>
+#include <ranges>
+
+#include <fmt/ranges.h>
+
+#include <moldau/client/admin/acl_patterns.h>
+#include <moldau/config/config_def.h>
+#include <moldau/metadata/topic_name.h>
+#include <moldau/protocol/text.h>
+
+namespace moldau::declared {
+
+using namespace client;
+
+SettingStates read_settings(const YamlValue& config) {
+    SettingStates settings;
+    for (const YamlValue& entry : config.entries()) {
+        std::string value = entry.is_list() ? fmt::to_string(fmt::join(entry.names(), ",")) : entry.text();
+        if (std::max(entry.key().size(), value.size()) > protocol::max_text_bytes)
+            entry.reject(fmt::format("a setting is longer than {} bytes", protocol::max_text_bytes));
+        settings[entry.key()] = {std::move(value), entry.place()};
+    }
+    return settings;
+}
+
+void declare_topic(const YamlValue& name, const YamlValue& spec, Declaration& declaration) {
+    const std::string topic_name = name.name();
+    if (const Result<> valid = metadata::check_topic_name(topic_name); !valid) name.reject(valid.error().message);
+    if (is_cluster_topic(topic_name)) {
+        declaration.notes.push_back(
+            at_place(name.place(), fmt::format("topic {} is skipped, because the cluster manages it", topic_name)));
+        return;
+    }
+    TopicState topic{.config = read_settings(spec["config"])};
+    if (const YamlValue count = spec["partitions"]; count.is_named())
+        topic.partitions = count.positive_integer(std::numeric_limits<std::int32_t>::max());
+    if (const YamlValue count = spec["replicas"]; count.is_named())
+        topic.replicas = count.positive_integer(std::numeric_limits<std::int16_t>::max());
+    declare_once(declaration.state.topics, topic_name, std::move(topic), name, "topic " + topic_name);
+}
+
+void declare_acls(metadata::Acl acl, const YamlValue& operations, const YamlValue& host, const YamlValue& entry,
+                  Declaration& declaration) {
+    if (host.is_named()) acl.host = host.name();
+    if (const Result<> valid = check_acl_host(acl.host); !valid) host.reject(valid.error().message);
+    if (names_impossible_topic(acl))
+        entry.reject(
+            fmt::format("no topic is called '{}'; write an entry for each topic, and a prefix as a pattern "
+                        "without a star",
+                        acl.name));
+    const std::vector<std::string> names = operations.names();
+    if (names.empty()) operations.reject(operations.key() + " is empty");
+    for (const std::string& list : names) {
+        for (const std::string& name : metadata::parse_list(list)) {
+            const auto operation = metadata::parse_acl_operation(name);
+            if (!operation || *operation <= metadata::AclOperation::any)
+                return operations.reject(fmt::format("there is no operation '{}'", name));
+            acl.operation = *operation;
+            declare_section(declaration.state.acls).emplace(acl, entry.place());
+        }
+    }
+}
+
+}  // namespace moldau::declared

@@ -1,0 +1,165 @@
+#include "strimzi_reader.h"
+
+#include <algorithm>
+#include <array>
+
+#include <moldau/base/base64.h>
+
+#include "entries.h"
+
+namespace moldau::declared {
+namespace {
+
+bool has_annotation(const YamlValue& metadata, std::string_view name, std::string_view value) {
+    const YamlValue annotation = metadata["annotations"][name];
+    return annotation.is_set() && annotation.choice({"true", "false"}) == value;
+}
+
+bool is_paused_resource(const YamlValue& metadata) {
+    return has_annotation(metadata, "strimzi.io/pause-reconciliation", "true");
+}
+
+}  // namespace
+
+void StrimziReader::read(const YamlValue& resource) {
+    const std::string kind = resource["kind"].name();
+    const YamlValue metadata = resource["metadata"];
+    if (kind.ends_with("List") && resource["items"].is_named()) {
+        for (const YamlValue& item : resource["items"].items()) read(item);
+    } else if (kind == "KafkaTopic" || kind == "KafkaUser") {
+        resource.allow_keys({"apiVersion", "kind", "metadata", "spec", "status"});
+        check_cluster_label(metadata);
+        if (kind == "KafkaTopic") read_topic(metadata, resource["spec"]);
+        if (kind == "KafkaUser") read_user(metadata, resource["spec"]);
+    } else if (kind == "Secret") {
+        read_secret(resource);
+    } else {
+        // A misspelt kind must not pass, because --prune would delete its topic.
+        constexpr std::array<std::string_view, 7> other_kinds{
+            "Kafka",       "KafkaNodePool",  "KafkaConnect",     "KafkaConnector",
+            "KafkaBridge", "KafkaRebalance", "KafkaMirrorMaker2"};
+        const std::string version = resource["apiVersion"].name();
+        if (version.contains("kafka.strimzi.io") && std::ranges::count(other_kinds, kind) == 0)
+            resource["kind"].reject(
+                fmt::format("unknown kind '{}'; this command reads KafkaTopic and KafkaUser", kind));
+        declaration_.notes.push_back(at_place(resource["kind"].place(), fmt::format("the kind {} is skipped", kind)));
+    }
+}
+
+void StrimziReader::check_cluster_label(const YamlValue& metadata) {
+    const YamlValue label = metadata["labels"]["strimzi.io/cluster"];
+    if (!label.is_set()) return;
+    if (cluster_ && *cluster_ != label.text())
+        label.reject(fmt::format("the resources belong to the clusters '{}' and '{}'; pass those of one", *cluster_,
+                                 label.text()));
+    cluster_ = label.text();
+}
+
+void StrimziReader::read_topic(const YamlValue& metadata, const YamlValue& spec) {
+    spec.allow_keys({"topicName", "partitions", "replicas", "config"});
+    const YamlValue name = spec["topicName"].is_set() ? spec["topicName"] : metadata["name"];
+    if (has_annotation(metadata, "strimzi.io/managed", "false") || is_paused_resource(metadata))
+        declaration_.kept.topics.push_back(name.name());
+    else
+        declare_topic(name, spec, declaration_);
+}
+
+void StrimziReader::read_user(const YamlValue& metadata, const YamlValue& spec) {
+    spec.allow_keys({"authentication", "authorization", "quotas", "template"});
+    std::string user = metadata["name"].name();
+    if (is_paused_resource(metadata)) {
+        const YamlValue type = spec["authentication"]["type"];
+        declaration_.kept.users.push_back(type.is_set() && type.text().starts_with("tls") ? "CN=" + user : user);
+        return;
+    }
+    ClusterState& state = declaration_.state;
+    // A right that was removed from the last user who had one must still be pruned.
+    declare_section(state.users);
+    declare_section(state.acls);
+    declare_section(state.quotas);
+
+    if (const YamlValue login = spec["authentication"]; login.is_set()) {
+        login.allow_keys({"type", "password", "validityDays", "renewalDays"});
+        if (login["type"].choice({"scram-sha-512", "tls", "tls-external"}) == "scram-sha-512") {
+            const YamlValue source = login["password"]["valueFrom"]["secretKeyRef"];
+            password_keys_[user] = login["password"].is_set() ? SecretKey(source["name"].name(), source["key"].name())
+                                                              : SecretKey(user, "password");
+            declare_once(state.users, user,
+                         UserState{.mechanisms = {security::ScramMechanism::sha512}, .is_kafka_user = true},
+                         metadata["name"], "user " + user);
+        } else {
+            user = "CN=" + user;
+        }
+    }
+    if (const YamlValue rights = spec["authorization"]; rights.is_set()) {
+        rights.allow_keys({"type", "acls"});
+        rights["type"].choice({"simple"});
+        for (const YamlValue& rule : rights["acls"].items()) read_rule(rule, user);
+    }
+    if (spec["quotas"].is_set()) read_quotas(spec["quotas"], user);
+}
+
+void StrimziReader::read_rule(const YamlValue& rule, const std::string& user) {
+    using metadata::AclResource;
+    rule.allow_keys({"resource", "operations", "operation", "host", "type"});
+    const YamlValue resource = rule["resource"];
+    resource.allow_keys({"type", "name", "patternType"});
+    const std::string_view type = resource["type"].choice({"topic", "group", "cluster", "transactionalId"});
+    metadata::Acl acl{
+        .resource = AclResource::cluster, .name = std::string(metadata::cluster_resource), .principal = "User:" + user};
+    if (type != "cluster") {
+        acl.resource = type == "topic"   ? AclResource::topic
+                       : type == "group" ? AclResource::group
+                                         : AclResource::transactional_id;
+        acl.name = resource["name"].name();
+        if (resource["patternType"].is_named() && resource["patternType"].choice({"literal", "prefix"}) == "prefix")
+            acl.pattern = metadata::AclPattern::prefixed;
+    }
+    if (rule["type"].is_named() && rule["type"].choice({"allow", "deny"}) == "deny")
+        acl.permission = metadata::AclPermission::deny;
+    const bool is_single = rule["operation"].is_named();
+    if (is_single && rule["operations"].is_named()) rule["operation"].reject("use either operation or operations");
+    declare_acls(std::move(acl), rule[is_single ? "operation" : "operations"], rule["host"], rule, declaration_);
+}
+
+void StrimziReader::read_quotas(const YamlValue& quotas, const std::string& user) {
+    quotas.allow_keys({"producerByteRate", "consumerByteRate", "requestPercentage", "controllerMutationRate"});
+    QuotaState quota;
+    // Kafka's names differ only in case and underscores.
+    for (const char* key :
+         {"producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"})
+        if (quotas[key].is_named()) quota.limits[key] = quotas[key].positive_number();
+    declare_once(declaration_.state.quotas, QuotaEntity{{"user", user}}, std::move(quota), quotas,
+                 "the quota of user " + user);
+}
+
+void StrimziReader::read_secret(const YamlValue& resource) {
+    const std::string name = resource["metadata"]["name"].name();
+    std::map<std::string, SecretValue> values;
+    for (const YamlValue& entry : resource["data"].entries())
+        if (entry.is_set()) values[entry.key()] = {decode_base64(entry.text()), entry.place()};
+    for (const YamlValue& entry : resource["stringData"].entries())
+        if (entry.is_set()) values[entry.key()] = {entry.text(), entry.place()};
+    for (const auto& [key, value] : values) {
+        SecretValue& known = secrets_.emplace(SecretKey(name, key), value).first->second;
+        if (known.text != value.text) known.is_ambiguous = true;
+    }
+}
+
+Result<> StrimziReader::finish() {
+    for (const auto& [user, key] : password_keys_) {
+        const auto found = secrets_.find(key);
+        if (found == secrets_.end()) continue;
+        const auto& [text, place, is_ambiguous] = found->second;
+        const char* mistake = is_ambiguous    ? "differs in another Secret of this name"
+                              : !text         ? "is not base64"
+                              : text->empty() ? "is empty"
+                                              : nullptr;
+        if (mistake != nullptr)
+            return fail(Errc::invalid, at_place(place, fmt::format("the password of user {} {}", user, mistake)));
+        declaration_.state.users->at(user).password = text;
+    }
+    return {};
+}
+
+}  // namespace moldau::declared

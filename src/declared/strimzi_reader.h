@@ -1,0 +1,48 @@
+#pragma once
+// Reads Strimzi's KafkaTopic and KafkaUser, and the Secrets with the passwords of such users. Pure.
+
+#include <moldau/declared/state.h>
+
+#include "yaml_value.h"
+
+namespace moldau::declared {
+
+class StrimziReader {
+ public:
+    /// Requires: `declaration` outlives the reader.
+    explicit StrimziReader(Declaration& declaration) : declaration_(declaration) {}
+
+    /// Returns whether the document is an object of Kubernetes.
+    static bool is_resource(const YamlValue& document) {
+        return document["kind"].is_named() || document["apiVersion"].is_named();
+    }
+
+    /// Reads an object or a list of objects. Skips other kinds with a note. Mistakes are recorded through `resource`.
+    void read(const YamlValue& resource);
+
+    /// Gives the users their passwords. Call it after the last document, because a Secret may follow its user.
+    Result<> finish();
+
+ private:
+    using SecretKey = std::pair<std::string, std::string>;  // the name of the Secret, and a key in it
+
+    struct SecretValue {
+        std::optional<std::string> text;  // `nullopt` if it is not base64
+        Place place;
+        bool is_ambiguous = false;  // Secrets of several namespaces have this name
+    };
+
+    void check_cluster_label(const YamlValue& metadata);
+    void read_topic(const YamlValue& metadata, const YamlValue& spec);
+    void read_user(const YamlValue& metadata, const YamlValue& spec);
+    void read_rule(const YamlValue& rule, const std::string& user);
+    void read_quotas(const YamlValue& quotas, const std::string& user);
+    void read_secret(const YamlValue& resource);
+
+    Declaration& declaration_;
+    std::optional<std::string> cluster_;
+    std::map<std::string, SecretKey> password_keys_;  // by user
+    std::map<SecretKey, SecretValue> secrets_;
+};
+
+}  // namespace moldau::declared
