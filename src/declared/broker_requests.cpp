@@ -8,8 +8,6 @@
 #include <moldau/config/rule_keys.h>
 #include <moldau/declared/broker_requests.h>
 #include <moldau/protocol/messages/alter_client_quotas.h>
-#include <moldau/protocol/messages/create_topics.h>
-#include <moldau/protocol/messages/delete_topics.h>
 #include <moldau/protocol/messages/incremental_alter_configs.h>
 
 namespace moldau::declared {
@@ -21,8 +19,6 @@ namespace {
 using protocol::ErrorCode;
 using protocol::Text;
 using runtime::Task;
-
-constexpr std::int32_t request_timeout_ms = 30'000;
 
 /// Splits `items` so that no request needs more than about 2,000 metadata records. The controller rejects one with
 /// more than 10,000, and other requests wait while it works.
@@ -115,19 +111,16 @@ class ChangeSender {
         };
         std::vector<std::string> created;
         for (const auto batch : request_batches(changes_.new_topics, records_of)) {
-            protocol::CreateTopicsRequest request;
-            request.validate_only = validates_;
-            request.timeout_ms = request_timeout_ms;
-            for (const TopicChange& change : batch) add_topic(change, request);
-            CLI_CO_TRY(response, co_await session_.call(request));
-            for (const auto& result : response->topics) {
-                if (result.error_code == ErrorCode::none) {
-                    created.push_back(result.name.str());
+            std::vector<NewTopic> topics;
+            for (const TopicChange& change : batch) topics.push_back(new_topic(change));
+            CLI_CO_TRY(results, co_await client::create_topics(session_, std::move(topics), {.dry_run = validates_}));
+            for (const TopicResult& result : results) {
+                if (result.is_done()) {
+                    created.push_back(result.name);
                     continue;
                 }
-                const Failure failure =
-                    failure_of(result.error_code, fmt::format("topic '{}'", result.name.view()), result.error_message);
-                const auto change = std::ranges::find(batch, result.name.view(), &TopicChange::name);
+                const Failure failure = result.failure();
+                const auto change = std::ranges::find(batch, result.name, &TopicChange::name);
                 refuse(change == batch.end()
                            ? ""
                            : place_of_refusal(failure.message, change->topic.config, change->topic.place),
@@ -204,18 +197,10 @@ class ChangeSender {
 
     Task<Outcome<>> delete_topics() {
         for (const auto batch : request_batches(changes_.deleted_topics, one_record)) {
-            protocol::DeleteTopicsRequest request;
-            request.timeout_ms = request_timeout_ms;
-            for (const std::string& name : batch) {
-                request.topics.emplace_back().name = Text::borrow(name);  // from version 6
-                request.topic_names.push_back(Text::borrow(name));
-            }
-            CLI_CO_TRY(response, co_await session_.call(request));
-            for (const auto& result : response->responses)
-                if (result.error_code != ErrorCode::none && result.error_code != ErrorCode::unknown_topic_or_partition)
-                    refuse("", failure_of(result.error_code,
-                                          fmt::format("topic '{}'", result.name ? result.name->view() : ""),
-                                          result.error_message));
+            CLI_CO_TRY(results, co_await client::delete_topics(session_, {batch.begin(), batch.end()}));
+            for (const TopicResult& result : results)
+                if (!result.is_done() && result.error != ErrorCode::unknown_topic_or_partition)
+                    refuse("", result.failure());
         }
         co_return Outcome<>();
     }
@@ -231,12 +216,11 @@ class ChangeSender {
         for (const std::string& name : change.removed) resource.configs.push_back({name, erase, std::nullopt});
     }
 
-    static void add_topic(const TopicChange& change, protocol::CreateTopicsRequest& request) {
-        auto& topic = request.topics.emplace_back();
-        topic.name = Text::borrow(change.name);
-        topic.num_partitions = change.topic.partitions.value_or(-1);
-        topic.replication_factor = static_cast<std::int16_t>(change.topic.replicas.value_or(-1));
-        for (const auto& [name, setting] : change.topic.config) topic.configs.push_back({name, Text(*setting.value)});
+    static NewTopic new_topic(const TopicChange& change) {
+        NewTopic topic{change.name, change.topic.partitions.value_or(-1),
+                       static_cast<std::int16_t>(change.topic.replicas.value_or(-1))};
+        for (const auto& [name, setting] : change.topic.config) topic.configs.emplace_back(name, *setting.value);
+        return topic;
     }
 
     void refuse(const Place& place, Failure failure) {

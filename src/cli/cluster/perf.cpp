@@ -7,8 +7,6 @@
 #include <moldau/client/consumer.h>
 #include <moldau/client/offsets.h>
 #include <moldau/client/producer.h>
-#include <moldau/protocol/messages/create_topics.h>
-#include <moldau/protocol/messages/delete_topics.h>
 
 #include "../commands.h"
 #include "output/progress.h"
@@ -16,7 +14,6 @@
 namespace moldau::cli {
 namespace {
 
-using protocol::ErrorCode;
 using runtime::Task;
 
 class Measurement {
@@ -51,34 +48,24 @@ class Measurement {
     static constexpr std::int64_t records_per_dispatch = 64;
 
     Task<Outcome<>> create_topic() {
-        protocol::CreateTopicsRequest request;
-        auto& topic = request.topics.emplace_back();
-        topic.name = protocol::Text::borrow(topic_);
-        topic.num_partitions = asked_.partitions;
-        topic.replication_factor = asked_.replication_factor;
-        CLI_CO_TRY(answer, co_await session_.call(request));
-        for (const auto& each : answer->topics) {
-            if (each.error_code != ErrorCode::none)
-                co_return std::unexpected(
-                    failure_of(each.error_code, "the temporary topic", each.error_message, flag_advice));
-            json_.field("partitions", each.num_partitions).field("replication_factor", each.replication_factor);
+        const NewTopic topic{topic_, asked_.partitions, asked_.replication_factor};
+        CLI_CO_TRY(results, co_await create_topics(session_, std::vector{topic}));
+        for (const TopicResult& each : results) {
+            if (!each.is_done())
+                co_return std::unexpected(failure_of(each.error, "the temporary topic", each.message, flag_advice));
+            json_.field("partitions", each.partitions).field("replication_factor", each.replicas);
             show(fmt::format("Topic {}: {} partitions, replication factor {}; acks={}, records of {} bytes", topic_,
-                             each.num_partitions, each.replication_factor, asked_.acks < 0 ? "all" : "1",
-                             asked_.record_bytes));
+                             each.partitions, each.replicas, asked_.acks < 0 ? "all" : "1", asked_.record_bytes));
         }
         co_await wait_until_known(session_, {topic_});
         co_return Outcome<>();
     }
 
     Task<Outcome<>> delete_topic() {
-        protocol::DeleteTopicsRequest request;
-        request.timeout_ms = 30'000;
-        request.topics.emplace_back().name = protocol::Text::borrow(topic_);
-        request.topic_names.push_back(protocol::Text::borrow(topic_));
-        CLI_CO_TRY(answer, co_await session_.call(request));
-        for (const auto& each : answer->responses)
-            if (each.error_code != ErrorCode::none)
-                co_return std::unexpected(failure_of(each.error_code, fmt::format("the deletion of topic {}", topic_)));
+        CLI_CO_TRY(results, co_await delete_topics(session_, std::vector{topic_}));
+        for (const TopicResult& each : results)
+            if (!each.is_done())
+                co_return std::unexpected(failure_of(each.error, fmt::format("the deletion of topic {}", topic_)));
         co_return Outcome<>();
     }
 

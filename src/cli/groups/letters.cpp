@@ -4,12 +4,11 @@
 
 #include <moldau/base/number.h>
 #include <moldau/client/records_reader.h>
-#include <moldau/protocol/messages/fetch.h>
+#include <moldau/client/single_partition.h>
 
 namespace moldau::cli {
 namespace {
 
-using protocol::ErrorCode;
 using runtime::Task;
 
 constexpr std::int32_t letters_bytes = 1 << 20;
@@ -17,40 +16,15 @@ constexpr std::int32_t letters_bytes = 1 << 20;
 constexpr std::int32_t originals_bytes = 64 << 10;
 
 /// Calls `on_record` for the records of one fetch. Returns the offset after them; `from` if the log has none there.
-Task<Outcome<Offset>> fetch_once(Session& session, const TopicPartition& partition, Offset from, std::int32_t max_bytes,
-                                 const RecordsReader::OnRecord& on_record) {
-    constexpr std::int16_t last_version_with_names = 12;
-    protocol::FetchRequest request;
-    request.max_bytes = max_bytes;
-    request.topics.emplace_back().topic = protocol::Text::borrow(partition.topic);
-    auto& wanted = request.topics.front().partitions.emplace_back();
-    wanted.partition = PartitionIndex(partition.partition);
-    wanted.fetch_offset = from;
-    wanted.partition_max_bytes = max_bytes;
-    const NodeId leader = session.leader_of(partition.topic, partition.partition);
-    if (leader == no_node) co_return std::unexpected(failure_of(ErrorCode::leader_not_available, to_text(partition)));
-    CLI_CO_TRY(answer, co_await session.call(request, {.node = leader, .max_version = last_version_with_names}));
-    if (answer->responses.empty() || answer->responses.front().partitions.empty())
-        co_return failed(FailureKind::other, fmt::format("{}: the broker's response is empty", to_text(partition)));
-    const auto& result = answer->responses.front().partitions.front();
-    if (result.error_code == ErrorCode::offset_out_of_range) co_return from;
-    if (result.error_code != ErrorCode::none)
-        co_return std::unexpected(failure_of(result.error_code, to_text(partition)));
-    if (const Result<> read = RecordsReader().read(result.records.view(), from, {}, on_record); !read)
-        co_return std::unexpected(failure_of(read.error()));
-    co_return end_of_batches(result.records.view(), from);
-}
-
-/// As fetch_once(), but follows a change of leader.
 Task<Outcome<Offset>> fetch_records(Session& session, const TopicPartition& partition, Offset from,
                                     std::int32_t max_bytes, const RecordsReader::OnRecord& on_record) {
-    for (const runtime::TimePoint deadline = session.deadline();;) {
-        Outcome<Offset> end = co_await fetch_once(session, partition, from, max_bytes, on_record);
-        if (end || !end.error().retriable || session.shard().now() >= deadline) co_return end;
-        co_await runtime::sleep_until(session.shard(), session.shard().now() + std::chrono::milliseconds(100));
-        std::vector<std::string> topics{partition.topic};
-        [[maybe_unused]] const Outcome<> refreshed = co_await session.refresh(std::move(topics));
-    }
+    const FetchOrder order{.partition = partition, .from = from, .max_bytes = max_bytes, .max_wait_ms = 0};
+    CLI_CO_TRY(fetched, co_await fetch_once(session, order));
+    if (fetched.partitions.empty()) co_return from;
+    const ByteView records = fetched.partitions.front().records;
+    if (const Result<> read = RecordsReader().read(records, from, {}, on_record); !read)
+        co_return std::unexpected(failure_of(read.error()));
+    co_return end_of_batches(records, from);
 }
 
 std::optional<Bytes> owned(const std::optional<ByteView>& bytes) {

@@ -1,8 +1,5 @@
-#include <algorithm>
-#include <map>
-
 #include <moldau/base/json.h>
-#include <moldau/protocol/messages/delete_topics.h>
+#include <moldau/client/admin/topics.h>
 
 #include "../commands.h"
 #include "topics/selection.h"
@@ -10,7 +7,6 @@
 namespace moldau::cli {
 
 using protocol::ErrorCode;
-using protocol::Text;
 
 namespace {
 
@@ -39,30 +35,17 @@ CommandTask topic_delete(const Context& context, const TopicDelete& asked) {
     if (!asked.internal)
         if (const Outcome<> may_go = co_await check_that_none_is_internal(context.session, *names); !may_go)
             co_return context.report(may_go.error());
-    protocol::DeleteTopicsRequest request;
-    request.timeout_ms = 30'000;
-    for (const std::string& name : *names) {
-        request.topics.emplace_back().name = Text::borrow(name);  // version 6
-        request.topic_names.push_back(Text::borrow(name));        // before
-    }
-    auto answer = co_await context.session.call(request);
-    if (!answer) co_return context.report(answer.error());
-
-    const auto name_of = [](const auto& topic) { return topic.name ? topic.name->view() : std::string_view(); };
-    // The controller answers in the order of its ids; the user gets that of the command.
-    std::map<std::string_view, std::size_t> places;
-    for (const std::string& name : *names) places.emplace(name, places.size());
-    std::ranges::sort((*answer)->responses, {}, [&](const auto& topic) { return places[name_of(topic)]; });
+    const auto results = co_await delete_topics(context.session, *names);
+    if (!results) co_return context.report(results.error());
 
     ExitCode code = ExitCode::ok;
     Json json;
     json.begin_array();
-    for (const auto& topic : (*answer)->responses) {
-        const std::string_view name = name_of(topic);
-        const bool missing = topic.error_code == ErrorCode::unknown_topic_or_partition && asked.if_exists;
-        if (topic.error_code != ErrorCode::none && !missing) {
-            code = first_failure(code, context.report(failure_of(topic.error_code, fmt::format("topic '{}'", name),
-                                                                 topic.error_message)));
+    for (const TopicResult& topic : *results) {
+        const std::string_view name = topic.name;
+        const bool missing = topic.error == ErrorCode::unknown_topic_or_partition && asked.if_exists;
+        if (!topic.is_done() && !missing) {
+            code = first_failure(code, context.report(topic.failure()));
         } else if (context.json()) {
             json.begin_object().field("name", name).field("deleted", !missing).end_object();
         } else if (!context.is_kafka_tool()) {

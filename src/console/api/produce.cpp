@@ -3,7 +3,6 @@
 #include <moldau/client/partitioner.h>
 #include <moldau/client/single_partition.h>
 #include <moldau/protocol/batch_builder.h>
-#include <moldau/protocol/messages/produce.h>
 
 #include "api/routes.h"
 #include "api/single_record.h"
@@ -86,28 +85,10 @@ Reply send_record(client::Session& session, Destination destination, const NewRe
     if (record.key && !destination.partition)
         partition.partition =
             client::partition_of_key(bytes_of(*record.key), static_cast<std::int32_t>(indexes.size()));
-    const NodeId leader = session.leader_of(partition.topic, partition.partition);
-    if (leader == no_node)
-        co_return client::failed(client::FailureKind::unreachable, to_text(partition) + " has no leader");
-
     const Bytes batch = batch_of(record, session.shard().clock().wall_time());
-    protocol::ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = 8000;
-    auto& topic = request.topic_data.emplace_back();
-    topic.name = partition.topic;
-    auto& data = topic.partition_data.emplace_back();
-    data.index = PartitionIndex(partition.partition);
-    data.records = protocol::Records::borrow(batch);
-    const client::CallOptions with_names{.node = leader, .max_version = 12};
-    CLI_CO_TRY(answer, co_await session.call(request, with_names));
-    if (answer->responses.empty() || answer->responses.front().partition_responses.empty())
-        co_return client::failed(client::FailureKind::other, "the broker's response names no partition");
-    const auto& result = answer->responses.front().partition_responses.front();
-    if (result.error_code != protocol::ErrorCode::none)
-        co_return std::unexpected(client::failure_of(result.error_code, to_text(partition), result.error_message));
+    CLI_CO_TRY(offset, co_await client::produce_batch(session, partition, batch, {.timeout = std::chrono::seconds(8)}));
     Json json;
-    write_partition(json.begin_object(), partition).field("offset", offset_text(result.base_offset));
+    write_partition(json.begin_object(), partition).field("offset", offset_text(offset));
     co_return json_response(json.end_object());
 }
 

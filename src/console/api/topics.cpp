@@ -5,8 +5,6 @@
 #include <moldau/client/admin/replication.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/client/offsets.h>
-#include <moldau/protocol/messages/create_topics.h>
-#include <moldau/protocol/messages/delete_topics.h>
 
 #include "api/log_figures.h"
 #include "api/routes.h"
@@ -15,7 +13,7 @@
 namespace moldau::console {
 namespace {
 
-constexpr std::int32_t topic_request_timeout_ms = 8000;
+constexpr runtime::Duration topic_request_timeout = std::chrono::seconds(8);
 
 struct LogFigures {
     client::PartitionOffsets starts;
@@ -132,25 +130,17 @@ Reply get_topic(Call& call) {
 
 Reply create_topic(Call& call) {
     const std::string name = call.input.text("name");
-    protocol::CreateTopicsRequest request;
-    request.timeout_ms = topic_request_timeout_ms;
-    auto& topic = request.topics.emplace_back();
-    topic.name = name;
-    topic.num_partitions =
+    client::NewTopic topic{name};
+    topic.partitions =
         static_cast<std::int32_t>(call.input.optional_integer("partitions", 1, Input::max_int32).value_or(-1));
-    topic.replication_factor =
-        static_cast<std::int16_t>(call.input.optional_integer("replicas", 1, 32767).value_or(-1));
-    for (Input& setting : call.input.objects("configs")) {
-        auto& config = topic.configs.emplace_back();
-        config.name = setting.text("key");
-        config.value = protocol::Text(setting.optional_text("value").value_or(""));
-    }
+    topic.replicas = static_cast<std::int16_t>(call.input.optional_integer("replicas", 1, 32767).value_or(-1));
+    for (Input& setting : call.input.objects("configs"))
+        topic.configs.push_back({setting.text("key"), setting.optional_text("value").value_or("")});
     CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(answer, co_await call.session.call(request));
-    for (const auto& result : answer->topics)
-        if (result.error_code != protocol::ErrorCode::none)
-            co_return std::unexpected(
-                client::failure_of(result.error_code, fmt::format("topic '{}'", name), result.error_message));
+    CLI_CO_TRY(results,
+               co_await client::create_topics(call.session, std::vector{topic}, {.timeout = topic_request_timeout}));
+    for (const client::TopicResult& result : results)
+        if (!result.is_done()) co_return std::unexpected(result.failure());
     co_await client::wait_until_known(call.session, std::vector{name});
     co_return done_response();
 }
@@ -178,15 +168,9 @@ Reply empty_topic(Call& call) {
 Reply delete_topic(Call& call) {
     const std::string name = call.input.text("name");
     CLI_CO_CHECK(co_await fetch_user_topic(call, name));
-    protocol::DeleteTopicsRequest request;
-    request.timeout_ms = topic_request_timeout_ms;
-    request.topics.emplace_back().name = protocol::Text(name);  // from version 6
-    request.topic_names.emplace_back(name);
-    CLI_CO_TRY(answer, co_await call.session.call(request));
-    for (const auto& result : answer->responses)
-        if (result.error_code != protocol::ErrorCode::none)
-            co_return std::unexpected(
-                client::failure_of(result.error_code, fmt::format("topic '{}'", name), result.error_message));
+    CLI_CO_TRY(results, co_await client::delete_topics(call.session, std::vector{name}, topic_request_timeout));
+    for (const client::TopicResult& result : results)
+        if (!result.is_done()) co_return std::unexpected(result.failure());
     co_return done_response();
 }
 
