@@ -8,10 +8,12 @@ moldau_module(declared
     present_state.cpp
     report.cpp
     schema_difference.cpp
+    spelling.cpp
     state.cpp
     state_reader.cpp
     state_writer.cpp
     strimzi_reader.cpp
+    yaml_text.cpp
     yaml_tree.cpp
     yaml_value.cpp
   USES moldau::client moldau_yaml

@@ -38,7 +38,26 @@ std::vector<std::span<const Item>> request_batches(const std::vector<Item>& item
     return batches;
 }
 
-constexpr auto one_record = [](const auto&) { return std::size_t{1}; };
+/// A record with long texts counts as several, because the bytes of a request and of its records are limited too.
+std::size_t record_weight(std::size_t text_bytes) {
+    constexpr std::size_t usual_record_bytes = 512;
+    return 1 + text_bytes / usual_record_bytes;
+}
+
+std::size_t settings_weight(std::string_view owner, const SettingStates& settings) {
+    std::size_t weight = 0;
+    for (const auto& [name, setting] : settings)
+        weight += record_weight(owner.size() + name.size() + setting.value->size());
+    return weight;
+}
+
+std::size_t acl_weight(const metadata::Acl& acl) {
+    return record_weight(acl.name.size() + acl.principal.size() + acl.host.size());
+}
+
+std::size_t limits_weight(const LimitsChange& change) {
+    return change.limits.size() * record_weight(quota_name(change.entity).size());
+}
 
 /// Returns the place of the setting that the broker's message names, otherwise `fallback`.
 Place place_of_refusal(std::string_view message, const SettingStates& settings, const Place& fallback) {
@@ -82,7 +101,10 @@ class ChangeSender {
     Task<Outcome<>> change_rules() { return alter(select_settings(changes_.settings, true)); }
 
     Task<Outcome<>> alter(std::vector<SettingsChange> settings) {
-        const auto records_of = [](const SettingsChange& each) { return each.set.size() + each.removed.size(); };
+        const auto records_of = [](const SettingsChange& each) {
+            return settings_weight(each.entity.name, each.set) +
+                   each.removed.size() * record_weight(each.entity.name.size());
+        };
         for (const auto batch : request_batches(settings, records_of)) {
             protocol::IncrementalAlterConfigsRequest request;
             request.validate_only = validates_;
@@ -106,7 +128,7 @@ class ChangeSender {
     Task<Outcome<>> create_topics() {
         const auto records_of = [](const TopicChange& each) {
             constexpr std::int32_t assumed_default_partitions = 50;
-            return 1 + each.topic.config.size() +
+            return 1 + settings_weight(each.name, each.topic.config) +
                    static_cast<std::size_t>(each.topic.partitions.value_or(assumed_default_partitions));
         };
         std::vector<std::string> created;
@@ -141,7 +163,7 @@ class ChangeSender {
     }
 
     Task<Outcome<>> change_quotas() {
-        for (const auto batch : request_batches(changes_.quotas, [](const auto& each) { return each.limits.size(); })) {
+        for (const auto batch : request_batches(changes_.quotas, limits_weight)) {
             protocol::AlterClientQuotasRequest request;
             request.validate_only = validates_;
             for (const LimitsChange& change : batch) {
@@ -166,7 +188,7 @@ class ChangeSender {
     }
 
     Task<Outcome<>> create_acls() {
-        for (const auto batch : request_batches(changes_.new_acls, one_record)) {
+        for (const auto batch : request_batches(changes_.new_acls, acl_weight)) {
             const AclChanges added = co_await add_acls(session_, {batch.begin(), batch.end()});
             if (added.failure) co_return std::unexpected(*added.failure);
         }
@@ -174,7 +196,7 @@ class ChangeSender {
     }
 
     Task<Outcome<>> delete_acls() {
-        for (const auto batch : request_batches(changes_.deleted_acls, one_record)) {
+        for (const auto batch : request_batches(changes_.deleted_acls, acl_weight)) {
             std::vector<metadata::AclFilter> filters;
             for (const metadata::Acl& acl : batch) filters.push_back(exact_filter(acl));
             const AclChanges removed = co_await remove_acls(session_, std::move(filters));
@@ -196,6 +218,7 @@ class ChangeSender {
     }
 
     Task<Outcome<>> delete_topics() {
+        const auto one_record = [](const std::string&) { return std::size_t{1}; };
         for (const auto batch : request_batches(changes_.deleted_topics, one_record)) {
             CLI_CO_TRY(results, co_await client::delete_topics(session_, {batch.begin(), batch.end()}));
             for (const TopicResult& result : results)

@@ -41,22 +41,24 @@ void declare_topic(const YamlValue& name, const YamlValue& spec, Declaration& de
     declare_once(declaration.state.topics, topic_name, std::move(topic), name, "topic " + topic_name);
 }
 
-void declare_acls(metadata::Acl acl, const YamlValue& operations, const YamlValue& host, const YamlValue& entry,
-                  Declaration& declaration) {
+void declare_acls(metadata::Acl acl, const YamlValue& name, const YamlValue& operations, const YamlValue& host,
+                  const YamlValue& entry, Declaration& declaration) {
     if (host.is_named()) acl.host = host.name();
-    if (const Result<> valid = check_acl_host(acl.host); !valid) host.reject(valid.error().message);
-    if (names_impossible_topic(acl))
+    if (const Result<> valid = check_acl_host(acl.host); !valid && !host.is_exact())
+        host.reject(
+            fmt::format("{}. To store it all the same, write {{exact: '{}'}}", valid.error().message, acl.host));
+    if (names_impossible_topic(acl) && !name.is_exact())
         entry.reject(
-            fmt::format("no topic is called '{}'; write an entry for each topic, and a prefix as a pattern "
-                        "without a star",
+            fmt::format("no topic is called '{0}'; write an entry for each topic, and a prefix as a pattern "
+                        "without a star. To store it all the same, write {{exact: '{0}'}}",
                         acl.name));
     const std::vector<std::string> names = operations.names();
     if (names.empty()) operations.reject(operations.key() + " is empty");
     for (const std::string& list : names) {
-        for (const std::string& name : metadata::parse_list(list)) {
-            const auto operation = metadata::parse_acl_operation(name);
+        for (const std::string& word : metadata::parse_list(list)) {
+            const auto operation = metadata::parse_acl_operation(word);
             if (!operation || *operation <= metadata::AclOperation::any)
-                return operations.reject(fmt::format("there is no operation '{}'", name));
+                return operations.reject(fmt::format("there is no operation '{}'", word));
             acl.operation = *operation;
             declare_section(declaration.state.acls).emplace(acl, entry.place());
         }

@@ -25,8 +25,8 @@ SettingStates read_settings(const YamlValue& config);
 /// `spec` has the keys partitions, replicas and config.
 void declare_topic(const YamlValue& name, const YamlValue& spec, Declaration& declaration);
 
-/// Adds `acl` once for each of the operations, with the host if that is set.
-void declare_acls(metadata::Acl acl, const YamlValue& operations, const YamlValue& host, const YamlValue& entry,
-                  Declaration& declaration);
+/// Adds `acl` once for each of the operations, with the host if that is set. `name` is that of its resource.
+void declare_acls(metadata::Acl acl, const YamlValue& name, const YamlValue& operations, const YamlValue& host,
+                  const YamlValue& entry, Declaration& declaration);
 
 }  // namespace moldau::declared

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <ranges>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -49,6 +50,21 @@ std::vector<ExportedEntry> split_into_entries(std::string_view text) {
     return entries;
 }
 
+/// Earlier releases wrote the default and the name "<default>" alike. They sorted the quotas, with the default first,
+/// so this returns the first reading of `entity` that follows `previous`.
+QuotaEntity entity_after(const QuotaEntity& previous, const QuotaEntity& entity) {
+    std::set<QuotaEntity> readings{entity};
+    for (const auto& [type, name] : entity) {
+        if (name) continue;
+        for (QuotaEntity reading : std::vector(readings.begin(), readings.end())) {
+            reading[type] = default_quota_name;
+            readings.insert(std::move(reading));
+        }
+    }
+    const auto found = readings.upper_bound(previous);
+    return found == readings.end() ? entity : *found;
+}
+
 Result<ClusterState> read_exported_entry(const std::string& name, const ExportedEntry& entry) {
     const auto no_file = [] { return failed(FailureKind::invalid, "it may not refer to a file"); };
     const DocumentSources sources{
@@ -61,7 +77,7 @@ Result<ClusterState> read_exported_entry(const std::string& name, const Exported
     MOLDAU_TRY(documents, parse_yaml(name, fmt::format("{}\n{}", entry.section, entry.lines),
                                      {.first_line = first_line, .allows_any_bytes = true}));
     Declaration declaration;
-    YamlReading reading{.file = name, .first_line = first_line};
+    YamlReading reading{.file = name, .first_line = first_line, .is_exported = true};
     for (const YamlPtr& node : documents) read_state_document(YamlValue(*node, reading), sources, declaration);
     if (reading.mistake) return fail(Errc::invalid, *reading.mistake);
     return std::move(declaration.state);
@@ -78,6 +94,11 @@ bool merge_section(std::optional<Section>& from, std::optional<Section>& to) {
 Result<> add_exported_entry(const std::string& name, const ExportedEntry& entry, ClusterState& state) {
     MOLDAU_TRY(part, read_exported_entry(name, entry));
     if (part.schemas.compatibility) state.schemas.compatibility = part.schemas.compatibility;
+    if (part.quotas && part.quotas->size() == 1 && state.quotas && !state.quotas->empty()) {
+        auto quota = part.quotas->extract(part.quotas->begin());
+        quota.key() = entity_after(state.quotas->rbegin()->first, quota.key());
+        part.quotas->insert(std::move(quota));
+    }
     const bool is_new = merge_section(part.config, state.config) && merge_section(part.topics, state.topics) &&
                         merge_section(part.groups, state.groups) && merge_section(part.acls, state.acls) &&
                         merge_section(part.quotas, state.quotas) &&

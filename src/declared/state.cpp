@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/client/schemas_topic.h>
+#include <moldau/config/rule_keys.h>
 #include <moldau/declared/state.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/topic_name.h>
@@ -37,7 +38,9 @@ bool is_cluster_topic(std::string_view name) {
 }
 
 bool is_transient_setting(std::string_view name) {
-    return name.contains(".replication.throttled.") || name == metadata::drained_brokers_key ||
+    const bool is_throttle =
+        name.ends_with(".replication.throttled.rate") || name.ends_with(".replication.throttled.replicas");
+    return (is_throttle && !metadata::is_rule_key(name)) || name == metadata::drained_brokers_key ||
            name == "moldau.balance.paused";
 }
 

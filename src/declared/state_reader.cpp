@@ -1,12 +1,12 @@
 #include "state_reader.h"
 
 #include <algorithm>
-#include <cctype>
 #include <limits>
 
 #include <moldau/schema/guess_format.h>
 
 #include "entries.h"
+#include "spelling.h"
 
 namespace moldau::declared {
 
@@ -72,17 +72,11 @@ void read_user(const YamlValue& entry, const DocumentSources& sources, ClusterSt
     declare_once(state.users, name, std::move(user), entry, "user " + name);
 }
 
-/// A name without a type is that of a user.
 std::string read_principal(const YamlValue& value) {
     const std::string name = value.name();
-    const std::size_t colon = name.find(':');
-    if (colon == std::string::npos) return "User:" + name;
-    if (colon + 1 == name.size() || name[colon + 1] == ' ' || name.front() == ' ')
-        value.reject(fmt::format("'{}' is no principal; write it as User:alice", name));
-    std::string type = name.substr(0, colon);
-    std::ranges::transform(type, type.begin(), [](unsigned char c) { return std::tolower(c); });
-    if (type == "group") return "Group" + name.substr(colon);
-    return type == "user" ? "User" + name.substr(colon) : name;
+    const std::optional<std::string> principal = value.is_exact() ? name : principal_meant_by(name);
+    if (!principal) value.reject(fmt::format("'{}' is no principal; write it as User:alice", name));
+    return principal.value_or(name);
 }
 
 void read_acl(const YamlValue& entry, Declaration& declaration) {
@@ -98,25 +92,28 @@ void read_acl(const YamlValue& entry, Declaration& declaration) {
         if (type == AclResource::cluster) resource.choice({"true"});
         acl.name = type == AclResource::cluster ? std::string(metadata::cluster_resource) : resource.name();
     }
-    if (acl.resource == AclResource::unknown) entry.reject("an ACL needs a topic, group, transactionalId or cluster");
+    if (acl.resource == AclResource::unknown)
+        return entry.reject("an ACL needs a topic, group, transactionalId or cluster");
     if (entry["pattern"].is_named() && entry["pattern"].choice({"literal", "prefixed"}) == "prefixed")
         acl.pattern = metadata::AclPattern::prefixed;
     if (entry["permission"].is_named() && entry["permission"].choice({"allow", "deny"}) == "deny")
         acl.permission = metadata::AclPermission::deny;
+    const YamlValue name = entry[resource_key(acl.resource)];
     // `moldau acl` reads the star as a prefix. A denial that silently matches nothing would let somebody in.
-    if (acl.name.size() > 1 && acl.name.ends_with('*') && !entry["pattern"].is_named())
+    if (acl.name.size() > 1 && acl.name.ends_with('*') && !entry["pattern"].is_named() && !name.is_exact())
         entry.reject(fmt::format("'{}' is no prefix here; remove the star and add 'pattern: prefixed'", acl.name));
-    declare_acls(std::move(acl), entry["operations"], entry["host"], entry, declaration);
+    declare_acls(std::move(acl), name, entry["operations"], entry["host"], entry, declaration);
 }
 
 void read_quota(const YamlValue& entry, ClusterState& state) {
     entry.allow_keys({"user", "clientId", "ip", "limits"});
     QuotaEntity entity;
     for (const char* type : {"user", "client-id", "ip"}) {
-        if (!entry[type].is_named()) continue;
-        std::string name = entry[type].name();
-        if (type == std::string_view("user") && name.starts_with("User:")) name.erase(0, 5);
-        entity[type] = name == default_quota_name ? std::nullopt : std::optional(name);
+        const YamlValue value = entry[type];
+        if (!value.is_named()) continue;
+        const bool may_have_type = type == std::string_view("user") && !value.is_exact();
+        const std::string name = may_have_type ? user_meant_by(value.name()) : value.name();
+        entity[type] = name == default_quota_name && !value.is_marked_exact() ? std::nullopt : std::optional(name);
     }
     if (entity.empty()) entry.reject("a quota needs a user, clientId or ip");
     if (!entry["limits"].is_set()) entry.reject("limits is missing");
@@ -195,7 +192,7 @@ void read_kept_names(const YamlValue& keep, KeptNames& kept) {
         if (!keep[key].is_set()) continue;
         for (const std::string& text : keep[key].names()) {
             const std::string pattern = read_kept_pattern(keep[key], text, patterns == &kept.topics);
-            patterns->push_back(patterns == &kept.users && pattern.starts_with("User:") ? pattern.substr(5) : pattern);
+            patterns->push_back(patterns == &kept.users ? user_meant_by(pattern) : pattern);
         }
     }
 }

@@ -119,7 +119,8 @@ void StrimziReader::read_rule(const YamlValue& rule, const std::string& user) {
         acl.permission = metadata::AclPermission::deny;
     const bool is_single = rule["operation"].is_named();
     if (is_single && rule["operations"].is_named()) rule["operation"].reject("use either operation or operations");
-    declare_acls(std::move(acl), rule[is_single ? "operation" : "operations"], rule["host"], rule, declaration_);
+    declare_acls(std::move(acl), resource["name"], rule[is_single ? "operation" : "operations"], rule["host"], rule,
+                 declaration_);
 }
 
 void StrimziReader::read_quotas(const YamlValue& quotas, const std::string& user) {

@@ -11,20 +11,25 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/base64.h>
 #include <moldau/base/utf8.h>
-#include <moldau/declared/declaration_reader.h>
 
 namespace moldau::declared {
 namespace {
 
-/// Aliases multiply a file. This limits the result.
-constexpr std::size_t max_expanded_bytes = 4 * max_yaml_bytes;
 constexpr std::size_t expanded_bytes_per_node = 16;
+constexpr std::string_view binary_tag = "tag:yaml.org,2002:binary";
+
+/// Aliases multiply a file. This limits the result, and no file without aliases reaches it.
+std::size_t max_expanded_bytes_of(std::string_view text) {
+    return std::max<std::size_t>(256 << 20, expanded_bytes_per_node * text.size());
+}
 
 /// Throws YAML::ParserException, which is the only way to stop the parser.
 class TreeBuilder final : public YAML::EventHandler {
  public:
-    explicit TreeBuilder(bool allows_any_bytes) : allows_any_bytes_(allows_any_bytes) {}
+    TreeBuilder(bool allows_any_bytes, std::size_t max_expanded_bytes)
+        : allows_any_bytes_(allows_any_bytes), max_expanded_bytes_(max_expanded_bytes) {}
 
     std::vector<YamlPtr> documents;
 
@@ -46,6 +51,9 @@ class TreeBuilder final : public YAML::EventHandler {
     }
     void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                   const std::string& value) override {
+        if (tag == binary_tag)
+            return add({.kind = YamlNode::Kind::text, .line = mark.line + 1, .text = decode_binary(value, mark)},
+                       anchor, mark);
         check_tag(tag, mark);
         if (!allows_any_bytes_ && !is_utf8(value))
             throw YAML::ParserException(
@@ -71,8 +79,15 @@ class TreeBuilder final : public YAML::EventHandler {
     };
 
     static void check_tag(const std::string& tag, const YAML::Mark& mark) {
-        const bool is_plain = tag.size() <= 1 || (tag.starts_with("tag:yaml.org,2002:") && !tag.ends_with(":binary"));
+        const bool is_plain = tag.size() <= 1 || (tag.starts_with("tag:yaml.org,2002:") && tag != binary_tag);
         if (!is_plain) throw YAML::ParserException(mark, "tags are not supported; quote a value that begins with '!'");
+    }
+
+    static std::string decode_binary(std::string text, const YAML::Mark& mark) {
+        std::erase_if(text, [](char c) { return c == ' ' || c == '\n'; });
+        std::optional<std::string> bytes = decode_base64(text);
+        if (!bytes) throw YAML::ParserException(mark, "a value after !!binary must be base64");
+        return std::move(*bytes);
     }
 
     [[noreturn]] static void reject(const YamlNode& node, const std::string& message) {
@@ -129,9 +144,9 @@ class TreeBuilder final : public YAML::EventHandler {
     void attach(const YamlPtr& node, const YAML::Mark& mark) {
         last_line_ = std::max(last_line_, mark.line + 1);
         total_bytes_ += node->expanded_bytes;
-        if (total_bytes_ > max_expanded_bytes)
+        if (total_bytes_ > max_expanded_bytes_)
             throw YAML::ParserException(
-                mark, fmt::format("with its aliases the file is larger than {} MiB", max_expanded_bytes >> 20));
+                mark, fmt::format("with its aliases the file is larger than {} MiB", max_expanded_bytes_ >> 20));
         if (unfinished_.empty()) {
             if (node->kind != YamlNode::Kind::null) documents.push_back(node);
             return;
@@ -143,6 +158,7 @@ class TreeBuilder final : public YAML::EventHandler {
     }
 
     bool allows_any_bytes_;
+    std::size_t max_expanded_bytes_;
     std::vector<Unfinished> unfinished_;
     std::map<YAML::anchor_t, YamlPtr> anchors_;
     std::size_t total_bytes_ = 0;
@@ -208,7 +224,7 @@ Result<std::vector<YamlPtr>> parse_yaml(const std::string& name, std::string_vie
     if (const auto mistake = find_control_character(text)) return wrong(*mistake);
     // Without the marker, an open quote would swallow the rest of the file, and --prune would delete that rest.
     std::istringstream stream(text + "...\n");
-    TreeBuilder builder(options.allows_any_bytes);
+    TreeBuilder builder(options.allows_any_bytes, max_expanded_bytes_of(text));
     try {
         YAML::Parser parser(stream);
         while (parser.HandleNextDocument(builder)) continue;

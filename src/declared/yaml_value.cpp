@@ -12,6 +12,8 @@
 #include <moldau/base/number.h>
 #include <moldau/protocol/text.h>
 
+#include "spelling.h"
+
 namespace moldau::declared {
 namespace {
 
@@ -27,13 +29,6 @@ std::optional<std::string_view> find_folded(std::initializer_list<std::string_vi
     return found == words.end() ? std::nullopt : std::optional(*found);
 }
 
-/// Word processors and web pages put these in place of quotes and spaces.
-bool has_typographic_edge(std::string_view text) {
-    return std::ranges::any_of(
-        std::initializer_list<std::string_view>{"“", "”", "„", "‘", "’", "\u00a0", "\u200b"},
-        [text](std::string_view mark) { return text.starts_with(mark) || text.ends_with(mark); });
-}
-
 }  // namespace
 
 Place YamlValue::place() const {
@@ -46,6 +41,10 @@ void YamlValue::reject(std::string_view message) const {
 
 void YamlValue::warn(std::string_view message) const {
     reading_->notes.push_back(at_place(place(), fmt::format("warning: {}", message)));
+}
+
+bool YamlValue::is_marked_exact() const {
+    return is_named() && node_->keys.size() == 1 && node_->keys.front()->text == exact_key;
 }
 
 bool YamlValue::has_kind(YamlNode::Kind kind) const {
@@ -106,10 +105,11 @@ std::string YamlValue::text() const {
 }
 
 std::string YamlValue::name() const {
-    std::string name = text();
-    if (name.empty()) reject(key_ + " is empty");
+    std::string name = is_marked_exact() ? (*this)[exact_key].text() : text();
     if (name.size() > protocol::max_text_bytes)
         reject(fmt::format("{} is longer than {} bytes", key_, protocol::max_text_bytes));
+    if (is_exact()) return name;
+    if (name.empty()) reject(key_ + " is empty");
     if (has_typographic_edge(name))
         reject(key_ + " begins or ends with a typographic quote or space; type the line again");
     // U+0300 to U+033F. Some programs store an accent apart from its letter, and a denial would then match nothing.

@@ -17,6 +17,7 @@ namespace moldau::declared {
 struct YamlReading {
     std::string file;
     int first_line = 1;                    ///< for a part of a file
+    bool is_exported = false;              ///< no author can have made a mistake, so all names are exact
     std::optional<std::string> mistake{};  ///< begins with its place
     std::vector<std::string> notes{};
 };
@@ -31,6 +32,10 @@ class YamlValue {
     bool is_named() const { return node_ != nullptr; }
     bool is_set() const { return is_named() && node_->kind != YamlNode::Kind::null; }
     bool is_list() const { return is_named() && node_->kind == YamlNode::Kind::list; }
+    /// Returns whether the value is written as {exact: name}.
+    bool is_marked_exact() const;
+    /// Returns whether a name is meant as it stands, so that no check for a likely mistake and no shorthand applies.
+    bool is_exact() const { return reading_->is_exported || is_marked_exact(); }
     const std::string& key() const { return key_; }
     Place place() const;
 
@@ -51,7 +56,7 @@ class YamlValue {
     /// The following reject a value that is not set.
 
     std::string text() const;
-    /// Returns a text that is not empty and fits into a request.
+    /// Returns a text that fits into a request. Only an exact one may be empty.
     std::string name() const;
     /// Returns the names of a list, or a single one.
     std::vector<std::string> names() const;

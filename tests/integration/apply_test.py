@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import struct
 import unittest
 from unittest import mock
 
@@ -13,6 +14,7 @@ from integration import SHARDS, cli, processes, told
 
 # isort: split
 import secured
+import wire
 from schema_registry import Registry, avro_record
 
 USAGE, DENIED = 2, 6
@@ -163,6 +165,118 @@ class ApplyTest(unittest.TestCase):
         (files / "..data").rename(files / "..gone")
         self.assertIn("declared/team: No such file", self.node.run(*arguments, status=1))
         self.assertEqual(self.node.topics(), {"a", "b"})
+
+
+def raw_text(data):
+    """`None` is null."""
+    return struct.pack(">h", -1) if data is None else struct.pack(">h", len(data)) + data
+
+
+class UnusualNamesTest(unittest.TestCase):
+    """Writes and compares by Kafka's protocol, because the commands reject or change many of these names."""
+
+    DESCRIBE_ACLS, CREATE_ACLS, DESCRIBE_CONFIGS, ALTER_CONFIGS, DESCRIBE_QUOTAS, ALTER_QUOTAS = 29, 30, 32, 44, 48, 49
+    TOPIC, BROKER, GROUP = 2, 4, 32
+    LONGEST = b"n" * 32767
+    NAMES = (
+        *(name.encode() for name in ("ends\u00a0", "\u201cquoted\u201d", "\ufeffa\u0085\u2028", "e\u0301")),
+        *(b"caf\xe9", b"logs-*", b"a,b", b" a ", b"<default>", b"User:a", b"null", b"~", b"<<", b"{exact: a}"),
+        *(b"- a: #b", b"a\r\nb\n", b"\0", bytes(range(256)), LONGEST),
+    )
+
+    def setUp(self):
+        self.source, self.target = Node(self), Node(self)
+        self.connection = self.enterContext(wire.Connection(self.source.broker.port))
+        self.described = [(self.BROKER, b"")]
+
+    def change(self, api_key, version, entry, ending=b"\0"):
+        response = self.connection.call(api_key, version, wire.array([entry]) + ending)
+        self.assertEqual(response[8:10], b"\0\0", response[:300])
+
+    def set_config(self, kind, name, key, value):
+        setting = raw_text(key) + b"\0" + raw_text(value)
+        self.change(self.ALTER_CONFIGS, 0, bytes([kind]) + raw_text(name) + wire.array([setting]))
+        self.described.append((kind, name))
+
+    def add_acl(self, name=b"t", principal=b"User:a", host=b"*", resource=2, pattern=3):
+        read, allow = 3, 3
+        entry = bytes([resource]) + raw_text(name) + bytes([pattern]) + raw_text(principal) + raw_text(host)
+        self.change(self.CREATE_ACLS, 1, entry + bytes([read, allow]), ending=b"")
+
+    def set_quota(self, entity, value):
+        parts = [wire.text(kind) + raw_text(name) for kind, name in entity.items()]
+        limit = wire.text("request_percentage") + struct.pack(">d?", value, False)
+        self.change(self.ALTER_QUOTAS, 0, wire.array(parts) + wire.array([limit]))
+
+    def state_of(self, node):
+        resources = [bytes([kind]) + raw_text(name) + struct.pack(">i", -1) for kind, name in self.described]
+        with wire.Connection(node.broker.port) as connection:
+            return (
+                connection.call(self.DESCRIBE_CONFIGS, 1, wire.array(resources) + b"\0"),
+                connection.call(self.DESCRIBE_ACLS, 1, b"\1" + raw_text(None) + b"\1" + 2 * raw_text(None) + b"\1\1"),
+                connection.call(self.DESCRIBE_QUOTAS, 0, wire.array([]) + b"\0"),
+                node.registry.get("/schemas?subjectPrefix=:*:"),
+            )
+
+    def assert_export_is_applied(self):
+        self.assertTrue(self.state_of(self.target) != self.state_of(self.source))
+        exported = self.source.export()
+        self.target.apply(exported, "--execute")
+        self.assertTrue(self.state_of(self.target) == self.state_of(self.source))
+        self.assertEqual(self.target.apply(exported, "--prune"), NOTHING)
+
+    def test_names_of_groups(self):
+        for name in self.NAMES:
+            self.set_config(self.GROUP, name, b"share.auto.offset.reset", b"earliest")
+        self.assert_export_is_applied()
+
+    def test_values_of_settings(self):
+        for index, name in enumerate((b"", *self.NAMES)):
+            self.set_config(self.GROUP, b"g%d" % index, b"errors.deadletterqueue.topic.name", name)
+        self.source.run("topic", "create", "t")
+        self.set_config(self.TOPIC, b"t", b"confluent.schema.validation.context.name", b".caf\xe9")
+        self.assert_export_is_applied()
+
+    def test_acls(self):
+        for name in self.NAMES:
+            for resource in (2, 3, 5, 6, 7):
+                self.add_acl(name, resource=resource)
+                self.add_acl(name, resource=resource, pattern=4)
+            self.add_acl(principal=b"User:" + name[:32000])
+            self.add_acl(host=name.replace(b"/", b""))
+        for principal in (b":", b"User:", b"user:a", b"GROUP:a", b" User:a", b"User: a"):
+            self.add_acl(principal=principal)
+        for host in (b"", b"app.example.com"):
+            self.add_acl(host=host)
+        self.add_acl(b"kafka-cluster", resource=4, pattern=4)
+        self.assert_export_is_applied()
+
+    def test_acls_that_are_too_large_for_one_request(self):
+        for index in range(100):
+            self.add_acl(self.LONGEST, b"User:%d" % index + self.LONGEST[:32000], self.LONGEST)
+        self.assert_export_is_applied()
+
+    def test_quotas(self):
+        for index, name in enumerate((None, *self.NAMES)):
+            self.set_quota({"user": name}, 0.1 + index)
+            self.set_quota({"client-id": name}, 5e-324)
+            self.set_quota({"user": None, "client-id": name}, 1e300)
+        self.assert_export_is_applied()
+
+    def test_schemas(self):
+        register = self.source.registry.register
+        # They are registered in the order of their subjects, so that the ids are equal too.
+        for index, subject in enumerate((" a ", ".", "a/b?c#d%", "ends\u00a0", "null", "\u201cquoted\u201d")):
+            register(subject, json.dumps({"title": f"\x7f\u0085\u2028 {index}"}, ensure_ascii=False), schemaType="JSON")
+        for index, name in enumerate(("", "ends\u00a0", "n" * 1000)):
+            reference = {"name": name, "subject": "ends\u00a0", "version": 1}
+            register(f"\u201d{index}", '{"type":"object"}', schemaType="JSON", references=[reference])
+        self.assert_export_is_applied()
+
+    def test_schemas_of_the_largest_size(self):
+        self.source.registry.register("a", avro_record("R", *(f"f{index}" for index in range(24600))))
+        self.source.registry.register("b", json.dumps({"title": '"' * 524000}), schemaType="JSON")
+        self.assert_export_is_applied()
 
 
 class SecuredApplyTest(unittest.TestCase):

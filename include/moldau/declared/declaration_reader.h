@@ -11,7 +11,7 @@
 
 namespace moldau::declared {
 
-inline constexpr std::size_t max_yaml_bytes = 64 << 20;
+inline constexpr std::size_t max_yaml_bytes = 1 << 30;
 
 /// The sources that a document refers to. Paths are as the document has them.
 struct DocumentSources {

@@ -5,7 +5,8 @@
 
 namespace moldau::declared {
 
-/// Equal states give equal texts. Users and hidden values are left out, because a cluster does not reveal secrets.
+/// Returns UTF-8 from which each name and value reads back with the same bytes. Equal states give equal texts. Users
+/// and hidden values are left out, because a cluster does not reveal secrets.
 std::string write_state(const ClusterState& state);
 
 }  // namespace moldau::declared

@@ -9,4 +9,5 @@ moldau_unit_test(client
     records_reader_test.cpp
     reference_resolver_test.cpp
     session_test.cpp
+    single_calls_test.cpp
   PRECOMPILED client)

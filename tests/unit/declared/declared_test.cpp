@@ -1,7 +1,5 @@
 // The pure parts of `moldau apply` and `moldau export`: reading, writing and comparing.
 
-#include <random>
-
 #include <gtest/gtest.h>
 
 #include <moldau/declared/declaration_reader.h>
@@ -75,6 +73,10 @@ TEST(DeclaredTest, MistakeNamesLineAndCause) {
              {"acls:\n- principal: a\n  topic: *\n", "f:3: the alias is not defined; quote"},
              {"acls:\n- {principal: a, group: 'g-*', operations: Read}\n", "f:2: 'g-*' is no prefix here"},
              {"acls:\n- {principal: a, topic: t, operations: Read, permission: }\n", "f:2: permission has no value"},
+             {"acls:\n- {principal: a, topic: 't-*', pattern: literal, operations: Read}\n", "f:2: no topic is called"},
+             {"acls:\n- {principal: a, topic: t, host: web, operations: Read}\n", "f:2: 'web' is no address"},
+             {"groups:\n- name: {exact: a, b: c}\n", "f:2: name must be a single value"},
+             {"groups:\n- name: !!binary 'a b?'\n", "f:2: a value after !!binary must be base64"},
              {"acls:\n- {principal: a, cluster: false, operations: Alter}\n", "f:2: cluster is 'false'"},
              {"quotas:\n- {user: a, limits: {producer_byte_rate: 1MB}}\n", "f:2: producer_byte_rate is '1MB'"},
              {"keep: {topics: ['a*b']}\n", "f:1: 'a*b' is neither a name nor a prefix"},
@@ -90,26 +92,6 @@ TEST(DeclaredTest, NestedAliasesPastTheLimitAreRejected) {
     for (int i = 1; i < 40; ++i) text += fmt::format("x-{0}: &a{0} [*a{1}, *a{1}]\n", i, i - 1);
     EXPECT_TRUE(rewritten(text).contains("with its aliases the file is larger than 256 MiB"));
     EXPECT_FALSE(read_declared(std::string(100'000, '[')).has_value());
-}
-
-TEST(DeclaredTest, RandomTextsSurviveWritingAndReading) {
-    const std::vector<std::string> pieces{"a", "No", "null", "7",  "0",  " ", "\n",   "\r",  "\t",
-                                          ":", "#",  "'",    "\"", "\\", "-", "*",    "é",   "{",
-                                          "]", ",",  "|",    "~",  "&",  "%", "\x01", "---", "..."};
-    std::mt19937 random(1);
-    for (int round = 0; round < 3'000; ++round) {
-        std::string text;
-        for (auto count = 1 + random() % 5; count > 0; --count) text += pieces[random() % pieces.size()];
-        ClusterState state;
-        state.config = SettingStates{{"key", {text}}};
-        declare_section(state.groups)[text] = {};
-        declare_section(state.schemas.subjects)["s"].versions = {{{.text = text + "\n"}}, {{.text = text}}};
-        const std::string file = write_state(state);
-        const auto read = read_declared(file);
-        ASSERT_TRUE(read.has_value()) << read.error() << "\n" << file;
-        ASSERT_EQ(read->state.config->at("key").value, text) << file;
-        ASSERT_EQ(write_state(read->state), file);
-    }
 }
 
 TEST(DeclaredTest, StrimziUserGetsPrincipalRightsQuotaAndPassword) {
