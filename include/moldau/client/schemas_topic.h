@@ -12,6 +12,10 @@ namespace moldau::client {
 /// "_schemas". The controller needs the name too, and cannot include client.
 inline constexpr std::string_view schemas_topic = metadata::registry_topic;
 
+/// Sends one request for the topic, and returns the controller's error code.
+runtime::Task<Outcome<protocol::ErrorCode>> request_schemas_topic(Session& session, std::int16_t replicas,
+                                                                  CreateOptions options);
+
 struct SchemasTopicOptions {
     runtime::Duration timeout = default_controller_timeout;
     std::function<void(std::int16_t replicas)> on_created{};  ///< not called if the topic existed

@@ -5,7 +5,8 @@ namespace {
 
 constexpr std::int16_t max_schemas_replicas = 3;
 
-/// Returns the controller's error code.
+}  // namespace
+
 runtime::Task<Outcome<protocol::ErrorCode>> request_schemas_topic(Session& session, std::int16_t replicas,
                                                                   CreateOptions options) {
     // JSON's escapes can make a record several times as large as its schema.
@@ -19,8 +20,6 @@ runtime::Task<Outcome<protocol::ErrorCode>> request_schemas_topic(Session& sessi
     CLI_CO_TRY(results, co_await create_topics(session, std::vector{topic}, options));
     co_return results.empty() ? protocol::ErrorCode::unknown_server_error : results.front().error;
 }
-
-}  // namespace
 
 runtime::Task<Outcome<>> create_schemas_topic(Session& session, SchemasTopicOptions options) {
     using protocol::ErrorCode;

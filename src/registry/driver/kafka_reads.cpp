@@ -157,8 +157,9 @@ Task<Outcome<>> KafkaTopic::prove_current() {
     if (!leader_) {
         if (session_.cluster().brokers.size() == 1) co_return Outcome<>();
         // The controller learns of a new topic before this broker does.
-        const Outcome<ErrorCode> error = co_await request_topic(1, true);
-        if (!error) co_return std::unexpected(error.error());
+        const auto error =
+            co_await client::request_schemas_topic(admin_, 1, {.dry_run = true, .timeout = create_timeout});
+        if (!error) co_return retry_after(error.error());
         if (*error == ErrorCode::none) co_return Outcome<>();
         co_return retry_after(*error == ErrorCode::topic_already_exists ? ErrorCode::leader_not_available : *error);
     }

@@ -63,6 +63,8 @@ class KafkaTopic final : public Topic {
 
 using client::schemas_topic;
 
+inline constexpr runtime::Duration create_timeout = std::chrono::seconds(2);
+
 std::unexpected<Problem> retry_after(const client::Failure& failure);
 std::unexpected<Problem> retry_after(protocol::ErrorCode error);
 

@@ -65,10 +65,10 @@ Outcome<Appended> outcome_of(const protocol::ProduceResponse& response) {
 }  // namespace
 
 Task<Outcome<>> KafkaTopic::create() {
-    const client::SchemasTopicOptions options{
-        .timeout = std::chrono::milliseconds(request_timeout_ms), .on_created = [](std::int16_t count) {
-            log::info("schema registry: created _schemas with {} replicas", count);
-        }};
+    const client::SchemasTopicOptions options{.timeout = create_timeout, .on_created = [](std::int16_t count) {
+                                                  log::info("schema registry: created _schemas with {} replicas",
+                                                            count);
+                                              }};
     const client::Outcome<> created = co_await client::create_schemas_topic(admin_, options);
     if (created) co_return Outcome<>();
     if (created.error().retriable || created.error().code == client::FailureKind::unreachable)
