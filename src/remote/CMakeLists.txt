@@ -3,6 +3,7 @@ moldau_module(remote
     backup/backups.cpp
     catalogue/feed.cpp
     catalogue/metadata_topic.cpp
+    catalogue/remover.cpp
     catalogue/store_check.cpp
     catalogue/sweeper.cpp
     log/handover.cpp

@@ -33,7 +33,7 @@ std::map<std::string, TopicTotals> totals_by_topic(const LogReports& logs) {
 }  // namespace
 
 std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic, std::size_t cache_bytes,
-                           runtime::Duration backup_failing_for) {
+                           std::uint64_t deleted_bytes, runtime::Duration backup_failing_for) {
     using enum metrics::Type;
     std::string out;
     const std::map<std::string, TopicTotals> topics = totals_by_topic(logs);
@@ -62,6 +62,8 @@ std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic,
     single("moldau_remote_downloaded_bytes_total", counter, "Bytes of records and indexes read from remote storage.",
            traffic.downloaded_bytes);
     single("moldau_remote_cache_bytes", gauge, "Memory that holds downloaded records and indexes.", cache_bytes);
+    single("moldau_remote_pending_removal_bytes", gauge,
+           "Bytes of deleted segments that this broker has yet to remove from remote storage.", deleted_bytes);
     single("moldau_remote_backup_failing_seconds", gauge, "Time for which this broker has failed to write the backup.",
            static_cast<std::uint64_t>(backup_failing_for / std::chrono::seconds(1)));
 

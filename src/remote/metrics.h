@@ -11,6 +11,6 @@ namespace moldau::remote {
 using LogReports = std::map<storage::TopicPartition, LogReport>;
 
 std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic, std::size_t cache_bytes,
-                           runtime::Duration backup_failing_for);
+                           std::uint64_t deleted_bytes, runtime::Duration backup_failing_for);
 
 }  // namespace moldau::remote

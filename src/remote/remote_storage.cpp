@@ -5,6 +5,7 @@
 #include <moldau/remote/remote_storage.h>
 
 #include "backup/backups.h"
+#include "catalogue/remover.h"
 #include "catalogue/sweeper.h"
 #include "log/tiered_log.h"
 #include "metrics.h"
@@ -19,6 +20,7 @@ using Replicas = std::map<PartitionKey, std::shared_ptr<replication::Partition>>
 
 /// One cause may concern every partition.
 constexpr int max_warnings_a_minute = 10;
+constexpr std::string_view delete_delay_key = "moldau.remote.delete.delay.ms";
 
 /// The tiered replicas of one shard. Used on it alone.
 class ShardLogs {
@@ -102,14 +104,21 @@ class BrokerStorage final : public RemoteStorage {
 
     void start() override {
         feed_.emplace(first_, node_,
-                      Feed::Ports{.on_changes = [this](const std::set<PartitionKey>& keys) { publish(keys); },
+                      Feed::Ports{.on_changes =
+                                      [this](const std::set<PartitionKey>& keys) {
+                                          publish(keys);
+                                          remover_->wake();
+                                      },
                                   .on_loading =
                                       [this] {
                                           publish_loading();
                                           store_check_->on_loading();
+                                          remover_->wake();
                                       }});
         store_check_.emplace(first_, node_, *feed_, bucket_, read_settings().task_interval);
-        sweeper_.emplace(first_, *feed_, bucket_, read_settings().task_interval);
+        sweeper_.emplace(first_, *feed_, read_settings().task_interval);
+        remover_.emplace(first_, *feed_, *store_check_, bucket_, read_settings().task_interval,
+                         number(delete_delay_key));
         const auto cache_bytes = static_cast<std::size_t>(number("moldau.remote.cache.bytes"));
         for (runtime::Shard* shard : world_.shards)
             shards_.push_back(std::make_unique<ShardLogs>(*shard, first_, node_, *feed_, *store_check_, bucket_,
@@ -134,6 +143,7 @@ class BrokerStorage final : public RemoteStorage {
         co_await feed_->close();
         co_await store_check_->close();
         co_await sweeper_->close();
+        co_await remover_->close();
         for (const auto& each : shards_)
             co_await runtime::run_on(first_, each->shard(), [&each] { return each->stop(); });
     }
@@ -156,7 +166,7 @@ class BrokerStorage final : public RemoteStorage {
     Task<std::string> metrics() override {
         LogReports reports;
         const std::size_t cache_bytes = co_await collect(reports);
-        co_return remote_metrics(reports, bucket_.traffic(), cache_bytes,
+        co_return remote_metrics(reports, bucket_.traffic(), cache_bytes, remover_ ? remover_->pending_bytes() : 0,
                                  backups_ ? backups_->failing_for() : runtime::Duration());
     }
 
@@ -222,6 +232,7 @@ class BrokerStorage final : public RemoteStorage {
             if (backups_ && before.image->configs != applied_.image->configs) backups_->on_topics_changed();
             bucket_.traffic().uploads.set_rate(number("remote.log.manager.copy.max.bytes.per.second"));
             bucket_.traffic().downloads.set_rate(number("remote.log.manager.fetch.max.bytes.per.second"));
+            remover_->set_delay(number(delete_delay_key));
             const auto [replicas, has_tiered] = list_replicas();
             const TierSettings settings = read_settings();
             for (const auto& each : shards_)
@@ -279,6 +290,7 @@ class BrokerStorage final : public RemoteStorage {
     std::optional<Feed> feed_;
     std::optional<StoreCheck> store_check_;
     std::optional<Sweeper> sweeper_;
+    std::optional<Remover> remover_;
     std::optional<Backups> backups_;
     std::vector<std::unique_ptr<ShardLogs>> shards_;
     node::View applied_;             ///< its image and partitions, by the last update()

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/assert.h>
 #include <moldau/protocol/reader.h>
 #include <moldau/protocol/records/remote_log_segment_metadata_record.h>
 #include <moldau/protocol/records/remote_log_segment_metadata_update_record.h>
@@ -106,6 +107,39 @@ SegmentPtr Copies::find(const SegmentName& name) const {
     return found != segments.end() && (*found)->name.id == name.id ? *found : nullptr;
 }
 
+bool Deletions::OldestFirst::operator()(const SegmentPtr& a, const SegmentPtr& b) const {
+    return std::tie(a->deleted_at, a->name) < std::tie(b->deleted_at, b->name);
+}
+
+void Deletions::add(const SegmentPtr& segment) {
+    const bool is_new = segments_.insert(segment).second;
+    MOLDAU_ASSERT(is_new && segment->state == SegmentState::delete_started);
+    if (!segment->was_finished) return;
+    size_bytes_ += segment->size_bytes;
+    Times& times = topics_[segment->name.topic_id];
+    times.topic = segment->name.topic;
+    times.deleted_at.insert(segment->deleted_at);
+}
+
+void Deletions::remove(const SegmentPtr& segment) {
+    const bool was_here = segments_.erase(segment) == 1;
+    MOLDAU_ASSERT(was_here);
+    if (!segment->was_finished) return;
+    size_bytes_ -= segment->size_bytes;
+    std::multiset<Timestamp>& times = topics_.at(segment->name.topic_id).deleted_at;
+    times.erase(times.find(segment->deleted_at));
+    if (times.empty()) topics_.erase(segment->name.topic_id);
+}
+
+std::vector<SegmentPtr> Deletions::due(Timestamp now, std::int64_t delay_ms, std::size_t count) const {
+    std::vector<SegmentPtr> due;
+    for (const SegmentPtr& segment : segments_) {
+        if (due.size() == count || (delay_ms > 0 && segment->deleted_at > now - delay_ms)) break;
+        due.push_back(segment);
+    }
+    return due;
+}
+
 bool Catalogue::knows_topic(TopicId id) const {
     const auto first = partitions_.lower_bound({id, PartitionIndex(0)});
     return first != partitions_.end() && first->first.first == id;
@@ -124,7 +158,7 @@ Result<std::optional<PartitionKey>> Catalogue::replay(ByteView value) {
     if (version == 0 && type == Updated::record_key) {
         MOLDAU_TRY(record, decode_record<Updated>(reader));
         return change(record.remote_log_segment_id.id, static_cast<SegmentState>(record.remote_log_segment_state),
-                      view_of(record.custom_metadata));
+                      record.event_timestamp_ms, view_of(record.custom_metadata));
     }
     // Kafka's brokers never write it: they delete each segment of a partition.
     if (type == protocol::RemotePartitionDeleteMetadataRecord::record_key) return std::nullopt;
@@ -143,23 +177,30 @@ Result<std::optional<PartitionKey>> Catalogue::add(RemoteSegment segment, std::o
     return added->partition();
 }
 
-Result<std::optional<PartitionKey>> Catalogue::change(Uuid id, SegmentState state,
+Result<std::optional<PartitionKey>> Catalogue::change(Uuid id, SegmentState state, Timestamp time,
                                                       std::optional<ByteView> custom_metadata) {
     const auto found = segments_.find(id);
     if (found == segments_.end() || !may_become(found->second->state, state)) return std::nullopt;
+    if (state == SegmentState::delete_finished) {
+        deletions_.remove(found->second);
+        segments_.erase(found);
+        return std::nullopt;
+    }
     const auto changed = std::make_shared<RemoteSegment>(*found->second);
     changed->state = state;
     MOLDAU_CHECK(take_location(*changed, custom_metadata));
     Copies& copies = partitions_.at(changed->partition());
-    if (found->second->state == SegmentState::copy_finished)
-        copies.deleted_end = std::max(copies.deleted_end, changed->end);
     const auto place = place_of(copies.segments, changed->name);
-    if (state == SegmentState::delete_finished) {
-        copies.segments.erase(place);
-        segments_.erase(found);
+    if (state == SegmentState::copy_finished) {
+        *place = changed;
     } else {
-        found->second = *place = changed;
+        changed->deleted_at = time;
+        changed->was_finished = found->second->state == SegmentState::copy_finished;
+        copies.segments.erase(place);
+        if (changed->was_finished) copies.deleted_end = std::max(copies.deleted_end, changed->end);
+        deletions_.add(changed);
     }
+    found->second = changed;
     return changed->partition();
 }
 

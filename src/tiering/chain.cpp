@@ -85,11 +85,10 @@ std::vector<SegmentPtr> obsolete_copies(const Copies& copies, const Chain& chain
     std::vector<SegmentPtr> obsolete;
     for (const SegmentPtr& segment : copies.segments) {
         // A former leader must leave the copies of its successors alone.
-        if (segment->state != SegmentState::delete_started && segment->last_epoch() > epoch) continue;
+        if (segment->last_epoch() > epoch) continue;
         const bool is_superseded = segment->state == SegmentState::copy_started &&
                                    covered_end(chain, std::max(segment->name.start, log_start)) >= segment->end;
-        if (segment->state == SegmentState::delete_started || segment->end <= log_start || is_superseded)
-            obsolete.push_back(segment);
+        if (segment->end <= log_start || is_superseded) obsolete.push_back(segment);
     }
     return obsolete;
 }

@@ -8,6 +8,7 @@ NODE = {
     "replica.high.watermark.checkpoint.interval.ms": 200,  # A segment is copied once it is checkpointed.
     "rlmm.config.remote.log.metadata.topic.num.partitions": 3,
     "moldau.remote.backup.interval.ms": 200,
+    "moldau.remote.delete.delay.ms": 0,
 }
 TOPIC = {"remote.storage.enable": "true", "internal.segment.bytes": 50_000, "local.retention.bytes": 0}
 SMALL_BATCHES = ("--batch-size", "8KiB")
@@ -25,6 +26,11 @@ def create(site, topic, *flags, **settings):
 
 def enable(site, topic):
     site.run("config", "alter", "--topic", topic, "--add", "remote.storage.enable=true")
+
+
+def end(site, topic):
+    changes = ("--add=remote.storage.enable=false", "--add=remote.log.delete.on.disable=true")
+    site.run("config", "alter", "--topic", topic, *changes)
 
 
 def damage_first_batch(replica):

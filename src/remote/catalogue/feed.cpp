@@ -20,6 +20,11 @@ namespace {
 constexpr runtime::Duration poll_backoff = std::chrono::milliseconds(100);
 constexpr runtime::Duration creation_backoff = std::chrono::seconds(1);
 constexpr runtime::Duration read_back_timeout = std::chrono::seconds(10);
+constexpr std::size_t recorded_batch_bytes = 128 << 10;
+
+std::unexpected<Error> catalogue_not_read() {
+    return fail(Errc::would_block, fmt::format("{} is not read yet", remote_metadata_topic));
+}
 
 }  // namespace
 
@@ -159,19 +164,54 @@ CopiesSnapshot Feed::snapshot_of(const PartitionKey& partition) {
             ++version_};
 }
 
-std::vector<tiering::SegmentPtr> Feed::segments_of(TopicId topic, bool only_led) const {
-    std::vector<tiering::SegmentPtr> segments;
+std::vector<const tiering::Catalogue*> Feed::loaded_catalogues(bool only_led) const {
+    std::vector<const tiering::Catalogue*> catalogues;
     const metadata::TopicPtr own = current_topic();
-    if (!own) return segments;
+    if (!own) return catalogues;
     for (const auto& [index, partition] : own->partitions) {
         const Part& part = parts_.at(static_cast<std::size_t>(index.value()));
-        if (!part.is_loaded() || (only_led && partition.leader != node_.options().id)) continue;
-        const auto& known = part.catalogue.partitions();
+        if (part.is_loaded() && (!only_led || partition.leader == node_.options().id))
+            catalogues.push_back(&part.catalogue);
+    }
+    return catalogues;
+}
+
+std::vector<tiering::SegmentPtr> Feed::segments_of(TopicId topic, bool only_led) const {
+    std::vector<tiering::SegmentPtr> segments;
+    for (const tiering::Catalogue* catalogue : loaded_catalogues(only_led)) {
+        const auto& known = catalogue->partitions();
         for (auto each = known.lower_bound({topic, PartitionIndex(0)});
              each != known.end() && each->first.first == topic; ++each)
             segments.insert(segments.end(), each->second.segments.begin(), each->second.segments.end());
     }
     return segments;
+}
+
+std::vector<const tiering::Deletions*> Feed::deletions(bool only_led) const {
+    std::vector<const tiering::Deletions*> deletions;
+    for (const tiering::Catalogue* catalogue : loaded_catalogues(only_led))
+        deletions.push_back(&catalogue->deletions());
+    return deletions;
+}
+
+std::map<TopicId, PendingDeletion> Feed::pending_deletions() const {
+    std::map<TopicId, PendingDeletion> pending;
+    for (const tiering::Deletions* part : deletions(false)) {
+        for (const auto& [id, times] : part->topics()) {
+            const PendingDeletion own{times.topic, *times.deleted_at.begin(), *times.deleted_at.rbegin()};
+            PendingDeletion& merged = pending.try_emplace(id, own).first->second;
+            merged.first = std::min(merged.first, own.first);
+            merged.last = std::max(merged.last, own.last);
+        }
+    }
+    return pending;
+}
+
+Result<bool> Feed::is_retained(const tiering::RemoteSegment& segment) const {
+    if (!is_loaded(segment.partition())) return catalogue_not_read();
+    const auto& known = parts_[part_of(segment.partition())].catalogue.segments();
+    const auto found = known.find(segment.name.id);
+    return found != known.end() && found->second->was_finished;
 }
 
 std::vector<tiering::SegmentPtr> Feed::newest_copies(std::size_t count) const {
@@ -193,18 +233,45 @@ std::vector<tiering::SegmentPtr> Feed::newest_copies(std::size_t count) const {
 }
 
 Task<Result<CopiesSnapshot>> Feed::record(tiering::SegmentPtr segment, tiering::SegmentState state) {
+    const Result<> recorded = co_await record_all(std::vector(1, segment), state);
+    if (!recorded) co_return std::unexpected(recorded.error());
+    co_return snapshot_of(segment->partition());
+}
+
+Task<Result<>> Feed::record_all(std::vector<tiering::SegmentPtr> segments, tiering::SegmentState state) {
     const runtime::Gate::Hold hold = tasks_.enter();
     const metadata::TopicPtr topic = current_topic();
-    const PartitionKey partition = segment->partition();
-    const auto is_usable = [&] { return !is_closed_ && topic && topic->id == topic_id_ && is_loaded(partition); };
-    if (!is_usable()) co_return fail(Errc::would_block, fmt::format("{} is not read yet", remote_metadata_topic));
-    const std::size_t part = part_of(partition);
-    const Result<Offset> end =
-        co_await topic_.append(topic, PartitionIndex(static_cast<std::int32_t>(part)),
-                               tiering::encode_change(*segment, state, node_.options().id, shard_.clock().wall_time()));
-    if (!end) co_return std::unexpected(end.error());
-    for (const auto deadline = shard_.now() + read_back_timeout; is_usable() && shard_.now() < deadline;) {
-        if (parts_[part].position >= *end) co_return snapshot_of(partition);
+    const auto is_current = [&] {
+        return !is_closed_ && topic && topic->id == topic_id_ && topic->partitions.size() == parts_.size();
+    };
+    if (!is_current()) co_return catalogue_not_read();
+    std::map<std::size_t, std::vector<tiering::SegmentPtr>> by_part;
+    for (tiering::SegmentPtr& segment : segments) {
+        const std::size_t part = part_of(segment->partition());
+        by_part[part].push_back(std::move(segment));
+    }
+    // One deletion has one time, so that its objects stay together.
+    const Timestamp now = shard_.clock().wall_time();
+    std::map<std::size_t, Offset> ends;
+    for (const auto& [part, of_part] : by_part) {
+        for (auto next = of_part.begin(); next != of_part.end();) {
+            if (!is_current() || !parts_[part].is_loaded()) co_return catalogue_not_read();
+            std::vector<Bytes> values;
+            for (std::size_t bytes = 0; next != of_part.end() && bytes < recorded_batch_bytes; ++next) {
+                values.push_back(tiering::encode_change(**next, state, node_.options().id, now));
+                bytes += values.back().size();
+            }
+            const Result<Offset> end =
+                co_await topic_.append(topic, PartitionIndex(static_cast<std::int32_t>(part)), std::move(values));
+            if (!end) co_return std::unexpected(end.error());
+            ends[part] = *end;
+        }
+    }
+    const auto is_read_back = [this](const auto& each) {
+        return parts_[each.first].is_loaded() && parts_[each.first].position >= each.second;
+    };
+    for (const auto deadline = shard_.now() + read_back_timeout; is_current() && shard_.now() < deadline;) {
+        if (std::ranges::all_of(ends, is_read_back)) co_return Result<>();
         co_await advanced_.wait(deadline);
     }
     co_return fail(Errc::would_block, fmt::format("a record of {} is not read back in time", remote_metadata_topic));

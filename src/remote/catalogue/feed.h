@@ -3,8 +3,10 @@
 // by RemoteStorage; on the first shard.
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
+#include <string>
 #include <vector>
 
 #include <moldau/client/records_reader.h>
@@ -18,6 +20,13 @@ namespace moldau::remote {
 struct CopiesSnapshot {
     std::shared_ptr<const tiering::Copies> copies{};  ///< null while the catalogue is loading
     std::uint64_t version = 0;                        ///< higher in a later one
+};
+
+/// When the deletion of a topic's finished copies has started, of those that await their removal.
+struct PendingDeletion {
+    std::string topic;
+    Timestamp first;
+    Timestamp last;
 };
 
 class Feed {
@@ -45,12 +54,25 @@ class Feed {
     std::vector<tiering::SegmentPtr> segments_of(TopicId topic, bool only_led) const;
     /// Returns the newest finished copy of each of up to `count` partitions whose topics are tiered.
     std::vector<tiering::SegmentPtr> newest_copies(std::size_t count) const;
+
+    // Deletions, as far as the catalogue is loaded.
+
+    std::map<TopicId, PendingDeletion> pending_deletions() const;
+    /// Returns those of each partition of the topic; with `only_led`, of those that this broker leads. Valid until the
+    /// caller suspends.
+    std::vector<const tiering::Deletions*> deletions(bool only_led) const;
+    /// Returns true if the copy was finished, and awaits its removal. Errors: would_block.
+    Result<bool> is_retained(const tiering::RemoteSegment& segment) const;
+
     /// Returns the id of the topic, which identifies the cluster in the store.
     TopicId owner() const { return topic_id_; }
 
     /// Commits a change, and returns the copies once they show it or its rejection. Errors: would_block; the record
     /// may then be committed later.
     runtime::Task<Result<CopiesSnapshot>> record(tiering::SegmentPtr segment, tiering::SegmentState state);
+    /// Commits the same change of many segments, in batches, and waits until it is read back. After an error a part of
+    /// them may be committed.
+    runtime::Task<Result<>> record_all(std::vector<tiering::SegmentPtr> segments, tiering::SegmentState state);
 
     runtime::Task<void> close();
 
@@ -64,6 +86,7 @@ class Feed {
         bool is_loaded() const { return position != no_offset && position >= loaded_at; }
     };
 
+    std::vector<const tiering::Catalogue*> loaded_catalogues(bool only_led) const;
     std::size_t part_of(const tiering::PartitionKey& partition) const;
     /// Returns the topic, or null if it is not the one that `parts_` describe.
     metadata::TopicPtr current_topic() const;

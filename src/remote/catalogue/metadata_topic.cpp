@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 #include <moldau/base/number.h>
 #include <moldau/metadata/topic_name.h>
@@ -90,12 +91,14 @@ Task<Result<>> MetadataTopic::create() {
                                                         : fmt::format("{}", result.error_code));
 }
 
-Task<Result<Offset>> MetadataTopic::append(metadata::TopicPtr topic, PartitionIndex index, Bytes value) {
+Task<Result<Offset>> MetadataTopic::append(metadata::TopicPtr topic, PartitionIndex index, std::vector<Bytes> values) {
+    MOLDAU_ASSERT(!values.empty());
     protocol::BatchBuilder builder({});
-    builder.append({.timestamp = shard_.clock().wall_time(), .value = value});
+    const Timestamp now = shard_.clock().wall_time();
+    for (const Bytes& value : values) builder.append({.timestamp = now, .value = value});
     Bytes batch = builder.finish();
     const NodeId leader = topic->partitions.find(index)->leader;
-    if (leader != node_.options().id) co_return co_await produce(*topic, index, leader, batch);
+    if (leader != node_.options().id) co_return co_await produce(*topic, index, leader, batch, std::ssize(values));
     const node::FoundPartition found = find_own(*topic, index);
     if (!found.partition) co_return metadata_unavailable(found.error);
     co_return co_await runtime::run_on(shard_, found.partition->shard(),
@@ -103,7 +106,7 @@ Task<Result<Offset>> MetadataTopic::append(metadata::TopicPtr topic, PartitionIn
 }
 
 Task<Result<Offset>> MetadataTopic::produce(const metadata::Topic& topic, PartitionIndex index, NodeId leader,
-                                            const Bytes& batch) {
+                                            const Bytes& batch, std::int64_t count) {
     if (leader == no_node) co_return metadata_unavailable(ErrorCode::leader_not_available);
     protocol::ProduceRequest request;
     request.acks = -1;
@@ -121,7 +124,7 @@ Task<Result<Offset>> MetadataTopic::produce(const metadata::Topic& topic, Partit
         co_return metadata_unavailable("the response is empty");
     const auto& result = topics.front().partition_responses.front();
     if (result.error_code != ErrorCode::none) co_return metadata_unavailable(result.error_code);
-    co_return result.base_offset + 1;
+    co_return result.base_offset + count;
 }
 
 Task<MetadataTopic::Offsets> MetadataTopic::list_offsets(metadata::TopicPtr topic, NodeId leader,

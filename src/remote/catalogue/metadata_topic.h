@@ -25,8 +25,9 @@ class MetadataTopic {
     /// Returns null if it does not exist.
     metadata::TopicPtr find() const;
     runtime::Task<Result<>> create();
-    /// Returns the offset after the record, once that is committed.
-    runtime::Task<Result<Offset>> append(metadata::TopicPtr topic, PartitionIndex index, Bytes value);
+    /// Returns the offset after the records, once they are committed. They form one batch. Requires: there is one at
+    /// least.
+    runtime::Task<Result<Offset>> append(metadata::TopicPtr topic, PartitionIndex index, std::vector<Bytes> values);
     /// Returns the log starts or the high watermarks of those `partitions` for which the leader knows them.
     runtime::Task<Offsets> list_offsets(metadata::TopicPtr topic, NodeId leader, std::vector<PartitionIndex> partitions,
                                         Timestamp query);
@@ -44,7 +45,7 @@ class MetadataTopic {
 
     node::FoundPartition find_own(const metadata::Topic& topic, PartitionIndex index) const;
     runtime::Task<Result<Offset>> produce(const metadata::Topic& topic, PartitionIndex index, NodeId leader,
-                                          const Bytes& batch);
+                                          const Bytes& batch, std::int64_t count);
     runtime::Task<Fetched> read_own(const metadata::Topic& topic, PartitionIndex index, Offset position);
     runtime::Task<Result<std::vector<Fetched>>> fetch_from(const metadata::Topic& topic, NodeId leader,
                                                            const Offsets& positions);

@@ -1,5 +1,8 @@
 #include "catalogue/store_check.h"
 
+#include <algorithm>
+#include <iterator>
+
 #include <moldau/base/log.h>
 #include <moldau/metadata/tiered_topics.h>
 
@@ -39,6 +42,15 @@ Task<Result<>> StoreCheck::confirm(std::vector<tiering::SegmentPtr> earlier) {
     }
     confirmed.error().message += "; nothing is copied into a store that lacks the earlier copies";
     co_return confirmed;
+}
+
+Task<Result<bool>> StoreCheck::has_any_of(std::vector<tiering::SegmentPtr> copies) {
+    std::ranges::move(feed_.newest_copies(copies_that_identify_store), std::back_inserter(copies));
+    for (const tiering::SegmentPtr& segment : copies) {
+        Result<bool> is_there = co_await bucket_.has_any_object(shard_, *segment);
+        if (is_there.value_or(true)) co_return is_there;
+    }
+    co_return false;
 }
 
 Task<Result<>> StoreCheck::confirm_markers() {

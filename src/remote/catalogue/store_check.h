@@ -23,6 +23,8 @@ class StoreCheck {
     void on_loading() { changed_.notify_all(); }
     /// `earlier`: the newest copies of the partition, if it has any.
     runtime::Task<Result<>> confirm(std::vector<tiering::SegmentPtr> earlier);
+    /// Returns true if the store has an object of one of `copies`, or of the cluster's newest ones.
+    runtime::Task<Result<bool>> has_any_of(std::vector<tiering::SegmentPtr> copies);
     runtime::Task<void> close();
 
  private:

@@ -4,8 +4,6 @@
 
 #include <moldau/base/log.h>
 
-#include "catalogue/sweeper.h"
-
 namespace moldau::remote {
 
 using runtime::Task;
@@ -15,8 +13,7 @@ using tiering::SegmentState;
 
 namespace {
 
-/// Copying and releasing get a turn after so many.
-constexpr std::size_t max_deletions_in_round = 32;
+/// Copying gets a turn after so many.
 constexpr std::size_t max_confirmations_in_round = 32;
 constexpr runtime::Duration first_round_backoff = std::chrono::milliseconds(500);
 constexpr runtime::Duration leadership_timeout = std::chrono::seconds(5);
@@ -188,33 +185,31 @@ void TieredLog::apply_retention() {
     partition_->raise_log_start(start);
 }
 
+Task<Result<bool>> TieredLog::delete_copies(std::vector<SegmentPtr> copies) {
+    if (copies.empty()) co_return false;
+    const auto record_deletion = [this, &copies] {
+        return tools_.feed.record_all(std::move(copies), SegmentState::delete_started);
+    };
+    const Result<> recorded = co_await runtime::run_on(tools_.shard, tools_.first, record_deletion);
+    if (!recorded) co_return std::unexpected(recorded.error());
+    take(co_await runtime::call_on(tools_.shard, tools_.first, [this] { return tools_.feed.snapshot_of(key_); }));
+    co_return false;
+}
+
 Task<Result<bool>> TieredLog::delete_obsolete(LeaderEpoch epoch) {
-    std::vector<SegmentPtr> obsolete =
-        tiering::obsolete_copies(*snapshot_.copies, committed_chain(), log().log_start(), epoch);
-    const bool has_more = obsolete.size() > max_deletions_in_round;
-    if (has_more) obsolete.resize(max_deletions_in_round);
-    for (const SegmentPtr& segment : obsolete) {
-        if (!is_active() || partition_->led_epoch() != epoch) co_return false;
-        const auto deleted = co_await delete_copy(tools_.shard, tools_.first, tools_.feed, tools_.bucket, segment);
-        if (!deleted) co_return std::unexpected(deleted.error());
-        take(*deleted);
-    }
-    co_return has_more;
+    return delete_copies(tiering::obsolete_copies(*snapshot_.copies, committed_chain(), log().log_start(), epoch));
 }
 
 // A former leader may not know yet that the topic is tiered again.
 Task<Result<bool>> TieredLog::delete_all(LeaderEpoch epoch) {
     if (snapshot_.copies->segments.empty()) co_return false;
-    const SegmentPtr segment = snapshot_.copies->segments.front();
+    std::vector copies(snapshot_.copies->segments.begin(), snapshot_.copies->segments.end());
     const runtime::TimePoint since = tools_.shard.now();
     partition_->request_confirmation(since);
     if (co_await partition_->confirm_leadership({since, since + leadership_timeout}) != protocol::ErrorCode::none)
         co_return fail(Errc::would_block, "the followers do not confirm this leader");
     if (!is_active() || partition_->led_epoch() != epoch || log().config().tiering != Tiering::ended) co_return false;
-    const auto deleted = co_await delete_copy(tools_.shard, tools_.first, tools_.feed, tools_.bucket, segment);
-    if (!deleted) co_return std::unexpected(deleted.error());
-    take(*deleted);
-    co_return true;
+    co_return co_await delete_copies(std::move(copies));
 }
 
 // The catalogue is not enough: this broker may see another store than the one that has the objects.

@@ -117,6 +117,8 @@ class TieredLog final : public replication::RemoteLog {
     runtime::Task<Result<bool>> adopt_copies();
     Result<> roll_if_idle();
     void apply_retention();
+    /// Commits "delete started". The Remover does the rest.
+    runtime::Task<Result<bool>> delete_copies(std::vector<tiering::SegmentPtr> copies);
     runtime::Task<Result<bool>> delete_obsolete(LeaderEpoch epoch);
     runtime::Task<Result<bool>> delete_all(LeaderEpoch epoch);
     runtime::Task<Result<bool>> release_copied();

@@ -155,7 +155,12 @@ Task<Result<>> TieredLog::settle_attempts() {
             ++each;
             continue;
         }
-        if (!recorded || recorded->state != SegmentState::copy_finished)
+        // The objects of a copy that was finished before its deletion stay for the delay.
+        const auto is_retained = [this, &each] { return tools_.feed.is_retained(*each->segment); };
+        Result<bool> stays = true;
+        if (!recorded) stays = co_await runtime::call_on(tools_.shard, tools_.first, is_retained);
+        if (!stays) co_return std::unexpected(stays.error());
+        if (!*stays)
             if (Result<> removed = co_await tools_.bucket.remove(tools_.shard, *each->segment); !removed)
                 co_return removed;
         each = attempts_.erase(each);

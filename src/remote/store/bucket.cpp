@@ -46,6 +46,12 @@ std::string Bucket::key_of(const RemoteSegment& segment, ObjectKind kind) const 
     return segment.key_of(kind, options_.key_prefix);
 }
 
+Result<bool> Bucket::exists(const std::string& key) {
+    const Result<Bytes> content = options_.store.get(key, {0, 1});
+    if (content || content.error().code == Errc::not_found) return content.has_value();
+    return std::unexpected(content.error());
+}
+
 Result<Bytes> Bucket::get_exactly(const std::string& key, tiering::ObjectPart part) {
     if (part.size_bytes == 0) return Bytes();
     if (part.size_bytes > max_download_bytes) return damaged_object(key, {Errc::corrupt, "a part is too large"});
@@ -151,6 +157,16 @@ Task<Result<>> Bucket::confirm(runtime::Shard& home, const RemoteSegment& segmen
     });
 }
 
+Task<Result<bool>> Bucket::has_any_object(runtime::Shard& home, const RemoteSegment& segment) {
+    return run(home, Operation::download, [this, &segment]() -> Result<bool> {
+        for (const ObjectKind kind : tiering::object_kinds) {
+            MOLDAU_TRY(is_there, exists(key_of(segment, kind)));
+            if (is_there) return true;
+        }
+        return false;
+    });
+}
+
 Task<Result<tiering::SegmentIndex>> Bucket::load_index(runtime::Shard& home, const RemoteSegment& segment,
                                                        std::size_t piece_bytes) {
     return run(home, Operation::download, [this, &segment, piece_bytes]() -> Result<tiering::SegmentIndex> {
@@ -211,13 +227,10 @@ std::string Bucket::marker_key(TopicId owner, NodeId broker) const {
 }
 
 Task<Result<>> Bucket::find_marker(runtime::Shard& home, TopicId owner, NodeId broker) {
-    const Result<bool> exists = co_await run(home, Operation::download, [&]() -> Result<bool> {
-        const Result<Bytes> content = options_.store.get(marker_key(owner, broker), {0, 1});
-        if (content || content.error().code == Errc::not_found) return content.has_value();
-        return std::unexpected(content.error());
-    });
-    if (!exists) co_return std::unexpected(exists.error());
-    co_return *exists ? Result<>() : fail(Errc::not_found, "there is no marker");
+    const Result<bool> is_there =
+        co_await run(home, Operation::download, [&] { return exists(marker_key(owner, broker)); });
+    if (!is_there) co_return std::unexpected(is_there.error());
+    co_return *is_there ? Result<>() : fail(Errc::not_found, "there is no marker");
 }
 
 Task<Result<>> Bucket::write_marker(runtime::Shard& home, TopicId owner) {

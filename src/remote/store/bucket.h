@@ -42,6 +42,8 @@ class Bucket {
     runtime::Task<Result<>> remove(runtime::Shard& home, const tiering::RemoteSegment& segment);
     /// Succeeds if this broker can read all three objects, and they have their sizes.
     runtime::Task<Result<>> confirm(runtime::Shard& home, const tiering::RemoteSegment& segment);
+    /// Returns true if any of them exists. A copy's id is random, so no other store has one.
+    runtime::Task<Result<bool>> has_any_object(runtime::Shard& home, const tiering::RemoteSegment& segment);
 
     runtime::Task<Result<tiering::SegmentIndex>> load_index(runtime::Shard& home, const tiering::RemoteSegment& segment,
                                                             std::size_t piece_bytes);
@@ -74,6 +76,7 @@ class Bucket {
     std::string marker_key(TopicId owner, NodeId broker) const;
 
     // These wait for the store or the disk.
+    Result<bool> exists(const std::string& key);
     Result<Bytes> get_exactly(const std::string& key, tiering::ObjectPart part);
     Result<tiering::Manifest> get_manifest(const tiering::RemoteSegment& segment);
     Result<Indexes> get_indexes(const tiering::RemoteSegment& segment);

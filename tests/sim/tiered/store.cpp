@@ -142,17 +142,18 @@ void SimStore::remove(const std::string& key) {
     simulation_.count("store: removals", removed_.insert(segment).second ? 1 : 0);
     const auto copy = copies_.find(segment);
     if (copy == copies_.end()) return;
+    if (copy->second.objects.size() == tiering::object_kinds.size()) {
+        const Bytes& manifest = copy->second.objects.at(ObjectKind::manifest);
+        std::int64_t& end = removed_ends_[{segment.topic, segment.partition.value()}];
+        end = std::max(end, tiering::parse_manifest(text_of(manifest))->end.value());
+    }
     copy->second.objects.erase(kind);
     if (copy->second.objects.empty()) copies_.erase(copy);
 }
 
-std::int64_t SimStore::first_copied_offset(const Model::Partition& partition) const {
-    std::int64_t first = copied_end(partition);
-    for (const auto& [name, copy] : copies_)
-        if (name.topic == partition.topic && name.partition.value() == partition.index && !removed_.contains(name) &&
-            copy.objects.size() == tiering::object_kinds.size())
-            first = std::min(first, name.start.value());
-    return first;
+std::int64_t SimStore::removed_end(const Model::Partition& partition) const {
+    const auto found = removed_ends_.find(partition);
+    return found == removed_ends_.end() ? 0 : found->second;
 }
 
 std::int64_t SimStore::copied_end(const Model::Partition& partition) const {

@@ -36,8 +36,8 @@ class SimStore {
     const std::map<tiering::SegmentName, Copy>& copies() const { return copies_; }
     /// Returns the highest end of a copy that has ever been complete.
     std::int64_t copied_end(const Model::Partition& partition) const;
-    /// Returns the start of the oldest copy of which nothing is removed; without one, copied_end().
-    std::int64_t first_copied_offset(const Model::Partition& partition) const;
+    /// Returns the highest end of a complete copy of which an object was removed. Removals overtake each other.
+    std::int64_t removed_end(const Model::Partition& partition) const;
 
  private:
     class Access;
@@ -59,6 +59,7 @@ class SimStore {
     std::set<tiering::SegmentName> removed_;
     std::map<std::string, Bytes> markers_;
     std::map<Model::Partition, std::int64_t> copied_ends_;
+    std::map<Model::Partition, std::int64_t> removed_ends_;
 };
 
 }  // namespace moldau::sim

@@ -70,11 +70,15 @@ Tiers::Tiers(Workload& workload, Deployment& deployment, const Features& feature
     deployment.set("rlmm.config.remote.log.metadata.topic.num.partitions", random_.between(1, 3));
     deployment.set("rlmm.config.remote.log.metadata.topic.replication.factor", 3);
     deployment.set("log.segment.bytes", random_.between(20'000, 40'000));
+    SimRandom delays = workload.simulation.split("delay of deletions");
+    // After a jump of the clock a deletion may be due in the far future.
+    const bool is_delayed = delays.coin() && !features.has(Feature::jump_clock);
+    deployment.set("moldau.remote.delete.delay.ms", is_delayed ? delays.between(500, 5'000) : 0);
     workload.topic_configs = {{"remote.storage.enable", "true"},
                               {"local.retention.bytes", std::to_string(random_.coin() ? 0 : random_.below(40'000))},
                               {"segment.ms", std::to_string(random_.between(500, 10'000))}};
     workload.is_copy_expired = [this](const Model::Partition& partition, std::int64_t offset) {
-        return partition.topic == expiring_topic && offset < store_.first_copied_offset(partition);
+        return partition.topic == expiring_topic && offset < store_.removed_end(partition);
     };
     // A broker estimates the bytes of copies that overlap.
     workload.model.topic_retains(expiring_topic, retention_bytes_ / 2);

@@ -5,6 +5,8 @@
 #include <moldau/protocol/writer.h>
 #include <moldau/tiering/catalogue.h>
 
+#include "copies.h"
+
 namespace moldau::tiering {
 namespace {
 
@@ -50,6 +52,57 @@ TEST(Catalogue, KnowsTopicAfterItsLastSegmentIsDeleted) {
     for (const SegmentState state : {copy_started, delete_started, delete_finished})
         ASSERT_TRUE(catalogue.replay(value_of(state)));
     EXPECT_TRUE(catalogue.knows_topic(topic_id));
+}
+
+class DeletionsTest : public testing::Test {
+ protected:
+    void record(const RemoteSegment& segment, SegmentState state, std::int64_t time = 0) {
+        ASSERT_TRUE(catalogue.replay(encode_change(segment, state, NodeId(1), Timestamp(time))));
+    }
+    RemoteSegment finish(const Epochs& epochs, std::int64_t end) {
+        RemoteSegment segment = copy_of(epochs, end);
+        record(segment, copy_started);
+        record(segment, copy_finished);
+        return segment;
+    }
+    const Copies& copies() const { return catalogue.partitions().begin()->second; }
+    std::vector<std::int64_t> due(std::int64_t now, std::int64_t delay_ms, std::size_t count = 10) const {
+        std::vector<std::int64_t> starts;
+        for (const SegmentPtr& each : catalogue.deletions().due(Timestamp(now), delay_ms, count))
+            starts.push_back(each->name.start.value());
+        return starts;
+    }
+
+    Catalogue catalogue;
+};
+
+TEST_F(DeletionsTest, DeletedCopyLeavesItsPartitionAndIsDueAfterTheDelay) {
+    const RemoteSegment first = finish({{0, 0}}, 10);
+    const RemoteSegment second = finish({{0, 10}}, 20);
+    record(second, delete_started, 1000);
+    record(first, delete_started, 2000);
+    record(second, delete_started, 3000);
+    EXPECT_TRUE(copies().segments.empty());
+    EXPECT_EQ(copies().deleted_end, Offset(20));
+    EXPECT_EQ(due(1499, 500), std::vector<std::int64_t>());
+    EXPECT_EQ(due(1500, 500), (std::vector<std::int64_t>{10}));
+    EXPECT_EQ(due(2500, 500), (std::vector<std::int64_t>{10, 0}));
+    EXPECT_EQ(due(2500, INT64_MAX), std::vector<std::int64_t>());
+    EXPECT_EQ(due(5, 0, 1), (std::vector<std::int64_t>{10}));
+}
+
+TEST_F(DeletionsTest, TimesAndBytesCountFinishedCopiesUntilTheirRemoval) {
+    const RemoteSegment finished = finish({{0, 0}}, 10);
+    const RemoteSegment unfinished = copy_of({{0, 10}}, 20);
+    record(unfinished, copy_started);
+    record(unfinished, delete_started, 500);
+    record(finished, delete_started, 1000);
+    EXPECT_EQ(catalogue.deletions().size_bytes(), finished.size_bytes);
+    EXPECT_EQ(catalogue.deletions().topics().at(topic_id).deleted_at, std::multiset{Timestamp(1000)});
+    record(finished, delete_finished);
+    EXPECT_EQ(catalogue.deletions().size_bytes(), 0U);
+    EXPECT_TRUE(catalogue.deletions().topics().empty());
+    EXPECT_EQ(due(1000, 1), (std::vector<std::int64_t>{10}));
 }
 
 TEST(Catalogue, RecordedLocationWinsOverTheSettings) {

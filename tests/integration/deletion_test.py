@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+"""The objects of deleted records stay for moldau.remote.delete.delay.ms, and then go."""
+
+import time
+import unittest
+
+import integration
+from integration import processes
+
+# isort: split
+import tiering_test
+import tiers
+from tiering_test import NO_RESET, RECORDS
+
+DELAY = "moldau.remote.delete.delay.ms"
+PENDING = "moldau_remote_pending_removal_bytes"
+HOUR_MS = 3_600_000
+
+
+class Deleting(tiering_test.OneNode):
+    def stored_bytes(self, topic="t"):
+        return sum(path.stat().st_size for path in self.objects(".log", topic))
+
+    def wait_for_pending(self, expected):
+        processes.wait_until(lambda: self.metric(PENDING) == expected, lambda: f"{expected}: {self.metric(PENDING)}")
+
+    def set_delay(self, delay_ms):
+        self.site.run("config", "alter", "--brokers", "--add", f"{DELAY}={delay_ms}")
+
+    def restart(self):
+        self.node.kill()
+        self.node.start()
+
+
+class DelayTest(Deleting):
+    def test_objects_outlast_every_cause_and_a_restart_until_the_delay_is_lowered(self):
+        self.start(**{DELAY: HOUR_MS})
+        topics = ("expired", "trimmed", "deleted", "ended")
+        for topic in (*topics, "kept"):
+            self.fill(topic)
+        before = {topic: self.objects(topic=topic) for topic in (*topics, "kept")}
+        tail = RECORDS[tiers.segment_bases(self.node.data / "ended-0")[0] :]
+        self.site.run("config", "alter", "--topic", "expired", "--add", "retention.bytes=0")
+        self.site.run("topic", "trim", "trimmed", "--all", "--execute")
+        self.site.run("topic", "delete", "deleted")
+        tiers.end(self.site, "ended")
+        for _ in range(2):
+            self.wait_for_pending(sum(map(self.stored_bytes, topics)))
+            processes.wait_until(lambda: self.site.read("ended") == tail, "the local records alone")
+            self.assertEqual(self.site.read("trimmed"), [])
+            self.assertEqual(self.metric("moldau_remote_size_bytes"), self.stored_bytes("kept"))
+            self.assertEqual({topic: self.objects(topic=topic) for topic in before}, before)
+            self.restart()
+        self.set_delay(1)
+        processes.wait_until(lambda: not any(self.objects(topic=topic) for topic in topics), "the removal")
+        self.wait_for_pending(0)
+        self.assertEqual(self.site.read("kept", *NO_RESET), RECORDS)
+
+    def test_objects_go_when_the_delay_has_passed(self):
+        self.start(**{DELAY: 1500})
+        self.fill()
+        count, deleted_at = len(self.objects()), time.time()
+        self.site.run("topic", "delete", "t")
+        processes.wait_until(lambda: len(self.objects()) < count, "the first removal")
+        self.assertGreater(time.time() - deleted_at, 1.49)
+        processes.wait_until(lambda: not self.objects(), "the removal")
+
+    def test_topic_is_tiered_again_while_its_old_copies_await_their_removal(self):
+        self.start(**{DELAY: HOUR_MS})
+        self.fill()
+        old, local_start = self.objects(), tiers.segment_bases(self.node.data / "t-0")[0]
+        tiers.end(self.site, "t")
+        self.wait_for_pending(self.stored_bytes())
+        tiers.enable(self.site, "t")
+        self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        tiers.wait_until_released(self.node.data / "t-0")
+        self.set_delay(0)
+        processes.wait_until(lambda: not any(path.exists() for path in old), "the removal")
+        self.assertEqual(self.site.read("t"), (RECORDS * 2)[local_start:])
+
+    def test_deletion_is_not_finished_in_an_empty_mount_point(self):
+        self.start(**{DELAY: HOUR_MS, "moldau.remote.backup.interval.ms": 0})
+        self.fill()
+        stored_bytes = self.stored_bytes()
+        self.site.run("topic", "delete", "t")
+        self.wait_for_pending(stored_bytes)
+        self.node.stop()
+        share = self.root.rename(self.directory / "share")
+        self.root.mkdir()
+        self.node.start()
+        self.set_delay(0)
+        integration.wait_for_log(self.node, "finds none of the cluster's copies")
+        self.assertEqual(self.metric(PENDING), stored_bytes)
+        self.root.rename(self.directory / "hidden")
+        share.rename(self.root)
+        processes.wait_until(lambda: not self.objects(), "the removal")
+
+
+if __name__ == "__main__":
+    unittest.main()
