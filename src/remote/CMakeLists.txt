@@ -10,6 +10,7 @@ moldau_module(remote
     log/tiered_log.cpp
     log/tiered_log_copying.cpp
     log/tiered_log_reading.cpp
+    log/tiered_log_repair.cpp
     metrics.cpp
     remote_storage.cpp
     store/bucket.cpp

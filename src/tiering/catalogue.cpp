@@ -9,6 +9,7 @@
 #include <moldau/protocol/records/remote_partition_delete_metadata_record.h>
 #include <moldau/protocol/writer.h>
 #include <moldau/tiering/catalogue.h>
+#include <moldau/tiering/chain.h>
 
 namespace moldau::tiering {
 namespace {
@@ -197,7 +198,8 @@ Result<std::optional<PartitionKey>> Catalogue::change(Uuid id, SegmentState stat
         changed->deleted_at = time;
         changed->was_finished = found->second->state == SegmentState::copy_finished;
         copies.segments.erase(place);
-        if (changed->was_finished) copies.deleted_end = std::max(copies.deleted_end, changed->end);
+        if (changed->was_finished && changed->end > copies.deleted_end && !is_replaced(*changed, copies))
+            copies.deleted_end = changed->end;
         deletions_.add(changed);
     }
     found->second = changed;

@@ -55,6 +55,20 @@ Offset covered_end(const Chain& chain, Offset from) {
     return from;
 }
 
+bool is_replaced(const RemoteSegment& segment, const Copies& others) {
+    const auto later = std::ranges::lower_bound(others.segments, segment.end, {},
+                                                [](const SegmentPtr& each) { return each->name.start; });
+    if (later == others.segments.begin() || segment.epochs.empty()) return false;
+    storage::LeaderEpochCache epochs;
+    for (const auto& [epoch, start] : segment.epochs) {
+        if (epoch < LeaderEpoch(0) || start < Offset(0)) return false;
+        epochs.assign(epoch, start);
+    }
+    const Offset first = std::max(segment.name.start, segment.epochs.front().start_offset);
+    const Copies earlier{.segments = std::deque(others.segments.begin(), later)};
+    return covered_end(chain_of(earlier, {epochs, first, segment.end}, Agreement::prefix), first) >= segment.end;
+}
+
 std::uint64_t bytes_of_link(const Link& link) {
     const RemoteSegment& segment = *link.segment;
     const double share =

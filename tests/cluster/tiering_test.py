@@ -146,6 +146,31 @@ class ReplicaTest(StoreTest):
         cluster.node(1).wait_for_log("broker 2 takes over")
         self.assertEqual(site.read("t"), RECORDS)
 
+    def test_follower_with_other_boundaries_replaces_a_copy_that_the_leader_has_released(self):
+        root = self.directory / "store"
+        root.mkdir()
+        settings = rig.SHORT_SESSIONS | tiers.NODE | directory_settings(root)
+        cluster = self.enterContext(Cluster(overrides=settings))
+        site, leader, follower = Site(cluster.bootstrap), cluster.node(1), cluster.node(2)
+        tiers.create(site, "t", "--replica-assignment", "1", remote_storage_enable="false", min_insync_replicas=1)
+        site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        site.run("config", "alter", "--topic", "t", "--add", "internal.segment.bytes=30000")
+        site.run("partition", "move", "t", "--replicas", "1,2", "--execute")
+        cluster.wait_until_in_sync()
+        self.assertNotEqual(tiers.segment_bases(leader.data / "t-0"), tiers.segment_bases(follower.data / "t-0"))
+        site.run("config", "alter", "--topic", "t", "--add", "local.retention.bytes=-2")
+        tiers.enable(site, "t")
+        processes.wait_until(lambda: list(root.glob("t-*/0/*manifest")), "a copy")
+        follower.stop()
+        site.run("config", "alter", "--topic", "t", "--add", "local.retention.bytes=0")
+        tiers.wait_until_released(leader.data / "t-0")
+        for lost in sorted(root.glob("t-*/0/*.log"))[:2]:
+            lost.unlink()
+        follower.start()
+        processes.wait_until(lambda: follower.log_path.read_text().count("are copied again") == 2, "the replacements")
+        self.assertEqual(site.read("t"), RECORDS)
+        site.run("remote", "orphans", "--config", leader.properties)
+
     def test_copies_of_another_history_are_not_served(self):
         cluster, site = self.start()
         first, second = cluster.node(1), cluster.node(2)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tiered topics of one node: reading both tiers, deleting copies, and a store that fails."""
 
+import json
 import pathlib
 import subprocess
 import tempfile
@@ -16,7 +17,7 @@ import secured
 import tiers
 import wire
 from mirrors import ANY_LOOPBACK_PORT, Site
-from object_stores import SECRET, StrictS3, directory_settings, s3_settings
+from object_stores import SECRET, StrictS3, directory_settings, remote, s3_settings
 
 SMALL = {
     "offsets.topic.num.partitions": 1,
@@ -51,6 +52,12 @@ class OneNode(unittest.TestCase):
 
     def metric(self, name):
         return integration.metric(self.metrics_port, name)
+
+    def findings(self):
+        done = remote(self.directory, directory_settings(self.root), "orphans", "-b", self.node.address, "-o", "json")
+        found = {self.root / each["key"]: each["problem"] for each in json.loads(done.stdout or self.fail(done.stderr))}
+        self.assertEqual(done.returncode, 1 if found else 0)
+        return found
 
     def start_reader(self):
         command = ["kcat", "-b", self.node.address, "-C", "-t", "t", "-e", "-q", *NO_RESET]
@@ -350,6 +357,46 @@ class FailureTest(OneNode):
         processes.wait_until(
             lambda: self.site.attempt("consume", "t", "--offset", 0, "-e").stdout.split() == RECORDS, "all"
         )
+
+    def fill_both_tiers(self, records):
+        tiers.create(self.site, "t", local_retention_bytes=-2)
+        self.site.write("t", records, *tiers.SMALL_BATCHES)
+        closed = len(tiers.segment_bases(self.node.data / "t-0")) - 1
+        processes.wait_until(lambda: len(self.objects("manifest")) == closed, "the copies")
+        processes.wait_until(lambda: tiers.sizes(self.site, "t")["backlog_bytes"] == 0, "their records")
+
+    def release(self):
+        self.site.run("config", "alter", "--topic", "t", "--add", "local.retention.bytes=0")
+
+    def test_lost_and_damaged_objects_are_copied_again(self):
+        self.start()
+        self.fill_both_tiers(RECORDS)
+        count = len(self.objects())
+        lost = [self.objects(".log")[0], self.objects(".indexes")[3], *self.objects()[-3:]]
+        self.objects(".log")[1].write_bytes(b"short")
+        self.objects("manifest")[5].write_text("{")
+        for path in lost:
+            path.unlink()
+        self.release()
+        tiers.wait_until_released(self.node.data / "t-0")
+        processes.wait_until(lambda: len(self.objects()) == count, "the removal of the damaged copies")
+        self.node.kill()
+        self.node.start()
+        self.assertEqual(self.site.read("t", *NO_RESET), RECORDS)
+        self.assertEqual(self.findings(), {})
+
+    def test_only_copy_is_copied_again_but_not_into_an_empty_mount_point(self):
+        self.start(**{"moldau.remote.backup.interval.ms": 0})
+        self.fill_both_tiers(RECORDS[:300])
+        (lost,) = self.objects(".log")
+        lost.unlink()
+        share = self.root.rename(self.directory / "share")
+        self.root.mkdir()
+        self.release()
+        integration.wait_for_log(self.node, "lacks the earlier copies")
+        share.rename(self.root)  # fails unless the mount point is empty
+        tiers.wait_until_released(self.node.data / "t-0")
+        self.assertEqual(self.site.read("t", *NO_RESET), RECORDS[:300])
 
     def test_lost_segment_without_a_copy_is_reported(self):
         self.start()

@@ -54,7 +54,7 @@ using SegmentPtr = std::shared_ptr<const RemoteSegment>;
 /// The segments of one partition whose deletion has not started, at one moment.
 struct Copies {
     std::deque<SegmentPtr> segments{};  ///< by their first offsets
-    Offset deleted_end{0};              ///< the highest end of a finished copy whose deletion has begun
+    Offset deleted_end{0};              ///< the highest end of a deleted finished copy that others did not replace
 
     /// Returns null for an unknown or deleted segment.
     SegmentPtr find(const SegmentName& name) const;

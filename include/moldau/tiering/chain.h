@@ -42,6 +42,9 @@ std::span<const Link> links_from(const Chain& chain, Offset offset);
 /// Returns the first offset from `from` on that no link holds.
 Offset covered_end(const Chain& chain, Offset from);
 
+/// Returns true if finished ones among `others` have all records of `segment`.
+bool is_replaced(const RemoteSegment& segment, const Copies& others);
+
 /// Counts the share of a copy that its link serves.
 std::uint64_t bytes_of_link(const Link& link);
 

@@ -1,6 +1,7 @@
 #include "catalogue/remover.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
@@ -96,6 +97,7 @@ Task<Result<>> Remover::confirm_store(const Batch& batch) {
     Batch witnesses = batch;
     for (const tiering::Deletions* deletions : feed_.deletions(false))
         if (!deletions->segments().empty()) witnesses.push_back(*deletions->segments().rbegin());
+    std::ranges::move(feed_.newest_copies(copies_that_identify_store), std::back_inserter(witnesses));
     const Result<bool> is_right = co_await store_check_.has_any_of(std::move(witnesses));
     if (!is_right) co_return std::unexpected(is_right.error());
     if (*is_right) co_return Result<>();

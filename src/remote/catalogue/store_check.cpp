@@ -31,21 +31,20 @@ Task<void> StoreCheck::keep_marker([[maybe_unused]] runtime::Gate::Hold hold) {
     }
 }
 
+// Older copies would also be in an outdated duplicate of the store.
 Task<Result<>> StoreCheck::confirm(std::vector<tiering::SegmentPtr> earlier) {
-    if (earlier.empty()) earlier = feed_.newest_copies(copies_that_identify_store);
+    if (earlier.size() < copies_that_identify_store)
+        std::ranges::move(feed_.newest_copies(copies_that_identify_store), std::back_inserter(earlier));
     if (earlier.empty()) co_return co_await confirm_markers();
-    Result<> confirmed;
-    for (const tiering::SegmentPtr& segment : earlier) {
-        confirmed = co_await bucket_.confirm(shard_, *segment);
-        if (confirmed || (confirmed.error().code != Errc::not_found && confirmed.error().code != Errc::corrupt))
-            co_return confirmed;
-    }
-    confirmed.error().message += "; nothing is copied into a store that lacks the earlier copies";
-    co_return confirmed;
+    const Result<bool> is_right = co_await has_any_of(earlier);
+    if (!is_right) co_return std::unexpected(is_right.error());
+    if (*is_right) co_return Result<>();
+    co_return fail(Errc::not_found,
+                   fmt::format("there is no object '{}'; nothing is copied into a store that lacks the earlier copies",
+                               earlier.front()->key_of(tiering::ObjectKind::log, bucket_.options().key_prefix)));
 }
 
 Task<Result<bool>> StoreCheck::has_any_of(std::vector<tiering::SegmentPtr> copies) {
-    std::ranges::move(feed_.newest_copies(copies_that_identify_store), std::back_inserter(copies));
     for (const tiering::SegmentPtr& segment : copies) {
         Result<bool> is_there = co_await bucket_.has_any_object(shard_, *segment);
         if (is_there.value_or(true)) co_return is_there;

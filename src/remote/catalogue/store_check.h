@@ -11,7 +11,7 @@
 
 namespace moldau::remote {
 
-/// One lost object must not stop the copying.
+/// One lost copy must not stop the copying.
 inline constexpr std::size_t copies_that_identify_store = 3;
 
 class StoreCheck {
@@ -23,7 +23,7 @@ class StoreCheck {
     void on_loading() { changed_.notify_all(); }
     /// `earlier`: the newest copies of the partition, if it has any.
     runtime::Task<Result<>> confirm(std::vector<tiering::SegmentPtr> earlier);
-    /// Returns true if the store has an object of one of `copies`, or of the cluster's newest ones.
+    /// Returns true if the store has an object of one of `copies`.
     runtime::Task<Result<bool>> has_any_of(std::vector<tiering::SegmentPtr> copies);
     runtime::Task<void> close();
 

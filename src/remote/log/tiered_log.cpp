@@ -60,7 +60,7 @@ const tiering::Chain& TieredLog::readable_chain() {
 }
 
 const tiering::Chain& TieredLog::committed_chain() {
-    return chain_up_to(std::min(partition_->high_watermark(), log().log_end()), tiering::Agreement::whole, committed_);
+    return chain_up_to(committed_end(), tiering::Agreement::whole, committed_);
 }
 
 std::optional<Offset> TieredLog::find_gap() {
@@ -121,8 +121,9 @@ Task<Result<bool>> TieredLog::work() {
         if (is_tiered()) apply_retention();
         if (is_tiered()) add(co_await delete_obsolete(*epoch));
         if (is(Tiering::ended)) add(co_await delete_all(*epoch));
-        if (is(Tiering::copying)) add(co_await copy_next(*epoch));
+        if (is_copying() && partition_->led_epoch()) add(co_await copy_next(std::nullopt));
     }
+    add(co_await replace_damaged());
     if (const Result<> settled = co_await settle_attempts(); !settled) add(std::unexpected(settled.error()));
     if (is_tiered()) add(co_await release_copied());
     if (const auto gap = is_tiered() ? find_gap() : std::nullopt; gap && std::exchange(reported_gap_, *gap) != *gap)
@@ -196,8 +197,23 @@ Task<Result<bool>> TieredLog::delete_copies(std::vector<SegmentPtr> copies) {
     co_return false;
 }
 
+// An unfinished copy that others cover may be a follower's replacement for a damaged one.
 Task<Result<bool>> TieredLog::delete_obsolete(LeaderEpoch epoch) {
-    return delete_copies(tiering::obsolete_copies(*snapshot_.copies, committed_chain(), log().log_start(), epoch));
+    const Offset start = log().log_start();
+    std::vector<SegmentPtr> expired;
+    std::vector<SegmentPtr> superseded;
+    for (SegmentPtr& segment : tiering::obsolete_copies(*snapshot_.copies, intact_chain(), start, epoch))
+        (segment->end <= start ? expired : superseded).push_back(std::move(segment));
+    Result<bool> deleted = co_await delete_copies(std::move(expired));
+    const auto still_leads = [&] { return is_active() && snapshot_.copies && partition_->led_epoch() == epoch; };
+    for (const SegmentPtr& segment : superseded) {
+        if (!deleted || !still_leads()) break;
+        const Result<> confirmed = co_await confirm_offsets(segment->name.start, segment->end);
+        if (!confirmed) co_return std::unexpected(confirmed.error());
+        if (still_leads() && snapshot_.copies->find(segment->name) == segment)
+            deleted = co_await delete_copies(std::vector(1, segment));
+    }
+    co_return deleted;
 }
 
 // A former leader may not know yet that the topic is tiered again.
@@ -218,30 +234,34 @@ Task<Result<bool>> TieredLog::release_copied() {
     if (!expired_end) co_return std::unexpected(expired_end.error());
     const Offset start = log().local_start();
     const std::uint64_t truncations = log().truncations();
-    std::vector<SegmentPtr> copies;
+    std::vector<tiering::Link> links;
     Offset end = start;
     const Offset least_end = log().segment_end(start);
     for (const tiering::Link& link : tiering::links_from(committed_chain(), start)) {
         if (link.start > end || end >= *expired_end) break;
-        if (copies.size() >= max_confirmations_in_round && end >= least_end) break;
-        copies.push_back(link.segment);
+        if (links.size() >= max_confirmations_in_round && end >= least_end) break;
+        links.push_back(link);
         end = link.end;
     }
     end = std::min(end, *expired_end);
     if (end < least_end || least_end <= start || log().segment_count() == 1) {
-        copies.clear();
+        links.clear();
         if (!log().has_unfinished_release()) co_return false;
         end = Offset(0);
     }
-    for (const SegmentPtr& segment : copies)
-        if (Result<> confirmed = co_await tools_.bucket.confirm(tools_.shard, *segment); !confirmed) {
-            confirmed.error().message += "; local segments stay until this broker can read their copies";
-            co_return std::unexpected(confirmed.error());
-        }
+    Result<> confirmed;
+    for (const tiering::Link& link : links) {
+        confirmed = co_await confirm_copy(link.segment);
+        if (confirmed) continue;
+        confirmed.error().message += "; local segments stay until this broker can read their copies";
+        end = std::min(end, link.start);
+        break;
+    }
     if (!is_active() || !snapshot_.copies || log().truncations() != truncations) co_return false;
     end = std::min(end, tiering::covered_end(committed_chain(), log().local_start()));
     if (const Result<> released = co_await partition_->release_local(end); !released)
         co_return std::unexpected(released.error());
+    if (!confirmed) co_return std::unexpected(confirmed.error());
     co_return is_active() && log().local_start() > start;
 }
 

@@ -1,7 +1,10 @@
 #pragma once
 // The remote part of one replica's log (ADR 0020). Its task copies segments and applies remote retention while the
-// replica leads, and releases local segments in any role. Owned by that task and by its shard's table.
+// replica leads, and in any role releases local segments and replaces their damaged copies. Owned by that task and by
+// its shard's table.
 
+#include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -105,6 +108,7 @@ class TieredLog final : public replication::RemoteLog {
     const tiering::Chain& readable_chain();
     /// The copies that replace local segments.
     const tiering::Chain& committed_chain();
+    Offset committed_end() { return std::min(partition_->high_watermark(), log().log_end()); }
     const tiering::Chain& chain_up_to(Offset end, tiering::Agreement agreement, CachedChain& cached);
     std::optional<Offset> find_gap();
     /// Raises a leader's log start past deleted copies.
@@ -124,10 +128,15 @@ class TieredLog final : public replication::RemoteLog {
     runtime::Task<Result<bool>> release_copied();
 
     // Copying: tiered_log_copying.cpp.
-    runtime::Task<Result<bool>> copy_next(LeaderEpoch epoch);
-    Result<std::optional<storage::SegmentExport>> export_next();
-    runtime::Task<Result<>> copy(const storage::SegmentExport& local, LeaderEpoch epoch);
-    /// Returns the copy that an earlier try has started for this segment, or records a new one.
+    bool is_copying() { return is_active() && snapshot_.copies && log().config().tiering == storage::Tiering::copying; }
+    /// Copies the first segment that has no copy; with `damaged`, the first one that only this link covers. Returns
+    /// false if none is due. Requires: is_copying(), and without `damaged` it leads.
+    runtime::Task<Result<bool>> copy_next(std::optional<tiering::Link> damaged);
+    Result<std::optional<storage::SegmentExport>> export_next(const std::optional<tiering::Link>& damaged);
+    /// `replaced`: null, or the damaged copy.
+    runtime::Task<Result<>> copy(const storage::SegmentExport& local, tiering::SegmentPtr replaced);
+    /// Returns the copy that an earlier try has started for this segment, or records a new one. It is then the last
+    /// attempt.
     runtime::Task<Result<tiering::SegmentPtr>> start_copy(const storage::SegmentExport& local);
     /// Succeeds if the segment may be copied.
     runtime::Task<Result<>> verify(const storage::SegmentExport& local, std::uint64_t truncations);
@@ -137,6 +146,18 @@ class TieredLog final : public replication::RemoteLog {
     runtime::Task<Result<>> record(tiering::SegmentPtr segment, tiering::SegmentState state);
     /// Removes objects that were written after another leader had deleted their copy.
     runtime::Task<Result<>> settle_attempts();
+
+    // Damaged copies: tiered_log_repair.cpp.
+    /// As Bucket::confirm(). Notes the copy as damaged or intact.
+    runtime::Task<Result<>> confirm_copy(tiering::SegmentPtr segment);
+    /// Succeeds if intact copies in this broker's store have these offsets. Requires: the catalogue is loaded.
+    runtime::Task<Result<>> confirm_offsets(Offset start, Offset end);
+    /// The committed chain without the copies that are noted as damaged. Valid until the next call or suspension.
+    const tiering::Chain& intact_chain();
+    /// Returns the offsets of this log in a copy, unless it is deleted or of another history.
+    std::optional<tiering::Link> link_of(const tiering::SegmentPtr& segment);
+    runtime::Task<Result<bool>> replace_damaged();
+    runtime::Task<Result<>> replace(tiering::SegmentPtr damaged);
 
     // Reading: tiered_log_reading.cpp. A result without a value means that a download is pending.
     Result<std::optional<replication::RemoteRecords>> read_downloaded(const storage::ReadRequest& request,
@@ -158,7 +179,10 @@ class TieredLog final : public replication::RemoteLog {
     Offset copies_end_{0};  ///< no copy ends later
     CachedChain readable_;
     CachedChain committed_;
+    tiering::Chain intact_;
     std::vector<Attempt> attempts_;
+    std::map<Uuid, tiering::SegmentPtr> damaged_;      ///< by their ids
+    std::optional<runtime::TimePoint> damaged_since_;  ///< without another replica replacing one of them
     runtime::TimePoint next_handover_at_ = runtime::TimePoint::min();
     bool is_due_ = false;  ///< the task should not wait for its interval
     std::optional<runtime::TimePoint> failing_since_;

@@ -1,8 +1,9 @@
-// How a leader copies a segment: it commits "started", uploads the objects and commits "finished".
+// How a replica copies a segment: it commits "started", uploads the objects and commits "finished".
 
 #include <algorithm>
 #include <ranges>
 
+#include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 
 #include "log/handover.h"
@@ -32,18 +33,19 @@ std::vector<storage::EpochStart> epochs_within(const storage::SegmentExport& loc
 
 }  // namespace
 
-Result<std::optional<storage::SegmentExport>> TieredLog::export_next() {
-    const Offset next = tiering::covered_end(committed_chain(), log().local_start());
+Result<std::optional<storage::SegmentExport>> TieredLog::export_next(const std::optional<tiering::Link>& damaged) {
+    const Offset next = damaged ? tiering::covered_end(intact_chain(), damaged->start)
+                                : tiering::covered_end(committed_chain(), log().local_start());
+    if (damaged && (next >= damaged->end || next < log().local_start())) return std::nullopt;
     return log().export_segment(next, log().last_stable_offset(partition_->high_watermark()),
                                 tools_.shard.clock().wall_time());
 }
 
-Task<Result<bool>> TieredLog::copy_next(LeaderEpoch epoch) {
-    const auto may_copy = [&] {
-        return is_active() && snapshot_.copies && partition_->led_epoch() == epoch &&
-               log().config().tiering == storage::Tiering::copying;
-    };
-    if (copied_end() >= log().active_segment_base()) co_return false;
+Task<Result<bool>> TieredLog::copy_next(std::optional<tiering::Link> damaged) {
+    const std::optional<LeaderEpoch> epoch = partition_->led_epoch();
+    MOLDAU_ASSERT(is_copying() && (epoch || damaged));
+    const auto may_copy = [&] { return is_copying() && partition_->led_epoch() == epoch; };
+    if (!damaged && copied_end() >= log().active_segment_base()) co_return false;
     replication::Throttle& throttle = tools_.bucket.traffic().uploads;
     while (may_copy() && tools_.uploads >= max_uploads_of_shard) co_await tools_.upload_ended.wait();
     if (!may_copy()) co_return false;
@@ -51,25 +53,31 @@ Task<Result<bool>> TieredLog::copy_next(LeaderEpoch epoch) {
         co_await due_.wait(tools_.shard.now() + std::min(wait, longest_throttle_wait));
         co_return true;
     }
-    const auto local = export_next();
+    const auto local = export_next(damaged);
+    if (!local && damaged) co_return std::unexpected(local.error());
     if (!local) co_return std::unexpected(co_await leave_to_other_replica(local.error()));
     if (!*local) co_return false;
     throttle.record((*local)->size_bytes, tools_.shard.now());
+    const SegmentPtr replaced = damaged ? damaged->segment : nullptr;
     ++tools_.uploads;
-    const Result<> copied = co_await copy(**local, epoch);
+    const Result<> copied = co_await copy(**local, replaced);
     --tools_.uploads;
     tools_.upload_ended.notify_all();
     if (!copied) co_return std::unexpected(copied.error());
     co_return true;
 }
 
-Task<Result<>> TieredLog::copy(const storage::SegmentExport& local, LeaderEpoch epoch) {
-    const auto is_current = [&, truncations = log().truncations()] {
+Task<Result<>> TieredLog::copy(const storage::SegmentExport& local, SegmentPtr replaced) {
+    const auto is_current = [&, epoch = partition_->led_epoch(), truncations = log().truncations()] {
         return is_active() && snapshot_.copies && partition_->led_epoch() == epoch &&
-               log().truncations() == truncations && log().log_start() < local.state.end;
+               log().truncations() == truncations && log().log_start() < local.state.end &&
+               (!replaced || snapshot_.copies->find(replaced->name));
     };
     const auto obsolete = [] { return fail(Errc::would_block, "the replica has changed during a copy"); };
     if (Result<> confirmed = co_await confirm_store(); !confirmed) co_return confirmed;
+    // The rest of a damaged copy may be better than a damaged segment.
+    if (replaced)
+        if (Result<> verified = co_await tools_.bucket.verify(tools_.shard, local); !verified) co_return verified;
     if (!is_current()) co_return obsolete();
     const Result<SegmentPtr> started = co_await start_copy(local);
     if (!is_current()) co_return obsolete();
@@ -89,12 +97,15 @@ Task<Result<>> TieredLog::copy(const storage::SegmentExport& local, LeaderEpoch 
 // While the store is down, each try would otherwise add records to the catalogue.
 Task<Result<SegmentPtr>> TieredLog::start_copy(const storage::SegmentExport& local) {
     const std::uint64_t truncations = log().truncations();
-    if (!attempts_.empty()) {
-        const Attempt& last = attempts_.back();
-        const SegmentPtr recorded = snapshot_.copies->find(last.segment->name);
-        if (recorded && recorded->state == SegmentState::copy_started && !last.may_be_finished &&
-            last.truncations == truncations && recorded->name.start == local.start && recorded->end == local.state.end)
-            co_return last.segment;
+    const auto earlier = std::ranges::find_if(attempts_, [&](const Attempt& attempt) {
+        const SegmentPtr recorded = snapshot_.copies->find(attempt.segment->name);
+        return recorded && recorded->state == SegmentState::copy_started && !attempt.may_be_finished &&
+               attempt.truncations == truncations && recorded->name.start == local.start &&
+               recorded->end == local.state.end;
+    });
+    if (earlier != attempts_.end()) {
+        std::swap(*earlier, attempts_.back());
+        co_return attempts_.back().segment;
     }
     const auto segment = std::make_shared<const tiering::RemoteSegment>(tiering::RemoteSegment{
         .name = {log().name().topic, key_.first, key_.second, local.start, tools_.shard.random().uuid()},

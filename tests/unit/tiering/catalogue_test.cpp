@@ -105,6 +105,25 @@ TEST_F(DeletionsTest, TimesAndBytesCountFinishedCopiesUntilTheirRemoval) {
     EXPECT_EQ(due(1000, 1), (std::vector<std::int64_t>{10}));
 }
 
+TEST_F(DeletionsTest, ReplacedCopyDoesNotCountAsDeletedRecords) {
+    const RemoteSegment damaged = finish({{0, 10}, {2, 15}}, 20);
+    finish({{0, 5}}, 12);
+    finish({{0, 12}, {2, 15}}, 25);
+    record(damaged, delete_started);
+    EXPECT_EQ(copies().deleted_end, Offset(0));
+}
+
+TEST_F(DeletionsTest, PartialOrForeignCopiesReplaceNothing) {
+    const RemoteSegment first = finish({{0, 0}}, 10);
+    const RemoteSegment second = finish({{0, 10}}, 20);
+    finish({{0, 5}}, 11);
+    finish({{0, 11}, {1, 15}}, 25);
+    record(first, delete_started);
+    EXPECT_EQ(copies().deleted_end, Offset(10));
+    record(second, delete_started);
+    EXPECT_EQ(copies().deleted_end, Offset(20));
+}
+
 TEST(Catalogue, RecordedLocationWinsOverTheSettings) {
     Catalogue catalogue;
     protocol::RemoteLogSegmentMetadataUpdateRecord finished;
