@@ -89,11 +89,22 @@ Result<> DirectoryStore::remove(const std::string& key) {
 
 Result<> DirectoryStore::list(const std::string& prefix, const std::function<void(ObjectEntry)>& visit) {
     MOLDAU_CHECK(check_root());
-    return list_folder("", prefix, visit);
+    return list_folder("", prefix, [&visit](ObjectEntry entry, Timestamp /*modified_at*/) {
+        if (!entry.key.ends_with(unfinished_suffix)) visit(std::move(entry));
+    });
+}
+
+Result<> DirectoryStore::list_temporary(const std::string& prefix,
+                                        const std::function<void(ObjectEntry, Timestamp)>& visit) {
+    MOLDAU_CHECK(check_root());
+    return list_folder("", prefix, [&visit](ObjectEntry entry, Timestamp modified_at) {
+        if (entry.key.ends_with(unfinished_suffix)) visit(std::move(entry), modified_at);
+    });
 }
 
 Result<> DirectoryStore::list_folder(const std::string& folder, const std::string& prefix,
-                                     const std::function<void(ObjectEntry)>& visit) {
+                                     const std::function<void(ObjectEntry, Timestamp)>& visit) {
+    if (is_cancelled_) return fail(Errc::closed, "the listing is cancelled");
     const auto entries =
         disk_.list(folder.empty() ? root_ : runtime::join_path(root_, folder.substr(0, folder.size() - 1)));
     if (!entries && entries.error().code == Errc::not_found && !folder.empty()) return {};
@@ -101,7 +112,7 @@ Result<> DirectoryStore::list_folder(const std::string& folder, const std::strin
     for (const runtime::DirectoryEntry& entry : *entries) {
         std::string key = folder + entry.name;
         if (!entry.is_directory) {
-            if (key.starts_with(prefix) && !key.ends_with(unfinished_suffix)) visit({std::move(key), entry.size});
+            if (key.starts_with(prefix)) visit({std::move(key), entry.size}, entry.modified_at);
         } else if (key != "lost+found" && (key.starts_with(prefix) || prefix.starts_with(key + "/"))) {
             MOLDAU_CHECK(list_folder(key + "/", prefix, visit));
         }

@@ -1,6 +1,8 @@
 #pragma once
 // Objects as files below a directory, as Aiven's FileSystemStorage keeps them.
 
+#include <atomic>
+
 #include <moldau/objects/store.h>
 #include <moldau/runtime/disk.h>
 
@@ -16,6 +18,10 @@ class DirectoryStore final : public Store {
     Result<> copy(const std::string& from, const std::string& to) override;
     Result<> remove(const std::string& key) override;
     Result<> list(const std::string& prefix, const std::function<void(ObjectEntry)>& visit) override;
+    Result<> list_temporary(const std::string& prefix,
+                            const std::function<void(ObjectEntry, Timestamp)>& visit) override;
+    /// Ends the listings, which may take long.
+    void cancel() override { is_cancelled_ = true; }
 
  private:
     /// Fails if the root is missing, so that a lost mount looks neither empty nor writable.
@@ -25,10 +31,11 @@ class DirectoryStore final : public Store {
     Result<> write_file(const std::string& path, const Content& content);
     /// `folder`: empty, or a part of a key that ends with a slash.
     Result<> list_folder(const std::string& folder, const std::string& prefix,
-                         const std::function<void(ObjectEntry)>& visit);
+                         const std::function<void(ObjectEntry, Timestamp)>& visit);
 
     runtime::Disk& disk_;
     std::string root_;
+    std::atomic<bool> is_cancelled_ = false;
 };
 
 }  // namespace moldau::objects

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The objects of deleted records stay for moldau.remote.delete.delay.ms, and then go."""
 
+import os
 import time
 import unittest
 
@@ -94,6 +95,39 @@ class DelayTest(Deleting):
         self.root.rename(self.directory / "hidden")
         share.rename(self.root)
         processes.wait_until(lambda: not self.objects(), "the removal")
+
+
+class LeftoversTest(Deleting):
+    def test_objects_of_a_deleted_topic_are_a_finding_only_if_no_broker_will_remove_them(self):
+        self.start(**{DELAY: HOUR_MS})
+        for topic in ("t", "pending", "kept"):
+            self.fill(topic)
+        self.site.run("topic", "delete", "pending")
+        self.wait_for_pending(self.stored_bytes("pending"))
+        # The broker is killed before it can record the deletion.
+        catalogue = ("config", "alter", "--topic", "__remote_log_metadata")
+        self.site.run(*catalogue, "--add", "max.message.bytes=50")
+        self.site.run("topic", "delete", "t")
+        self.restart()
+        self.site.run(*catalogue, "--delete", "max.message.bytes")
+        self.assertEqual(self.findings(), dict.fromkeys(self.objects(), "deleted topic"))
+        self.site.run("topic", "create", "t")
+        self.set_delay(0)
+        processes.wait_until(lambda: not self.objects(topic="pending"), "the removal")
+        self.assertTrue(self.objects())
+        self.assertEqual(self.findings(), dict.fromkeys(self.objects(), "deleted topic"))
+
+    def test_temporary_files_are_listed_and_removed_after_a_day(self):
+        self.start()
+        self.fill()
+        old, young = (path.with_name(f"{path.name}.12345678.moldau-tmp") for path in self.objects()[:2])
+        for path, age_s in ((old, 25 * 3600), (young, 23 * 3600)):
+            path.write_text("a part")
+            os.utime(path, (time.time() - age_s,) * 2)
+        self.assertEqual(self.findings(), {old: "temporary", young: "temporary"})
+        self.restart()
+        integration.wait_for_log(self.node, "temporary files of killed writers are removed")
+        self.assertEqual(self.findings(), {young: "temporary"})
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@
 #include <string>
 
 #include <moldau/base/bytes.h>
+#include <moldau/base/ids.h>
 #include <moldau/base/result.h>
 
 namespace moldau::objects {
@@ -53,6 +54,11 @@ class Store {
     virtual Result<> remove(const std::string& key) = 0;
     /// Calls `visit` for each object whose key begins with `prefix`, in any order.
     virtual Result<> list(const std::string& prefix, const std::function<void(ObjectEntry)>& visit) = 0;
+    /// The same for the files of writes that have not ended, with the time of their last change. remove() takes them.
+    virtual Result<> list_temporary(const std::string& /*prefix*/,
+                                    const std::function<void(ObjectEntry, Timestamp)>& /*visit*/) {
+        return {};
+    }
 
     /// Lets the calls that wait for the network, and all later ones, fail soon with Errc::closed.
     virtual void cancel() {}

@@ -23,6 +23,8 @@ using tiering::SegmentState;
 
 /// Each costs a request to the store.
 constexpr std::size_t max_missing_objects = 100;
+/// A write in progress changes its file within that time, and a broker records the deletion of a topic.
+constexpr runtime::Duration time_for_writes = std::chrono::seconds(1);
 
 /// Reads `__remote_log_metadata`, and can go on with the records that have come since.
 class CatalogueReader {
@@ -101,22 +103,72 @@ struct Finding {
     std::optional<std::uint64_t> size_bytes;
 };
 
+/// Returns the topics that have copies in use, and that the cluster lacks.
+Task<Outcome<std::set<TopicId>>> find_absent_topics(Session& session, const Catalogue& catalogue) {
+    std::map<TopicId, std::string> recorded;
+    for (const auto& [key, copies] : catalogue.partitions())
+        if (!copies.segments.empty()) recorded[key.first] = copies.segments.front()->name.topic;
+    std::set<std::string> names;
+    for (const auto& [id, name] : recorded) names.insert(name);
+    if (!names.empty()) CLI_CO_CHECK(co_await session.refresh(std::vector(names.begin(), names.end())));
+    std::set<TopicId> absent;
+    for (const auto& [id, name] : recorded) {
+        const TopicInfo* topic = session.topic(name);
+        if (topic == nullptr) continue;
+        const bool is_recreated =
+            topic->error == protocol::ErrorCode::none && topic->id != TopicId() && topic->id != id;
+        if (is_recreated || topic->error == protocol::ErrorCode::unknown_topic_or_partition) absent.insert(id);
+    }
+    co_return absent;
+}
+
 /// Topics that the catalogue does not know may be another cluster's. Lists the store again, because retention may have
 /// deleted an object since. Waits for the store.
 Result<std::vector<Finding>> find_orphans(const RemoteStore& store, const StoredSegments& stored,
-                                          const Catalogue& catalogue) {
-    std::set<std::string> keys;
+                                          const Catalogue& catalogue, const std::set<TopicId>& absent) {
+    std::map<std::string, std::string_view> problems;
     for (const auto& [name, objects] : stored) {
-        if (!catalogue.knows_topic(name.topic_id) || catalogue.segments().contains(name.id)) continue;
+        if (!catalogue.knows_topic(name.topic_id)) continue;
+        const auto recorded = catalogue.segments().find(name.id);
+        const bool is_forgotten = recorded == catalogue.segments().end();
+        if (!is_forgotten &&
+            (recorded->second->state == SegmentState::delete_started || !absent.contains(name.topic_id)))
+            continue;
         for (const ObjectKind kind : tiering::object_kinds)
-            if (objects.size_of(kind)) keys.insert(store.key_of(name, kind));
+            if (objects.size_of(kind)) problems[store.key_of(name, kind)] = is_forgotten ? "orphan" : "deleted topic";
     }
     std::vector<Finding> orphans;
-    if (keys.empty()) return orphans;
+    if (problems.empty()) return orphans;
     MOLDAU_CHECK(store.objects->list(store.prefix, [&](objects::ObjectEntry entry) {
-        if (keys.contains(entry.key)) orphans.push_back({std::move(entry.key), "orphan", entry.size_bytes});
+        if (const auto found = problems.find(entry.key); found != problems.end())
+            orphans.push_back({std::move(entry.key), found->second, entry.size_bytes});
     }));
     return orphans;
+}
+
+/// Waits for the store.
+Result<std::set<objects::ObjectEntry>> list_temporary_files(const RemoteStore& store) {
+    std::set<objects::ObjectEntry> files;
+    MOLDAU_CHECK(store.objects->list_temporary(
+        store.prefix,
+        [&files](objects::ObjectEntry entry, Timestamp /*modified_at*/) { files.insert(std::move(entry)); }));
+    return files;
+}
+
+/// Returns the temporary files that nobody is writing.
+Task<Result<std::vector<Finding>>> find_temporary_files(const Context& context, const RemoteStore& store) {
+    runtime::Shard& shard = context.world.shard;
+    const auto list = [&store] { return list_temporary_files(store); };
+    const auto before = co_await runtime::run_blocking(context.world.disk, shard, list);
+    if (!before) co_return std::unexpected(before.error());
+    std::vector<Finding> findings;
+    if (before->empty()) co_return findings;
+    co_await runtime::sleep_until(shard, shard.now() + time_for_writes);
+    const auto after = co_await runtime::run_blocking(context.world.disk, shard, list);
+    if (!after) co_return std::unexpected(after.error());
+    for (const objects::ObjectEntry& file : *after)
+        if (before->contains(file)) findings.push_back({file.key, "temporary", file.size_bytes});
+    co_return findings;
 }
 
 /// The list is older than the catalogue, so the store is asked again before an object counts. Waits for the store.
@@ -157,15 +209,24 @@ Task<Outcome<std::vector<Finding>>> compare_with_catalogue(const Context& contex
     CatalogueReader reader(context);
     CLI_CO_CHECK(co_await reader.read_to_end());
     const Catalogue& catalogue = reader.catalogue();
-    auto findings = co_await beside([&] { return find_orphans(store, *stored, catalogue); });
+    CLI_CO_TRY(absent, co_await find_absent_topics(context.session, catalogue));
+    if (!absent.empty()) {
+        co_await runtime::sleep_until(context.world.shard, context.world.shard.now() + time_for_writes);
+        CLI_CO_CHECK(co_await reader.read_to_end());
+    }
+    auto findings = co_await beside([&] { return find_orphans(store, *stored, catalogue, absent); });
     if (!findings) co_return failed(FailureKind::other, findings.error().message);
+    const auto temporary = co_await find_temporary_files(context, store);
+    if (!temporary) co_return failed(FailureKind::other, temporary.error().message);
+    findings->insert(findings->end(), temporary->begin(), temporary->end());
     const auto missing = co_await beside([&] { return find_missing(store, *stored, catalogue); });
     if (!missing) co_return failed(FailureKind::other, missing.error().message);
     // Retention may have begun to delete these segments meanwhile.
     if (!missing->empty()) CLI_CO_CHECK(co_await reader.read_to_end());
     for (const auto& [id, finding] : *missing)
-        if (const auto segment = catalogue.segments().find(id);
-            segment != catalogue.segments().end() && segment->second->state == SegmentState::copy_finished)
+        if (const auto segment = catalogue.segments().find(id); segment != catalogue.segments().end() &&
+                                                                segment->second->state == SegmentState::copy_finished &&
+                                                                !absent.contains(segment->second->name.topic_id))
             findings->push_back(finding);
     if (missing->size() >= max_missing_objects) context.note("moldau: more objects may be missing than are shown");
     std::ranges::sort(*findings, {}, &Finding::key);

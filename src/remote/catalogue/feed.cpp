@@ -156,6 +156,12 @@ bool Feed::is_loaded() const {
     return !parts_.empty() && std::ranges::all_of(parts_, &Part::is_loaded);
 }
 
+bool Feed::leads_first_partition() const {
+    const metadata::TopicPtr topic = current_topic();
+    const metadata::Partition* first = topic ? topic->partitions.find(PartitionIndex(0)) : nullptr;
+    return first != nullptr && first->leader == node_.options().id;
+}
+
 CopiesSnapshot Feed::snapshot_of(const PartitionKey& partition) {
     if (!is_loaded(partition)) return {nullptr, ++version_};
     const auto& known = parts_[part_of(partition)].catalogue.partitions();

@@ -49,6 +49,8 @@ class Feed {
     /// Returns false while the catalogue is loading.
     bool is_loaded(const tiering::PartitionKey& partition) const;
     bool is_loaded() const;
+    /// Returns true on one broker of the cluster: the leader of the topic's first partition.
+    bool leads_first_partition() const;
     /// Returns the loaded copies of a topic; with `only_led`, those whose records are in a partition that this broker
     /// leads.
     std::vector<tiering::SegmentPtr> segments_of(TopicId topic, bool only_led) const;

@@ -20,6 +20,8 @@ constexpr std::size_t removals_at_once = 8;
 constexpr runtime::Duration first_removal_backoff = std::chrono::milliseconds(500);
 /// Finding nothing costs three requests for each segment of a batch.
 constexpr int rounds_after_finding_nothing = 10;
+/// Of a temporary file, and between two searches for such files.
+constexpr std::chrono::hours temporary_lifetime(24);
 
 }  // namespace
 
@@ -27,6 +29,7 @@ Remover::Remover(runtime::Shard& shard, Feed& feed, StoreCheck& store_check, Buc
                  std::int64_t delay_ms)
     : shard_(shard), feed_(feed), store_check_(store_check), bucket_(bucket), interval_(interval), delay_ms_(delay_ms) {
     runtime::spawn(shard_, run(tasks_.enter()));
+    runtime::spawn(shard_, tidy_daily(tasks_.enter()));
 }
 
 void Remover::set_delay(std::int64_t delay_ms) {
@@ -73,6 +76,21 @@ Task<void> Remover::run([[maybe_unused]] runtime::Gate::Hold hold) {
         for (int round = finds_nothing() ? rounds_after_finding_nothing : 1; round > 0 && !is_closed_; --round)
             co_await closed_.wait(runtime::after(shard_.now(), backoff));
         backoff *= 2;
+    }
+}
+
+Task<void> Remover::tidy_daily([[maybe_unused]] runtime::Gate::Hold hold) {
+    while (!is_closed_) {
+        if (!feed_.leads_first_partition()) {
+            co_await closed_.wait(runtime::after(shard_.now(), interval_));
+            continue;
+        }
+        const Timestamp limit = shard_.clock().wall_time() - temporary_lifetime / std::chrono::milliseconds(1);
+        const Result<std::size_t> count = co_await bucket_.remove_temporary(shard_, limit);
+        if (is_closed_) break;
+        if (!count) log::warn("old temporary files may stay in the store: {}", count.error().message);
+        if (count && *count > 0) log::info("{} temporary files of killed writers are removed from the store", *count);
+        co_await closed_.wait(shard_.now() + temporary_lifetime);
     }
 }
 

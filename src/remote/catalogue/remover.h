@@ -1,7 +1,8 @@
 #pragma once
 // Finishes the deletions that the catalogue records, once moldau.remote.delete.delay.ms has passed: it removes the
 // objects and commits "delete finished". Each broker does that for the partitions of `__remote_log_metadata` that it
-// leads, whether or not the topics still exist. Owned by RemoteStorage; on the first shard.
+// leads, whether or not the topics still exist. One broker also removes the temporary files of killed writers.
+// Owned by RemoteStorage; on the first shard.
 
 #include <vector>
 
@@ -28,6 +29,7 @@ class Remover {
     using Batch = std::vector<tiering::SegmentPtr>;
 
     runtime::Task<void> run(runtime::Gate::Hold hold);
+    runtime::Task<void> tidy_daily(runtime::Gate::Hold hold);
     /// Returns one for each partition that has due deletions.
     std::vector<Batch> due_batches() const;
     runtime::Task<Result<>> finish(const Batch& batch);

@@ -222,6 +222,18 @@ Task<Result<storage::LogState>> Bucket::load_state(runtime::Shard& home, const R
     });
 }
 
+Task<Result<std::size_t>> Bucket::remove_temporary(runtime::Shard& home, Timestamp limit) {
+    return run(home, Operation::removal, [this, limit]() -> Result<std::size_t> {
+        std::vector<std::string> keys;
+        const auto add_if_old = [&keys, limit](objects::ObjectEntry entry, Timestamp modified_at) {
+            if (modified_at != no_timestamp && modified_at < limit) keys.push_back(std::move(entry.key));
+        };
+        MOLDAU_CHECK(options_.store.list_temporary(options_.key_prefix, add_if_old));
+        for (const std::string& key : keys) MOLDAU_CHECK(options_.store.remove(key));
+        return keys.size();
+    });
+}
+
 std::string Bucket::marker_key(TopicId owner, NodeId broker) const {
     return fmt::format("{}moldau/{}/brokers/{}", options_.key_prefix, owner, broker);
 }

@@ -56,6 +56,9 @@ class Bucket {
                                                                                  tiering::ObjectPart damaged);
     runtime::Task<Result<storage::LogState>> load_state(runtime::Shard& home, const tiering::RemoteSegment& segment);
 
+    /// Removes the temporary files that were last changed before `limit`, and counts them. It walks the whole prefix.
+    runtime::Task<Result<std::size_t>> remove_temporary(runtime::Shard& home, Timestamp limit);
+
     /// A broker's marker shows that it uses this store. A missing one counts as no failure in the metrics.
     runtime::Task<Result<>> find_marker(runtime::Shard& home, TopicId owner, NodeId broker);
     runtime::Task<Result<>> write_marker(runtime::Shard& home, TopicId owner);

@@ -40,6 +40,15 @@ TEST_F(DirectoryStoreTest, FailedWriteLeavesNothing) {
     EXPECT_TRUE(disk.list("/store/a").value().empty());
 }
 
+TEST_F(DirectoryStoreTest, TemporaryFilesAreListedApartFromObjects) {
+    ASSERT_TRUE(put("a/b", "x"));
+    ASSERT_TRUE(disk.open("/store/a/c.12345678.moldau-tmp", runtime::OpenMode::create_new));
+    std::vector<std::string> keys;
+    ASSERT_TRUE(store.list_temporary("a/", [&keys](ObjectEntry entry, Timestamp) { keys.push_back(entry.key); }));
+    EXPECT_EQ(keys, std::vector<std::string>{"a/c.12345678.moldau-tmp"});
+    EXPECT_EQ(list("").size(), 1U);
+}
+
 TEST_F(DirectoryStoreTest, KeyCannotLeaveTheRoot) {
     for (const char* key : {"../x", "/x", "a/../../x", ""}) EXPECT_EQ(put(key, "x").error().code, Errc::invalid) << key;
 }
