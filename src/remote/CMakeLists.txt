@@ -7,8 +7,10 @@ moldau_module(remote
     catalogue/store_check.cpp
     catalogue/sweeper.cpp
     log/handover.cpp
+    log/replica_survey.cpp
     log/tiered_log.cpp
     log/tiered_log_copying.cpp
+    log/tiered_log_ending.cpp
     log/tiered_log_reading.cpp
     log/tiered_log_repair.cpp
     metrics.cpp

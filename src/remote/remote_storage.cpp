@@ -26,13 +26,14 @@ constexpr std::string_view delete_delay_key = "moldau.remote.delete.delay.ms";
 class ShardLogs {
  public:
     ShardLogs(runtime::Shard& shard, runtime::Shard& first, node::Node& node, Feed& feed, StoreCheck& store_check,
-              Bucket& bucket, std::size_t cache_bytes)
+              ReplicaSurvey& survey, Bucket& bucket, std::size_t cache_bytes)
         : downloads_(
               shard, bucket, cache_bytes,
               {.notify = [this](const PartitionKey& key) { with_log(key, [](TieredLog& log) { log.notify(); }); },
                .warn = [this](const std::string& line) { warn(line); }}),
-          tools_{shard,       first,  node,       feed,
-                 store_check, bucket, downloads_, [this](const std::string& line) { warn(line); }},
+          tools_{shard,  first,       node,
+                 feed,   store_check, survey,
+                 bucket, downloads_,  [this](const std::string& line) { warn(line); }},
           tasks_(shard) {}
 
     runtime::Shard& shard() const { return tools_.shard; }
@@ -51,6 +52,7 @@ class ShardLogs {
             partition->set_remote(log);
             runtime::spawn(shard(), log->run(log, tasks_.enter()));
         }
+        for (const auto& [key, log] : logs_) log->on_settings();
     }
 
     void take(const PartitionKey& key, const CopiesSnapshot& snapshot) {
@@ -107,22 +109,23 @@ class BrokerStorage final : public RemoteStorage {
                       Feed::Ports{.on_changes =
                                       [this](const std::set<PartitionKey>& keys) {
                                           publish(keys);
-                                          remover_->wake();
+                                          on_catalogue();
                                       },
                                   .on_loading =
                                       [this] {
                                           publish_loading();
                                           store_check_->on_loading();
-                                          remover_->wake();
+                                          on_catalogue();
                                       }});
         store_check_.emplace(first_, node_, *feed_, bucket_, read_settings().task_interval);
         sweeper_.emplace(first_, *feed_, read_settings().task_interval);
         remover_.emplace(first_, *feed_, *store_check_, bucket_, read_settings().task_interval,
                          number(delete_delay_key));
+        survey_.emplace(first_, node_);
         const auto cache_bytes = static_cast<std::size_t>(number("moldau.remote.cache.bytes"));
         for (runtime::Shard* shard : world_.shards)
-            shards_.push_back(std::make_unique<ShardLogs>(*shard, first_, node_, *feed_, *store_check_, bucket_,
-                                                          cache_bytes / world_.shards.size()));
+            shards_.push_back(std::make_unique<ShardLogs>(*shard, first_, node_, *feed_, *store_check_, *survey_,
+                                                          bucket_, cache_bytes / world_.shards.size()));
         log::info("tiered storage uses {}", bucket_.options().store.name());
         is_running_ = true;
         on_views();
@@ -144,6 +147,7 @@ class BrokerStorage final : public RemoteStorage {
         co_await store_check_->close();
         co_await sweeper_->close();
         co_await remover_->close();
+        co_await survey_->close();
         for (const auto& each : shards_)
             co_await runtime::run_on(first_, each->shard(), [&each] { return each->stop(); });
     }
@@ -201,6 +205,9 @@ class BrokerStorage final : public RemoteStorage {
             replica.gap = report.gap;
             replica.failing_ms = report.failing_for / unit;
             replica.problem = protocol::error_text(report.problem);
+            replica.may_release = report.may_release;
+            replica.has_ended = report.has_ended;
+            replica.ending_problem = protocol::error_text(report.ending_problem);
         }
         co_return response;
     }
@@ -220,7 +227,14 @@ class BrokerStorage final : public RemoteStorage {
         const node::View& view = node_.view(first_);
         return is_running_ &&
                (view.partitions != applied_.partitions || view.image->configs != applied_.image->configs ||
-                view.image->topics_by_name != applied_.image->topics_by_name);
+                view.image->topics_by_name != applied_.image->topics_by_name || has_new_topics());
+    }
+    bool has_new_topics() const { return feed_->recorded_topics().size() != recorded_topics_; }
+
+    void on_catalogue() {
+        remover_->wake();
+        // An update must not run inside the feed.
+        if (has_new_topics()) first_.post([this] { on_views(); });
     }
 
     Task<void> update(runtime::Gate::Hold hold) {
@@ -233,6 +247,7 @@ class BrokerStorage final : public RemoteStorage {
             bucket_.traffic().uploads.set_rate(number("remote.log.manager.copy.max.bytes.per.second"));
             bucket_.traffic().downloads.set_rate(number("remote.log.manager.fetch.max.bytes.per.second"));
             remover_->set_delay(number(delete_delay_key));
+            recorded_topics_ = feed_->recorded_topics().size();
             const auto [replicas, has_tiered] = list_replicas();
             const TierSettings settings = read_settings();
             for (const auto& each : shards_)
@@ -254,7 +269,8 @@ class BrokerStorage final : public RemoteStorage {
         const metadata::Image& image = *applied_.image;
         for (const auto& [name, topic] : image.topics_by_name) {
             const bool is_tiered = metadata::is_tiered(image, name);
-            if (!is_tiered && !image.find_config({metadata::ResourceType::topic, name}, "remote.log.delete.on.disable"))
+            if (!is_tiered && !feed_->recorded_topics().contains(topic->id) &&
+                !image.find_config({metadata::ResourceType::topic, name}, "remote.log.delete.on.disable"))
                 continue;
             for (const auto& [index, partition] : topic->partitions) {
                 const auto* open = applied_.partitions.find(std::pair(topic->id, index));
@@ -291,11 +307,13 @@ class BrokerStorage final : public RemoteStorage {
     std::optional<StoreCheck> store_check_;
     std::optional<Sweeper> sweeper_;
     std::optional<Remover> remover_;
+    std::optional<ReplicaSurvey> survey_;
     std::optional<Backups> backups_;
     std::vector<std::unique_ptr<ShardLogs>> shards_;
-    node::View applied_;             ///< its image and partitions, by the last update()
-    Replicas replicas_;              ///< each has a TieredLog
-    std::set<PartitionKey> loaded_;  ///< those of them that have got their copies
+    node::View applied_;               ///< its image and partitions, by the last update()
+    Replicas replicas_;                ///< each has a TieredLog
+    std::set<PartitionKey> loaded_;    ///< those of them that have got their copies
+    std::size_t recorded_topics_ = 0;  ///< of the feed, at the last update()
     bool is_running_ = false;
     bool is_updating_ = false;
     runtime::Gate updates_{first_};

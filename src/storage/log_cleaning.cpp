@@ -50,6 +50,8 @@ Result<bool> Log::is_overdue(Timestamp now, Offset first_dirty) {
 
 Result<std::optional<Cleanable>> Log::find_cleanable(Timestamp now, Offset high_watermark) {
     if (failure_ || replacing_ || !config_.cleanup_compact) return std::nullopt;
+    // Without its tombstones the values in remote storage would return.
+    if (log_start_ < first_segment_base()) return std::nullopt;
     const Offset first_dirty = first_dirty_offset(first_dirty_, log_start_, log_end_);
     MOLDAU_TRY(limit, cleanable_limit(now, first_dirty, high_watermark));
     const std::vector<CleanSource> closed = closed_segments();

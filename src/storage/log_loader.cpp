@@ -41,9 +41,13 @@ Result<> LogLoader::load() {
     }
     // The epochs reach back to the first record in remote storage.
     Offset first = log_.segments_.front()->base();
-    if (const auto earliest = log_.epochs_.earliest(); earliest && has_remote_part(log_.config_.tiering))
+    const bool is_tiered = has_remote_part(log_.config_.tiering);
+    const bool may_be_ending =
+        !is_tiered && log_.config_.has_remote_storage && (log_.config_.tiering == Tiering::ended || was_tiered_);
+    if (const auto earliest = log_.epochs_.earliest(); earliest && (is_tiered || may_be_ending))
         first = std::min(first, earliest->start_offset);
     log_.log_start_ = std::max(log_.log_start_, first);
+    if (may_be_ending && log_.log_start_ < log_.first_segment_base()) log_.config_.tiering = Tiering::ending;
     if (log_.epochs_.truncate_from_end(log_.log_end_)) log_.epochs_dirty_ = true;
     if (log_.epochs_.truncate_from_start(log_.log_start_)) log_.epochs_dirty_ = true;
     if (has_remote_part(log_.config_.tiering))

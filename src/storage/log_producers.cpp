@@ -29,6 +29,9 @@ void Log::set_config(const LogConfig& config) {
     if (has_remote_part(config.tiering) && !has_remote_part(config_.tiering))
         epochs_dirty_ |= restore_first_epochs(epochs_, segments_, log_start_, scratch_);
     config_ = config;
+    // Another replica may still have the records before the first segment, so the leader decides where the log starts.
+    if (!has_remote_part(config_.tiering) && config_.has_remote_storage && log_start_ < first_segment_base())
+        config_.tiering = Tiering::ending;
     if (!has_remote_part(config_.tiering)) static_cast<void>(advance_log_start(first_segment_base()));
     forget_deleted_transactions();
 }

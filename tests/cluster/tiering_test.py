@@ -222,5 +222,99 @@ class ReplicaTest(StoreTest):
             processes.wait_until(lambda known=before: backups() != known, "a backup")
 
 
+class EndingTest(unittest.TestCase):
+    """Broker 1 has the records from `self.low` on, and broker 2 those from `self.high` on."""
+
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        settings = rig.SHORT_SESSIONS | tiers.NODE | directory_settings(self.root)
+        self.cluster = self.enterContext(Cluster(overrides=settings))
+        self.site, self.records = Site(self.cluster.bootstrap), tiers.values(0, 2000)
+        tiers.create(self.site, "t", "--replica-assignment", "1", local_retention_bytes=250_000, min_insync_replicas=1)
+        self.site.write("t", self.records, *tiers.SMALL_BATCHES)
+        processes.wait_until(lambda: tiers.sizes(self.site, "t")["backlog_bytes"] == 0, "the copies")
+        processes.wait_until(lambda: self.local_bytes(1) < 300_000, "the release")
+        self.move("1,2")
+        self.low, self.high = self.local_start(1), self.local_start(2)
+        self.assertTrue(0 < self.low < self.high, (self.low, self.high))
+
+    def local_bytes(self, node):
+        return sum(path.stat().st_size for path in self.cluster.node(node).data.glob("t-0/*.log"))
+
+    def local_start(self, node):
+        return tiers.segment_bases(self.cluster.node(node).data / "t-0")[0]
+
+    def move(self, replicas):
+        self.site.run("partition", "move", "t", "--replicas", replicas, "--execute")
+        self.cluster.wait_until_in_sync()
+
+    def lead(self, replicas):
+        self.move(replicas)
+
+        def leads():
+            self.site.attempt("partition", "elect", "t")
+            return self.cluster.wait_for_leader("t").id == int(replicas[0])
+
+        processes.wait_until(leads, "the election")
+
+    def wait_for_health(self, text):
+        def health():
+            return " ".join(self.site.attempt("cluster", "health").stdout.split())
+
+        processes.wait_until(lambda: text in health(), health)
+
+    def wait_for_records(self, first):
+        def read():
+            return self.site.read("t")
+
+        processes.wait_until(lambda: read() == self.records[first:], lambda: f"{first}, but {read()[:1]}")
+
+    def wait_for_end(self):
+        processes.wait_until(lambda: not list(self.root.glob("t-*")), "the deletion of all copies")
+
+    def test_records_of_the_fuller_replica_outlast_elections_pruning_and_restarts(self):
+        tiers.end(self.site, "t")
+        self.wait_for_records(self.low)
+        self.lead("2,1")
+        self.assertEqual(self.site.read("t"), self.records[self.low :])
+        self.site.run("config", "alter", "--topic", "t", "--delete", "remote.log.delete.on.disable")
+        for node in self.cluster.nodes:
+            node.kill()
+        for node in self.cluster.nodes:
+            node.start()
+        self.cluster.wait_until_in_sync()
+        self.lead("2,1,3")
+        self.wait_for_health(f"moldau topic trim t:0 --before {self.high}")
+        self.assertEqual(self.site.read("t"), self.records[self.low :])
+        self.lead("3,2,1")
+        self.assertEqual(self.site.read("t"), self.records[self.low :])
+        self.site.run("topic", "trim", "t:0", "--before", self.high, "--execute")
+        self.wait_for_end()
+        self.assertEqual(self.site.read("t"), self.records[self.high :])
+
+    def test_ending_waits_for_a_stopped_replica_and_ends_once_the_shorter_one_is_gone(self):
+        self.lead("2,1")
+        self.cluster.node(1).stop()
+        tiers.end(self.site, "t")
+        self.assertEqual(self.site.read("t"), self.records)
+        self.wait_for_health("the replica on broker 1 is not in sync")
+        self.cluster.node(1).start()
+        self.wait_for_records(self.low)
+        self.lead("1,2")
+        self.move("1,3")
+        self.wait_for_end()
+        self.lead("3,1")
+        self.assertEqual(self.site.read("t"), self.records[self.low :])
+
+    def test_tiering_is_turned_off_and_on_again(self):
+        tiers.end(self.site, "t")
+        self.wait_for_records(self.low)
+        tiers.enable(self.site, "t")
+        self.lead("2,1")
+        self.site.run("config", "alter", "--topic", "t", "--add", "local.retention.bytes=0")
+        tiers.wait_until_released(*(self.cluster.node(node).data / "t-0" for node in (1, 2)))
+        self.assertEqual(self.site.read("t"), self.records[self.low :])
+
+
 if __name__ == "__main__":
     rig.main()

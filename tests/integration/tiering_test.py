@@ -203,6 +203,7 @@ class DeletionTest(OneNode):
         self.site.run(*alter, "--delete", "remote.log.delete.on.disable")
         self.node.kill()
         self.node.start()
+        processes.wait_until(lambda: not self.objects(), "the deletion of all copies")
         self.assertEqual(self.site.read("t"), RECORDS[tiers.segment_bases(self.node.data / "t-0")[0] :])
 
     def test_catalogue_is_kept_from_patterns_retention_and_tiering(self):

@@ -24,10 +24,13 @@ Task<bool> add_remote_report(Session& session, const protocol::DescribeRemoteLog
         overview.backup_failing_ms = report.backup_failing_ms;
         overview.backup_problem = report.backup_problem.str();
     }
-    for (const auto& each : report.replicas)
-        overview.replicas.emplace(TopicPartition{each.topic.str(), each.partition_index.value()},
-                                  RemoteReplica{broker, each.is_leader, each.remote_bytes, each.backlog_bytes,
-                                                each.local_start, each.gap, each.failing_ms, each.problem.str()});
+    for (const auto& each : report.replicas) {
+        if (each.has_ended) continue;
+        overview.replicas.emplace(
+            TopicPartition{each.topic.str(), each.partition_index.value()},
+            RemoteReplica{broker, each.is_leader, each.remote_bytes, each.backlog_bytes, each.local_start, each.gap,
+                          each.failing_ms, each.problem.str(), each.ending_problem.str()});
+    }
     co_return true;
 }
 
@@ -63,10 +66,19 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
     Problem failing{.kind = "remote-failing",
                     .message = "",
                     .remedy = "Local segments may fill the disks. See 'When something fails' in docs/TIERING.md."};
+    Problem ending{.kind = "remote-ending",
+                   .message = "",
+                   .remedy = "All records stay readable meanwhile. See 'Topics' in docs/TIERING.md."};
     std::int64_t backlog_bytes = 0;
     std::string reason;
     for (const auto& [name, replica] : overview.replicas) {
         if (replica.gap != no_offset) add_replica(gaps, name, replica);
+        if (!replica.ending_problem.empty()) {
+            if (ending.message.empty())
+                ending.message = fmt::format("The tiering of {} is turned off, but its end waits: {}.", to_text(name),
+                                             replica.ending_problem);
+            add_replica(ending, name, replica);
+        }
         if (replica.failing_ms < max_healthy_failing_ms) continue;
         add_replica(failing, name, replica);
         if (replica.is_leader) backlog_bytes += replica.backlog_bytes;
@@ -75,7 +87,7 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
     failing.message = fmt::format("Tiering has failed for more than a minute, and {} bytes await their copy{}{}.",
                                   backlog_bytes, reason.empty() ? "" : ": ", reason);
     std::vector<Problem> problems;
-    for (Problem* problem : {&gaps, &failing}) {
+    for (Problem* problem : {&gaps, &failing, &ending}) {
         std::ranges::sort(problem->nodes);
         if (!problem->partitions.empty()) problems.push_back(std::move(*problem));
     }

@@ -164,6 +164,7 @@ TopicSettings Node::Life::topic_settings(const metadata::Image& image, std::stri
     log.max_compaction_lag_ms = config.max_compaction_lag_ms;
     log.delete_retention_ms = config.delete_retention_ms;
     set_tiering(config, log);
+    log.has_remote_storage = metadata::has_remote_storage(options_.file);
     const metadata::MirrorTopic mirror = metadata::mirror_topic_of(image, topic);
     settings.partition.mirror_state = mirror.state;
     settings.partition.mirror = mirror.mirror;

@@ -138,6 +138,7 @@ bool Feed::take(const MetadataTopic::Fetched& fetched) {
     };
     const Result<> read = reader_.read(fetched.records, part.position, {}, replay);
     if (read) part.position = std::max(part.position, client::end_of_batches(fetched.records, part.position));
+    for (const PartitionKey& partition : changes) recorded_topics_.insert(partition.first);
     if (was_loaded && !changes.empty()) ports_.on_changes(changes);
     if (!was_loaded && part.is_loaded()) ports_.on_loading();
     return read.has_value();

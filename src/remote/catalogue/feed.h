@@ -54,6 +54,8 @@ class Feed {
     /// Returns the loaded copies of a topic; with `only_led`, those whose records are in a partition that this broker
     /// leads.
     std::vector<tiering::SegmentPtr> segments_of(TopicId topic, bool only_led) const;
+    /// Returns the topics of which a segment has ever been recorded. The set only grows.
+    const std::set<TopicId>& recorded_topics() const { return recorded_topics_; }
     /// Returns the newest finished copy of each of up to `count` partitions whose topics are tiered.
     std::vector<tiering::SegmentPtr> newest_copies(std::size_t count) const;
 
@@ -106,6 +108,7 @@ class Feed {
     client::RecordsReader reader_;
     TopicId topic_id_{};
     std::vector<Part> parts_;
+    std::set<TopicId> recorded_topics_;
     std::set<NodeId> followed_;
     std::uint64_t version_ = 0;
     bool is_needed_ = false;

@@ -16,7 +16,6 @@ namespace {
 /// Copying gets a turn after so many.
 constexpr std::size_t max_confirmations_in_round = 32;
 constexpr runtime::Duration first_round_backoff = std::chrono::milliseconds(500);
-constexpr runtime::Duration leadership_timeout = std::chrono::seconds(5);
 /// For a follower's catalogue to reach the copy that its leader has named.
 constexpr runtime::Duration catalogue_timeout = std::chrono::seconds(5);
 
@@ -40,6 +39,12 @@ void TieredLog::take(const CopiesSnapshot& snapshot) {
     if (snapshot_.copies)
         for (const SegmentPtr& segment : snapshot_.copies->segments) copies_end_ = std::max(copies_end_, segment->end);
     notify();
+}
+
+void TieredLog::on_settings() {
+    if (!is_active() || !std::exchange(was_tiered_, is_tiered()) || is_tiered()) return;
+    is_due_ = true;
+    due_.notify_all();
 }
 
 void TieredLog::notify() {
@@ -87,15 +92,16 @@ Task<void> TieredLog::run([[maybe_unused]] std::shared_ptr<TieredLog> self, [[ma
         const Result<bool> has_more = is_active() ? co_await work() : false;
         if (is_closed_) break;
         note_outcome(has_more);
+        const bool backs_off = !has_more || unknown_since_;
         runtime::Duration interval = tools_.settings.task_interval;
         // A restore waits for a new leader, too.
         if (is_active() && partition_->is_adopting()) interval = std::min(interval, first_round_backoff);
         if (is_due_ || has_more.value_or(false)) {
             co_await runtime::yield(tools_.shard);
         } else {
-            co_await due_.wait(runtime::after(tools_.shard.now(), has_more ? interval : std::min(backoff, interval)));
+            co_await due_.wait(runtime::after(tools_.shard.now(), backs_off ? std::min(backoff, interval) : interval));
         }
-        backoff = has_more ? first_round_backoff : std::min(2 * backoff, interval);
+        backoff = backs_off ? std::min(2 * backoff, interval) : first_round_backoff;
     }
     // Nobody else knows that these objects may have come after the deletion of their copy or topic.
     for (const Attempt& attempt : attempts_)
@@ -104,29 +110,35 @@ Task<void> TieredLog::run([[maybe_unused]] std::shared_ptr<TieredLog> self, [[ma
 
 // A step that fails does not hold up the others: deletions may work while uploads do not.
 Task<Result<bool>> TieredLog::work() {
-    const auto is = [this](Tiering tiering) {
-        return is_active() && snapshot_.copies && log().config().tiering == tiering;
-    };
-    const auto is_tiered = [&is] { return is(Tiering::copying) || is(Tiering::frozen); };
+    const auto is_loaded = [this] { return is_active() && snapshot_.copies; };
+    const auto has_remote_part = [&] { return is_loaded() && storage::has_remote_part(log().config().tiering); };
     Result<bool> outcome = false;
     const auto add = [&outcome](Result<bool> step) {
         if (outcome) outcome = step ? Result<bool>(*step || *outcome) : std::move(step);
     };
+    if (const auto epoch = partition_->led_epoch();
+        epoch && !is_tiered() && !has_ended() && !partition_->is_adopting()) {
+        add(co_await end_tiering(*epoch));
+        if (!is_active()) co_return outcome;
+    } else {
+        unknown_since_.reset();
+        ending_problem_.clear();
+    }
     if (!snapshot_.copies && storage::has_remote_part(log().config().tiering))
         co_return fail(Errc::would_block, "__remote_log_metadata is not read yet");
-    if (partition_->is_adopting()) co_return is_tiered() ? co_await adopt_copies() : false;
-    if (const Result<> rolled = is(Tiering::copying) ? roll_if_idle() : Result<>(); !rolled)
+    if (partition_->is_adopting()) co_return is_loaded() && is_tiered() ? co_await adopt_copies() : false;
+    if (const Result<> rolled = is_copying() ? roll_if_idle() : Result<>(); !rolled)
         add(std::unexpected(rolled.error()));
     if (const auto epoch = partition_->led_epoch()) {
-        if (is_tiered()) apply_retention();
-        if (is_tiered()) add(co_await delete_obsolete(*epoch));
-        if (is(Tiering::ended)) add(co_await delete_all(*epoch));
+        if (has_remote_part()) apply_retention();
+        if (is_loaded()) add(co_await delete_obsolete(*epoch));
         if (is_copying() && partition_->led_epoch()) add(co_await copy_next(std::nullopt));
     }
     add(co_await replace_damaged());
     if (const Result<> settled = co_await settle_attempts(); !settled) add(std::unexpected(settled.error()));
-    if (is_tiered()) add(co_await release_copied());
-    if (const auto gap = is_tiered() ? find_gap() : std::nullopt; gap && std::exchange(reported_gap_, *gap) != *gap)
+    if (is_loaded() && is_tiered()) add(co_await release_copied());
+    if (const auto gap = has_remote_part() ? find_gap() : std::nullopt;
+        gap && std::exchange(reported_gap_, *gap) != *gap)
         log::error("{}", missing(*gap).error().message);
     co_return outcome;
 }
@@ -216,18 +228,6 @@ Task<Result<bool>> TieredLog::delete_obsolete(LeaderEpoch epoch) {
     co_return deleted;
 }
 
-// A former leader may not know yet that the topic is tiered again.
-Task<Result<bool>> TieredLog::delete_all(LeaderEpoch epoch) {
-    if (snapshot_.copies->segments.empty()) co_return false;
-    std::vector copies(snapshot_.copies->segments.begin(), snapshot_.copies->segments.end());
-    const runtime::TimePoint since = tools_.shard.now();
-    partition_->request_confirmation(since);
-    if (co_await partition_->confirm_leadership({since, since + leadership_timeout}) != protocol::ErrorCode::none)
-        co_return fail(Errc::would_block, "the followers do not confirm this leader");
-    if (!is_active() || partition_->led_epoch() != epoch || log().config().tiering != Tiering::ended) co_return false;
-    co_return co_await delete_copies(std::move(copies));
-}
-
 // The catalogue is not enough: this broker may see another store than the one that has the objects.
 Task<Result<bool>> TieredLog::release_copied() {
     const Result<Offset> expired_end = log().locally_expired_end(tools_.shard.clock().wall_time());
@@ -257,10 +257,12 @@ Task<Result<bool>> TieredLog::release_copied() {
         end = std::min(end, link.start);
         break;
     }
-    if (!is_active() || !snapshot_.copies || log().truncations() != truncations) co_return false;
+    if (!is_active() || !is_tiered() || !snapshot_.copies || log().truncations() != truncations) co_return false;
     end = std::min(end, tiering::covered_end(committed_chain(), log().local_start()));
-    if (const Result<> released = co_await partition_->release_local(end); !released)
-        co_return std::unexpected(released.error());
+    is_releasing_ = true;
+    const Result<> released = co_await partition_->release_local(end);
+    is_releasing_ = false;
+    if (!released) co_return std::unexpected(released.error());
     if (!confirmed) co_return std::unexpected(confirmed.error());
     co_return is_active() && log().local_start() > start;
 }
@@ -292,7 +294,10 @@ LogReport TieredLog::report() {
     LogReport report{.is_leader = partition_->led_epoch().has_value(),
                      .is_loaded = snapshot_.copies != nullptr,
                      .local_start = log().local_start(),
-                     .problem = problem_};
+                     .problem = problem_,
+                     .may_release = is_tiered() || is_releasing_,
+                     .has_ended = has_ended()};
+    if (report.is_leader) report.ending_problem = ending_problem_;
     if (failing_since_) report.failing_for = tools_.shard.now() - *failing_since_;
     if (!failing_since_ && read_failures_ && read_failures_->goes_on_at(tools_.shard.now())) {
         report.failing_for = read_failures_->last - read_failures_->first;

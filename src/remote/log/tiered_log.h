@@ -14,6 +14,7 @@
 
 #include "catalogue/feed.h"
 #include "catalogue/store_check.h"
+#include "log/replica_survey.h"
 #include "store/downloads.h"
 
 namespace moldau::remote {
@@ -27,10 +28,11 @@ struct TierSettings {
 /// The tiered logs of one shard share these services and settings.
 struct TierTools {
     runtime::Shard& shard;
-    runtime::Shard& first;  ///< of `feed` and `store_check`
+    runtime::Shard& first;  ///< of `feed`, `store_check` and `survey`
     node::Node& node;
     Feed& feed;
     StoreCheck& store_check;
+    ReplicaSurvey& survey;
     Bucket& bucket;
     Downloads& downloads;
     std::function<void(const std::string&)> warn;  ///< drops lines once there are many
@@ -51,6 +53,9 @@ struct LogReport {
     Offset gap = no_offset;  ///< the first offset that is in neither tier
     runtime::Duration failing_for{};
     std::string problem{};
+    bool may_release = false;
+    bool has_ended = false;        ///< the topic is not tiered, and nothing is remote
+    std::string ending_problem{};  ///< why the leader cannot end the tiering yet
 };
 
 class TieredLog final : public replication::RemoteLog {
@@ -63,6 +68,8 @@ class TieredLog final : public replication::RemoteLog {
     void close();
     /// Ignores a snapshot that is older than the last one.
     void take(const CopiesSnapshot& snapshot);
+    /// Reports that the topic's settings may have changed.
+    void on_settings();
     /// Lets those who wait for a download try again.
     void notify();
     LogReport report();
@@ -72,7 +79,7 @@ class TieredLog final : public replication::RemoteLog {
     runtime::Task<Result<std::optional<storage::TimestampAndOffset>>> find_by_timestamp(Timestamp target) override;
     std::optional<Timestamp> max_timestamp() override;
     std::optional<Offset> copied_end() override;
-    bool starts_at_last_copy() const override { return tools_.settings.starts_at_last_copy; }
+    bool starts_at_last_copy() const override { return tools_.settings.starts_at_last_copy && is_tiered(); }
     runtime::Task<Result<storage::LogState>> download_state(Offset offset, AskLeader end_of_epoch) override;
 
  private:
@@ -104,6 +111,10 @@ class TieredLog final : public replication::RemoteLog {
 
     storage::Log& log() { return partition_->log(); }
     bool is_active() const { return !is_closed_ && partition_->is_open(); }
+    bool is_tiered() const {
+        const storage::Tiering mode = partition_->log().config().tiering;
+        return mode == storage::Tiering::copying || mode == storage::Tiering::frozen;
+    }
     /// The copies that serve readers. Valid until the task suspends. Requires: the catalogue is loaded.
     const tiering::Chain& readable_chain();
     /// The copies that replace local segments.
@@ -124,7 +135,6 @@ class TieredLog final : public replication::RemoteLog {
     /// Commits "delete started". The Remover does the rest.
     runtime::Task<Result<bool>> delete_copies(std::vector<tiering::SegmentPtr> copies);
     runtime::Task<Result<bool>> delete_obsolete(LeaderEpoch epoch);
-    runtime::Task<Result<bool>> delete_all(LeaderEpoch epoch);
     runtime::Task<Result<bool>> release_copied();
 
     // Copying: tiered_log_copying.cpp.
@@ -146,6 +156,14 @@ class TieredLog final : public replication::RemoteLog {
     runtime::Task<Result<>> record(tiering::SegmentPtr segment, tiering::SegmentState state);
     /// Removes objects that were written after another leader had deleted their copy.
     runtime::Task<Result<>> settle_attempts();
+
+    // The end of the tiering: tiered_log_ending.cpp.
+    /// Requires: it leads in `epoch`, the topic is not tiered, and not has_ended().
+    runtime::Task<Result<bool>> end_tiering(LeaderEpoch epoch);
+    bool has_ended();
+    /// Lets the next round follow soon, and reports the reason if it lasts.
+    void await_replicas(const std::string& reason);
+    void note_ending(const std::string& problem);
 
     // Damaged copies: tiered_log_repair.cpp.
     /// As Bucket::confirm(). Notes the copy as damaged or intact.
@@ -189,6 +207,10 @@ class TieredLog final : public replication::RemoteLog {
     std::string problem_;
     std::optional<ReadFailures> read_failures_;
     Offset reported_gap_ = no_offset;
+    bool was_tiered_ = false;  ///< at the last on_settings()
+    bool is_releasing_ = false;
+    std::optional<runtime::TimePoint> unknown_since_;  ///< the ending waits for a replica
+    std::string ending_problem_;
     bool is_closed_ = false;
     runtime::Signal due_{tools_.shard};
     runtime::Signal changed_{tools_.shard};  ///< copies or downloads

@@ -137,6 +137,13 @@ Task<Result<bool>> Partition::release_one_segment(Offset end, std::uint64_t trun
 
 Task<Result<>> Partition::restart_at(storage::LogState state, LeaderEpoch epoch) {
     const Offset end = log_->log_end();
+    // The leader's log may have a remote part although the tiering is turned off.
+    if (is_open() && follows_in(epoch) && log_->config().has_remote_storage &&
+        !storage::has_remote_part(log_->config().tiering)) {
+        storage::LogConfig config = log_->config();
+        config.tiering = storage::Tiering::ending;
+        log_->set_config(config);
+    }
     const auto is_current = [&] {
         const bool has_role = follows_in(epoch) || (is_adopting() && leads_copy_ && led_epoch() == epoch);
         return is_open() && has_role && log_->log_end() == end && end < state.end &&

@@ -18,6 +18,7 @@ struct RemoteReplica {
     Offset gap = no_offset;  ///< the first offset that is in neither tier
     std::int64_t failing_ms = 0;
     std::string problem{};
+    std::string ending_problem{};  ///< why the leader cannot end the tiering yet
 };
 
 struct RemoteOverview {

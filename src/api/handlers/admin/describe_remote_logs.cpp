@@ -1,5 +1,5 @@
-// DescribeRemoteLogs, version 0: Moldau's own. It shows the topics that the client may describe. The texts of problems
-// name the store, so they need Describe on the cluster.
+// DescribeRemoteLogs, version 0: Moldau's own. It shows the topics that the client may describe, and all to a broker.
+// The texts of problems name the store, so they need Describe on the cluster.
 
 #include "describe_remote_logs.h"
 
@@ -15,9 +15,10 @@ Answer<protocol::DescribeRemoteLogsResponse> describe_remote_logs(Call& call,
     std::set<std::string_view> wanted;
     if (request.topics)
         for (const protocol::Text& name : *request.topics) wanted.insert(name.view());
+    const bool is_broker = call.allows_quietly(Operation::cluster_action, ResourceType::cluster, cluster_resource);
     std::erase_if(response.replicas, [&](const auto& replica) {
         return (request.topics && !wanted.contains(replica.topic.view())) ||
-               !call.allows_quietly(Operation::describe, ResourceType::topic, replica.topic);
+               (!is_broker && !call.allows_quietly(Operation::describe, ResourceType::topic, replica.topic));
     });
     if (call.allows_quietly(Operation::describe, ResourceType::cluster, cluster_resource)) co_return response;
     response.backup_problem = {};
