@@ -1,7 +1,14 @@
 #!/usr/bin/env python3
-"""The objects of deleted records stay for moldau.remote.delete.delay.ms, and then go."""
+"""The objects of deleted records stay for moldau.remote.delete.delay.ms, and then go.
 
+MOLDAU_SEGMENTS sets the number of segments whose deletion is timed.
+"""
+
+import base64
 import os
+import pathlib
+import struct
+import tempfile
 import time
 import unittest
 
@@ -11,11 +18,13 @@ from integration import processes
 # isort: split
 import tiering_test
 import tiers
+import wire
 from tiering_test import NO_RESET, RECORDS
 
 DELAY = "moldau.remote.delete.delay.ms"
 PENDING = "moldau_remote_pending_removal_bytes"
 HOUR_MS = 3_600_000
+SEGMENTS = int(os.environ.get("MOLDAU_SEGMENTS", "10000"))
 
 
 class Deleting(tiering_test.OneNode):
@@ -128,6 +137,46 @@ class LeftoversTest(Deleting):
         self.restart()
         integration.wait_for_log(self.node, "temporary files of killed writers are removed")
         self.assertEqual(self.findings(), {young: "temporary"})
+
+
+class ManySegmentsTest(Deleting):
+    """The test records the copies itself. Each has one offset, and one object of one byte."""
+
+    def record_copies(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")))
+        self.start(**{"rlmm.config.remote.log.metadata.topic.num.partitions": 1})
+        self.site.run("topic", "create", "t", "-c", "remote.storage.enable=true", "-c", "retention.ms=-1")
+        self.site.write("t", range(SEGMENTS))
+        (topic_id,) = (each["id"] for each in self.site.json("topic", "list") if each["name"] == "t")
+        folder = self.root / f"t-{topic_id}" / "0"
+        folder.mkdir(parents=True)
+        values = []
+        for offset in range(SEGMENTS):
+            own_id = struct.pack(">qq", 1, offset)
+            (folder / f"{offset:020}-{base64.urlsafe_b64encode(own_id).decode()[:22]}.log").write_text("x")
+            name = b"\2t" + base64.urlsafe_b64decode(topic_id + "==") + bytes(5) + own_id + b"\0"
+            started = struct.pack(">qqiqqbiqbibbb", offset, offset, 1, 0, 0, 2, 0, offset, 0, 1, 0, 0, 0)
+            values += [b"\1\0\0" + name + started, b"\1\1\0" + name + struct.pack(">iqbbb", 1, 0, 0, 1, 0)]
+        processes.wait_until(lambda: list(self.node.data.glob("__remote_log_metadata-0")), "the catalogue")
+        self.site.run("topic", "describe", "__remote_log_metadata")
+        with wire.Connection(self.node.port) as connection:
+            for first in range(0, len(values), 1000):
+                connection.produce("__remote_log_metadata", wire.record_batch(values[first : first + 1000]))
+        processes.wait_until(lambda: self.metric("moldau_remote_segments") == SEGMENTS, "the copies")
+        return folder
+
+    def check_time(self, *command):
+        folder = self.record_copies()
+        began = time.monotonic()
+        self.site.run(*command)
+        processes.wait_until(lambda: not folder.exists(), "the removal", timeout_s=10 + SEGMENTS / 1000)
+        print(f"{' '.join(command)}: {1e6 * (time.monotonic() - began) / SEGMENTS:.0f} µs for each segment")
+
+    def test_topic_is_deleted_in_linear_time(self):
+        self.check_time("topic", "delete", "t")
+
+    def test_topic_is_trimmed_in_linear_time(self):
+        self.check_time("topic", "trim", "t", "--all", "--execute")
 
 
 if __name__ == "__main__":
