@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 
 #include "log/tiered_log.h"
@@ -32,6 +33,7 @@ Task<Result<>> TieredLog::confirm_copy(SegmentPtr segment) {
 }
 
 Task<Result<>> TieredLog::confirm_offsets(Offset start, Offset end) {
+    MOLDAU_ASSERT(snapshot_.copies != nullptr);
     const auto list_cover = [&] {
         std::vector<SegmentPtr> cover;
         Offset next = std::max(start, log().log_start());
