@@ -1,10 +1,13 @@
 #include <algorithm>
+#include <atomic>
+#include <map>
 #include <utility>
 
 #include <moldau/base/log.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/metrics/shard_metrics.h>
 #include <moldau/replication/partition.h>
+#include <moldau/runtime/guarded.h>
 
 namespace moldau::replication {
 namespace {
@@ -28,6 +31,42 @@ ReadOutcome failed_read(const Error& error) {
         default:
             return {.error = ErrorCode::kafka_storage_error};
     }
+}
+
+/// Logs each cause of failed reads once a minute, because clients repeat such a read many times a second. Like the log
+/// itself it exists once in a process. Any thread.
+class ReadErrorLog {
+ public:
+    /// ReadOutcome::check() has no clock, so the time is reported before.
+    void set_time(runtime::TimePoint now) { now_.store(now, std::memory_order_relaxed); }
+
+    void write(std::string_view subject, const Error& cause) {
+        const runtime::TimePoint now = now_.load(std::memory_order_relaxed);
+        const bool is_due = recent_.with([&](Recent& recent) {
+            // The clock of another simulation may be behind.
+            std::erase_if(recent, [now](const auto& each) { return std::chrono::abs(now - each.second) >= interval; });
+            return recent.size() < max_causes && recent.try_emplace(cause.message, now).second;
+        });
+        if (is_due) log::error("{}: {}", subject, cause.message);
+    }
+
+ private:
+    using Recent = std::map<std::string, runtime::TimePoint>;
+    static constexpr std::chrono::minutes interval{1};
+    static constexpr std::size_t max_causes = 32;
+
+    std::atomic<runtime::TimePoint> now_{};
+    runtime::Guarded<Recent> recent_;
+};
+
+ReadErrorLog& read_error_log() {
+    static ReadErrorLog errors;
+    return errors;
+}
+
+void log_read_error(runtime::TimePoint now, std::string_view subject, const Error& cause) {
+    read_error_log().set_time(now);
+    read_error_log().write(subject, cause);
 }
 
 /// `asked`: the epoch of the leader whom a client believes to ask.
@@ -56,7 +95,7 @@ void ReadOutcome::check() {
     if (!needs_check()) return;
     const auto checked = std::exchange(records->check, nullptr)->run(*records);
     if (checked) return;
-    log::error("records are not sent: {}", checked.error().message);
+    read_error_log().write("records are not sent", checked.error());
     *this = failed_read(checked.error());
 }
 
@@ -402,10 +441,12 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
     if (!request.follower && outcome.records && outcome.records->size_bytes > request.replaced_bytes)
         traffic_.sent_bytes += outcome.records->size_bytes - request.replaced_bytes;
     if (is_throttled_fetch && outcome.records) throttle.record(outcome.records->size_bytes, tools_.shard.now());
+    if (outcome.needs_check()) read_error_log().set_time(tools_.shard.now());
     // What others of the same answer hold is given back with it.
     if (done || (is_shortage(done.error()) && !request.at_least_one)) return outcome;
-    log::error("cannot read {}-{} at {}: {}", log_->name().topic, log_->name().partition, request.offset,
-               done.error().message);
+    log_read_error(tools_.shard.now(),
+                   fmt::format("cannot read {}-{} at {}", log_->name().topic, log_->name().partition, request.offset),
+                   done.error());
     return failed_read(done.error());
 }
 
@@ -453,8 +494,9 @@ OffsetOutcome Partition::find_local_offset(Timestamp timestamp, Offset end) {
     auto found = timestamp == max_timestamp_query ? log_->find_max_timestamp(tools_.decompressor)
                                                   : log_->find_by_timestamp(timestamp, tools_.decompressor);
     if (!found) {
-        log::error("cannot look up a time in {}-{}: {}", log_->name().topic, log_->name().partition,
-                   found.error().message);
+        log_read_error(tools_.shard.now(),
+                       fmt::format("cannot look up a time in {}-{}", log_->name().topic, log_->name().partition),
+                       found.error());
         return {.error = ErrorCode::kafka_storage_error};
     }
     if (!*found || (*found)->offset >= end) {
