@@ -17,6 +17,7 @@ moldau_module(remote
     remote_storage.cpp
     store/bucket.cpp
     store/downloads.cpp
+    store/paces.cpp
   USES moldau::client moldau::declared moldau::node moldau::objects moldau::tiering
   COLD .
   PRECOMPILED node)

@@ -154,18 +154,25 @@ ObjectPart SegmentIndex::piece_after(const ObjectPart& piece) const {
 }
 
 void SegmentIndex::learn(const Piece& piece) {
-    const auto own = std::ranges::find(marks_, piece.position, &Mark::position);
-    if (own == marks_.end()) return;
+    const auto own = std::ranges::lower_bound(marks_, piece.position, {}, &Mark::position);
+    if (own == marks_.end() || own->position != piece.position) return;
     const Mark first{piece.position, own->is_verified ? own->offset : piece.batches.front().first, true};
     const Mark end{piece.position + piece.bytes.size(), piece.batches.back().end, true};
-    const Mark last = marks_.back();
-    std::erase_if(marks_, [&](const Mark& mark) {
-        const bool is_before = mark.position < first.position && (mark.offset < first.offset || mark.position == 0);
-        const bool is_after =
-            mark.position > end.position && (mark.offset > end.offset || mark.position == last.position);
-        return !is_before && !is_after;
-    });
-    marks_.insert(std::ranges::lower_bound(marks_, first.position, {}, &Mark::position), {first, end});
+    std::vector<Mark> verified{first};
+    auto after = own + 1;
+    for (; after != marks_.end() && after->position <= end.position; ++after) {
+        const auto batch =
+            std::ranges::lower_bound(piece.batches, after->position - piece.position, {}, &Piece::Batch::end_position);
+        if (after->position < end.position && piece.position + batch->end_position == after->position &&
+            batch->end > first.offset)
+            verified.push_back({after->position, batch->end, true});
+    }
+    verified.push_back(end);
+    // The marks of the segment's two ends stay, also if the piece contradicts them.
+    auto begin = own;
+    while (begin - marks_.begin() > 1 && std::prev(begin)->offset >= first.offset) --begin;
+    while (marks_.end() - after > 1 && after->offset <= end.offset) ++after;
+    marks_.insert(marks_.erase(begin, after), verified.begin(), verified.end());
 }
 
 void SegmentIndex::split_at(const IntactBatch& batch) {

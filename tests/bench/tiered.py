@@ -11,10 +11,12 @@ import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 
 import moldau_broker
+import paced_readers
 import processes
 import secured
 import tiers
@@ -92,6 +94,28 @@ def read(stack, rounds):
             words = ("consume", "t", "--from-beginning", "--max-messages", records[name], "--format", "\n")
             seconds = timed(Site(broker.address).run, *words)
             yield name, {"cold read of 1 GB, MB/s": records[name] / 1000 / seconds}
+
+
+def paced(stack, rounds):
+    """Each reader has records of its own, and fetches every two seconds."""
+    (port,) = processes.free_ports(1)
+    node = Store(stack).node(stack, **{"moldau.http.listener": f"127.0.0.1:{port}"})
+    create(Site(node.address), "t")
+    fill(Site(node.address), "t", 3100)
+    records = await_release(node.data / "t-0")
+    for _ in range(rounds):
+        figures = {}
+        for readers, fetches, max_bytes in ((120, 10, 1 << 20), (1200, 4, 512 << 10)):
+            node.stop()
+            node.start()
+            offsets = range(0, records, records // readers)[:readers]
+            got_bytes = paced_readers.read(node.port, "t", offsets, fetches, 2, max_bytes)
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as page:
+                (sample,) = (line for line in page if line.startswith(b"moldau_remote_downloaded_bytes_total"))
+            figures[f"downloads of {readers} paced readers, times their records"] = (
+                float(sample.split()[-1]) / got_bytes
+            )
+        yield "Moldau", figures
 
 
 def produce(_, rounds):
@@ -172,4 +196,4 @@ def catalogue(stack, rounds):
 
 
 if __name__ == "__main__":
-    run_rows(__doc__, read, produce, replica, restore, catalogue)
+    run_rows(__doc__, read, paced, produce, replica, restore, catalogue)

@@ -1,7 +1,7 @@
 #pragma once
 // Divides a remote segment into pieces of whole batches, and checks a downloaded piece. Pure.
 //
-// The indexes have no checksum, so they only say where to look. Each piece corrects the marks at its two ends.
+// The indexes have no checksum, so they only say where to look. Each piece corrects the marks that it spans.
 
 #include <cstdint>
 #include <optional>
@@ -50,7 +50,7 @@ class SegmentIndex {
     ObjectPart piece_for(Offset offset) const;
     /// Returns the piece that follows `piece`; an empty one after the last.
     ObjectPart piece_after(const ObjectPart& piece) const;
-    /// Corrects the marks. Afterwards piece_for() returns this piece only for offsets that no other one holds.
+    /// Corrects the marks. Afterwards piece_for() returns a part of `piece` only for offsets that no other one holds.
     void learn(const Piece& piece);
     /// Lets a piece begin there, unless that contradicts the other marks.
     void split_at(const IntactBatch& batch);

@@ -104,7 +104,6 @@ class TieredLog final : public replication::RemoteLog {
     /// A batch in a downloaded piece.
     struct Place {
         std::span<const tiering::Link> links;  ///< from the batch's on
-        std::shared_ptr<tiering::SegmentIndex> index;
         std::shared_ptr<const PieceFile> file;
         std::size_t batch = 0;
     };
@@ -182,10 +181,9 @@ class TieredLog final : public replication::RemoteLog {
                                                                       bool lists_aborted);
     /// Finds the first batch that ends after `from`, and moves `from` past offsets without batches. The place has no
     /// file if `from` has reached the local start.
-    Result<std::optional<Place>> locate(Offset& from);
+    Result<std::optional<Place>> locate(Offset& from, std::size_t wanted_bytes);
     Result<std::optional<std::vector<storage::AbortedTransaction>>> list_aborted(std::span<const tiering::Link> links,
                                                                                  Offset from, Offset end);
-    void read_ahead(const Place& place, int pieces);
     /// Searches from `from` on, and moves it.
     Result<std::optional<storage::TimestampAndOffset>> search_downloaded(Timestamp target, Offset& from);
     std::unexpected<Error> missing(Offset offset);

@@ -15,9 +15,8 @@ using tiering::Piece;
 
 namespace {
 
-/// A reader that has come through one piece gets more of them ahead.
-constexpr int pieces_ahead_at_first = 1;
-constexpr int pieces_ahead = 8;
+/// The index of times leads a search close to its record.
+constexpr std::size_t search_piece_bytes = 1 << 20;
 /// No more pieces than that are in memory.
 constexpr int max_index_corrections = 1024;
 
@@ -33,33 +32,33 @@ std::unexpected<Error> TieredLog::missing(Offset offset) {
                                       offset, log().name().topic, key_.second));
 }
 
-Result<std::optional<TieredLog::Place>> TieredLog::locate(Offset& from) {
+Result<std::optional<TieredLog::Place>> TieredLog::locate(Offset& from, std::size_t wanted_bytes) {
     for (int corrections = 0; from < log().local_start();) {
         const std::span<const Link> links = tiering::links_from(readable_chain(), from);
         if (links.empty() || links.front().start > from) return missing(from);
         const Link& link = links.front();
         MOLDAU_TRY(index, tools_.downloads.index(link.segment));
         if (!index) return std::nullopt;
-        const tiering::ObjectPart part = index->piece_for(from);
-        if (part.size_bytes == 0) {
+        if (index->piece_for(from).size_bytes == 0) {
             from = link.end;
             continue;
         }
-        MOLDAU_TRY(file, tools_.downloads.piece(link.segment, part));
+        MOLDAU_TRY(file, tools_.downloads.piece(link.segment, *index, from, wanted_bytes));
         if (!file) return std::nullopt;
         const Piece& piece = file->piece();
         index->learn(piece);
         const auto batch = std::ranges::upper_bound(piece.batches, from, {}, &Piece::Batch::end);
-        const bool is_other_piece = index->piece_for(from).position != part.position;
+        const std::uint64_t position = index->piece_for(from).position;
+        const bool is_other_piece = position < piece.position || position >= piece.position + piece.bytes.size();
         if (is_other_piece && ++corrections > max_index_corrections)
             return fail(Errc::corrupt,
                         fmt::format("the offsets in {} contradict each other", link.segment->name.stem()));
         if (is_other_piece || batch == piece.batches.end() || batch->first >= link.end) {
-            tools_.downloads.on_read(*link.segment, part.position, true);
+            tools_.downloads.on_read(*link.segment, piece.position, true);
             if (!is_other_piece) from = link.end;
             continue;
         }
-        return Place{links, std::move(index), file, static_cast<std::size_t>(batch - piece.batches.begin())};
+        return Place{links, file, static_cast<std::size_t>(batch - piece.batches.begin())};
     }
     from = log().local_start();
     return Place{};
@@ -83,8 +82,17 @@ Result<std::optional<RemoteRecords>> TieredLog::read_downloaded(const storage::R
         tiering::start_after_deletions(*snapshot_.copies, readable_chain(), log().log_start(), log().local_start()))
         return std::nullopt;
     storage::ReadRequest rest = request;
-    MOLDAU_TRY(place, locate(rest.from));
-    if (!place) return std::nullopt;
+    Downloads& downloads = tools_.downloads;
+    const std::uint64_t ahead_bytes = downloads.paces().on_request(key_, request.from, tools_.shard.now());
+    const auto read_ahead = [&](Offset from) {
+        downloads.read_ahead(tiering::links_from(readable_chain(), from), from, log().local_start(), ahead_bytes,
+                             request.max_bytes);
+    };
+    MOLDAU_TRY(place, locate(rest.from, request.max_bytes));
+    if (!place) {
+        read_ahead(rest.from);
+        return std::nullopt;
+    }
     if (!place->file) {
         MOLDAU_TRY(slice, log().read(rest));
         if (slice.size_bytes == 0 || slice.first_batch_incomplete) return RemoteRecords{};
@@ -119,25 +127,10 @@ Result<std::optional<RemoteRecords>> TieredLog::read_downloaded(const storage::R
         records.aborted = std::move(*aborted);
     }
     const bool is_consumed = next == piece.batches.size() || end >= link.end;
-    const bool is_sequential = tools_.downloads.on_read(*link.segment, piece.position, is_consumed);
-    read_ahead(*place, is_sequential ? pieces_ahead : pieces_ahead_at_first);
+    downloads.on_read(*link.segment, piece.position, is_consumed);
+    downloads.paces().on_response(key_, request.from, end, size_bytes, tools_.shard.now());
+    read_ahead(end);
     return records;
-}
-
-void TieredLog::read_ahead(const Place& place, int pieces) {
-    std::span<const Link> links = place.links;
-    std::shared_ptr<tiering::SegmentIndex> index = place.index;
-    tiering::ObjectPart part{place.file->piece().position, 0};
-    for (; pieces > 0; --pieces) {
-        part = index ? index->piece_after(part) : tiering::ObjectPart();
-        if (part.size_bytes == 0) {
-            links = links.subspan(1);
-            if (links.empty() || links.front().start >= log().local_start()) return;
-            index = tools_.downloads.index(links.front().segment).value_or(nullptr);
-            if (index) part = index->piece_for(links.front().start);
-        }
-        if (part.size_bytes > 0) tools_.downloads.read_ahead(links.front().segment, part);
-    }
 }
 
 // A marker may be in any later segment of either tier.
@@ -184,7 +177,7 @@ Result<std::optional<TimestampAndOffset>> TieredLog::search_downloaded(Timestamp
         MOLDAU_TRY(index, tools_.downloads.index(links.front().segment));
         if (!index) return std::nullopt;
         from = std::max(from, std::min(index->first_candidate(target), links.front().end));
-        MOLDAU_TRY(place, locate(from));
+        MOLDAU_TRY(place, locate(from, search_piece_bytes));
         if (!place || !place->file) return std::nullopt;
         const Link& link = place->links.front();
         const Piece& piece = place->file->piece();

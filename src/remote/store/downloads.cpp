@@ -13,15 +13,23 @@ using namespace std::chrono_literals;
 
 /// After that time without use, a piece gives way to a reader that waits.
 constexpr runtime::Duration piece_grace = 1s;
-/// The same for a piece that its reader has yet to get. No piece stays longer.
+/// The same for a piece that its reader has yet to get, and for giving way to reading ahead. A consumed piece stays so
+/// long for other readers.
 constexpr runtime::Duration piece_lifetime = 10s;
-constexpr runtime::Duration index_lifetime = 60s;
+/// Unread pieces and indexes stay so long if there is room. It is the default of max.poll.interval.ms.
+constexpr runtime::Duration max_reader_pause = 5min;
 constexpr runtime::Duration upkeep_interval = 100ms;
 constexpr runtime::Duration retry_interval = 1s;
 constexpr std::size_t pieces_in_budget = 16;
 constexpr std::size_t min_piece_bytes = 64 << 10;
 /// Bounds the number of entries, which are searched one by one.
-constexpr std::size_t max_pieces = 1024;
+constexpr std::size_t max_pieces = 4096;
+/// Pieces begin and end at the marks of an index. Closer marks waste less of a download, but take more memory.
+constexpr std::size_t min_mark_distance_bytes = 128 << 10;
+constexpr std::size_t max_marks = 2048;
+constexpr std::size_t max_pieces_ahead = 12;
+/// Several smaller downloads at once arrive sooner than one large one.
+constexpr std::size_t min_pieces_ahead = 4;
 
 }  // namespace
 
@@ -44,10 +52,37 @@ Result<std::shared_ptr<tiering::SegmentIndex>> Downloads::index(const SegmentPtr
     return nullptr;
 }
 
-Result<std::shared_ptr<const PieceFile>> Downloads::piece(const SegmentPtr& segment, tiering::ObjectPart part) {
+Downloads::Pieces::iterator Downloads::find_piece(const PieceKey& key) {
+    auto found = pieces_.upper_bound(key);
+    if (found == pieces_.begin()) return pieces_.end();
+    --found;
+    const bool spans = found->first.first == key.first && key.second < found->second.end() && !found->second.failure;
+    return spans || found->first == key ? found : pieces_.end();
+}
+
+tiering::ObjectPart Downloads::plan_piece(const PieceKey& key, const tiering::SegmentIndex& index,
+                                          std::size_t wanted_bytes) const {
+    const std::uint64_t position = key.second;
+    std::uint64_t limit = position + std::min(wanted_bytes, piece_bytes_);
+    if (const auto later = pieces_.upper_bound(key); later != pieces_.end() && later->first.first == key.first)
+        limit = std::min(limit, later->first.second);
+    tiering::ObjectPart next = index.piece_after({position, 0});
+    while (next.size_bytes > 0 && index.piece_after(next).position <= limit) next = index.piece_after(next);
+    // The index may be sparse.
+    return {position, std::min<std::uint64_t>(next.position - position, 2 * piece_bytes_)};
+}
+
+Result<std::shared_ptr<const PieceFile>> Downloads::piece(const SegmentPtr& segment, const tiering::SegmentIndex& index,
+                                                          Offset from, std::size_t wanted_bytes) {
     if (is_closed_) return nullptr;
-    const PieceKey key{segment->name.id, part.position};
-    const auto [found, is_new] = pieces_.try_emplace(key, PieceEntry{segment, part});
+    const PieceKey key{segment->name.id, index.piece_for(from).position};
+    auto found = find_piece(key);
+    if (found != pieces_.end() && found->first != key && found->second.file) {
+        const auto& batches = found->second.file->piece().batches;
+        if (from < batches.front().first || from >= batches.back().end) found = pieces_.end();
+    }
+    const bool is_new = found == pieces_.end();
+    if (is_new) found = pieces_.emplace(key, PieceEntry{segment, plan_piece(key, index, wanted_bytes)}).first;
     PieceEntry& entry = found->second;
     entry.used_at = shard_.now();
     if (entry.failure) return std::unexpected(*entry.failure);
@@ -60,26 +95,57 @@ Result<std::shared_ptr<const PieceFile>> Downloads::piece(const SegmentPtr& segm
     return nullptr;
 }
 
-void Downloads::read_ahead(const SegmentPtr& segment, tiering::ObjectPart part) {
-    const PieceKey key{segment->name.id, part.position};
-    if (const auto found = pieces_.find(key); found != pieces_.end()) {
+const Downloads::PieceEntry* Downloads::piece_ahead(const SegmentPtr& segment, const tiering::SegmentIndex& index,
+                                                    std::uint64_t position, std::size_t wanted_bytes) {
+    const PieceKey key{segment->name.id, position};
+    if (const auto found = find_piece(key); found != pieces_.end()) {
         found->second.used_at = shard_.now();
-        return;
+        return found->second.failure ? nullptr : &found->second;
     }
+    const tiering::ObjectPart part = plan_piece(key, index, wanted_bytes);
     const bool is_throttled = bucket_.traffic().downloads.wait_time(shard_.now()) > runtime::Duration();
-    if (is_closed_ || !queue_.empty() || is_throttled || !make_room(weight_of(part.size_bytes), false)) return;
-    begin_download(key, pieces_[key] = {.segment = segment, .part = part, .is_read_ahead = true});
+    if (is_closed_ || !queue_.empty() || is_throttled || !make_room(weight_of(part.size_bytes), false)) return nullptr;
+    PieceEntry& entry = pieces_[key] = {.segment = segment, .part = part};
+    begin_download(key, entry);
     start_upkeep();
+    return &entry;
 }
 
-bool Downloads::on_read(const tiering::RemoteSegment& segment, std::uint64_t position, bool is_consumed) {
+void Downloads::read_ahead(std::span<const tiering::Link> links, Offset from, Offset end, std::uint64_t ahead_bytes,
+                           std::size_t request_bytes) {
+    const std::uint64_t wanted_bytes =
+        std::min<std::uint64_t>(std::max<std::uint64_t>(ahead_bytes / min_pieces_ahead, request_bytes), piece_bytes_);
+    std::uint64_t covered_bytes = 0;
+    std::size_t pieces = 0;
+    const auto wants_more_of = [&](const tiering::RemoteSegment& segment) {
+        const std::uint64_t next_bytes = std::min<std::uint64_t>(wanted_bytes, segment.size_bytes);
+        return pieces < max_pieces_ahead && covered_bytes + next_bytes / 2 < ahead_bytes;
+    };
+    for (const tiering::Link& link : links) {
+        const SegmentPtr& segment = link.segment;
+        if (std::max(from, link.start) >= end || !wants_more_of(*segment)) return;
+        const std::shared_ptr<tiering::SegmentIndex> marks = index(segment).value_or(nullptr);
+        if (!marks) {
+            covered_bytes += segment->size_bytes;
+            ++pieces;
+            continue;
+        }
+        tiering::ObjectPart part = marks->piece_for(std::max(from, link.start));
+        for (; part.size_bytes > 0 && wants_more_of(*segment); ++pieces) {
+            const PieceEntry* entry = piece_ahead(segment, *marks, part.position, wanted_bytes);
+            if (entry == nullptr) return;
+            covered_bytes += entry->end() - part.position;
+            part = marks->piece_after({entry->end() - 1, 0});
+        }
+    }
+}
+
+void Downloads::on_read(const tiering::RemoteSegment& segment, std::uint64_t position, bool is_consumed) {
     const auto found = pieces_.find({segment.name.id, position});
-    if (found == pieces_.end()) return false;
+    if (found == pieces_.end()) return;
     found->second.is_owed = false;
     found->second.is_consumed = is_consumed;
-    const bool is_read_ahead = found->second.is_read_ahead;
     if (is_consumed) admit_queued();
-    return is_read_ahead;
 }
 
 std::size_t Downloads::weight_of(std::uint64_t size_bytes) const {
@@ -88,9 +154,10 @@ std::size_t Downloads::weight_of(std::uint64_t size_bytes) const {
 
 bool Downloads::make_room(std::size_t bytes, bool is_for_reader) {
     const std::size_t limit = is_for_reader ? budget_bytes_ : budget_bytes_ / 2;
+    const runtime::TimePoint now = shard_.now();
     const auto may_go = [&](const PieceEntry& entry) {
-        const runtime::Duration grace = entry.is_owed ? piece_lifetime : piece_grace;
-        return entry.file && (entry.is_consumed || (is_for_reader && shard_.now() - entry.used_at >= grace));
+        const runtime::Duration grace = entry.is_owed || !is_for_reader ? piece_lifetime : piece_grace;
+        return entry.file && (entry.is_consumed || now - entry.used_at >= grace);
     };
     const auto rank = [&](const auto& each) {
         return std::tuple(!may_go(each.second), !each.second.is_consumed, each.second.used_at);
@@ -160,7 +227,9 @@ Task<void> Downloads::isolate_damage(const tiering::RemoteSegment& segment, tier
 }
 
 Task<void> Downloads::load_index(SegmentPtr segment, [[maybe_unused]] runtime::Gate::Hold hold) {
-    Result<tiering::SegmentIndex> index = co_await bucket_.load_index(shard_, *segment, piece_bytes_);
+    const std::size_t mark_distance_bytes =
+        std::min(std::max<std::size_t>(segment->size_bytes / max_marks, min_mark_distance_bytes), piece_bytes_);
+    Result<tiering::SegmentIndex> index = co_await bucket_.load_index(shard_, *segment, mark_distance_bytes);
     IndexEntry& entry = indexes_.at(segment->name.id);
     if (index) {
         entry.bytes = index->memory_bytes();
@@ -191,13 +260,15 @@ Task<void> Downloads::hold_failure(const tiering::RemoteSegment& segment, const 
 void Downloads::drop_idle() {
     const runtime::TimePoint now = shard_.now();
     std::erase_if(pieces_, [&](const auto& each) {
-        if (!each.second.file || now - each.second.used_at <= piece_lifetime) return false;
+        const runtime::Duration lifetime = each.second.is_consumed ? piece_lifetime : max_reader_pause;
+        if (!each.second.file || now - each.second.used_at <= lifetime) return false;
         piece_bytes_used_ -= each.second.bytes;
         return true;
     });
+    paces_.forget_before(now - max_reader_pause);
     std::erase_if(indexes_, [&](const auto& each) {
         const bool is_crowded = index_bytes_used_ > budget_bytes_ / 4;
-        if (!each.second.index || now - each.second.used_at <= (is_crowded ? piece_lifetime : index_lifetime))
+        if (!each.second.index || now - each.second.used_at <= (is_crowded ? piece_lifetime : max_reader_pause))
             return false;
         index_bytes_used_ -= each.second.bytes;
         return true;

@@ -3,15 +3,20 @@
 // a download, and the partition is notified when it should ask again.
 //
 // Pieces that readers ask for get memory in the order of their requests, and keep it until they are read. So every
-// reader advances, however many share the budget. Pieces are read ahead only within half of the budget.
+// reader advances, however many share the budget. Such a piece is no larger than the request, so that it is read at
+// once and not evicted half-read. Pieces are read ahead at each reader's pace, and only within half of the budget.
 
 #include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
+
+#include <moldau/tiering/chain.h>
 
 #include "store/bucket.h"
+#include "store/paces.h"
 #include "store/piece_file.h"
 
 namespace moldau::remote {
@@ -28,10 +33,17 @@ class Downloads {
     /// Both return null while the download lasts, or fails for a reason that may pass. Errors: corrupt; io for a
     /// missing object.
     Result<std::shared_ptr<tiering::SegmentIndex>> index(const tiering::SegmentPtr& segment);
-    Result<std::shared_ptr<const PieceFile>> piece(const tiering::SegmentPtr& segment, tiering::ObjectPart part);
-    void read_ahead(const tiering::SegmentPtr& segment, tiering::ObjectPart part);
-    /// Reports that batches of a piece were served. Returns true if it had been read ahead.
-    bool on_read(const tiering::RemoteSegment& segment, std::uint64_t position, bool is_consumed);
+    /// Returns a piece that holds `from`, or else the one at index.piece_for(from). Requires: that part is not empty.
+    Result<std::shared_ptr<const PieceFile>> piece(const tiering::SegmentPtr& segment,
+                                                   const tiering::SegmentIndex& index, Offset from,
+                                                   std::size_t wanted_bytes);
+    /// Starts to download about `ahead_bytes` between `from` and `end`, for a reader that takes `request_bytes` at a
+    /// time. `links`: from the one that holds `from` on.
+    void read_ahead(std::span<const tiering::Link> links, Offset from, Offset end, std::uint64_t ahead_bytes,
+                    std::size_t request_bytes);
+    /// Reports that batches of a piece were served.
+    void on_read(const tiering::RemoteSegment& segment, std::uint64_t position, bool is_consumed);
+    Paces& paces() { return paces_; }
 
     std::size_t used_bytes() const { return piece_bytes_used_ + index_bytes_used_; }
     runtime::Task<void> close();
@@ -52,10 +64,21 @@ class Downloads {
         std::optional<Error> failure{};
         std::size_t bytes = 0;  ///< of the budget; 0 while it is queued
         runtime::TimePoint used_at{};
-        bool is_read_ahead = false;
         bool is_owed = false;  ///< a reader has asked for it, and got nothing yet
         bool is_consumed = false;
+
+        std::uint64_t end() const { return part.position + (file ? file->piece().bytes.size() : part.size_bytes); }
     };
+    using Pieces = std::map<PieceKey, PieceEntry>;
+
+    /// Returns the piece that begins at the position, or else one that spans it and has not failed.
+    Pieces::iterator find_piece(const PieceKey& key);
+    /// Joins consecutive parts of the index up to `wanted_bytes`, and up to the next piece. Takes at least one.
+    tiering::ObjectPart plan_piece(const PieceKey& key, const tiering::SegmentIndex& index,
+                                   std::size_t wanted_bytes) const;
+    /// Returns the piece at `position`, which may be new; null if it has failed or cannot be read ahead now.
+    const PieceEntry* piece_ahead(const tiering::SegmentPtr& segment, const tiering::SegmentIndex& index,
+                                  std::uint64_t position, std::size_t wanted_bytes);
 
     runtime::Task<void> load_index(tiering::SegmentPtr segment, runtime::Gate::Hold hold);
     runtime::Task<void> load_piece(PieceKey key, runtime::Gate::Hold hold);
@@ -67,7 +90,7 @@ class Downloads {
     void admit_queued();
     void begin_download(const PieceKey& key, PieceEntry& entry);
     std::size_t weight_of(std::uint64_t size_bytes) const;
-    /// Evicts consumed pieces, and idle ones if `is_for_reader`, until `bytes` more fit.
+    /// Evicts consumed and idle pieces until `bytes` more fit.
     bool make_room(std::size_t bytes, bool is_for_reader);
     void drop_idle();
     void start_upkeep();
@@ -79,7 +102,8 @@ class Downloads {
     const std::size_t piece_bytes_;
     const Ports ports_;
     std::map<Uuid, IndexEntry> indexes_;
-    std::map<PieceKey, PieceEntry> pieces_;
+    Pieces pieces_;
+    Paces paces_;
     std::deque<PieceKey> queue_;
     std::size_t piece_bytes_used_ = 0;
     std::size_t index_bytes_used_ = 0;
