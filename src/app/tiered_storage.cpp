@@ -11,9 +11,10 @@ namespace {
 constexpr unsigned upload_threads = 4;
 constexpr unsigned request_threads = 32;
 
-Result<std::unique_ptr<TieredStorage>> open_store_in(const Properties& file, runtime::Disk& disk,
+Result<std::unique_ptr<TieredStorage>> open_store_in(BrokerOptions& options, runtime::Disk& disk,
                                                      const security::Host& host) {
-    MOLDAU_TRY(settings, objects::read_store_settings(file, host));
+    MOLDAU_TRY(settings, objects::read_store_settings(options.node.file, host));
+    options.warnings.insert(options.warnings.end(), settings.warnings.begin(), settings.warnings.end());
     MOLDAU_TRY(store, objects::open_store(settings, disk, host));
     return std::make_unique<TieredStorage>(std::move(store), std::move(settings.key_prefix),
                                            posix::make_workers("upload", upload_threads),
@@ -25,7 +26,7 @@ Result<std::unique_ptr<TieredStorage>> open_store_in(const Properties& file, run
 std::unique_ptr<TieredStorage> open_tiered_storage(BrokerOptions& options, runtime::Disk& disk,
                                                    const security::Host& host) {
     if (!options.node.is_broker || !metadata::has_remote_storage(options.node.file)) return nullptr;
-    auto storage = open_store_in(options.node.file, disk, host);
+    auto storage = open_store_in(options, disk, host);
     if (storage) return std::move(*storage);
     options.warnings.push_back(
         fmt::format("tiered storage is off, and replicas of tiered topics stay offline: {}", storage.error().message));

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/percent_encoding.h>
+
 #include "xml.h"
 
 namespace moldau::objects {
@@ -22,6 +24,42 @@ std::string only_word(std::string text) {
 
 std::string word_in(const Response& response, std::string_view element) {
     return only_word(parse_xml(response.body).value_or(XmlElement()).find(element));
+}
+
+std::string message_in(const Response& response) {
+    return parse_xml(response.body).value_or(XmlElement()).find("Message");
+}
+
+/// A server may quote a secret in part, or encoded as it was sent.
+bool reveals(std::string_view word, std::string_view secret) {
+    const std::size_t part_size = std::min<std::size_t>(secret.size(), 8);
+    const std::string encoded = percent_encoded(secret);
+    for (std::size_t at = 0; part_size > 0 && at + part_size <= word.size(); ++at)
+        if (secret.contains(word.substr(at, part_size)) || encoded.contains(word.substr(at, part_size))) return true;
+    return false;
+}
+
+std::string without_secrets(std::string_view message, std::initializer_list<std::string_view> secrets) {
+    constexpr std::size_t max_size = 500;
+    const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
+    std::string line;
+    for (auto begin = std::ranges::find_if(message, is_visible); begin != message.end();) {
+        const auto end = std::find_if_not(begin, message.end(), is_visible);
+        const std::string_view word(begin, end);
+        const bool is_hidden = word.size() > max_size || word.contains("Signature=") ||
+                               std::ranges::any_of(secrets, [word](auto secret) { return reveals(word, secret); });
+        const std::string_view shown = is_hidden ? "[hidden]" : word;
+        if (line.size() + shown.size() > max_size) return line + " ...";
+        line += fmt::format("{}{}", line.empty() ? "" : " ", shown);
+        begin = std::find_if(end, message.end(), is_visible);
+    }
+    return line;
+}
+
+bool concerns_kms(const std::string& code, const std::string& message) {
+    // S3 reports a missing right of KMS as its own AccessDenied.
+    return code.starts_with("KMS.") || message.contains("kms:Decrypt") || message.contains("kms:GenerateDataKey") ||
+           message.contains("KMS");
 }
 
 /// Returns by how many seconds this machine's clock is ahead of the server's; 0 if the server does not show its time.
@@ -52,9 +90,24 @@ std::string explain_rejection(const Response& response, const std::string& code,
         return fmt::format("the secret key is wrong for the key id from {}; correct it", origin);
     if (code == "ExpiredToken" || code == "InvalidToken")
         return fmt::format("the session token from {} is wrong or has expired; renew it", origin);
+    if (code == "InvalidObjectState" || code == "ObjectNotInActiveTierError")
+        return fmt::format(
+            "the object '{}' is archived; restore it in the bucket, and remove the rule that archives it", call.source);
+    if (code == "InvalidStorageClass") return "it does not offer this class; correct storage.s3.storage.class";
+    const std::string message = message_in(response);
+    if (concerns_kms(code, message))
+        return fmt::format(
+            "the KMS key of '{}' cannot be used; enable it, allow kms:GenerateDataKey and kms:Decrypt for the key from "
+            "{}, or correct storage.s3.sse.kms.key.id",
+            call.key, origin);
+    if (response.status == 403 && message.contains("explicit deny") && call.permission.contains("PutObject"))
+        return fmt::format(
+            "a policy denies {} for '{}'; correct it, or set storage.s3.sse.algorithm if it demands encryption",
+            call.permission, call.key);
     if (response.status == 401 || response.status == 403)
         return fmt::format("the key from {} is wrong, or lacks {} for '{}'; correct the key or the bucket's policy",
                            origin, call.permission, call.key);
+    if (message.contains("ncryption")) return "it rejects the encryption; correct storage.s3.sse.algorithm";
     return "check storage.s3.endpoint.url and storage.s3.path.style.access.enabled";
 }
 
@@ -64,23 +117,33 @@ std::string error_code_in(const Response& response) {
     return word_in(response, "Code");
 }
 
-std::string status_text(const Response& response) {
+std::string status_text(const Response& response, std::initializer_list<std::string_view> secrets) {
     const std::string code = error_code_in(response);
-    return fmt::format("status {}{}{}", response.status, code.empty() ? "" : ", ", code);
+    const std::string message = without_secrets(message_in(response), secrets);
+    return fmt::format("status {}{}{}{}{}", response.status, code.empty() ? "" : ", ", code,
+                       message.empty() ? "" : ": ", message);
 }
 
 std::string amazon_endpoint(std::string_view service, std::string_view region) {
     return fmt::format("https://{}.{}.amazonaws.com{}", service, region, region.starts_with("cn-") ? ".cn" : "");
 }
 
+bool is_throttling(const Response& response) {
+    const std::string code = error_code_in(response);
+    return response.status == 429 || code == "SlowDown" || code.ends_with("ThrottlingException");
+}
+
 Error explain(const Response& response, const FailedCall& call) {
     const std::string code = error_code_in(response);
-    if (code == "NoSuchKey") return {Errc::not_found, fmt::format("there is no object '{}'", call.key)};
-    const bool may_pass = response.status >= 500 || response.status == 408 || response.status == 429 ||
-                          response.is_success() || code == "RequestTimeout" || code == "BadDigest" ||
-                          code == "IncompleteBody" || code == "XAmzContentSHA256Mismatch";
-    if (may_pass) return {Errc::io, fmt::format("it responds with {}; try again later", status_text(response))};
-    return {Errc::invalid, fmt::format("{} ({})", explain_rejection(response, code, call), status_text(response))};
+    if (code == "NoSuchKey") return {Errc::not_found, fmt::format("there is no object '{}'", call.source)};
+    const Credentials& keys = call.credentials;
+    const std::string status = status_text(response, {keys.access_key_id, keys.secret_access_key, keys.session_token});
+    if (is_throttling(response)) return {Errc::io, fmt::format("it asks for fewer requests ({})", status)};
+    const bool may_pass = response.status >= 500 || response.status == 408 || response.is_success() ||
+                          code == "RequestTimeout" || code == "BadDigest" || code == "IncompleteBody" ||
+                          code == "XAmzContentSHA256Mismatch";
+    if (may_pass) return {Errc::io, fmt::format("it fails for now; try again later ({})", status)};
+    return {Errc::invalid, fmt::format("{} ({})", explain_rejection(response, code, call), status)};
 }
 
 }  // namespace moldau::objects

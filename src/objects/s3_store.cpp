@@ -1,12 +1,12 @@
 #include "s3_store.h"
 
 #include <algorithm>
-#include <thread>
 
 #include <fmt/format.h>
 
 #include <moldau/base/assert.h>
 #include <moldau/base/number.h>
+#include <moldau/security/crypto.h>
 
 #include "s3_errors.h"
 #include "xml.h"
@@ -16,9 +16,21 @@ namespace {
 
 constexpr int max_attempts = 4;
 constexpr std::chrono::milliseconds first_pause{100};
+/// S3 takes some time to adapt to a higher rate. The pauses add up to between 20 and 40 s.
+constexpr int max_throttled_attempts = 10;
+constexpr std::chrono::milliseconds first_throttled_pause{250};
+constexpr std::chrono::milliseconds max_throttled_pause{8000};
+constexpr std::chrono::seconds renewal_interval{1};
 constexpr long range_after_end = 416;
 /// Some servers send nothing while they copy.
 constexpr std::chrono::minutes copy_timeout{5};
+
+/// It is random, because otherwise all throttled requests would return at once.
+std::chrono::milliseconds throttled_pause(int tried) {
+    const std::chrono::milliseconds longest = std::min(first_throttled_pause * (1 << (tried - 1)), max_throttled_pause);
+    const auto percent = static_cast<int>(std::hash<std::string>()(security::random_text()) % 50);
+    return longest - longest * percent / 100;
+}
 
 /// The part of an object that a response holds.
 struct SentRange {
@@ -76,28 +88,61 @@ S3Store::S3Store(const S3Settings& settings, const security::Host& host, const E
     const std::size_t host_begin = settings.endpoint.find("://") + 3;
     scheme_ = settings.endpoint.substr(0, host_begin);
     host_ = (settings.is_path_style ? "" : settings.bucket + ".") + settings.endpoint.substr(host_begin);
+    renewer_ = std::thread([this] {
+        while (pause(renewal_interval)) credentials_.renew_if_due();
+    });
+}
+
+S3Store::~S3Store() {
+    S3Store::cancel();
+    renewer_.join();
+}
+
+void S3Store::cancel() {
+    const std::lock_guard lock(cancel_mutex_);
+    is_cancelled_ = true;
+    cancelled_.notify_all();
+}
+
+bool S3Store::pause(std::chrono::milliseconds time) const {
+    std::unique_lock lock(cancel_mutex_);
+    return !cancelled_.wait_for(lock, time, [this] { return is_cancelled_.load(); });
+}
+
+Headers S3Store::object_headers() const {
+    Headers headers{{"x-amz-storage-class", settings_.storage_class},
+                    {"x-amz-server-side-encryption", settings_.encryption},
+                    {"x-amz-server-side-encryption-aws-kms-key-id", settings_.kms_key_id}};
+    std::erase_if(headers, [](const auto& header) { return header.second.empty(); });
+    return headers;
 }
 
 std::string S3Store::name() const {
     return fmt::format("bucket {} at {}", settings_.bucket, settings_.endpoint);
 }
 
-Result<> S3Store::with_retries(const std::function<Result<>()>& attempt) const {
-    for (int tried = 1;; ++tried) {
-        Result<> outcome = attempt();
+Result<> S3Store::with_retries(const std::function<Result<>(Attempt&)>& run) const {
+    for (int failed = 0, throttled = 0;;) {
+        Attempt attempt;
+        Result<> outcome = run(attempt);
         if (outcome) return outcome;
-        const bool may_pass = outcome.error().code == Errc::io || outcome.error().code == Errc::timed_out;
-        if (!may_pass || tried == max_attempts) return std::unexpected(std::move(outcome).error().within(name()));
-        std::this_thread::sleep_for(first_pause * tried * tried);
+        Error& error = outcome.error();
+        const bool is_throttled = attempt.is_throttled;
+        const int tried = is_throttled ? ++throttled : ++failed;
+        const bool may_pass = error.code == Errc::io || error.code == Errc::timed_out;
+        if (!may_pass || tried == (is_throttled ? max_throttled_attempts : max_attempts))
+            return std::unexpected(std::move(error).within(name()));
+        if (!pause(is_throttled ? throttled_pause(tried) : first_pause * tried * tried))
+            return fail(Errc::closed, "the request is cancelled");
     }
 }
 
-Result<Response> S3Store::send(const Call& call) {
+Result<Response> S3Store::send(const Call& call, Attempt& attempt) {
     MOLDAU_TRY(nothing, digests_of(Content::of({})));
-    return send(call, nothing);
+    return send(call, nothing, attempt);
 }
 
-Result<Response> S3Store::send(const Call& call, const BodyDigests& body) {
+Result<Response> S3Store::send(const Call& call, const BodyDigests& body, Attempt& attempt) {
     MOLDAU_TRY(credentials, credentials_.current());
     std::string path = settings_.is_path_style ? "/" + settings_.bucket : "";
     if (path.empty() || !call.key.empty()) path += "/" + encoded_key(call.key);
@@ -118,15 +163,16 @@ Result<Response> S3Store::send(const Call& call, const BodyDigests& body) {
         return response;
     }
     // A copy may fail after the server has sent status 200.
-    const bool is_failed_copy =
-        request.headers.contains("x-amz-copy-source") && !response->body.contains("<CopyObjectResult");
+    const bool is_failed_copy = !call.source.empty() && !response->body.contains("<CopyObjectResult");
     if ((response->is_success() && !is_failed_copy) || (response->status == range_after_end && request.receive))
         return response;
+    attempt.is_throttled = is_throttling(*response);
     const auto prefix = call.query.find("prefix");
-    Error error = explain(*response, {call.permission, prefix == call.query.end() ? call.key : prefix->second,
-                                      settings_, credentials, wall_time_()});
+    const std::string& key = prefix == call.query.end() ? call.key : prefix->second;
+    Error error = explain(*response, {call.permission, key, call.source.empty() ? key : call.source, settings_,
+                                      credentials, wall_time_()});
     if (credentials.expires_at && error_code_in(*response) == "ExpiredToken") {
-        credentials_.expire();
+        credentials_.expire(credentials);
         error.code = Errc::io;
     }
     return std::unexpected(std::move(error));
@@ -134,16 +180,16 @@ Result<Response> S3Store::send(const Call& call, const BodyDigests& body) {
 
 Result<> S3Store::put(const std::string& key, const Content& content) {
     MOLDAU_TRY(digests, digests_of(content));
-    Call call{{.method = "PUT", .url = "", .body = &content}, "s3:PutObject", key};
+    Call call{{.method = "PUT", .url = "", .headers = object_headers(), .body = &content}, "s3:PutObject", key};
     // Some servers check only this digest.
     if (!digests.md5_base64.empty()) call.request.headers["content-md5"] = digests.md5_base64;
-    return with_retries([&]() -> Result<> {
-        MOLDAU_CHECK(send(call, digests));
+    return with_retries([&](Attempt& attempt) -> Result<> {
+        MOLDAU_CHECK(send(call, digests, attempt));
         return {};
     });
 }
 
-Result<> S3Store::get_once(const std::string& key, ByteRange range, Bytes& bytes) {
+Result<> S3Store::get_once(const std::string& key, ByteRange range, Bytes& bytes, Attempt& attempt) {
     bytes.clear();
     std::optional<std::uint64_t> position;  // in the object, of the next piece
     const auto receive = [&](const Response& head, ByteView piece) {
@@ -160,8 +206,9 @@ Result<> S3Store::get_once(const std::string& key, ByteRange range, Bytes& bytes
         return taken == piece.size();
     };
     const Headers headers{{"range", fmt::format("bytes={}-{}", range.position, range.position + range.size_bytes - 1)}};
-    MOLDAU_TRY(response,
-               send({{.method = "GET", .url = "", .headers = headers, .receive = receive}, "s3:GetObject", key}));
+    MOLDAU_TRY(
+        response,
+        send({{.method = "GET", .url = "", .headers = headers, .receive = receive}, "s3:GetObject", key}, attempt));
     if (response.status == range_after_end || bytes.size() == range.size_bytes) return {};
     const std::optional<SentRange> sent = range_in(response);
     // Without a size, only a whole object shows where it ends.
@@ -174,27 +221,28 @@ Result<> S3Store::get_once(const std::string& key, ByteRange range, Bytes& bytes
 Result<Bytes> S3Store::get(const std::string& key, ByteRange range) {
     MOLDAU_ASSERT(range.size_bytes > 0);
     Bytes bytes;
-    MOLDAU_CHECK(with_retries([&] { return get_once(key, range, bytes); }));
+    MOLDAU_CHECK(with_retries([&](Attempt& attempt) { return get_once(key, range, bytes, attempt); }));
     return bytes;
 }
 
 Result<> S3Store::copy(const std::string& from, const std::string& to) {
     const Content nothing = Content::of({});
-    const Headers headers{{"x-amz-copy-source", fmt::format("/{}/{}", settings_.bucket, encoded_key(from))}};
+    Headers headers = object_headers();
+    headers["x-amz-copy-source"] = fmt::format("/{}/{}", settings_.bucket, encoded_key(from));
     const Call call{{.method = "PUT", .url = "", .headers = headers, .body = &nothing, .stall_timeout = copy_timeout},
                     "s3:GetObject or s3:PutObject",
-                    to};
-    return with_retries([&]() -> Result<> {
-        const Result<Response> response = send(call);
-        if (response) return {};
-        if (response.error().code != Errc::not_found) return std::unexpected(response.error());
-        return fail(Errc::not_found, fmt::format("there is no object '{}'", from));
+                    to,
+                    {},
+                    from};
+    return with_retries([&](Attempt& attempt) -> Result<> {
+        MOLDAU_CHECK(send(call, attempt));
+        return {};
     });
 }
 
 Result<> S3Store::remove(const std::string& key) {
-    return with_retries([&]() -> Result<> {
-        const Result<Response> response = send({{"DELETE", ""}, "s3:DeleteObject", key});
+    return with_retries([&](Attempt& attempt) -> Result<> {
+        const Result<Response> response = send({{"DELETE", ""}, "s3:DeleteObject", key}, attempt);
         if (response || response.error().code == Errc::not_found) return {};
         return std::unexpected(response.error());
     });
@@ -204,8 +252,8 @@ Result<> S3Store::list(const std::string& prefix, const std::function<void(Objec
     Call call{{"GET", ""}, "s3:ListBucket", "", {{"list-type", "2"}, {"prefix", prefix}}};
     while (true) {
         Page page;
-        MOLDAU_CHECK(with_retries([&]() -> Result<> {
-            MOLDAU_TRY(response, send(call));
+        MOLDAU_CHECK(with_retries([&](Attempt& attempt) -> Result<> {
+            MOLDAU_TRY(response, send(call, attempt));
             MOLDAU_TRY(parsed, page_in(response));
             page = std::move(parsed);
             return {};

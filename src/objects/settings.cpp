@@ -1,8 +1,10 @@
 #include <algorithm>
 #include <cctype>
+#include <set>
 
 #include <fmt/format.h>
 
+#include <moldau/base/nearest.h>
 #include <moldau/http/message.h>
 #include <moldau/objects/settings.h>
 
@@ -32,6 +34,37 @@ class SettingsReader {
     }
 
     Result<StoreSettings> read() const {
+        MOLDAU_TRY(settings, read_backend());
+        settings.warnings = describe_unread();
+        return settings;
+    }
+
+ private:
+    /// The values are not shown, because they may be secrets.
+    std::vector<std::string> describe_unread() const {
+        std::vector<std::string> warnings;
+        for (const auto& [key, value] : file_) {
+            if (!key.starts_with(prefix_) || read_keys_.contains(key) || value.empty()) continue;
+            const std::optional<std::string_view> meant = find_meant(key);
+            warnings.push_back(fmt::format("{} has no effect; {}", key,
+                                           meant ? fmt::format("did you mean {}{}?", prefix_, *meant)
+                                                 : "docs/TIERING.md lists the settings that Moldau applies"));
+        }
+        return warnings;
+    }
+
+    /// Returns an unset setting, without the prefix, of which `key` may be a misspelling.
+    std::optional<std::string_view> find_meant(std::string_view key) const {
+        // The plugin's names resemble each other, so only those of about the same length count.
+        std::vector<std::string_view> candidates;
+        for (const std::string_view known : read_keys_)
+            if (known.starts_with(prefix_) && !file_.contains(known) &&
+                std::abs(std::ssize(known) - std::ssize(key)) < 2)
+                candidates.push_back(known.substr(prefix_.size()));
+        return nearest_name(candidates, http::lower_case(key.substr(prefix_.size())));
+    }
+
+    Result<StoreSettings> read_backend() const {
         MOLDAU_CHECK(check_format());
         const std::string backend_key = prefix_ + "storage.backend.class";
         MOLDAU_TRY(backend, required(backend_key, "it names the kind of store, see docs/TIERING.md"));
@@ -54,8 +87,9 @@ class SettingsReader {
                     fmt::format("{}={}: it must be {} or {}", backend_key, backend, s3_class, directory_class));
     }
 
- private:
+    /// Counts the setting as applied, so read only those that take effect.
     std::string text(const std::string& key) const {
+        read_keys_.insert(key);
         const auto found = file_.find(key);
         return found == file_.end() ? "" : found->second;
     }
@@ -137,21 +171,66 @@ class SettingsReader {
         const std::string host = endpoint.substr(endpoint.find("://") + 3);
         const bool is_address = host.starts_with('[') || host.find_first_not_of("0123456789.:") == std::string::npos;
         is_path_style = is_path_style || is_address || !has_only(bucket, "-") || bucket != http::lower_case(bucket);
-        S3Settings settings{std::move(bucket),
-                            std::move(region),
-                            std::move(endpoint),
-                            is_path_style,
-                            text(storage + "aws.access.key.id"),
-                            text(storage + "aws.secret.access.key"),
-                            uses_instance_role};
+        S3Settings settings{.bucket = std::move(bucket),
+                            .region = std::move(region),
+                            .endpoint = std::move(endpoint),
+                            .is_path_style = is_path_style,
+                            .uses_instance_role = uses_instance_role};
+        MOLDAU_CHECK(read_credentials(storage, settings));
+        MOLDAU_CHECK(read_storage_class(storage + "s3.storage.class", settings));
+        MOLDAU_CHECK(read_encryption(storage, settings));
+        return settings;
+    }
+
+    Result<> read_credentials(const std::string& storage, S3Settings& settings) const {
+        settings.access_key_id = text(storage + "aws.access.key.id");
+        settings.secret_access_key = text(storage + "aws.secret.access.key");
         if (settings.access_key_id.empty() != settings.secret_access_key.empty())
             return fail(Errc::invalid,
                         fmt::format("set both {0}aws.access.key.id and {0}aws.secret.access.key, or neither", storage));
-        return settings;
+        if (settings.access_key_id.empty()) {
+            settings.credentials_file = text(storage + "aws.credentials.file");
+        } else {
+            settings.session_token = text(storage + "aws.session.token");
+        }
+        return {};
+    }
+
+    /// Other servers than Amazon's have classes of their own, so the server judges the name.
+    Result<> read_storage_class(const std::string& key, S3Settings& settings) const {
+        settings.storage_class = text(key);
+        if (!has_only(settings.storage_class, "-_"))
+            return fail(Errc::invalid, fmt::format("{}={}: it must be a name such as STANDARD_IA", key, text(key)));
+        const std::string name = http::lower_case(settings.storage_class);
+        if (name == "glacier" || name == "deep_archive")
+            return fail(
+                Errc::unsupported,
+                fmt::format("{}={}: objects of this class cannot be read at once; use GLACIER_IR or STANDARD_IA", key,
+                            text(key)));
+        return {};
+    }
+
+    /// These two settings are Moldau's own.
+    Result<> read_encryption(const std::string& storage, S3Settings& settings) const {
+        const std::string algorithm_key = storage + "s3.sse.algorithm";
+        const std::string id_key = storage + "s3.sse.kms.key.id";
+        settings.kms_key_id = text(id_key);
+        settings.encryption = text(algorithm_key);
+        if (settings.encryption.empty() && !settings.kms_key_id.empty()) settings.encryption = "aws:kms";
+        const bool uses_kms = settings.encryption == "aws:kms" || settings.encryption == "aws:kms:dsse";
+        if (!uses_kms && !settings.encryption.empty() && settings.encryption != "AES256")
+            return fail(Errc::invalid, fmt::format("{}={}: it must be AES256, aws:kms or aws:kms:dsse", algorithm_key,
+                                                   settings.encryption));
+        if (!uses_kms && !settings.kms_key_id.empty())
+            return fail(Errc::invalid, fmt::format("{} needs {}=aws:kms", id_key, algorithm_key));
+        if (!has_only(settings.kms_key_id, "-_:/"))
+            return fail(Errc::invalid, id_key + " must be the id, the ARN or the alias of a key");
+        return {};
     }
 
     const Properties& file_;
     const security::Host& host_;
+    mutable std::set<std::string> read_keys_;
     std::string prefix_;
 };
 

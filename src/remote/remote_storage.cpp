@@ -188,6 +188,7 @@ class BrokerStorage final : public RemoteStorage {
         LogReports reports;
         co_await collect(reports);
         Response response;
+        response.store_problem = protocol::error_text(bucket_.options().store.problem());
         if (backups_) {
             response.backup_failing_ms = backups_->failing_for() / unit;
             response.backup_problem = protocol::error_text(backups_->problem());

@@ -62,7 +62,9 @@ class RemoteTest(unittest.TestCase):
         self.assertIn("works", self.passes("check"))
         self.assertEqual((self.s3.objects, self.s3.connections), ({}, 1))
         root = self.directory / "store"
-        self.assert_check_names("does not exist", settings=directory_settings(root))
+        done = remote(self.directory, directory_settings(root), "check")
+        self.assertEqual((done.returncode, done.stderr.count("\n")), (1, 1), done.stderr)
+        self.assertIn("does not exist", done.stderr)
         root.mkdir()
         self.passes("check", settings=directory_settings(root))
         self.assertEqual(list(root.iterdir()), [])
@@ -92,8 +94,8 @@ class RemoteTest(unittest.TestCase):
         self.s3.faults.update(GET=[503, None, "cut", None, "whole"], PUT=[500, None, 200], DELETE=[429])
         self.passes("check")
         self.assertEqual((self.s3.objects, any(self.s3.faults.values())), ({}, False))
-        self.s3.faults["GET"] = [503] * 4
-        self.assert_check_names("status 503, SlowDown")
+        self.s3.faults["GET"] = [500] * 4
+        self.assert_check_names("status 500, InternalError")
 
     def test_credentials_come_from_the_environment_and_are_renewed(self):
         token = self.directory / "token"

@@ -56,8 +56,9 @@ def remote(directory, settings, *words, variables=None):
 class StrictS3(http.server.ThreadingHTTPServer):
     """Checks signatures and digests, and also gives temporary credentials as STS, a pod's agent and an instance do.
 
-    `faults[method]` holds the faults of the next requests: a status, or "cut", "whole", "hang" or "expire".
-    All requests fail while `is_down`, and wait while `is_open` is cleared.
+    `faults[method]` holds the faults of the next requests: a status, a status with a code and a message, or "cut",
+    "whole", "hang" or "expire". All requests fail while `is_down`, and wait while `is_open` is cleared. Those for
+    credentials wait while `gives_credentials` is cleared.
     """
 
     request_queue_size = 128
@@ -71,6 +72,9 @@ class StrictS3(http.server.ThreadingHTTPServer):
         self.token, self.issued, self.clock_lead_s, self.connections = None, 0, 0, 0
         self.has_ended, self.is_open, self.is_down = threading.Event(), threading.Event(), False
         self.is_open.set()
+        self.gives_credentials, self.lifetime_s = threading.Event(), 3600
+        self.gives_credentials.set()
+        self.written_with = {}  # the headers of each write or copy, by key
 
     def __enter__(self):
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
@@ -79,6 +83,7 @@ class StrictS3(http.server.ThreadingHTTPServer):
     def __exit__(self, *_):
         self.has_ended.set()
         self.is_open.set()
+        self.gives_credentials.set()
         self.shutdown()
         self.server_close()
 
@@ -88,7 +93,7 @@ class StrictS3(http.server.ThreadingHTTPServer):
     def issue_credentials(self):
         self.issued += 1
         self.token = f"t0ken+{self.issued}"
-        expiration = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 3600))
+        expiration = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + self.lifetime_s))
         return {"AccessKeyId": KEY_ID, "SecretAccessKey": SECRET, "Token": self.token, "Expiration": expiration}
 
 
@@ -115,8 +120,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body[: len(body) // 2] if is_cut else body)
         self.close_connection = is_cut
 
-    def reject(self, status, code, more=""):
-        quoted = escape(str(self.headers))
+    def reject(self, status, code, more="", message=""):
+        quoted = escape(f"{message} {self.headers}")
         self.reply(status, f"<Error><Code>{code}</Code><Message>{quoted}</Message>{more}</Error>")
 
     def serve(self):
@@ -134,7 +139,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         if fault == "expire":
             self.server.token = "another"
         if isinstance(fault, int):
-            return self.reject(fault, "SlowDown")
+            return self.reject(fault, {403: "AccessDenied", 503: "SlowDown"}.get(fault, "InternalError"))
+        if isinstance(fault, tuple):
+            return self.reject(*fault[:2], message=fault[2])
         if rejection := self.check_signature(path, query):
             return self.reject(*rejection)
         subdomain, is_in_host, _ = self.headers["Host"].partition(".s3.localhost")
@@ -161,6 +168,11 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             (key_id != KEY_ID, 403, "InvalidAccessKeyId"),
             (scope.split("/")[1] != REGION, 400, "AuthorizationHeaderMalformed", f"<Region>{REGION}</Region>"),
             (abs(self.server.clock_lead_s) > 900, 403, "RequestTimeTooSkewed"),
+            (
+                any(name.startswith("x-amz-") and name not in fields["SignedHeaders"] for name in self.headers),
+                403,
+                "Unsigned",
+            ),
             (key.hex() != fields["Signature"], 403, "SignatureDoesNotMatch"),
             (self.headers["x-amz-security-token"] != self.server.token, 400, "ExpiredToken"),
         ):
@@ -173,6 +185,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         if self.command == "DELETE":
             objects.pop(key, None)
             return self.reply(204)
+        if self.command == "PUT":
+            self.server.written_with[key] = self.headers
         if source := self.headers["x-amz-copy-source"]:
             objects[key] = objects[urllib.parse.unquote(source).removeprefix(f"/{BUCKET}/")]
             return self.reply(200, "<CopyObjectResult></CopyObjectResult>")
@@ -201,6 +215,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         self.reply(200, f'<?xml version="1.0"?><ListBucketResult>{text}</ListBucketResult>')
 
     def serve_credentials(self, path):
+        self.server.gives_credentials.wait()
         if path == "/latest/api/token" and self.command == "PUT":
             return self.reply(200, "id/token")
         presented = self.headers["Authorization"] or self.headers["x-aws-ec2-metadata-token"]

@@ -60,6 +60,9 @@ class Store {
         return {};
     }
 
+    /// Returns the cause and the remedy of a fault that will make calls fail, or an empty text. Does not wait.
+    virtual std::string problem() const { return {}; }
+
     /// Lets the calls that wait for the network, and all later ones, fail soon with Errc::closed.
     virtual void cancel() {}
 };

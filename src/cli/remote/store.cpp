@@ -15,6 +15,8 @@ Result<RemoteStore> open_store_of(Environment& environment, const std::string& t
     for (const std::string& warning : warnings) report_remote_problem(environment.terminal(), "warning: " + warning);
     metadata::normalise(file);
     MOLDAU_TRY(settings, objects::read_store_settings(file, host));
+    for (const std::string& warning : settings.warnings)
+        report_remote_problem(environment.terminal(), "warning: " + warning);
     MOLDAU_TRY(store, objects::open_store(settings, environment.disk(), host));
     return RemoteStore{std::move(store), std::move(settings.key_prefix)};
 }

@@ -31,6 +31,7 @@ Task<bool> add_remote_report(Session& session, const protocol::DescribeRemoteLog
             RemoteReplica{broker, each.is_leader, each.remote_bytes, each.backlog_bytes, each.local_start, each.gap,
                           each.failing_ms, each.problem.str(), each.ending_problem.str()});
     }
+    if (!report.store_problem.empty()) overview.store_problems[broker] = report.store_problem.str();
     co_return true;
 }
 
@@ -87,6 +88,12 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
     failing.message = fmt::format("Tiering has failed for more than a minute, and {} bytes await their copy{}{}.",
                                   backlog_bytes, reason.empty() ? "" : ": ", reason);
     std::vector<Problem> problems;
+    for (const auto& [broker, text] : overview.store_problems)
+        problems.push_back(
+            {.kind = "remote-access",
+             .message = fmt::format("Broker {} may lose its access to remote storage: {}.", broker, text),
+             .remedy = "Repair the source of its credentials. See 'Credentials' in docs/TIERING.md.",
+             .nodes = {broker}});
     for (Problem* problem : {&gaps, &failing, &ending}) {
         std::ranges::sort(problem->nodes);
         if (!problem->partitions.empty()) problems.push_back(std::move(*problem));

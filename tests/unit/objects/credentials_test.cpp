@@ -17,6 +17,8 @@ class CredentialsTest : public testing::Test, protected FakeHost {
         return {
             settings, host(), [this](const Request& request) -> Result<Response> {
                 requests.push_back(request.headers);
+                url = request.url;
+                if (on_request) on_request();
                 const std::string body = fmt::format(
                     R"({{"AccessKeyId":"id{}","SecretAccessKey":"s","Token":"t","Expiration":"1970-01-01T01:00:00Z"}})",
                     requests.size());
@@ -30,6 +32,8 @@ class CredentialsTest : public testing::Test, protected FakeHost {
     }
 
     std::vector<Headers> requests;
+    std::string url;  ///< of the last request
+    std::function<void()> on_request;
     long status = 200;
 };
 
@@ -47,8 +51,10 @@ TEST_F(CredentialsTest, TemporaryOnesAreRenewedAfterHalfTheirLifetimeWithTheNewT
     EXPECT_EQ(chain.current()->access_key_id, "id1");
     files["/token"] = "second";
     now = Timestamp(29 * minute_ms);
+    chain.renew_if_due();
     EXPECT_EQ(chain.current()->access_key_id, "id1");
     now = Timestamp(30 * minute_ms);
+    chain.renew_if_due();
     EXPECT_EQ(chain.current()->access_key_id, "id2");
     EXPECT_EQ(requests, (std::vector<Headers>{{{"authorization", "first"}}, {{"authorization", "second"}}}));
 }
@@ -59,10 +65,67 @@ TEST_F(CredentialsTest, OldOnesServeUntilTheyExpireWhileTheServiceFails) {
     ASSERT_TRUE(chain.current());
     status = 503;
     now = Timestamp(59 * minute_ms);
-    for (int call = 0; call < 3; ++call) EXPECT_EQ(chain.current()->access_key_id, "id1");
+    for (int call = 0; call < 3; ++call) {
+        chain.renew_if_due();
+        EXPECT_EQ(chain.current()->access_key_id, "id1");
+    }
     EXPECT_EQ(requests.size(), 2U);
     now = Timestamp(60 * minute_ms);
     EXPECT_EQ(chain.current().error().code, Errc::io);
+}
+
+TEST_F(CredentialsTest, HangingRenewalBlocksNoCallAndIsReportedAfterAMinute) {
+    give_pod_identity();
+    CredentialChain chain = chain_of();
+    ASSERT_TRUE(chain.current());
+    on_request = [&] {
+        EXPECT_EQ(chain.current()->access_key_id, "id1");
+        EXPECT_EQ(chain.problem(), "");
+        now = Timestamp(31 * minute_ms);
+        EXPECT_TRUE(chain.problem().contains("expire in 1740 s")) << chain.problem();
+    };
+    now = Timestamp(30 * minute_ms);
+    chain.renew_if_due();
+    EXPECT_EQ(requests.size(), 2U);
+    EXPECT_EQ(chain.problem(), "");
+}
+
+TEST_F(CredentialsTest, LateRejectionOfOldOnesKeepsTheNewOnes) {
+    give_pod_identity();
+    CredentialChain chain = chain_of();
+    const Credentials first = chain.current().value();
+    chain.expire({.session_token = "older"});
+    EXPECT_EQ(chain.current()->access_key_id, "id1");
+    chain.expire(first);
+    EXPECT_EQ(chain.current()->access_key_id, "id2");
+}
+
+TEST_F(CredentialsTest, FileIsReadAgainAndAHalfWrittenOneKeepsTheOldKey) {
+    files["/keys"] = "aws.access.key.id=first\naws.secret.access.key=s";
+    CredentialChain chain = chain_of({.credentials_file = "/keys"});
+    EXPECT_EQ(chain.current()->access_key_id, "first");
+    files["/keys"] = "rsm.config.storage.aws.access.key.id=second\n";
+    now = Timestamp(2 * minute_ms);
+    chain.renew_if_due();
+    EXPECT_EQ(chain.current()->access_key_id, "first");
+    EXPECT_TRUE(chain.problem().contains("/keys must set")) << chain.problem();
+    files["/keys"] += "aws.secret.access.key=s\naws.session.token=t";
+    now = Timestamp(3 * minute_ms);
+    chain.renew_if_due();
+    EXPECT_EQ(chain.current()->access_key_id, "second");
+    EXPECT_EQ(chain.current()->session_token, "t");
+    EXPECT_EQ(chain.problem(), "");
+}
+
+TEST_F(CredentialsTest, TaskRoleIsAskedOnlyAtTheAgentOfEcs) {
+    variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"] = "@127.0.0.1:1/";
+    EXPECT_EQ(chain_of().current().error().code, Errc::invalid);
+    EXPECT_TRUE(requests.empty());
+    variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"] = "/v2/credentials/task1";
+    EXPECT_EQ(chain_of().current()->access_key_id, "id1");
+    EXPECT_EQ(url, "http://169.254.170.2/v2/credentials/task1");
+    status = 400;
+    EXPECT_FALSE(chain_of().current().error().message.contains("task1"));
 }
 
 TEST_F(CredentialsTest, MissingOrBrokenTokenIsAWrongSettingAndIsNotSent) {

@@ -37,12 +37,28 @@ TEST(StoreSettings, WrongOneIsRejectedByItsNameAndWithoutASecret) {
                                                {"storage.s3.endpoint.url", "https://user:secret1@host"},
                                                {"storage.s3.path.style.access.enabled", "yes"},
                                                {"storage.aws.certificate.check.enabled", "false"},
+                                               {"storage.s3.storage.class", "DEEP_ARCHIVE"},
+                                               {"storage.s3.sse.algorithm", "kms"},
+                                               {"storage.s3.sse.kms.key.id", "a\r\nb: c"},
                                                {"storage.aws.secret.access.key", "secret1"}}) {
         const Result<StoreSettings> settings = bucket_with({{key, value}});
         ASSERT_FALSE(settings) << key;
         EXPECT_TRUE(settings.error().message.contains(key)) << settings.error().message;
         EXPECT_FALSE(settings.error().message.contains("secret1"));
     }
+}
+
+TEST(StoreSettings, EachOneWithoutEffectIsReportedWithoutItsValue) {
+    EXPECT_TRUE(bucket_with({{"key.prefix", "a/"}, {"storage.s3.storage.class", "GLACIER_IR"}})->warnings.empty());
+    for (const std::string key :
+         {"chunk.size", "key.prefix.mask", "compression.heuristic.enabled", "upload.rate.limit.bytes.per.second",
+          "fetch.chunk.cache.size", "storage.root", "storage.aws.session.token", "storage.aws.checksum.check.enabled",
+          "storage.aws.credentials.provider.class", "storage.s3.api.call.timeout",
+          "storage.s3.multipart.upload.part.size"})
+        EXPECT_EQ(bucket_with({{key, "secret1"}})->warnings,
+                  std::vector{"rsm.config." + key +
+                              " has no effect; docs/TIERING.md lists the settings that Moldau applies"});
+    EXPECT_TRUE(bucket_with({{"key.prefx", "a/"}})->warnings.at(0).ends_with("did you mean rsm.config.key.prefix?"));
 }
 
 }  // namespace
