@@ -1,0 +1,95 @@
+#pragma once
+// A backup of topics, settings, group offsets and schemas, and where its records are (docs/formats/backups.md). Pure.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <moldau/backup/names.h>
+#include <moldau/base/result.h>
+
+namespace moldau::backup {
+
+inline constexpr std::size_t max_backup_bytes = 256 << 20;
+
+/// Consecutive batches of one partition in a pack. The first ones may be below `start`, and then do not count.
+struct Extent {
+    Offset start;
+    Offset end;  ///< exclusive
+    LeaderEpoch last_epoch = no_leader_epoch;
+    Timestamp max_timestamp = no_timestamp;
+    PackName pack{};
+    std::uint64_t position = 0;
+    std::uint64_t size_bytes = 0;
+    std::uint32_t crc = 0;
+    bool operator==(const Extent&) const = default;
+};
+
+/// The records that a backup promises for a partition: remote segments first, then extents.
+struct PartitionBackup {
+    Offset start{0};
+    Offset copied_end{0};                        ///< of the remote segments; `start` if there are none
+    LeaderEpoch copied_epoch = no_leader_epoch;  ///< of their last record
+    std::vector<Extent> extents{};               ///< without gaps; the first one holds `copied_end`
+    std::int32_t truncations = 0;                ///< how often the log has lost records that were backed up
+    bool is_lagging = false;                     ///< the extents lack committed records
+
+    Offset end() const { return extents.empty() ? copied_end : extents.back().end; }
+    bool operator==(const PartitionBackup&) const = default;
+};
+
+/// Deleted records of a topic that the store still has.
+struct Deletion {
+    std::string topic;
+    Timestamp until;  ///< then the store begins to lose them; for a deleted topic, those that it had last
+    bool operator==(const Deletion&) const = default;
+};
+
+using PackSizes = std::map<PackName, std::uint64_t>;
+
+struct Backup {
+    using Offsets = std::map<std::int32_t, Offset>;  ///< by partition
+    struct Topic {
+        TopicId id;
+        bool holds_records = false;                            ///< moldau.remote.backup.records
+        std::map<std::int32_t, PartitionBackup> partitions{};  ///< none if the store has no records of it
+        bool operator==(const Topic&) const = default;
+    };
+    struct Group {
+        bool is_share = false;
+        std::map<std::string, Offsets> offsets{};  ///< by topic
+        bool operator==(const Group&) const = default;
+    };
+    struct SchemaRecord {
+        std::string key;
+        std::optional<std::string> value;
+        bool operator==(const SchemaRecord&) const = default;
+    };
+
+    std::string cluster_id{};
+    std::string declaration{};  ///< as `moldau export` writes it, without schemas
+    std::map<std::string, Topic> topics{};
+    std::map<std::string, Group> groups{};
+    std::vector<SchemaRecord> schemas{};  ///< the last record of each key in `_schemas`, in their order
+    PackSizes packs{};                    ///< those of the extents
+    std::map<TopicId, Deletion> deletions{};
+    std::vector<std::string> defects{};  ///< other reasons than lagging partitions why it is incomplete
+    bool names_ends = true;              ///< false in version 1, which does not say where remote segments end
+
+    /// Returns "orders-0" and so on.
+    std::vector<std::string> lagging_partitions() const;
+    bool is_complete() const { return defects.empty() && lagging_partitions().empty(); }
+    /// Returns why it is incomplete, in one line.
+    std::string describe_lack() const;
+    bool operator==(const Backup&) const = default;
+};
+
+/// Requires: `packs` has the pack of each extent.
+std::string write_backup(const Backup& backup);
+/// Errors: corrupt; unsupported for a later version.
+Result<Backup> parse_backup(std::string_view text);
+
+}  // namespace moldau::backup

@@ -1,0 +1,41 @@
+#pragma once
+// The keys of backups and packs (docs/formats/backups.md). All keys lack the store's prefix. Pure.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <moldau/base/ids.h>
+
+namespace moldau::backup {
+
+inline constexpr std::string_view own_objects_folder = "moldau/";
+
+/// `owner`: the id of the cluster's `__remote_log_metadata`, because clusters may share their own ids.
+std::string owner_folder(TopicId owner);
+
+struct BackupName {
+    TopicId owner;
+    Timestamp time;  ///< after all that the backup holds was read
+
+    std::string key() const;
+    /// Returns "<owner>/<time>", as users name it.
+    std::string text() const;
+    friend auto operator<=>(const BackupName&, const BackupName&) = default;
+};
+
+/// An object with batches of several partitions. A writer gives later packs later times.
+struct PackName {
+    Timestamp time{0};
+    std::int32_t nonce = 0;
+
+    std::string key(TopicId owner) const;
+    friend auto operator<=>(const PackName&, const PackName&) = default;
+};
+
+/// Both return `nullopt` for the key of any other object.
+std::optional<BackupName> parse_backup_name(std::string_view key);
+std::optional<PackName> parse_pack_name(std::string_view key, TopicId owner);
+
+}  // namespace moldau::backup

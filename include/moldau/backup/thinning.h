@@ -1,0 +1,70 @@
+#pragma once
+// Which backups and packs of a cluster stay in the store (ADR 0023). Pure.
+//
+// A backup is protected until the delay of deletions has passed since its successor was written. The newest backup and
+// the newest complete one are always protected. Only protected backups keep their packs.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include <moldau/backup/format.h>
+
+namespace moldau::backup {
+
+class BackupSeries {
+ public:
+    /// Takes the times of the backups in the store, and forgets the others.
+    void take_listing(const std::set<Timestamp>& times);
+    /// `backup`: null if it cannot be read.
+    void add(Timestamp time, const Backup* backup);
+
+    /// Returns the newest backup that must be read and added before the calls below; `nullopt` if there is none.
+    std::optional<Timestamp> next_to_read(Timestamp now, std::int64_t delay_ms) const;
+
+    /// Forgets the backups that the store no longer needs, and returns their times.
+    std::vector<Timestamp> thin(Timestamp now, std::int64_t delay_ms);
+    /// Returns the packs of the protected backups; `nullopt` if one of them cannot be read.
+    std::optional<std::set<PackName>> needed_packs(Timestamp now, std::int64_t delay_ms) const;
+    /// Returns the topics that have records in the extents of protected backups which `next` lacks.
+    std::map<TopicId, Deletion> find_deletions(const Backup& next, Timestamp now, std::int64_t delay_ms) const;
+
+    std::optional<Timestamp> newest() const;
+
+ private:
+    struct Span {
+        Offset start{0};
+        Offset end{0};
+        std::int32_t truncations = 0;
+        bool has_extents = false;
+    };
+    struct TopicSpans {
+        std::string name;
+        std::map<std::int32_t, Span> partitions{};
+    };
+    struct Summary {
+        bool is_readable = false;
+        bool is_complete = false;
+        std::uint32_t declaration_crc = 0;
+        std::set<PackName> packs{};
+        std::map<TopicId, TopicSpans> topics{};
+
+        /// Returns an empty span for an unknown partition.
+        Span span_of(TopicId topic, std::int32_t index) const;
+    };
+    using Entries = std::map<Timestamp, std::optional<Summary>>;  ///< `nullopt`: not read
+
+    static Summary summary_of(const Backup& backup);
+    /// Returns true if `middle` is the last backup before a change that may have been a mistake.
+    static bool precedes_loss(const Summary& before, const Summary& middle, const Summary& after);
+    /// Returns the oldest backup whose successor is younger than the delay, or the newest one.
+    Entries::const_iterator first_recent(Timestamp now, std::int64_t delay_ms) const;
+    /// Returns the times of the protected backups, as far as they are known, the newest first.
+    std::vector<Timestamp> protected_times(Timestamp now, std::int64_t delay_ms) const;
+
+    Entries entries_;
+};
+
+}  // namespace moldau::backup

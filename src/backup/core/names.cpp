@@ -1,0 +1,52 @@
+#include <fmt/format.h>
+
+#include <moldau/backup/names.h>
+#include <moldau/base/number.h>
+
+namespace moldau::backup {
+namespace {
+
+/// Returns the key without its folders and its suffix.
+std::string_view stem_of(std::string_view key) {
+    key.remove_prefix(key.rfind('/') + 1);
+    return key.substr(0, key.find('.'));
+}
+
+}  // namespace
+
+std::string owner_folder(TopicId owner) {
+    return fmt::format("{}{}/", own_objects_folder, owner);
+}
+
+std::string BackupName::key() const {
+    return fmt::format("{}backups/{:020}.json", owner_folder(owner), time.value());
+}
+
+std::string BackupName::text() const {
+    return fmt::format("{}/{}", owner, time.value());
+}
+
+std::string PackName::key(TopicId owner) const {
+    return fmt::format("{}packs/{:020}-{}.pack", owner_folder(owner), time.value(), nonce);
+}
+
+std::optional<BackupName> parse_backup_name(std::string_view key) {
+    constexpr std::size_t id_size = 22;
+    if (!key.starts_with(own_objects_folder)) return std::nullopt;
+    const std::optional<Uuid> owner = Uuid::parse(key.substr(own_objects_folder.size(), id_size));
+    const auto time = parse_number<std::int64_t>(stem_of(key));
+    if (!owner || !time) return std::nullopt;
+    const BackupName name{*owner, Timestamp(*time)};
+    return name.key() == key ? std::optional(name) : std::nullopt;
+}
+
+std::optional<PackName> parse_pack_name(std::string_view key, TopicId owner) {
+    const std::string_view stem = stem_of(key);
+    const auto time = parse_number<std::int64_t>(stem.substr(0, stem.find('-')));
+    const auto nonce = parse_number<std::int32_t>(stem.substr(stem.find('-') + 1));
+    if (!time || !nonce) return std::nullopt;
+    const PackName name{Timestamp(*time), *nonce};
+    return name.key(owner) == key ? std::optional(name) : std::nullopt;
+}
+
+}  // namespace moldau::backup

@@ -1,0 +1,139 @@
+#include <algorithm>
+
+#include <moldau/backup/thinning.h>
+#include <moldau/base/crc32c.h>
+
+namespace moldau::backup {
+namespace {
+
+/// Neighbours are at most a tenth of their age apart, which keeps about 100 backups of a day.
+constexpr std::int64_t gaps_in_age = 10;
+/// An older backup still has settings, offsets and schemas, and names remote segments that may exist.
+constexpr std::int64_t max_backup_age_ms = 30 * 86'400'000LL;
+
+}  // namespace
+
+BackupSeries::Span BackupSeries::Summary::span_of(TopicId topic, std::int32_t index) const {
+    const auto found = topics.find(topic);
+    return found != topics.end() && found->second.partitions.contains(index) ? found->second.partitions.at(index)
+                                                                             : Span();
+}
+
+BackupSeries::Summary BackupSeries::summary_of(const Backup& backup) {
+    Summary summary{true, backup.is_complete(), crc32c(bytes_of(backup.declaration))};
+    for (const auto& [name, size_bytes] : backup.packs) summary.packs.insert(name);
+    for (const auto& [name, topic] : backup.topics)
+        for (const auto& [index, each] : topic.partitions)
+            summary.topics.try_emplace(topic.id, name).first->second.partitions[index] = {
+                each.start, each.end(), each.truncations, !each.extents.empty()};
+    return summary;
+}
+
+void BackupSeries::take_listing(const std::set<Timestamp>& times) {
+    std::erase_if(entries_, [&times](const auto& each) { return !times.contains(each.first); });
+    for (const Timestamp time : times) entries_.try_emplace(time);
+}
+
+void BackupSeries::add(Timestamp time, const Backup* backup) {
+    entries_[time] = backup != nullptr ? summary_of(*backup) : Summary();
+}
+
+std::optional<Timestamp> BackupSeries::newest() const {
+    return entries_.empty() ? std::nullopt : std::optional(entries_.rbegin()->first);
+}
+
+BackupSeries::Entries::const_iterator BackupSeries::first_recent(Timestamp now, std::int64_t delay_ms) const {
+    const auto successor = delay_ms == 0 ? entries_.end() : entries_.upper_bound(now - std::min(delay_ms, now.value()));
+    return successor == entries_.begin() ? successor : std::prev(successor);
+}
+
+std::vector<Timestamp> BackupSeries::protected_times(Timestamp now, std::int64_t delay_ms) const {
+    std::vector<Timestamp> times;
+    if (entries_.empty()) return times;
+    const Timestamp recent = first_recent(now, delay_ms)->first;
+    bool has_complete = false;
+    for (auto each = entries_.rbegin(); each != entries_.rend() && (each->first >= recent || !has_complete); ++each) {
+        const bool may_be_complete = !each->second || each->second->is_complete;
+        if (each->first >= recent || may_be_complete) times.push_back(each->first);
+        has_complete = has_complete || may_be_complete;
+    }
+    return times;
+}
+
+std::optional<Timestamp> BackupSeries::next_to_read(Timestamp now, std::int64_t delay_ms) const {
+    for (const Timestamp time : protected_times(now, delay_ms))
+        if (!entries_.at(time)) return time;
+    return std::nullopt;
+}
+
+bool BackupSeries::precedes_loss(const Summary& before, const Summary& middle, const Summary& after) {
+    if (middle.declaration_crc != after.declaration_crc || (middle.is_complete && !after.is_complete)) return true;
+    for (const auto& [id, topic] : middle.topics) {
+        if (!after.topics.contains(id)) return true;
+        for (const auto& [index, span] : topic.partitions) {
+            const Span later = after.span_of(id, index);
+            // Regular retention deletes only records that the earlier backup has too.
+            if (later.truncations != span.truncations ||
+                later.start > std::max(span.start, before.span_of(id, index).end))
+                return true;
+        }
+    }
+    return false;
+}
+
+std::vector<Timestamp> BackupSeries::thin(Timestamp now, std::int64_t delay_ms) {
+    std::vector<Timestamp> obsolete;
+    if (entries_.empty()) return obsolete;
+    const std::vector<Timestamp> kept = protected_times(now, delay_ms);
+    // Without the first recent backup its predecessor would count as protected, although its packs are gone.
+    const Timestamp recent = first_recent(now, delay_ms)->first;
+    for (auto each = entries_.begin(); std::next(each) != entries_.end();) {
+        const auto& [time, summary] = *each;
+        const auto& [next_time, next] = *std::next(each);
+        const bool is_protected = std::ranges::binary_search(kept, time, std::greater());
+        const bool is_dense =
+            each != entries_.begin() && next_time - std::prev(each)->first <= (now - time) / gaps_in_age;
+        const bool is_obsolete =
+            is_protected ? is_dense && time > recent &&
+                               !precedes_loss(std::prev(each)->second.value(), summary.value(), next.value())
+                         : is_dense || next_time < now - max_backup_age_ms;
+        if (is_obsolete) obsolete.push_back(time);
+        if (!is_protected && summary) each->second = summary->is_complete ? std::nullopt : std::optional(Summary());
+        each = is_obsolete ? entries_.erase(each) : std::next(each);
+    }
+    return obsolete;
+}
+
+std::optional<std::set<PackName>> BackupSeries::needed_packs(Timestamp now, std::int64_t delay_ms) const {
+    std::set<PackName> packs;
+    for (const Timestamp time : protected_times(now, delay_ms)) {
+        const std::optional<Summary>& summary = entries_.at(time);
+        if (!summary || !summary->is_readable) return std::nullopt;
+        packs.insert(summary->packs.begin(), summary->packs.end());
+    }
+    return packs;
+}
+
+std::map<TopicId, Deletion> BackupSeries::find_deletions(const Backup& next, Timestamp now,
+                                                         std::int64_t delay_ms) const {
+    std::map<TopicId, Deletion> deletions;
+    if (delay_ms == 0) return deletions;
+    const Summary present = summary_of(next);
+    for (auto each = first_recent(now, delay_ms); each != entries_.end(); ++each) {
+        const Timestamp superseded_at = std::next(each) == entries_.end() ? now : std::next(each)->first;
+        const Timestamp until = superseded_at + std::min(delay_ms, INT64_MAX - superseded_at.value());
+        for (const auto& [id, topic] : each->second.value().topics) {
+            const bool is_gone = !present.topics.contains(id);
+            const auto has_deleted = [&present, is_gone, topic_id = id](const auto& partition) {
+                const Span span = present.span_of(topic_id, partition.first);
+                return partition.second.has_extents && (is_gone || span.start > partition.second.start ||
+                                                        span.truncations != partition.second.truncations);
+            };
+            if ((is_gone || !deletions.contains(id)) && std::ranges::any_of(topic.partitions, has_deleted))
+                deletions[id] = {topic.name, until};
+        }
+    }
+    return deletions;
+}
+
+}  // namespace moldau::backup

@@ -1,0 +1,129 @@
+#include <algorithm>
+#include <atomic>
+#include <thread>
+
+#include <fmt/format.h>
+
+#include <moldau/backup/store.h>
+#include <moldau/base/crc32c.h>
+#include <moldau/runtime/guarded.h>
+
+namespace moldau::backup {
+
+using tiering::Manifest;
+using tiering::ObjectKind;
+using tiering::SegmentName;
+
+namespace {
+
+Result<Manifest> read_manifest(const Store& store, const SegmentName& name, const SegmentObjects& objects) {
+    MOLDAU_TRY(bytes, store.objects->get(store.key_of(name, ObjectKind::manifest), {0, tiering::max_manifest_bytes}));
+    MOLDAU_TRY(manifest, tiering::parse_manifest(text_of(bytes)));
+    if (manifest.segment != name) return fail(Errc::corrupt, "the manifest describes another segment");
+    for (const auto& [kind, size] :
+         {std::pair(ObjectKind::log, manifest.log_bytes), {ObjectKind::indexes, manifest.indexes_bytes}}) {
+        if (!objects.size_of(kind)) return fail(Errc::corrupt, fmt::format("{} is missing", suffix_of(kind)));
+        if (objects.size_of(kind) != size)
+            return fail(Errc::corrupt,
+                        fmt::format("{} has {} bytes instead of {}", suffix_of(kind), *objects.size_of(kind), size));
+    }
+    return manifest;
+}
+
+/// Calls `visit` with the keys in a folder, without the store's prefix.
+Result<> list_folder(const Store& store, std::string_view folder,
+                     const std::function<void(std::string_view key, std::uint64_t size_bytes)>& visit) {
+    const std::string prefix = store.prefix + std::string(folder);
+    return store.objects->list(prefix, [&](const objects::ObjectEntry& entry) {
+        if (entry.key.starts_with(prefix))
+            visit(std::string_view(entry.key).substr(store.prefix.size()), entry.size_bytes);
+    });
+}
+
+}  // namespace
+
+bool is_of_one_object(const Error& error) {
+    return error.code == Errc::corrupt || error.code == Errc::unsupported || error.code == Errc::not_found;
+}
+
+std::uint64_t SegmentObjects::total_bytes() const {
+    std::uint64_t total = 0;
+    for (const std::optional<std::uint64_t>& size : sizes) total += size.value_or(0);
+    return total;
+}
+
+Result<StoredSegments> list_segments(const Store& store) {
+    StoredSegments segments;
+    MOLDAU_CHECK(list_folder(store, "", [&segments](std::string_view key, std::uint64_t size_bytes) {
+        if (const auto name = tiering::parse_object_name(key))
+            segments[name->segment].sizes.at(std::to_underlying(name->kind)) = size_bytes;
+    }));
+    return segments;
+}
+
+Result<> Store::for_each(std::size_t count, const std::function<Result<>(std::size_t)>& work) const {
+    std::atomic<std::size_t> next = 0;
+    runtime::Guarded<Result<>> outcome;
+    const auto take_turns = [&] {
+        for (std::size_t index = next++; index < count; index = next++) {
+            Result<> done = work(index);
+            if (done) continue;
+            next = count;
+            outcome.with([&done](Result<>& failure) { failure = std::move(done); });
+        }
+    };
+    std::vector<std::jthread> helpers;
+    while (helpers.size() + 1 < std::min(threads, count)) helpers.emplace_back(take_turns);
+    take_turns();
+    helpers.clear();
+    return outcome.with([](Result<>& result) { return std::move(result); });
+}
+
+Result<std::vector<Result<Manifest>>> read_manifests(const Store& store, const StoredSegments& segments) {
+    std::vector<const StoredSegments::value_type*> wanted;
+    for (const auto& each : segments) wanted.push_back(&each);
+    std::vector<Result<Manifest>> manifests(wanted.size());
+    MOLDAU_CHECK(store.for_each(wanted.size(), [&](std::size_t index) -> Result<> {
+        const Result<Manifest>& read = manifests[index] =
+            read_manifest(store, wanted[index]->first, wanted[index]->second);
+        if (read || is_of_one_object(read.error())) return {};
+        return std::unexpected(read.error());
+    }));
+    return manifests;
+}
+
+Result<std::vector<BackupName>> list_backups(const Store& store) {
+    std::vector<BackupName> names;
+    MOLDAU_CHECK(list_folder(store, own_objects_folder, [&names](std::string_view key, std::uint64_t /*size_bytes*/) {
+        if (const auto name = parse_backup_name(key)) names.push_back(*name);
+    }));
+    std::ranges::sort(names);
+    return names;
+}
+
+Result<Backup> read_backup(const Store& store, const BackupName& name) {
+    const std::string key = store.prefix + name.key();
+    MOLDAU_TRY(text, store.objects->get(key, {0, max_backup_bytes}));
+    Result<Backup> backup = parse_backup(text_of(text));
+    if (!backup) return std::unexpected(std::move(backup).error().within(key));
+    return backup;
+}
+
+Result<OwnObjects> list_own_objects(const Store& store, TopicId owner) {
+    OwnObjects objects;
+    MOLDAU_CHECK(list_folder(store, owner_folder(owner), [&](std::string_view key, std::uint64_t size_bytes) {
+        if (const auto name = parse_backup_name(key)) objects.backups.insert(name->time);
+        if (const auto name = parse_pack_name(key, owner)) objects.packs[*name] = size_bytes;
+    }));
+    return objects;
+}
+
+Result<Bytes> read_extent(const Store& store, TopicId owner, const Extent& extent) {
+    const std::string key = store.prefix + extent.pack.key(owner);
+    MOLDAU_TRY(bytes, store.objects->get(key, {extent.position, extent.size_bytes}));
+    if (bytes.size() != extent.size_bytes || crc32c(bytes) != extent.crc)
+        return fail(Errc::corrupt, fmt::format("the object '{}' is damaged at position {}", key, extent.position));
+    return bytes;
+}
+
+}  // namespace moldau::backup

@@ -1,0 +1,103 @@
+#include <gtest/gtest.h>
+
+#include <moldau/backup/restoration.h>
+
+#include "unit/tiering/copies.h"
+
+namespace moldau::backup {
+namespace {
+
+using tiering::Epochs;
+using Ranges = std::vector<OffsetRange>;
+
+OffsetRange range(std::int64_t start, std::int64_t end) {
+    return {Offset(start), Offset(end)};
+}
+
+Extent extent_between(std::int64_t start, std::int64_t end, std::int32_t epoch = 0) {
+    return {Offset(start), Offset(end), LeaderEpoch(epoch)};
+}
+
+class RestorationTest : public testing::Test {
+ protected:
+    /// `indexed`: the epochs in its indexes.
+    void store(const Epochs& own, std::int64_t end, const Epochs& indexed) {
+        segments_.push_back(tiering::manifest_of(tiering::copy_of(own, end), {}));
+        indexed_[segments_.back().segment.id] = tiering::history_of(indexed);
+    }
+
+    Restoration choose(const PartitionBackup& promised, GapRule rule = GapRule::stop_before_first) {
+        const auto read = [this](const tiering::Manifest& each) { return indexed_.at(each.segment.id); };
+        const History history = find_history(segments_, promised, read).value();
+        Restoration chosen = choose_records(segments_, history, promised, promised.extents, rule);
+        left_out_ = find_left_out(segments_, promised, promised.extents, chosen);
+        return chosen;
+    }
+
+    std::vector<tiering::Manifest> segments_;
+    std::map<Uuid, std::optional<storage::LeaderEpochCache>> indexed_;
+    LeftOut left_out_;
+};
+
+TEST_F(RestorationTest, NewestEpochWinsOverLongerHistoryUnlessTheBackupHasThatOne) {
+    store({{0, 0}}, 10, {{0, 0}});
+    store({{0, 10}}, 50, {{0, 0}});
+    store({{0, 10}, {1, 15}}, 20, {{0, 0}, {1, 15}});
+    const Restoration newest = choose({Offset(4), Offset(4)});
+    EXPECT_EQ(newest.offsets, range(4, 20));
+    EXPECT_EQ(newest.segments.front().epochs.front().start_offset, Offset(4));
+    EXPECT_EQ(left_out_.deleted, Ranges{range(0, 4)});
+    EXPECT_EQ(left_out_.other_history, Ranges{range(10, 50)});
+    EXPECT_EQ(choose({Offset(0), Offset(50), LeaderEpoch(0)}).offsets, range(0, 50));
+    EXPECT_EQ(left_out_.other_history, Ranges{range(10, 20)});
+}
+
+TEST_F(RestorationTest, TakesOneSideOfAGapAndListsTheOthers) {
+    for (const std::int64_t start : {0, 20, 40}) store({{0, start}}, start + 10, {{0, 0}});
+    EXPECT_EQ(choose({}).offsets, range(0, 10));
+    EXPECT_EQ(left_out_.beyond_gaps, (Ranges{range(20, 30), range(40, 50)}));
+    EXPECT_EQ(choose({}, GapRule::begin_after_last).offsets, range(40, 50));
+    EXPECT_EQ(left_out_.beyond_gaps, (Ranges{range(0, 10), range(20, 30)}));
+}
+
+TEST_F(RestorationTest, EarlierBackupBeginsBeforeALaterTrim) {
+    store({{0, 0}}, 10, {{0, 0}});
+    store({{1, 10}}, 20, {{0, 0}, {1, 10}});
+    store({{2, 20}}, 30, {{1, 15}, {2, 20}});
+    const Restoration chosen = choose({Offset(0), Offset(10), LeaderEpoch(0)});
+    EXPECT_EQ(chosen.offsets, range(0, 30));
+    EXPECT_TRUE(chosen.history.is_pieced);
+    EXPECT_EQ(chosen.history.epochs.entries(), tiering::history_of({{0, 0}, {1, 10}, {2, 20}}).entries());
+    EXPECT_FALSE(choose({Offset(15), Offset(30), LeaderEpoch(2)}).history.is_pieced);
+}
+
+TEST_F(RestorationTest, SegmentWithDamagedEpochsIsLeftOut) {
+    store({{0, 0}}, 10, {{0, 0}});
+    store({{0, 10}}, 20, {});
+    indexed_.at(segments_.back().segment.id).reset();
+    EXPECT_EQ(choose({}).offsets, range(0, 10));
+}
+
+TEST_F(RestorationTest, ExtentsContinueTheSegmentsOfTheirOwnHistory) {
+    store({{0, 0}}, 10, {{0, 0}});
+    store({{0, 10}, {3, 12}}, 15, {{0, 0}, {3, 12}});
+    const PartitionBackup promised{
+        Offset(0), Offset(10), LeaderEpoch(0), {extent_between(8, 14), extent_between(14, 20)}};
+    const Restoration chosen = choose(promised);
+    EXPECT_EQ(chosen.offsets, range(0, 20));
+    EXPECT_EQ(chosen.segments_end(), Offset(10));
+    EXPECT_EQ(left_out_.other_history, Ranges{range(10, 15)});
+    store({{0, 10}}, 25, {{0, 0}});
+    EXPECT_EQ(choose(promised).segments_end(), Offset(25));
+    EXPECT_TRUE(choose(promised).extents.empty());
+}
+
+TEST_F(RestorationTest, LostPackIsAGap) {
+    const PartitionBackup promised{
+        Offset(5), Offset(5), no_leader_epoch, {extent_between(0, 10), extent_between(20, 30)}};
+    EXPECT_EQ(choose(promised).offsets, range(5, 10));
+    EXPECT_EQ(choose(promised, GapRule::begin_after_last).offsets, range(20, 30));
+}
+
+}  // namespace
+}  // namespace moldau::backup

@@ -1,0 +1,117 @@
+#include <gtest/gtest.h>
+
+#include <moldau/backup/thinning.h>
+
+namespace moldau::backup {
+namespace {
+
+constexpr std::int64_t minutes_of_day = 1440;
+constexpr std::int64_t day_ms = minutes_of_day * 60'000;
+const TopicId thinned_topic = Uuid::from_halves(1, 2);
+
+/// One backup a minute, each with a pack of its own. The topic gets one record a minute.
+class ThinningTest : public testing::Test {
+ protected:
+    static Timestamp time_of(std::int64_t minute) { return Timestamp(1'000'000'000'000 + 60'000 * minute); }
+
+    Backup next_backup() const {
+        Backup backup{.declaration = declaration_, .packs = {{{time_of(minute_)}, 1}}};
+        const Extent extent{.start = Offset(start_), .end = Offset(minute_ + 1), .pack = {time_of(minute_)}};
+        if (has_topic_)
+            backup.topics["t"] = {thinned_topic,
+                                  true,
+                                  {{0, {Offset(start_), Offset(start_), no_leader_epoch, {extent}, 0, is_lagging_}}}};
+        return backup;
+    }
+
+    void run(std::int64_t minutes) {
+        for (const std::int64_t end = minute_ + minutes; minute_ < end; ++minute_) {
+            const Timestamp now = time_of(minute_);
+            if (retention_minutes_) start_ = std::max<std::int64_t>(0, minute_ - *retention_minutes_);
+            while (const auto time = series_.next_to_read(now, delay_ms_)) series_.add(*time, &stored_.at(*time));
+            const Backup& backup = stored_[now] = next_backup();
+            deletions_ = series_.find_deletions(backup, now, delay_ms_);
+            series_.add(now, &backup);
+            for (const Timestamp time : series_.thin(now, delay_ms_)) stored_.erase(time);
+            const std::set<PackName> needed = series_.needed_packs(now, delay_ms_).value();
+            for (const PackName& pack : needed) ASSERT_TRUE(pack.time == now || packs_.contains(pack));
+            packs_ = needed;
+        }
+    }
+
+    bool is_restorable(std::int64_t minute) const {
+        return stored_.contains(time_of(minute)) && packs_.contains({time_of(minute)});
+    }
+
+    BackupSeries series_;
+    std::map<Timestamp, Backup> stored_;
+    std::set<PackName> packs_;
+    std::map<TopicId, Deletion> deletions_;
+    std::int64_t delay_ms_ = day_ms;
+    std::int64_t minute_ = 0;
+    std::int64_t start_ = 0;
+    std::optional<std::int64_t> retention_minutes_;
+    std::string declaration_;
+    bool has_topic_ = true;
+    bool is_lagging_ = false;
+};
+
+TEST_F(ThinningTest, RegularRetentionLeavesFewBackupsWithGapsInProportionToTheirAge) {
+    retention_minutes_ = 600;
+    run(3 * minutes_of_day);
+    EXPECT_LT(stored_.size(), 130U);
+    for (auto each = std::next(stored_.begin()); each != stored_.end(); ++each)
+        EXPECT_LE(each->first - std::prev(each)->first, 60'000 + (time_of(minute_) - std::prev(each)->first) / 10);
+    EXPECT_LE(packs_.begin()->time, time_of(minute_) - day_ms);
+    EXPECT_GT(packs_.begin()->time, time_of(minute_) - day_ms * 12 / 10);
+}
+
+TEST_F(ThinningTest, LastBackupBeforeEachMistakeStaysForTheDelay) {
+    const std::vector<std::function<void()>> mistakes{[this] { start_ = minute_; }, [this] { declaration_ = "other"; },
+                                                      [this] { has_topic_ = false; }};
+    for (const auto& mistake : mistakes) {
+        run(333);
+        const std::int64_t before = minute_ - 1;
+        mistake();
+        run(minutes_of_day);
+        EXPECT_TRUE(is_restorable(before));
+        run(minutes_of_day / 5);
+        EXPECT_FALSE(is_restorable(before));
+    }
+}
+
+TEST_F(ThinningTest, DeletedTopicIsRestorableUntilTheNamedTime) {
+    run(100);
+    has_topic_ = false;
+    run(minutes_of_day);
+    EXPECT_GE(deletions_.at(thinned_topic).until, time_of(100) + day_ms);
+    EXPECT_LE(deletions_.at(thinned_topic).until, time_of(100) + day_ms * 11 / 10);
+    run(minutes_of_day / 5);
+    EXPECT_TRUE(deletions_.empty());
+}
+
+TEST_F(ThinningTest, WithoutADelayOnlyTheNewestAndTheNewestCompleteBackupKeepTheirPacks) {
+    delay_ms_ = 0;
+    run(100);
+    EXPECT_EQ(packs_.size(), 1U);
+    is_lagging_ = true;
+    run(500);
+    EXPECT_EQ(packs_.size(), 2U);
+    EXPECT_TRUE(is_restorable(99));
+}
+
+TEST_F(ThinningTest, NoPackIsFreeWhileAProtectedBackupCannotBeRead) {
+    run(3);
+    series_.add(time_of(1), nullptr);
+    EXPECT_FALSE(series_.needed_packs(time_of(3), delay_ms_));
+}
+
+TEST_F(ThinningTest, BackupsGoAfterThirtyDays) {
+    run(10);
+    minute_ += 31 * minutes_of_day;
+    run(1);
+    EXPECT_EQ(stored_.size(), 2U);
+}
+
+}  // namespace
+}  // namespace moldau::backup
