@@ -1,0 +1,164 @@
+#include "writer/cluster_reader.h"
+
+#include <algorithm>
+#include <set>
+#include <span>
+
+#include <moldau/client/admin/transaction_client.h>
+#include <moldau/client/group_client.h>
+#include <moldau/client/latest_records.h>
+#include <moldau/client/offsets.h>
+#include <moldau/client/retry.h>
+#include <moldau/client/schemas_topic.h>
+#include <moldau/declared/exported_state.h>
+#include <moldau/declared/present_state.h>
+#include <moldau/declared/state_writer.h>
+#include <moldau/metadata/topic_name.h>
+#include <moldau/runtime/all.h>
+
+namespace moldau::backup {
+
+using client::Outcome;
+using runtime::Task;
+
+namespace {
+
+constexpr std::size_t backed_up_groups_at_once = 64;
+constexpr runtime::Duration marker_timeout = std::chrono::seconds(5);
+constexpr runtime::Duration marker_poll_interval = std::chrono::milliseconds(20);
+
+/// A list of groups or transactions would lack those of a coordinator that is away.
+Outcome<> check_coordinators(const client::ClusterInfo& cluster, std::string_view topic) {
+    const auto found = cluster.topics.find(std::string(topic));
+    if (found == cluster.topics.end()) return {};
+    for (const auto& [index, partition] : found->second.partitions)
+        if (partition.leader == no_node)
+            return client::failed(client::FailureKind::other, fmt::format("{}-{} has no leader", topic, index));
+    return {};
+}
+
+Task<Outcome<client::PartitionOffsets>> fetch_group_offsets(client::GroupClient& groups, const std::string& id,
+                                                            bool is_share) {
+    if (!is_share) co_return co_await groups.committed(id);
+    Outcome<client::ShareOffsets> shared = co_await groups.share_offsets(id);
+    if (!shared && shared.error().code != client::FailureKind::not_found) co_return std::unexpected(shared.error());
+    co_return shared ? std::move(shared->starts) : client::PartitionOffsets();
+}
+
+/// Leaves in `committing` the ids that have been in that state at each call.
+Task<Outcome<std::optional<client::WaitReason>>> check_commits(client::TransactionClient& transactions,
+                                                               std::optional<std::set<std::string>>& committing) {
+    client::TransactionList filter;
+    filter.states.emplace_back("PrepareCommit");
+    CLI_CO_TRY(listed, co_await transactions.list(filter));
+    std::set<std::string> still;
+    for (const client::ListedTransaction& each : listed)
+        if (!committing || committing->contains(each.id)) still.insert(each.id);
+    committing = std::move(still);
+    if (committing->empty()) co_return std::nullopt;
+    co_return fmt::format("the transaction of '{}' lacks markers", *committing->begin());
+}
+
+}  // namespace
+
+void ClusterReader::add_defect(Backup& backup, std::string defect, const std::string& cause) {
+    backup.defects.push_back(std::move(defect));
+    if (problem_.empty()) problem_ = cause;
+}
+
+Task<Outcome<client::ClusterInfo>> ClusterReader::read_topics(const RoundOptions& options, Backup& backup) {
+    problem_.clear();
+    CLI_CO_TRY(state, co_await declared::fetch_whole_state(session_));
+    client::ClusterInfo cluster = session_.cluster();
+    for (const auto& [name, topic] : cluster.topics) {
+        // An unfinished restore must find its source again, not itself.
+        if (options.rule_of(name).is_being_restored) {
+            state.topics->erase(name);
+        } else if (!metadata::is_broker_state(name) && !topic.partitions.empty()) {
+            backup.topics[name] = {topic.id};
+        }
+    }
+    backup.declaration = declared::write_state(state);
+    CLI_CO_TRY(read, declared::read_exported_state("the backup", backup.declaration));
+    if (!read.skipped.empty()) add_defect(backup, "some of its entries cannot be read", read.skipped.front());
+    co_return cluster;
+}
+
+Task<void> ClusterReader::read_groups(const client::ClusterInfo& cluster, const Backup& last, Backup& backup) {
+    backup.groups = last.groups;
+    Outcome<> read = check_coordinators(cluster, metadata::consumer_offsets_topic);
+    if (read) read = co_await fetch_groups(last, backup);
+    if (!read) add_defect(backup, "it lacks the newest offsets of groups", read.error().message);
+}
+
+Task<Outcome<>> ClusterReader::fetch_groups(const Backup& last, Backup& backup) {
+    client::GroupClient groups(session_, [](const std::string&) {});
+    CLI_CO_TRY(listed, co_await groups.list({}, {}));
+    // The list may lack a group whose coordinator has moved between two of the brokers' responses.
+    std::map<std::string, bool> is_share;
+    for (const auto& [id, group] : last.groups) is_share[id] = group.is_share;
+    for (const client::ListedGroup& group : listed) is_share[group.id] = group.type == "share";
+    const std::vector<std::pair<std::string, bool>> all(is_share.begin(), is_share.end());
+    Outcome<> outcome;
+    // An outage would cost each further part its timeout.
+    for (std::span rest = all; !rest.empty() && (outcome || !outcome.error().retriable) && !is_closed_;) {
+        const auto part = rest.first(std::min(rest.size(), backed_up_groups_at_once));
+        rest = rest.subspan(part.size());
+        std::vector<Task<Outcome<client::PartitionOffsets>>> calls;
+        for (const auto& [id, shares] : part) calls.push_back(fetch_group_offsets(groups, id, shares));
+        const auto results = co_await runtime::all(session_.shard(), std::move(calls));
+        for (std::size_t i = 0; i < part.size(); ++i) {
+            if (!results[i]) {
+                outcome = std::unexpected(results[i].error());
+                continue;
+            }
+            Backup::Group& group = backup.groups[part[i].first] = {part[i].second};
+            for (const auto& [name, offset] : *results[i]) group.offsets[name.topic][name.partition] = offset;
+            if (group.offsets.empty()) backup.groups.erase(part[i].first);
+        }
+    }
+    co_return outcome;
+}
+
+Task<void> ClusterReader::read_schemas(const Backup& last, Backup& backup) {
+    const auto topic = backup.topics.find(std::string(client::schemas_topic));
+    if (topic == backup.topics.end()) co_return;
+    const Outcome<> read = co_await fetch_schemas(topic->second.id);
+    backup.schemas = read ? schemas_ : last.schemas;
+    if (!read) add_defect(backup, "it lacks the newest schemas", read.error().message);
+}
+
+Task<Outcome<>> ClusterReader::fetch_schemas(TopicId topic) {
+    const std::string name(client::schemas_topic);
+    client::Outage outage(session_.shard());
+    const std::vector<std::int32_t> first{0};
+    CLI_CO_TRY(starts, co_await client::list_offsets(session_, name, first, client::earliest_offset, false, outage));
+    CLI_CO_TRY(ends, co_await client::list_offsets(session_, name, first, client::latest_offset, false, outage));
+    if (schemas_end_ == std::pair(topic, ends.at(0))) co_return Outcome<>();
+    if (is_closed_) co_return client::failed(client::FailureKind::other, "the broker stops");
+    reading_ = session_.another();
+    CLI_CO_TRY(records, co_await client::read_latest_records(*reading_, name, 0, starts.at(0), ends.at(0)));
+    schemas_.clear();
+    for (client::KeyedRecord& each : records) schemas_.push_back({std::move(each.key), std::move(each.value)});
+    schemas_end_ = {topic, ends.at(0)};
+    co_return Outcome<>();
+}
+
+Task<void> ClusterReader::await_commits(const client::ClusterInfo& cluster, Backup& backup) {
+    if (!cluster.topics.contains(std::string(metadata::transaction_state_topic))) co_return;
+    client::TransactionClient transactions(session_, [](const std::string&) {});
+    std::optional<std::set<std::string>> committing;
+    Outcome<> done = check_coordinators(cluster, metadata::transaction_state_topic);
+    if (done)
+        done = co_await client::retry_until(
+            session_, session_.shard().now() + marker_timeout, [&] { return check_commits(transactions, committing); },
+            marker_poll_interval);
+    if (!done) add_defect(backup, "it may lack the markers of committed transactions", done.error().message);
+}
+
+void ClusterReader::close() {
+    is_closed_ = true;
+    if (reading_) reading_->close();
+}
+
+}  // namespace moldau::backup

@@ -1,0 +1,210 @@
+#include "writer/record_round.h"
+
+#include <algorithm>
+
+#include <moldau/base/log.h>
+#include <moldau/client/offsets.h>
+#include <moldau/declared/state.h>
+#include <moldau/runtime/all.h>
+
+namespace moldau::backup {
+
+using client::Outcome;
+using protocol::ErrorCode;
+using runtime::Task;
+
+namespace {
+
+constexpr runtime::Duration pack_timeout = std::chrono::minutes(2);
+
+}  // namespace
+
+RecordRound::RecordRound(client::Session& session, TopicId owner, const client::ClusterInfo& cluster,
+                         const RoundOptions& options, const Backup& last, Backup& backup)
+    : session_(session), owner_(owner), backup_(backup) {
+    backup.packs = last.packs;
+    if (!last.packs.empty()) last_pack_time_ = last.packs.rbegin()->first.time;
+    for (auto& [name, topic] : backup.topics) {
+        const TopicRule rule = options.rule_of(name);
+        if (declared::is_cluster_topic(name) || (!rule.holds_records && !rule.may_have_segments)) continue;
+        const auto before = last.topics.find(name);
+        if (before != last.topics.end() && before->second.id == topic.id) topic.partitions = before->second.partitions;
+        topic.holds_records = rule.holds_records;
+        for (const auto& [index, info] : cluster.topics.at(name).partitions) {
+            PartitionBackup& partition = topic.partitions[index];
+            partition.is_lagging = rule.holds_records;
+            if (!rule.holds_records) partition.extents.clear();
+            by_leader_[info.leader].push_back({{name, index}, topic.id, rule, &partition});
+        }
+    }
+}
+
+bool RecordRound::holds_records() const {
+    return std::ranges::any_of(backup_.topics, [](const auto& each) { return each.second.holds_records; });
+}
+
+void RecordRound::give_up(Item& item, const std::string& reason) {
+    item.log.reset();
+    if (item.partition->is_lagging && problem_.empty())
+        problem_ = fmt::format("{}-{}: {}", item.name.topic, item.name.partition, reason);
+}
+
+Task<Outcome<client::Answer<protocol::BackUpRecordsResponse>>> RecordRound::ask(NodeId leader, const Items& items,
+                                                                                std::optional<PackName> pack) {
+    if (leader == no_node) co_return std::unexpected(client::Failure{.message = "it has no leader", .retriable = true});
+    protocol::BackUpRecordsRequest request;
+    request.owner = owner_;
+    client::CallOptions options{.node = leader};
+    if (pack) {
+        request.pack_time = pack->time;
+        request.pack_nonce = pack->nonce;
+        options.timeout = pack_timeout;
+    }
+    for (const Item* item : items) {
+        const std::vector<Extent>& extents = item->partition->extents;
+        request.partitions.push_back({item->id, PartitionIndex(item->name.partition), item->partition->end(),
+                                      extents.empty() ? no_leader_epoch : extents.back().last_epoch,
+                                      item->rewrite.value_or(no_offset)});
+    }
+    CLI_CO_TRY(answer, co_await session_.call(request, options));
+    if (answer->error_code != ErrorCode::none)
+        co_return std::unexpected(
+            client::failure_of(answer->error_code, fmt::format("broker {}", leader), answer->error_message));
+    if (answer->partitions.size() != items.size())
+        co_return client::failed(client::FailureKind::other, "the leader responds for other partitions");
+    co_return answer;
+}
+
+Task<void> RecordRound::survey() {
+    std::vector<Task<bool>> calls;
+    for (auto& [leader, of_leader] : by_leader_) {
+        Items items;
+        for (Item& item : of_leader) items.push_back(&item);
+        calls.push_back(survey_at(leader, std::move(items)));
+    }
+    co_await runtime::all(session_.shard(), std::move(calls));
+}
+
+Task<bool> RecordRound::survey_at(NodeId leader, Items items) {
+    const auto answer = co_await ask(leader, items, std::nullopt);
+    for (std::size_t i = 0; i < items.size(); ++i) {
+        Item& item = *items[i];
+        if (!answer) {
+            give_up(item, answer.error().message);
+            continue;
+        }
+        const State& state = answer->message.partitions[i];
+        if (state.error_code != ErrorCode::none || state.log_start > state.copied_end) {
+            give_up(item, client::reason_of(state.error_code, state.error_message));
+            continue;
+        }
+        item.log = {state.log_start,
+                    state.copied_end,
+                    state.copied_epoch,
+                    state.high_watermark,
+                    static_cast<std::uint64_t>(state.local_bytes),
+                    state.is_diverged};
+        if (state.is_diverged && !item.partition->extents.empty())
+            log::warn(
+                "{}-{} has lost records that the last backup holds, so it is backed up again; earlier backups "
+                "keep them for moldau.remote.delete.delay.ms",
+                item.name.topic, item.name.partition);
+        follow_log(*item.partition, *item.log);
+    }
+    if (!answer && !answer.error().retriable) co_await list_starts(items);
+    co_return true;
+}
+
+Task<void> RecordRound::list_starts(const Items& items) {
+    client::TopicPartitionSet names;
+    for (const Item* item : items) names.insert(item->name);
+    client::Outage outage(session_.shard());
+    const auto starts = co_await client::list_offsets(session_, names, client::earliest_offset, false, outage);
+    if (!starts) co_return;
+    for (Item* item : items) {
+        PartitionBackup& partition = *item->partition;
+        const Offset start = std::max(starts->at(item->name), Offset(0));
+        const bool is_covered = partition.copied_end > start && item->rule.may_have_segments;
+        follow_log(partition, {start, is_covered ? partition.copied_end : start,
+                               is_covered ? partition.copied_epoch : no_leader_epoch, partition.end()});
+    }
+}
+
+Task<void> RecordRound::write_packs(runtime::TimePoint deadline, Timestamp busy_since) {
+    const std::map<PackName, double> overheads = find_overheads(backup_);
+    const Timestamp now = session_.shard().clock().wall_time();
+    std::vector<Task<bool>> calls;
+    for (auto& [leader, of_leader] : by_leader_) {
+        Items items;
+        for (Item& item : of_leader) {
+            if (!item.log || !item.rule.holds_records) continue;
+            item.rewrite = choose_rewrite(*item.partition, *item.log, overheads, now);
+            items.push_back(&item);
+        }
+        // A large backlog must not delay the small ones.
+        std::ranges::sort(items, {}, [](const Item* each) {
+            return std::pair(each->log->high_watermark - each->partition->end(), each);
+        });
+        calls.push_back(write_at(leader, std::move(items), deadline, busy_since));
+    }
+    co_await runtime::all(session_.shard(), std::move(calls));
+}
+
+Task<bool> RecordRound::write_at(NodeId leader, Items items, runtime::TimePoint deadline, Timestamp busy_since) {
+    runtime::Shard& shard = session_.shard();
+    while (!items.empty()) {
+        last_pack_time_ = std::max(shard.clock().wall_time(), last_pack_time_ + 1);
+        const PackName pack{last_pack_time_, static_cast<std::int32_t>(shard.random().below(INT32_MAX))};
+        const auto answer = co_await ask(leader, items, pack);
+        if (!answer) {
+            for (Item* item : items) give_up(*item, answer.error().message);
+            break;
+        }
+        backup_.packs[pack] = static_cast<std::uint64_t>(answer->message.pack_bytes);
+        bool has_advanced = false;
+        for (std::size_t i = 0; i < items.size(); ++i)
+            has_advanced = take_runs(*items[i], answer->message.partitions[i], pack, busy_since) || has_advanced;
+        std::erase_if(items,
+                      [](const Item* each) { return !each->log || (!each->partition->is_lagging && !each->rewrite); });
+        if (items.empty() || !has_advanced) break;
+        if (shard.now() < deadline) continue;
+        has_more_ = true;
+        break;
+    }
+    co_return true;
+}
+
+bool RecordRound::take_runs(Item& item, const State& state, PackName pack, Timestamp busy_since) {
+    PartitionBackup& partition = *item.partition;
+    const std::optional<Offset> rewrite_before = item.rewrite;
+    const Offset end_before = partition.end();
+    const bool was_lagging = partition.is_lagging;
+    // The margin is for the clocks of other brokers.
+    const Timestamp safe_since =
+        std::min(busy_since, pack.time - std::min(item.rule.delete_retention_ms / 10 * 9, pack.time.value()));
+    bool is_whole = true;
+    for (const auto& run : state.runs) {
+        const Extent extent{run.start,
+                            run.end,
+                            run.last_epoch,
+                            run.max_timestamp,
+                            pack,
+                            static_cast<std::uint64_t>(run.position),
+                            static_cast<std::uint64_t>(run.size_bytes),
+                            run.crc};
+        const bool is_rewrite = item.rewrite == run.start;
+        is_whole = is_whole && may_follow(partition, extent, run.has_holes, safe_since);
+        if (is_whole) splice(partition, extent);
+        if (is_rewrite) item.rewrite = is_whole ? unfinished_rewrite(partition) : std::nullopt;
+    }
+    // Only a rewrite of all earlier records removes the values whose tombstones may be gone.
+    if (!is_whole && !item.rewrite) item.rewrite = partition.copied_end;
+    // A rewritten extent lacks the records that later ones supersede, so it needs the end of the log again.
+    if (state.is_current || !state.runs.empty()) partition.is_lagging = !state.is_current || !is_whole;
+    if (state.error_code != ErrorCode::none) give_up(item, client::reason_of(state.error_code, state.error_message));
+    if (state.is_diverged) give_up(item, "its log has changed");
+    // New records of a partition that keeps up are no reason for another pack.
+    return item.rewrite != rewrite_before || ((was_lagging || partition.is_lagging) && partition.end() > end_before);
+}
+
+}  // namespace moldau::backup

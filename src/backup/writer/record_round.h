@@ -1,0 +1,64 @@
+#pragma once
+// Brings the partitions of one backup up to date, by BackUpRecords to their leaders. On the writer's shard.
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <moldau/backup/extents.h>
+#include <moldau/backup/writer.h>
+#include <moldau/protocol/messages/back_up_records.h>
+
+namespace moldau::backup {
+
+class RecordRound {
+ public:
+    /// Gives the topics of `backup` their partitions of `last`. Requires: `backup` outlives this object.
+    RecordRound(client::Session& session, TopicId owner, const client::ClusterInfo& cluster,
+                const RoundOptions& options, const Backup& last, Backup& backup);
+
+    bool holds_records() const;
+    /// Takes the starts of the logs and the ends of their remote segments.
+    runtime::Task<void> survey();
+    /// Lets the leaders write packs until they have reached their high watermarks. No pack begins after `deadline`.
+    /// `busy_since`: the logs have been read without a pause since then.
+    runtime::Task<void> write_packs(runtime::TimePoint deadline, Timestamp busy_since);
+
+    /// Returns why the first lagging partition lags, unless only time was missing.
+    const std::string& problem() const { return problem_; }
+    bool has_more() const { return has_more_; }
+
+ private:
+    using State = protocol::BackUpRecordsResponse::PartitionState;
+    struct Item {
+        client::TopicPartition name;
+        TopicId id;
+        TopicRule rule;
+        PartitionBackup* partition;
+        std::optional<LogSurvey> log{};  ///< `nullopt` after a failure
+        std::optional<Offset> rewrite{};
+    };
+    using Items = std::vector<Item*>;
+
+    runtime::Task<client::Outcome<client::Answer<protocol::BackUpRecordsResponse>>> ask(NodeId leader,
+                                                                                        const Items& items,
+                                                                                        std::optional<PackName> pack);
+    runtime::Task<bool> survey_at(NodeId leader, Items items);
+    /// For a leader that lacks BackUpRecords.
+    runtime::Task<void> list_starts(const Items& items);
+    runtime::Task<bool> write_at(NodeId leader, Items items, runtime::TimePoint deadline, Timestamp busy_since);
+    /// Returns whether the partition has come nearer to being done.
+    bool take_runs(Item& item, const State& state, PackName pack, Timestamp busy_since);
+    void give_up(Item& item, const std::string& reason);
+
+    client::Session& session_;
+    const TopicId owner_;
+    Backup& backup_;
+    std::map<NodeId, std::vector<Item>> by_leader_;
+    Timestamp last_pack_time_{0};
+    std::string problem_;
+    bool has_more_ = false;
+};
+
+}  // namespace moldau::backup
