@@ -1,0 +1,98 @@
+#pragma once
+// Rebuilds topics and their surroundings from a store (ADR 0020, ADR 0023). Its messages name the flags of
+// `moldau remote restore`. On the session's shard.
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <moldau/backup/restoration.h>
+#include <moldau/backup/store.h>
+#include <moldau/client/session.h>
+#include <moldau/declared/state.h>
+#include <moldau/runtime/disk.h>
+
+namespace moldau::backup {
+
+struct TopicPattern {
+    std::string text;
+    std::function<bool(const std::string& topic)> matches;
+};
+
+struct RestoreOptions {
+    std::vector<TopicPattern> topics{};  ///< none: the whole cluster
+    std::string new_name{};              ///< of the only topic
+    std::string backup{};                ///< an owner, perhaps with a time
+    std::optional<Timestamp> at{};
+    std::map<std::string, std::string> settings{};  ///< replace those of the restored topics
+    GapRule gap_rule = GapRule::stop_before_first;
+    bool accepts_loss = false;
+    runtime::Duration wait = std::chrono::minutes(10);  ///< for the replicas, in each step
+
+    bool selects(const std::string& topic) const;
+};
+
+/// The references outlive the restore.
+struct RestoreContext {
+    client::Session& session;
+    runtime::Disk& disk;  ///< its pool waits for the store
+    const Store& store;
+    std::function<void(const std::string&)> notice;
+};
+
+struct RestoredTopic {
+    enum class Step : std::uint8_t {
+        create,  ///< the cluster lacks it
+        resume,  ///< an earlier run has begun with it
+        keep,    ///< it is restored already, or exists and has no records in the store
+    };
+    Step step = Step::create;
+    std::string source;  ///< its name in the backup
+    TopicId source_id;
+    declared::TopicState state{};                      ///< with which it is created
+    std::map<std::int32_t, Restoration> partitions{};  ///< those that do not begin empty at offset 0
+
+    bool adopts() const { return step != Step::keep && !partitions.empty(); }
+    bool has_records() const;
+};
+
+/// Records in the store that a restore does not take.
+struct Omission {
+    std::string topic;
+    TopicId id;
+    std::optional<std::int32_t> partition{};  ///< `nullopt`: the topic as a whole
+    std::optional<OffsetRange> offsets{};
+    std::string reason;
+    bool is_deleted = false;  ///< before the backup
+};
+
+struct RestorePlan {
+    BackupName name{};  ///< with no_timestamp if no backup has the topics
+    Backup backup{};
+    declared::ClusterState settings{};  ///< of the cluster and of groups, ACLs and quotas; empty with `topics`
+    std::map<std::string, RestoredTopic> topics{};  ///< by their new names
+    StoredSegments stored{};                        ///< all in the store
+    bool is_own_backup = false;                     ///< of the cluster that is restored into
+    std::vector<Omission> omissions{};
+    std::vector<std::string> losses{};    ///< promised, not restored and not accepted; the plan must not be executed
+    std::vector<std::string> problems{};  ///< other parts that are not restored
+    std::vector<std::string> notes{};     ///< accepted losses, and other surprises
+};
+
+runtime::Task<client::Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const RestoreOptions& options);
+
+/// In bytes of records. It may be read on any thread.
+struct RestoreProgress {
+    std::atomic<std::uint64_t> done_bytes = 0;
+    std::atomic<std::uint64_t> total_bytes = 0;
+};
+
+/// Adds only what the cluster lacks, and compares each log with the plan before it opens the topic. It can be repeated
+/// with a new plan. Adds to the plan's problems and notes. Requires: the plan has no losses.
+runtime::Task<client::Outcome<>> execute_restore(const RestoreContext& context, const RestoreOptions& options,
+                                                 RestorePlan& plan, RestoreProgress& progress);
+
+}  // namespace moldau::backup

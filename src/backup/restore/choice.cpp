@@ -1,0 +1,225 @@
+// Which backup a restore takes.
+
+#include <algorithm>
+#include <ranges>
+#include <set>
+
+#include <moldau/base/utc.h>
+#include <moldau/declared/state_writer.h>
+
+#include "restore/steps.h"
+
+namespace moldau::backup {
+
+using client::failed;
+using client::FailureKind;
+using client::Outcome;
+
+namespace {
+
+/// The last backups of a cluster that fails are often incomplete. An older complete one needs the user's choice.
+constexpr std::int64_t max_step_back_ms = 5 * 60'000;
+
+struct Candidate {
+    BackupName name;
+    Backup backup;
+};
+
+class BackupChoice {
+ public:
+    BackupChoice(const Store& store, const RestoreOptions& options, const Target& target, RestorePlan& plan)
+        : store_(store), options_(options), target_(target), plan_(plan) {
+        for (const auto& [name, objects] : plan.stored)
+            if (objects.size_of(tiering::ObjectKind::manifest)) ++segment_counts_[{name.topic, name.topic_id}];
+    }
+
+    Outcome<> choose() {
+        Result<std::vector<BackupName>> all = list_backups(store_);
+        if (!all) return failed(FailureKind::other, all.error().message);
+        const bool has_own = std::ranges::count(*all, target_.owner, &BackupName::owner) > 0;
+        MOLDAU_TRY(names, keep_one_owner(std::move(*all)));
+        MOLDAU_TRY(newest, find_newest(names));
+        if (!newest) return take_segments_alone(names);
+        plan_.is_own_backup = newest->name.owner == target_.owner;
+        if (options_.backup.empty() && has_own && !plan_.is_own_backup && !goes_on(newest->backup)) return ambiguous();
+        return prefer_complete(names, std::move(*newest));
+    }
+
+ private:
+    std::unexpected<client::Failure> ambiguous() const {
+        return failed(
+            FailureKind::invalid,
+            fmt::format(
+                "the store has backups of several clusters; choose one of 'moldau remote list "
+                "--backups' with --backup{}",
+                target_.owner == TopicId() ? "" : fmt::format(". For this cluster's own: --backup={}", target_.owner)));
+    }
+
+    /// Returns the backups that the options allow, the newest first.
+    Outcome<std::vector<BackupName>> keep_one_owner(std::vector<BackupName> names) const {
+        const auto is_own = [this](const BackupName& each) { return each.owner == target_.owner; };
+        if (!options_.backup.empty()) {
+            std::erase_if(names, [this](const BackupName& each) {
+                return options_.backup != each.owner.to_string() && options_.backup != each.text();
+            });
+        } else if (options_.topics.empty() || !std::ranges::all_of(names, is_own)) {
+            std::erase_if(names, is_own);
+        }
+        if (names.empty() && (options_.topics.empty() || !options_.backup.empty()))
+            return failed(
+                FailureKind::not_found,
+                fmt::format("the {} has no backup {} with the prefix '{}'; see 'moldau remote list --backups'{}",
+                            store_.objects->name(), options_.backup.empty() ? "of another cluster" : options_.backup,
+                            store_.prefix, options_.backup.empty() ? ". --topics restores topics of this one" : ""));
+        if (names.empty()) return names;
+        if (names.front().owner != names.back().owner) return ambiguous();
+        if (options_.at && names.front().time > *options_.at)
+            return failed(FailureKind::not_found,
+                          fmt::format("the oldest backup is from {}, after that time", utc(names.front().time)));
+        std::erase_if(names, [this](const BackupName& each) { return options_.at && each.time > *options_.at; });
+        std::ranges::reverse(names);
+        return names;
+    }
+
+    /// Returns `nullopt` for a backup that cannot be used.
+    Outcome<std::optional<Candidate>> read(const BackupName& name) {
+        Result<Backup> backup = read_backup(store_, name);
+        if (backup) return Candidate{name, std::move(*backup)};
+        if (backup.error().code == Errc::not_found) return std::nullopt;  // thinned since the listing
+        if (backup.error().code != Errc::corrupt || options_.backup == name.text())
+            return failed(FailureKind::other, backup.error().message + "; --backup or --at names an earlier one");
+        plan_.notes.push_back(backup.error().message + "; it is skipped");
+        return std::nullopt;
+    }
+
+    bool has_topics(const Backup& backup) const {
+        return std::ranges::all_of(options_.topics, [&backup](const TopicPattern& pattern) {
+            return std::ranges::any_of(backup.topics | std::views::keys, [&pattern](const std::string& name) {
+                return !declared::is_cluster_topic(name) && pattern.matches(name);
+            });
+        });
+    }
+
+    /// Returns whether it has records that the user may miss. After a deletion a client may have created the topic
+    /// again, and later backups then have an empty one.
+    bool has_missed_records(const Backup& backup) const {
+        return std::ranges::any_of(backup.topics, [this](const auto& each) {
+            const auto& [name, topic] = each;
+            const auto present = target_.cluster.topics.find(name);
+            const bool is_present = present != target_.cluster.topics.end() && present->second.id == topic.id;
+            if (!options_.selects(name) || (is_present && options_.new_name.empty())) return false;
+            return segment_counts_.contains({name, topic.id}) ||
+                   std::ranges::any_of(topic.partitions, [](const auto& of) { return !of.second.extents.empty(); });
+        });
+    }
+
+    Outcome<std::optional<Candidate>> find_newest(const std::vector<BackupName>& names) {
+        std::optional<Candidate> without_records;
+        for (const BackupName& name : names) {
+            MOLDAU_TRY(candidate, read(name));
+            if (!candidate || !has_topics(candidate->backup)) continue;
+            if (options_.topics.empty() || options_.at || has_missed_records(candidate->backup)) return candidate;
+            if (!without_records) without_records = std::move(candidate);
+        }
+        return without_records;
+    }
+
+    /// A cluster that has backups of its own may well mean those, unless it goes on with a restore or repeats one.
+    bool goes_on(const Backup& backup) const {
+        bool has_begun = false;
+        bool lacks_topics = false;
+        for (const auto& [name, topic] : backup.topics) {
+            if (!options_.selects(name) || declared::is_cluster_topic(name)) continue;
+            const std::string& new_name = options_.new_name.empty() ? name : options_.new_name;
+            const auto begun = target_.mirrors.topics.find(new_name);
+            const bool is_restored = begun != target_.mirrors.topics.end() && begun->second.source_id == topic.id;
+            if (is_restored && begun->second.state == metadata::MirrorState::adopting) return true;
+            has_begun = has_begun || is_restored;
+            lacks_topics = lacks_topics || !target_.cluster.topics.contains(new_name);
+        }
+        return has_begun && !lacks_topics;
+    }
+
+    /// Returns why the backup is incomplete for the selected topics; an empty text if it is complete.
+    std::string lack_of(const Backup& backup) const {
+        Backup selected{.defects = backup.defects};
+        for (const auto& [name, topic] : backup.topics)
+            if (options_.selects(name)) selected.topics.emplace(name, topic);
+        return selected.describe_lack();
+    }
+
+    Outcome<> prefer_complete(const std::vector<BackupName>& names, Candidate chosen) {
+        const std::string lack = lack_of(chosen.backup);
+        std::optional<Candidate> complete;
+        for (auto name = std::ranges::find(names, chosen.name) + 1; !lack.empty() && !complete && name != names.end();
+             ++name) {
+            MOLDAU_TRY(candidate, read(*name));
+            if (candidate && !has_topics(candidate->backup)) break;
+            if (candidate && lack_of(candidate->backup).empty()) complete = std::move(candidate);
+        }
+        const std::string incomplete = fmt::format("the backup of {} is incomplete: {}", utc(chosen.name.time), lack);
+        if (complete && (options_.at || chosen.name.time - complete->name.time <= max_step_back_ms)) {
+            plan_.notes.push_back(fmt::format("{}. The newest complete one is used; --backup={} --accept-loss takes it",
+                                              incomplete, chosen.name.text()));
+            chosen = std::move(*complete);
+        } else if (!lack.empty()) {
+            add_loss(plan_, options_.accepts_loss, incomplete,
+                     !complete ? "--accept-loss takes it all the same"
+                               : fmt::format("--accept-loss takes it all the same, and --backup={} the newest complete "
+                                             "one, of {}",
+                                             complete->name.text(), utc(complete->name.time)));
+        }
+        plan_.name = chosen.name;
+        plan_.backup = std::move(chosen.backup);
+        return {};
+    }
+
+    /// For topics that no backup has: one that lived only between two backups, or in a cluster without any.
+    Outcome<> take_segments_alone(const std::vector<BackupName>& names) {
+        if (options_.topics.empty())
+            return failed(FailureKind::other,
+                          "no backup can be read" + (plan_.notes.empty() ? "" : ": " + plan_.notes.front()));
+        Backup& backup = plan_.backup;
+        for (const auto& [topic, count] : segment_counts_) {
+            const auto& [name, id] = topic;
+            const bool is_larger =
+                !backup.topics.contains(name) || count > segment_counts_.at({name, backup.topics.at(name).id});
+            if (options_.selects(name) && is_larger) backup.topics[name] = {id};
+        }
+        for (const TopicPattern& pattern : options_.topics)
+            if (std::ranges::none_of(backup.topics | std::views::keys, pattern.matches))
+                return failed(
+                    FailureKind::not_found,
+                    fmt::format("'{}' matches no topic in the backup{}; see 'moldau remote list'", pattern.text,
+                                options_.topics.size() > 1 ? ", or none has all these topics" : ""));
+        declared::ClusterState state;
+        for (const auto& [segment, objects] : plan_.stored) {
+            const auto topic = backup.topics.find(segment.topic);
+            if (topic == backup.topics.end() || topic->second.id != segment.topic_id) continue;
+            topic->second.partitions.try_emplace(segment.partition.value(), segment.start, segment.start);
+            declared::declare_section(state.topics)[segment.topic] = {
+                segment.partition.value() + 1, 3, {{"retention.ms", {"-1"}}}};
+        }
+        backup.declaration = declared::write_state(state);
+        backup.names_ends = false;
+        plan_.name = {names.empty() ? TopicId() : names.front().owner, no_timestamp};
+        plan_.notes.emplace_back(
+            "no backup has these topics, so they are rebuilt from their remote segments alone: without their settings "
+            "and group offsets, with retention.ms=-1, and only with the partitions up to the last that has segments");
+        return {};
+    }
+
+    const Store& store_;
+    const RestoreOptions& options_;
+    const Target& target_;
+    RestorePlan& plan_;
+    std::map<std::pair<std::string, TopicId>, std::size_t> segment_counts_;
+};
+
+}  // namespace
+
+Outcome<> choose_backup(const Store& store, const RestoreOptions& options, const Target& target, RestorePlan& plan) {
+    return BackupChoice(store, options, target, plan).choose();
+}
+
+}  // namespace moldau::backup

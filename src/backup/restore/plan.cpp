@@ -1,0 +1,227 @@
+// What a restore will do, from the store and the cluster as they are now.
+
+#include <algorithm>
+
+#include <fmt/ranges.h>
+
+#include <moldau/base/number.h>
+#include <moldau/client/offsets.h>
+#include <moldau/config/config_def.h>
+#include <moldau/declared/exported_state.h>
+#include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/topic_name.h>
+
+#include "restore/steps.h"
+
+namespace moldau::backup {
+
+using client::failed;
+using client::FailureKind;
+using client::Outcome;
+using runtime::Task;
+using Step = RestoredTopic::Step;
+
+namespace {
+
+/// Mirrors and moves belong to the former cluster.
+void drop_transient_settings(declared::SettingStates& settings) {
+    std::erase_if(settings, [](const auto& each) { return metadata::is_mirror_key(each.first); });
+}
+
+Outcome<> select_topics(const RestoreOptions& options, std::size_t brokers, RestorePlan& plan) {
+    MOLDAU_TRY(exported, declared::read_exported_state(plan.name.key(), plan.backup.declaration));
+    for (const std::string& entry : exported.skipped) plan.problems.push_back(entry + "; the entry is left out");
+    bool has_fewer_replicas = false;
+    for (auto& [name, state] : declared::declare_section(exported.state.topics)) {
+        if (!plan.backup.topics.contains(name) || !options.selects(name)) continue;
+        if (!options.new_name.empty() && !plan.topics.empty())
+            return failed(FailureKind::invalid, fmt::format("--as takes one topic, but --topics selects '{}' and '{}'",
+                                                            plan.topics.begin()->second.source, name));
+        drop_transient_settings(state.config);
+        has_fewer_replicas = has_fewer_replicas || std::cmp_greater(state.replicas.value_or(1), brokers);
+        state.replicas = std::min(state.replicas.value_or(1), static_cast<std::int32_t>(brokers));
+        plan.topics[options.new_name.empty() ? name : options.new_name] = {
+            .source = name, .source_id = plan.backup.topics.at(name).id, .state = std::move(state)};
+    }
+    if (has_fewer_replicas)
+        plan.notes.push_back(fmt::format("topics get only as many replicas as this cluster has brokers: {}", brokers));
+    exported.state.topics.reset();
+    if (exported.state.config) drop_transient_settings(*exported.state.config);
+    plan.settings = std::move(exported.state);
+    return {};
+}
+
+void complete_settings(const RestoreOptions& options, RestoredTopic& topic) {
+    for (const auto& [key, value] : options.settings) topic.state.config[key] = {value};
+    if (topic.partitions.empty()) return;
+    LeaderEpoch newest(0);
+    for (const auto& [index, partition] : topic.partitions) {
+        newest = std::max(newest, partition.history.epochs.latest_epoch().value_or(newest));
+        if (!partition.extents.empty()) newest = std::max(newest, partition.extents.back().last_epoch);
+        if (!partition.segments.empty()) topic.state.config["remote.storage.enable"] = {"true"};
+        // Partitions may have been added after the backup.
+        topic.state.partitions = std::max(topic.state.partitions.value_or(1), index + 1);
+    }
+    for (const auto& [key, value] :
+         {std::pair(metadata::mirror_keys::state, std::string(name_of(metadata::MirrorState::adopting))),
+          {metadata::mirror_keys::source_id, topic.source_id.to_string()},
+          {metadata::mirror_keys::source_epoch, fmt::to_string(newest)}})
+        topic.state.config[std::string(key)] = {value};
+}
+
+/// Advises a deletion only for a topic that has never had a record.
+Task<client::Failure> reject_existing(client::Session& session, const std::string& name, const RestoredTopic& topic,
+                                      const client::TopicInfo& present) {
+    client::TopicPartitionSet partitions;
+    for (const auto& [index, partition] : present.partitions) partitions.insert({name, index});
+    bool is_unused = present.id != topic.source_id && std::ranges::none_of(present.partitions, [](const auto& each) {
+                         return each.second.leader == no_node;
+                     });
+    if (is_unused) {
+        client::Outage outage(session.shard());
+        const auto ends = co_await client::list_offsets(session, partitions, client::latest_offset, false, outage);
+        is_unused = ends && std::ranges::all_of(*ends, [](const auto& each) { return each.second == Offset(0); });
+    }
+    co_return client::Failure{
+        FailureKind::invalid,
+        fmt::format("topic '{}' exists already. '--topics {} --as NEW_NAME' restores beside it{}", name, topic.source,
+                    is_unused ? ". It has no records, and a client may have created it: stop the clients, and if this "
+                                "message still appears, you may also delete it"
+                              : "")};
+}
+
+/// An earlier run may have taken another backup.
+void compare_with_earlier_run(const std::string& name, const RestoredTopic& topic, const client::MirroredTopic& present,
+                              RestorePlan& plan) {
+    for (const auto& [index, wanted] : topic.partitions) {
+        const client::MirrorPartition* partition = present.find(index);
+        if (partition == nullptr || wanted.offsets.start == wanted.offsets.end) continue;
+        const bool lacks_start = partition->log_start > wanted.offsets.start;
+        if (!lacks_start && partition->own_start >= wanted.offsets.end) continue;
+        plan.problems.push_back(fmt::format(
+            "topic '{}' was restored before and stays as it is, but it lacks offset {} of partition {}. '--topics {} "
+            "--as NEW_NAME' restores beside it",
+            name, lacks_start ? wanted.offsets.start : partition->own_start, index, topic.source));
+        return;
+    }
+}
+
+Task<Outcome<>> choose_steps(client::Session& session, const Target& target, RestorePlan& plan) {
+    for (auto& [name, topic] : plan.topics) {
+        const auto present = target.cluster.topics.find(name);
+        if (present == target.cluster.topics.end()) continue;
+        const auto begun = target.mirrors.topics.find(name);
+        const bool is_ours = begun != target.mirrors.topics.end() && begun->second.source_id == topic.source_id &&
+                             begun->second.mirror.empty();
+        const bool is_unfinished = is_ours && begun->second.state == metadata::MirrorState::adopting;
+        topic.step = is_unfinished ? Step::resume : Step::keep;
+        if (is_ours && !is_unfinished) compare_with_earlier_run(name, topic, begun->second, plan);
+        if (!is_ours && topic.has_records())
+            co_return std::unexpected(co_await reject_existing(session, name, topic, present->second));
+    }
+    co_return Outcome<>();
+}
+
+/// Returns the topic's own setting, or else the default of the cluster that has written the backup, as far as known.
+std::string setting_of(const RestoredTopic& topic, const RestorePlan& plan, const std::string& key,
+                       const std::string& otherwise) {
+    if (topic.state.config.contains(key)) return topic.state.config.at(key).value.value_or(otherwise);
+    const auto& defaults = plan.settings.config;
+    return defaults && defaults->contains("log." + key) ? defaults->at("log." + key).value.value_or(otherwise)
+                                                        : otherwise;
+}
+
+void check_retention(const RestoreOptions& options, const std::string& name, const RestoredTopic& topic, Timestamp now,
+                     RestorePlan& plan) {
+    if (!setting_of(topic, plan, "cleanup.policy", "delete").contains("delete")) return;
+    const auto limit_ms = parse_number<std::int64_t>(setting_of(topic, plan, "retention.ms", "604800000")).value_or(-1);
+    const auto limit_bytes = parse_number<std::int64_t>(setting_of(topic, plan, "retention.bytes", "-1")).value_or(-1);
+    bool loses_some = false;
+    bool loses_all = limit_ms >= 0;
+    for (const auto& [index, each] : topic.partitions) {
+        if (each.offsets.start == each.offsets.end) continue;
+        const Timestamp first =
+            each.segments.empty() ? each.extents.front().max_timestamp : each.segments.front().max_timestamp;
+        loses_some = loses_some || (limit_ms >= 0 && first < now - limit_ms) ||
+                     (limit_bytes >= 0 && std::cmp_greater(each.size_bytes(), limit_bytes));
+        loses_all = loses_all && each.max_timestamp() < now - limit_ms;
+    }
+    if (!loses_some) return;
+    const std::string loss = fmt::format(
+        "topic '{}' has {}records beyond its retention (retention.ms={}, retention.bytes={}), which applies at once",
+        name, loses_all ? "only " : "", limit_ms, limit_bytes);
+    constexpr std::string_view remedy = "'--set retention.ms=-1 --set retention.bytes=-1' keeps them";
+    // A whole cluster often has topics with a short retention.
+    if (loses_all && !options.topics.empty()) return add_loss(plan, options.accepts_loss, loss, remedy);
+    plan.notes.push_back(fmt::format("{}; {}", loss, remedy));
+}
+
+void add_topic_notes(const RestoreOptions& options, Timestamp now, RestorePlan& plan) {
+    std::vector<std::string> never_backed_up;
+    for (const auto& [name, topic] : plan.topics) {
+        if (topic.step == Step::keep) continue;
+        if (topic.has_records()) check_retention(options, name, topic, now, plan);
+        if (!topic.has_records() && !plan.backup.topics.at(topic.source).holds_records) never_backed_up.push_back(name);
+    }
+    if (!never_backed_up.empty())
+        plan.notes.push_back(fmt::format("these topics return empty, because the store has none of their records: {}",
+                                         fmt::join(never_backed_up, ", ")));
+}
+
+}  // namespace
+
+bool RestoreOptions::selects(const std::string& topic) const {
+    return topics.empty() ||
+           std::ranges::any_of(topics, [&topic](const TopicPattern& each) { return each.matches(topic); });
+}
+
+bool RestoredTopic::has_records() const {
+    return std::ranges::any_of(partitions,
+                               [](const auto& each) { return each.second.offsets.start < each.second.offsets.end; });
+}
+
+void add_loss(RestorePlan& plan, bool is_accepted, const std::string& loss, std::string_view remedy) {
+    if (is_accepted) {
+        plan.notes.push_back(loss);
+    } else {
+        plan.losses.push_back(fmt::format("{}; {}", loss, remedy));
+    }
+}
+
+Task<Outcome<>> with_store(const RestoreContext& context, std::function<Result<>()> work) {
+    const Result<> done = co_await runtime::run_blocking(context.disk, context.session.shard(), std::move(work));
+    co_return done ? Outcome<>() : failed(FailureKind::other, done.error().message);
+}
+
+Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const RestoreOptions& options) {
+    client::Session& session = context.session;
+    CLI_CO_TRY(mirrors, co_await client::fetch_mirrors(session));
+    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    Target target{session.cluster(), std::move(mirrors)};
+    std::erase_if(target.cluster.topics, [](const auto& each) { return each.second.partitions.empty(); });
+    if (const client::TopicInfo* own = session.topic(std::string(metadata::remote_metadata_topic)))
+        target.owner = own->id;
+    RestorePlan plan;
+    Outcome<> chosen;
+    CLI_CO_CHECK(co_await with_store(context, [&]() -> Result<> {
+        MOLDAU_TRY(stored, list_segments(context.store));
+        plan.stored = std::move(stored);
+        chosen = choose_backup(context.store, options, target, plan);
+        if (chosen) chosen = select_topics(options, target.cluster.brokers.size(), plan);
+        return chosen ? find_records(context.store, options, plan) : Result<>();
+    }));
+    CLI_CO_CHECK(chosen);
+    // An unfinished restore has copied segments to its new topics.
+    std::erase_if(plan.omissions, [&target](const Omission& omission) {
+        return std::ranges::any_of(target.mirrors.topics, [&omission](const auto& each) {
+            return each.second.id == omission.id && each.second.state == metadata::MirrorState::adopting;
+        });
+    });
+    for (auto& [name, topic] : plan.topics) complete_settings(options, topic);
+    CLI_CO_CHECK(co_await choose_steps(session, target, plan));
+    add_topic_notes(options, session.shard().clock().wall_time(), plan);
+    if (!options.topics.empty()) plan.settings = {};
+    co_return plan;
+}
+
+}  // namespace moldau::backup

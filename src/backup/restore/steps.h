@@ -1,0 +1,57 @@
+#pragma once
+// The steps of a restore, in their order. Each can be repeated, and changes nothing that the cluster already has.
+// Those that may change the plan add to its problems what they leave out. On the session's shard.
+
+#include <moldau/backup/restore.h>
+#include <moldau/client/admin/mirrors.h>
+#include <moldau/client/topic_partition.h>
+
+namespace moldau::backup {
+
+/// The cluster that is restored into.
+struct Target {
+    client::ClusterInfo cluster;
+    client::MirrorOverview mirrors;
+    TopicId owner{};  ///< of its own backups
+};
+
+// Planning. These wait for the store.
+
+/// Sets the plan's name and backup. Requires: the plan has the stored segments.
+client::Outcome<> choose_backup(const Store& store, const RestoreOptions& options, const Target& target,
+                                RestorePlan& plan);
+/// Fills in the partitions of the planned topics, with their losses and omissions.
+Result<> find_records(const Store& store, const RestoreOptions& options, RestorePlan& plan);
+
+/// Adds a loss, or a note if it is accepted. `remedy` names the flags that avoid or accept it.
+void add_loss(RestorePlan& plan, bool is_accepted, const std::string& loss, std::string_view remedy);
+
+// Execution.
+
+/// Settings of the cluster and of groups, ACLs and quotas.
+runtime::Task<client::Outcome<>> restore_settings(const RestoreContext& context, declared::ClusterState settings,
+                                                  RestorePlan& plan);
+runtime::Task<client::Outcome<>> create_restored_topics(const RestoreContext& context, RestorePlan& plan);
+runtime::Task<client::Outcome<>> restore_schemas(const RestoreContext& context, RestorePlan& plan);
+/// Copies the objects to the keys of the new topics, and records them in `__remote_log_metadata`.
+runtime::Task<client::Outcome<>> copy_restored_segments(const RestoreContext& context, const RestorePlan& plan,
+                                                        RestoreProgress& progress);
+/// Appends the extents. Requires: the replicas go on at the ends of their remote segments.
+runtime::Task<client::Outcome<>> append_extents(const RestoreContext& context, const RestoreOptions& options,
+                                                const RestorePlan& plan, RestoreProgress& progress);
+runtime::Task<client::Outcome<>> restore_groups(const RestoreContext& context, const RestoreOptions& options,
+                                                RestorePlan& plan);
+
+/// A record without a key has an empty one.
+struct RawRecord {
+    std::optional<ByteView> key;
+    std::optional<ByteView> value;
+};
+/// Writes in the given order, and waits for a topic that is being created. A retry may repeat records.
+runtime::Task<client::Outcome<>> write_in_order(client::Session& session, client::TopicPartition partition,
+                                                std::vector<RawRecord> records);
+
+/// Runs `work`, which waits for the store, beside the shard.
+runtime::Task<client::Outcome<>> with_store(const RestoreContext& context, std::function<Result<>()> work);
+
+}  // namespace moldau::backup
