@@ -113,12 +113,8 @@ moldau_module(cli
     produce/transactions.cpp
     remote/check.cpp
     remote/list.cpp
-    remote/manifests.cpp
     remote/orphans.cpp
     remote/restore.cpp
-    remote/restore_plan.cpp
-    remote/restore_records.cpp
-    remote/restore_state.cpp
     remote/store.cpp
     run.cpp
     schemas/commands.cpp
@@ -165,6 +161,6 @@ moldau_module(cli
     transactions/txn_find_hanging.cpp
     transactions/txn_list.cpp
   USES moldau::client moldau::declared moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
-    moldau::tls moldau::objects moldau::tiering CLI11::CLI11
+    moldau::tls moldau::objects moldau::tiering moldau::backup CLI11::CLI11
   COLD "^(arguments|cluster|completion|container|declared|groups|kafka_tools|migration|mirrors|moves|remote|schemas|security|storage|topics|transactions)/"
   PRECOMPILED client)

@@ -24,6 +24,7 @@
 #include "declared/plans.h"
 #include "kafka_tools/plans.h"
 #include "mirrors/plans.h"
+#include "moment.h"
 #include "moves/plans.h"
 #include "remote/plans.h"
 #include "schemas/plans.h"
@@ -33,13 +34,6 @@
 namespace moldau::cli {
 
 enum class OutputFormat { table, json, kafka };  ///< kafka: the text of Apache Kafka's tools
-
-/// A point in time as the user gave it.
-struct Moment {
-    std::int64_t ms = 0;  ///< since 1970, or before now
-    bool is_before_now = false;
-    friend bool operator==(const Moment&, const Moment&) = default;
-};
 
 struct ConnectOptions {
     std::vector<runtime::Endpoint> bootstrap;

@@ -143,7 +143,7 @@ const std::array<ConfigDef, 121> log_config_table{{
     {"moldau.registry.listener", string, "", any, medium, read_only, works,
      "Address of the schema registry, as host:port. Empty: none."},
     {"moldau.remote.backup.interval.ms", long_integer, "60000", at_least(0), low, read_only, works,
-     "Pause between backups of topics, settings, ACLs, group offsets and schemas to remote storage; 0: none."},
+     "Time between backups of topics, settings, ACLs, group offsets and schemas to remote storage; 0: none."},
     {"moldau.remote.backup.records", boolean, "false", any, medium, cluster_wide, works,
      "Whether the backups in remote storage also hold the records that no remote segment has."},
     {"moldau.remote.cache.bytes", long_integer, "268435456", at_least(1048576), medium, read_only, works,

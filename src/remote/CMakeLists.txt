@@ -1,6 +1,7 @@
 moldau_module(remote
   SOURCES
     backup/backups.cpp
+    backup/packer.cpp
     catalogue/feed.cpp
     catalogue/metadata_topic.cpp
     catalogue/remover.cpp
@@ -18,6 +19,6 @@ moldau_module(remote
     store/bucket.cpp
     store/downloads.cpp
     store/paces.cpp
-  USES moldau::client moldau::declared moldau::node moldau::objects moldau::tiering
+  USES moldau::backup moldau::client moldau::node moldau::objects moldau::tiering
   COLD .
   PRECOMPILED node)

@@ -33,7 +33,8 @@ std::map<std::string, TopicTotals> totals_by_topic(const LogReports& logs) {
 }  // namespace
 
 std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic, std::size_t cache_bytes,
-                           std::uint64_t deleted_bytes, runtime::Duration backup_failing_for) {
+                           std::uint64_t deleted_bytes, runtime::Duration backup_failing_for,
+                           const backup::RoundReport& backup) {
     using enum metrics::Type;
     std::string out;
     const std::map<std::string, TopicTotals> topics = totals_by_topic(logs);
@@ -64,8 +65,13 @@ std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic,
     single("moldau_remote_cache_bytes", gauge, "Memory that holds downloaded records and indexes.", cache_bytes);
     single("moldau_remote_pending_removal_bytes", gauge,
            "Bytes of deleted segments that this broker has yet to remove from remote storage.", deleted_bytes);
-    single("moldau_remote_backup_failing_seconds", gauge, "Time for which this broker has failed to write the backup.",
+    single("moldau_remote_backup_failing_seconds", gauge,
+           "Time for which this broker has failed to write a complete backup.",
            static_cast<std::uint64_t>(backup_failing_for / std::chrono::seconds(1)));
+    single("moldau_remote_backup_lagging_partitions", gauge,
+           "Partitions whose newest records this broker's last backup lacks.", backup.lagging_partitions);
+    single("moldau_remote_backup_size_bytes", gauge, "Size of the packs with the records of this broker's last backup.",
+           backup.pack_bytes);
 
     constexpr std::string_view failures = "moldau_remote_failures_total";
     constexpr std::array<std::string_view, 4> operations{"upload", "download", "removal", "backup"};

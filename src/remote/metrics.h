@@ -4,6 +4,8 @@
 #include <map>
 #include <string>
 
+#include <moldau/backup/writer.h>
+
 #include "log/tiered_log.h"
 
 namespace moldau::remote {
@@ -11,6 +13,7 @@ namespace moldau::remote {
 using LogReports = std::map<storage::TopicPartition, LogReport>;
 
 std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic, std::size_t cache_bytes,
-                           std::uint64_t deleted_bytes, runtime::Duration backup_failing_for);
+                           std::uint64_t deleted_bytes, runtime::Duration backup_failing_for,
+                           const backup::RoundReport& backup);
 
 }  // namespace moldau::remote

@@ -5,6 +5,7 @@
 #include <moldau/remote/remote_storage.h>
 
 #include "backup/backups.h"
+#include "backup/packer.h"
 #include "catalogue/remover.h"
 #include "catalogue/sweeper.h"
 #include "log/tiered_log.h"
@@ -133,13 +134,14 @@ class BrokerStorage final : public RemoteStorage {
 
     void start_backups(BackupOptions options) override {
         const runtime::Duration interval = runtime::duration_of_ms(number("moldau.remote.backup.interval.ms"));
-        if (interval > runtime::Duration()) backups_.emplace(first_, node_, bucket_, std::move(options), interval);
+        if (interval > runtime::Duration()) backups_.emplace(first_, node_, *feed_, bucket_, options, interval);
     }
 
     Task<void> stop() override {
         if (!std::exchange(is_running_, false)) co_return;
         bucket_.cancel();
         if (backups_) co_await backups_->close();
+        co_await packer_.close();
         co_await updates_.close();
         applied_ = {};
         replicas_.clear();
@@ -160,18 +162,17 @@ class BrokerStorage final : public RemoteStorage {
         return runtime::run_on(home, first_, [this] { return describe_here(); });
     }
 
-    Task<protocol::BackUpRecordsResponse> back_up(runtime::Shard& /*home*/,
-                                                  const protocol::BackUpRecordsRequest& /*request*/) override {
-        protocol::BackUpRecordsResponse response;
-        response.error_code = protocol::ErrorCode::unsupported_version;
-        co_return response;
+    Task<protocol::BackUpRecordsResponse> back_up(runtime::Shard& home,
+                                                  const protocol::BackUpRecordsRequest& request) override {
+        return runtime::run_on(home, first_, [this, &request] { return packer_.serve(request); });
     }
 
     Task<std::string> metrics() override {
         LogReports reports;
         const std::size_t cache_bytes = co_await collect(reports);
         co_return remote_metrics(reports, bucket_.traffic(), cache_bytes, remover_ ? remover_->pending_bytes() : 0,
-                                 backups_ ? backups_->failing_for() : runtime::Duration());
+                                 backups_ ? backups_->failing_for() : runtime::Duration(),
+                                 backups_ ? backups_->last_round() : backup::RoundReport());
     }
 
  private:
@@ -191,7 +192,7 @@ class BrokerStorage final : public RemoteStorage {
         response.store_problem = protocol::error_text(bucket_.options().store.problem());
         if (backups_) {
             response.backup_failing_ms = backups_->failing_for() / unit;
-            response.backup_problem = protocol::error_text(backups_->problem());
+            response.backup_problem = protocol::error_text(backups_->last_round().problem);
         }
         for (const auto& [name, report] : reports) {
             Response::ReplicaReport& replica = response.replicas.emplace_back();
@@ -257,7 +258,8 @@ class BrokerStorage final : public RemoteStorage {
                 return !replicas.contains(key) || replicas.at(key) != replicas_.at(key);
             });
             replicas_ = replicas;
-            feed_->on_views(has_tiered);
+            // The id of the catalogue's topic names the folder of the backups.
+            feed_->on_views(has_tiered || backs_up_records(node_, *applied_.image));
             publish_loading();
         }
         is_updating_ = false;
@@ -304,6 +306,7 @@ class BrokerStorage final : public RemoteStorage {
     runtime::Shard& first_;
     node::Node& node_;
     Bucket bucket_;
+    Packer packer_{first_, node_, bucket_};
     std::optional<Feed> feed_;
     std::optional<StoreCheck> store_check_;
     std::optional<Sweeper> sweeper_;

@@ -1,5 +1,5 @@
 moldau_module(tiering
-  SOURCES backup.cpp catalogue.cpp chain.cpp manifest.cpp object_names.cpp restoration.cpp segment_index.cpp
+  SOURCES catalogue.cpp chain.cpp manifest.cpp object_names.cpp segment_index.cpp
   USES moldau::protocol moldau::storage
-  COLD "backup|catalogue|manifest|object_names|restoration"
+  COLD "catalogue|manifest|object_names"
   ALL_CHECKS)

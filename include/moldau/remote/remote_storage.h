@@ -20,6 +20,7 @@ struct RemoteOptions {
     runtime::Workers& uploads;
     runtime::Workers& requests;  ///< for all other calls, which must not wait for long uploads
     std::size_t max_piece_bytes = 4 << 20;
+    std::size_t max_pack_bytes = 64 << 20;
 };
 
 struct BackupOptions {

@@ -1,6 +1,10 @@
 // The commands for a store of tiered segments.
 
+#include <moldau/metadata/topic_name.h>
+
 #include "arguments/definitions.h"
+#include "arguments/setting_values.h"
+#include "arguments/times.h"
 #include "topics/topic_pattern.h"
 
 namespace moldau::cli {
@@ -20,14 +24,34 @@ void add_list_options(CLI::App& command, RemoteCommand& asked) {
         ->excludes(partitions);
 }
 
+Result<std::string> parse_new_topic_name(std::string_view name) {
+    MOLDAU_CHECK(metadata::check_topic_name(name));
+    return std::string(name);
+}
+
+bool needs_cluster(RemoteCommand::Verb verb) {
+    return verb == RemoteCommand::Verb::orphans || verb == RemoteCommand::Verb::restore;
+}
+
 void add_restore_options(CLI::App& command, RemoteCommand& asked) {
-    add_stored_topics(command, asked);
+    CLI::Option* topics = add_stored_topics(command, asked);
+    add_parsed<std::string>(command, "--as", asked.new_name, parse_new_topic_name,
+                            "Restore the one topic of --topics under this name, beside the present one")
+        ->type_name("NAME")
+        ->needs(topics);
+    add_parsed<Moment>(command, "--at", asked.at, parse_moment,
+                       "Take the newest complete backup before this time (UTC unless it names a zone), or so long ago")
+        ->type_name("TIME");
+    add_repeated(command, "--set", asked.settings, parse_settings, "Replace a setting of the restored topics")
+        ->type_name("KEY=VALUE");
     command.add_option("--backup", asked.backup, "As 'remote list --backups' shows it; without the time, the newest")
         ->type_name("NAME");
     command.add_flag("--after-gaps", asked.begins_after_gaps,
                      "Where segments are missing, restore the later records instead of the earlier ones");
+    command.add_flag("--accept-loss", asked.accepts_loss,
+                     "Restore although less returns than the backup promises; the plan names the loss");
     command.add_flag("--execute", asked.executes, "Restore; without it, only show what would be restored");
-    add_wait(command, asked.wait, "How long the replicas may take once the objects are copied (default 10m)");
+    add_wait(command, asked.wait, "How long the replicas may take for each step (default 10m)");
 }
 
 }  // namespace
@@ -44,7 +68,11 @@ void define_remote(CLI::App& root, Plan& plan) {
             ->type_name("FILE");
         if (verb == RemoteCommand::Verb::list) add_list_options(command, *asked);
         if (verb == RemoteCommand::Verb::restore) add_restore_options(command, *asked);
-        verb >= RemoteCommand::Verb::orphans ? add_connect_options(command, plan) : add_output_option(command, plan);
+        if (needs_cluster(verb)) {
+            add_connect_options(command, plan);
+        } else {
+            add_output_option(command, plan);
+        }
         command.footer(fmt::format("{}\n\nExamples:\n  moldau remote {} --config server.properties", remark, name));
         command.callback([asked, &plan] { plan.command = *asked; });
     };
@@ -55,9 +83,11 @@ void define_remote(CLI::App& root, Plan& plan) {
     define(RemoteCommand::Verb::orphans, "orphans",
            "Find objects that the cluster has forgotten, and those that it misses",
            "It changes nothing. The exit code is 1 if it finds any.");
-    define(RemoteCommand::Verb::restore, "restore",
-           "Rebuild topics, settings, ACLs, group offsets and schemas from the store",
-           "It adds only what the cluster lacks, and can be repeated. The exit code is 1 if something is left out.");
+    define(
+        RemoteCommand::Verb::restore, "restore",
+        "Rebuild topics, settings, ACLs, group offsets and schemas from the store",
+        "It adds only what the cluster lacks, and can be repeated. The exit code is 1 if less returns than the backup "
+        "promises, and no flag accepts that.");
 }
 
 }  // namespace moldau::cli

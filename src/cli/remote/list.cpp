@@ -1,4 +1,5 @@
-// remote list: the topics in a store by their keys, and with --partitions their offsets by the manifests.
+// remote list: the topics in a store by the keys of their segments and by the newest backups, and with --partitions
+// their offsets.
 
 #include <algorithm>
 #include <set>
@@ -9,69 +10,132 @@
 #include "../output/progress.h"
 #include "../output/table.h"
 #include "../topics/selection.h"
-#include "manifests.h"
+#include "store.h"
 
 namespace moldau::cli {
 namespace {
 
 using tiering::Manifest;
 using tiering::ObjectKind;
-using tiering::SegmentName;
 
 constexpr std::size_t max_reported_segments = 20;
+
+using StoredTopic = std::pair<std::string, TopicId>;
+using Backups = std::vector<backup::Backup>;
 
 struct StoredSum {
     std::int64_t segments = 0;
     std::int64_t bytes = 0;
-    std::set<PartitionIndex> partitions{};
+    std::int64_t backup_bytes = 0;  ///< of the extents, which `bytes` includes
+    std::set<std::int32_t> partitions{};
     std::vector<tiering::OffsetRange> ranges{};
     Timestamp newest = no_timestamp;
+    std::optional<Timestamp> restorable_until{};  ///< of deleted records
+    bool is_deleted = false;
+
+    void add(std::int32_t partition, const backup::Extent& extent) {
+        bytes += static_cast<std::int64_t>(extent.size_bytes);
+        backup_bytes += static_cast<std::int64_t>(extent.size_bytes);
+        partitions.insert(partition);
+        ranges.push_back({extent.start, extent.end});
+        newest = std::max(newest, extent.max_timestamp);
+    }
 };
 
-Outcome<> keep_topics(StoredSegments& segments, const std::vector<std::string>& patterns) {
-    std::vector<std::string> all;  // sorted, as the segments are
-    for (const auto& [name, objects] : segments)
-        if (all.empty() || all.back() != name.topic) all.push_back(name.topic);
-    MOLDAU_TRY(wanted, select_matching(patterns, std::move(all), "in the store"));
-    std::erase_if(segments,
-                  [&wanted](const auto& each) { return !std::ranges::binary_search(wanted, each.first.topic); });
+/// Returns the newest backup of each cluster, as far as it can be read.
+Result<Backups> read_newest_backups(const RemoteStore& store) {
+    MOLDAU_TRY(names, list_backups(store));
+    Backups backups;
+    for (auto name = names.begin(); name != names.end(); ++name) {
+        if (std::next(name) != names.end() && std::next(name)->owner == name->owner) continue;
+        Result<backup::Backup> read = read_backup(store, *name);
+        if (!read && !backup::is_of_one_object(read.error())) return std::unexpected(read.error());
+        if (read) backups.push_back(std::move(*read));
+    }
+    return backups;
+}
+
+Outcome<> keep_topics(StoredSegments& segments, Backups& backups, const std::vector<std::string>& patterns) {
+    std::set<std::string> all;
+    for (const auto& [name, objects] : segments) all.insert(name.topic);
+    for (const backup::Backup& each : backups) {
+        for (const auto& [name, topic] : each.topics)
+            if (topic.holds_records) all.insert(name);
+        for (const auto& [id, deletion] : each.deletions) all.insert(deletion.topic);
+    }
+    MOLDAU_TRY(wanted, select_matching(patterns, {all.begin(), all.end()}, "in the store"));
+    const auto is_unwanted = [&wanted](const std::string& topic) { return !std::ranges::binary_search(wanted, topic); };
+    std::erase_if(segments, [&](const auto& each) { return is_unwanted(each.first.topic); });
+    for (backup::Backup& each : backups) {
+        std::erase_if(each.topics, [&](const auto& topic) { return is_unwanted(topic.first); });
+        std::erase_if(each.deletions, [&](const auto& deletion) { return is_unwanted(deletion.second.topic); });
+    }
     return {};
 }
 
-std::string topics_text(const StoredSegments& segments, OutputFormat output) {
-    std::map<std::pair<std::string, TopicId>, StoredSum> topics;
+std::map<StoredTopic, StoredSum> sum_topics(const StoredSegments& segments, const Backups& backups) {
+    std::map<StoredTopic, StoredSum> topics;
     for (const auto& [name, objects] : segments) {
         StoredSum& sum = topics[{name.topic, name.topic_id}];
         ++sum.segments;
         sum.bytes += static_cast<std::int64_t>(objects.total_bytes());
-        sum.partitions.insert(name.partition);
+        sum.partitions.insert(name.partition.value());
     }
-    Table table({{"TOPIC"}, {"ID"}, {"PARTITIONS", Align::right}, {"SEGMENTS", Align::right}, {"SIZE", Align::right}});
+    for (const backup::Backup& each : backups) {
+        for (const auto& [name, topic] : each.topics)
+            for (const auto& [index, partition] : topic.partitions)
+                for (const backup::Extent& extent : partition.extents) topics[{name, topic.id}].add(index, extent);
+        for (const auto& [id, deletion] : each.deletions) {
+            StoredSum& sum = topics[{deletion.topic, id}];
+            sum.restorable_until = deletion.until;
+            sum.is_deleted = !each.topics.contains(deletion.topic) || each.topics.at(deletion.topic).id != id;
+        }
+    }
+    return topics;
+}
+
+std::string topics_text(const std::map<StoredTopic, StoredSum>& topics, OutputFormat output) {
+    Table table({{"TOPIC"},
+                 {"ID"},
+                 {"PARTITIONS", Align::right},
+                 {"SEGMENTS", Align::right},
+                 {"SIZE", Align::right},
+                 {"DELETED"},
+                 {"RESTORABLE UNTIL"}});
     Json json;
     json.begin_array();
     for (const auto& [topic, sum] : topics) {
+        const std::optional<Timestamp>& until = sum.restorable_until;
+        const std::string deleted = sum.is_deleted ? "topic" : "records";
         table.add({visible(topic.first), topic.second.to_string(), std::to_string(sum.partitions.size()),
-                   std::to_string(sum.segments), size_text(sum.bytes)});
+                   std::to_string(sum.segments), size_text(sum.bytes), until ? deleted : "-",
+                   until ? utc(*until) : "-"});
         json.begin_object().field("topic", topic.first).field("id", topic.second.to_string());
-        json.field("partitions", sum.partitions.size())
-            .field("segments", sum.segments)
-            .field("size_bytes", sum.bytes)
-            .end_object();
+        json.field("partitions", sum.partitions.size()).field("segments", sum.segments).field("size_bytes", sum.bytes);
+        if (sum.backup_bytes > 0) json.field("backup_bytes", sum.backup_bytes);
+        if (until) json.field("deleted", deleted).field("restorable_until", until->value());
+        json.end_object();
     }
     return output == OutputFormat::json ? json.end_array().take() + "\n" : table.text();
 }
 
-std::string partitions_text(const std::vector<Result<Manifest>>& manifests, OutputFormat output) {
+std::string partitions_text(const std::vector<Result<Manifest>>& manifests, const Backups& backups,
+                            OutputFormat output) {
     std::map<std::tuple<std::string, TopicId, PartitionIndex>, StoredSum> partitions;
     for (const Result<Manifest>& manifest : manifests) {
         if (!manifest) continue;
-        const SegmentName& name = manifest->segment;
+        const tiering::SegmentName& name = manifest->segment;
         StoredSum& sum = partitions[{name.topic, name.topic_id, name.partition}];
         ++sum.segments;
         sum.bytes += static_cast<std::int64_t>(manifest->log_bytes);
         sum.ranges.push_back({name.start, manifest->end});
         sum.newest = std::max(sum.newest, manifest->max_timestamp);
     }
+    for (const backup::Backup& each : backups)
+        for (const auto& [name, topic] : each.topics)
+            for (const auto& [index, partition] : topic.partitions)
+                for (const backup::Extent& extent : partition.extents)
+                    partitions[{name, topic.id, PartitionIndex(index)}].add(index, extent);
     Table table({{"TOPIC"},
                  {"ID"},
                  {"PARTITION", Align::right},
@@ -113,24 +177,44 @@ ExitCode report_unusable(Terminal& terminal, const RemoteStore& store, const Sto
     return report_remote_problem(terminal, fmt::format("{} segments cannot be used, and are not counted", count));
 }
 
-/// Only the newest backup of each cluster is read.
 Result<std::string> backups_text(const RemoteStore& store, OutputFormat output) {
     MOLDAU_TRY(names, list_backups(store));
-    Table table({{"BACKUP"}, {"TIME"}, {"CLUSTER"}, {"TOPICS", Align::right}, {"GROUPS", Align::right}});
+    struct Row {
+        std::string cluster_id{};
+        std::size_t topics = 0;
+        std::size_t groups = 0;
+        std::vector<std::string> lagging{};
+        std::string lack{};
+    };
+    std::vector<Result<Row>> rows(names.size());
+    MOLDAU_CHECK(store.for_each(names.size(), [&](std::size_t index) -> Result<> {
+        const Result<backup::Backup> read = read_backup(store, names[index]);
+        if (!read && !backup::is_of_one_object(read.error())) return std::unexpected(read.error());
+        rows[index] = !read ? Result<Row>(std::unexpected(read.error()))
+                            : Row{read->cluster_id, read->topics.size(), read->groups.size(),
+                                  read->lagging_partitions(), read->describe_lack()};
+        return {};
+    }));
+    Table table({{"BACKUP"}, {"TIME"}, {"CLUSTER"}, {"TOPICS", Align::right}, {"GROUPS", Align::right}, {"STATE"}});
     Json json;
     json.begin_array();
-    for (auto name = names.begin(); name != names.end(); ++name) {
-        std::vector<std::string> row{backup_text(*name), utc(name->time), "", "", ""};
-        json.begin_object().field("backup", row.front()).field("time", name->time.value());
-        const bool is_newest = std::next(name) == names.end() || std::next(name)->owner != name->owner;
-        if (const auto backup = is_newest ? read_backup(store, *name) : fail(Errc::not_found, "")) {
-            row = {row[0], row[1], visible(backup->cluster_id), std::to_string(backup->topics.size()),
-                   std::to_string(backup->groups.size())};
-            json.field("cluster_id", backup->cluster_id).field("topics", backup->topics.size());
-            json.field("groups", backup->groups.size());
+    for (std::size_t i = 0; i < names.size(); ++i) {
+        const Result<Row>& row = rows[i];
+        if (!row && row.error().code == Errc::not_found) continue;  // thinned since the listing
+        json.begin_object().field("backup", names[i].text()).field("time", names[i].time.value());
+        json.field("complete", row && row->lack.empty());
+        if (!row) {
+            table.add({names[i].text(), utc(names[i].time), "", "", "", visible("unreadable: " + row.error().message)});
+            json.field("problem", row.error().message).end_object();
+            continue;
         }
-        table.add(std::move(row));
-        json.end_object();
+        table.add({names[i].text(), utc(names[i].time), visible(row->cluster_id), std::to_string(row->topics),
+                   std::to_string(row->groups), row->lack.empty() ? "complete" : visible("incomplete: " + row->lack)});
+        json.field("cluster_id", row->cluster_id).field("topics", row->topics).field("groups", row->groups);
+        if (!row->lack.empty()) json.field("problem", row->lack);
+        json.key("lagging_partitions").begin_array();
+        for (const std::string& partition : row->lagging) json.value(partition);
+        json.end_array().end_object();
     }
     return output == OutputFormat::json ? json.end_array().take() + "\n" : table.text();
 }
@@ -150,22 +234,25 @@ ExitCode remote_list(Environment& environment, const RemoteCommand& asked, Outpu
     if (!segments) return report_remote_problem(terminal, segments.error().message);
     // The manifest is written last and deleted first.
     std::erase_if(*segments, [](const auto& each) { return !each.second.size_of(ObjectKind::manifest); });
-    if (const Outcome<> kept = keep_topics(*segments, asked.topics); !kept) {
+    Result<Backups> backups = read_newest_backups(store);
+    if (!backups) return report_remote_problem(terminal, backups.error().message);
+    if (const Outcome<> kept = keep_topics(*segments, *backups, asked.topics); !kept) {
         report_remote_problem(terminal, kept.error().message);
         return exit_code_of(kept.error().code);
     }
-    if (segments->empty() && output != OutputFormat::json) {
+    const std::map<StoredTopic, StoredSum> topics = sum_topics(*segments, *backups);
+    if (topics.empty() && output != OutputFormat::json) {
         terminal.write_error(visible(
             fmt::format("The {} has no segments with the prefix '{}'.\n", store.objects->name(), store.prefix)));
         return ExitCode::ok;
     }
     if (!asked.shows_partitions) {
-        static_cast<void>(terminal.write_output(bytes_of(topics_text(*segments, output))));
+        static_cast<void>(terminal.write_output(bytes_of(topics_text(topics, output))));
         return ExitCode::ok;
     }
     const auto manifests = read_manifests(store, *segments);
     if (!manifests) return report_remote_problem(terminal, manifests.error().message);
-    static_cast<void>(terminal.write_output(bytes_of(partitions_text(*manifests, output))));
+    static_cast<void>(terminal.write_output(bytes_of(partitions_text(*manifests, *backups, output))));
     return report_unusable(terminal, store, *segments, *manifests);
 }
 

@@ -9,6 +9,8 @@
 
 #include <moldau/runtime/time.h>
 
+#include "../moment.h"
+
 namespace moldau::cli {
 
 struct RemoteStore;
@@ -20,8 +22,12 @@ struct RemoteCommand {
     std::vector<std::string> topics{};  ///< names and patterns; none: all
     bool shows_partitions = false;
     bool shows_backups = false;
-    std::string backup{};  ///< an owner, perhaps with a time; empty: the newest of the only other cluster
+    std::string backup{};  ///< an owner, perhaps with a time; empty: the only cluster that can be meant
+    std::optional<Moment> at{};
+    std::string new_name{};
+    std::vector<std::pair<std::string, std::string>> settings{};
     bool begins_after_gaps = false;
+    bool accepts_loss = false;
     bool executes = false;
     std::optional<runtime::Duration> wait{};
     std::shared_ptr<const RemoteStore> store{};  ///< opened before the command runs

@@ -1,109 +1,192 @@
-// remote restore: rebuilds topics and their surroundings from a backup and the segments in a store (ADR 0020).
+// remote restore: shows the plan of backup::plan_restore(), and executes it.
 
+#include <algorithm>
+
+#include <moldau/backup/restore.h>
 #include <moldau/base/json.h>
 #include <moldau/base/utc.h>
-#include <moldau/config/rule_keys.h>
 
 #include "../output/progress.h"
 #include "../output/table.h"
-#include "manifests.h"
-#include "remote/restore_steps.h"
+#include "store.h"
+#include "topics/moments.h"
+#include "topics/topic_pattern.h"
 
 namespace moldau::cli {
 namespace {
 
-using runtime::Task;
+using backup::RestoredTopic;
+using backup::RestorePlan;
 
-constexpr runtime::Duration default_restore_wait = std::chrono::minutes(10);
-constexpr std::size_t max_shown_restore_problems = 20;
+constexpr std::size_t max_shown_restore_lines = 20;
 
 std::string_view action_of(const RestoredTopic& topic) {
     if (topic.step == RestoredTopic::Step::keep) return "exists";
-    return topic.partitions.empty() ? "create empty" : "restore";
+    return topic.has_records() ? "restore" : "create empty";
 }
 
-std::int64_t restored_bytes(const tiering::Restoration& partition) {
-    std::uint64_t bytes = 0;
-    for (const tiering::Manifest& copy : partition.copies) bytes += copy.log_bytes;
-    return static_cast<std::int64_t>(bytes);
+std::string range_text(const tiering::OffsetRange& range) {
+    return range.start == range.end ? fmt::format("none; next is {}", range.end)
+                                    : fmt::format("{} to {}", range.start, range.end - 1);
+}
+
+/// Regular retention leaves deleted records in every partition, so those come last.
+std::string omissions_text(const RestorePlan& plan) {
+    if (plan.omissions.empty()) return "";
+    std::vector<backup::Omission> omissions;
+    for (const bool is_deleted : {false, true})
+        for (const backup::Omission& each : plan.omissions)
+            if (each.is_deleted == is_deleted) omissions.push_back(each);
+    Table table({{"TOPIC"}, {"ID"}, {"PARTITION", Align::right}, {"OFFSETS"}, {"REASON"}});
+    for (const backup::Omission& each : std::span(omissions).first(std::min(omissions.size(), max_shown_restore_lines)))
+        table.add({visible(each.topic), each.id.to_string(), each.partition ? std::to_string(*each.partition) : "-",
+                   each.offsets ? range_text(*each.offsets) : "-", visible(each.reason)});
+    const std::size_t more = omissions.size() - std::min(omissions.size(), max_shown_restore_lines);
+    return fmt::format("\nIn the store, but not restored:\n\n{}{}", table.text(),
+                       more == 0 ? "" : fmt::format("and {} more; -o json lists all\n", more));
 }
 
 std::string restore_text(const RestorePlan& plan) {
     Table table(
         {{"TOPIC"}, {"ACTION"}, {"PARTITION", Align::right}, {"OFFSETS"}, {"SIZE", Align::right}, {"NEWEST RECORD"}});
     for (const auto& [name, topic] : plan.topics) {
-        if (topic.partitions.empty()) table.add({name, std::string(action_of(topic)), "-", "-", "-", "-"});
+        if (topic.partitions.empty()) table.add({visible(name), std::string(action_of(topic)), "-", "-", "-", "-"});
         for (const auto& [index, each] : topic.partitions)
-            table.add({name, std::string(action_of(topic)), std::to_string(index),
-                       fmt::format("{} to {}", each.offsets.start, each.offsets.end - 1),
-                       size_text(restored_bytes(each)),
-                       each.max_timestamp == no_timestamp ? "-" : utc(each.max_timestamp)});
+            table.add({visible(name), std::string(action_of(topic)), std::to_string(index), range_text(each.offsets),
+                       size_text(static_cast<std::int64_t>(each.size_bytes())),
+                       each.max_timestamp() == no_timestamp ? "-" : utc(each.max_timestamp())});
     }
-    return fmt::format("Backup {} of cluster {}, from {}; groups: {}, ACLs: {}.\n\n{}", backup_text(plan.name),
-                       visible(plan.backup.cluster_id), utc(plan.name.time), plan.backup.groups.size(),
-                       plan.settings.acls ? plan.settings.acls->size() : 0, table.text());
+    if (plan.name.time == no_timestamp) return table.text() + omissions_text(plan);
+    const auto reads_restored = [&plan](const auto& group) {
+        return std::ranges::any_of(
+            plan.topics, [&group](const auto& topic) { return group.second.offsets.contains(topic.second.source); });
+    };
+    return fmt::format("Backup {} of cluster {}, from {}; groups: {}, ACLs: {}.\n\n{}{}", plan.name.text(),
+                       visible(plan.backup.cluster_id), utc(plan.name.time),
+                       std::ranges::count_if(plan.backup.groups, reads_restored),
+                       plan.settings.acls ? plan.settings.acls->size() : 0, table.text(), omissions_text(plan));
 }
 
 std::string restore_json(const RestorePlan& plan, bool is_executed) {
     Json json;
-    json.begin_object().field("backup", backup_text(plan.name)).field("backup_time", plan.name.time.value());
+    json.begin_object().field("backup", plan.name.text()).field("backup_time", plan.name.time.value());
     json.field("cluster_id", plan.backup.cluster_id).field("executed", is_executed).key("topics").begin_array();
     for (const auto& [name, topic] : plan.topics) {
-        json.begin_object().field("topic", name).field("action", action_of(topic)).key("partitions").begin_array();
+        json.begin_object().field("topic", name).field("source", topic.source).field("action", action_of(topic));
+        json.key("partitions").begin_array();
         for (const auto& [index, each] : topic.partitions) {
             json.begin_object().field("partition", index).field("start", each.offsets.start.value());
-            json.field("end", each.offsets.end.value()).field("size_bytes", restored_bytes(each));
-            json.field("max_timestamp", each.max_timestamp.value()).end_object();
+            json.field("end", each.offsets.end.value()).field("size_bytes", each.size_bytes());
+            json.field("max_timestamp", each.max_timestamp().value()).end_object();
         }
         json.end_array().end_object();
     }
+    json.end_array().key("omissions").begin_array();
+    for (const backup::Omission& each : plan.omissions) {
+        json.begin_object().field("topic", each.topic).field("id", each.id.to_string());
+        json.field("partition", each.partition);
+        if (each.offsets) json.field("start", each.offsets->start.value()).field("end", each.offsets->end.value());
+        json.field("reason", each.reason).end_object();
+    }
+    json.end_array().key("notes").begin_array();
+    for (const std::string& note : plan.notes) json.value(note);
     json.end_array().key("problems").begin_array();
-    for (const std::string& problem : plan.problems) json.value(problem);
+    for (const auto* lines : {&plan.losses, &plan.problems})
+        for (const std::string& line : *lines) json.value(line);
     return json.end_array().end_object().take() + "\n";
 }
 
-Task<Outcome<>> execute_restore(const Context& context, const RemoteCommand& asked, RestorePlan& plan) {
-    // Rules come after the topics, some of which may be older than the rules.
-    ClusterState settings = plan.settings;
-    ClusterState rules;
-    if (settings.config) {
-        const auto is_rule = [](const auto& each) { return metadata::is_rule_key(each.first); };
-        std::erase_if(rules.config.emplace(*settings.config), std::not_fn(is_rule));
-        std::erase_if(*settings.config, is_rule);
+void show_lines(const Context& context, std::span<const std::string> lines) {
+    for (const std::string& line : lines.first(std::min(lines.size(), max_shown_restore_lines)))
+        context.note("moldau: {}", line);
+    if (lines.size() > max_shown_restore_lines)
+        context.note("moldau: and {} more; -o json lists all", lines.size() - max_shown_restore_lines);
+}
+
+/// Writes a line every few seconds, also into a log file.
+class RestoreTicker {
+ public:
+    RestoreTicker(const Context& context, const backup::RestoreProgress& progress)
+        : context_(context), progress_(progress) {
+        arm();
     }
-    CLI_CO_CHECK(co_await restore_settings(context, std::move(settings), plan));
-    CLI_CO_CHECK(co_await create_restored_topics(context, plan));
-    CLI_CO_CHECK(co_await restore_settings(context, std::move(rules), plan));
-    CLI_CO_CHECK(co_await restore_schemas(context, plan));
-    CLI_CO_CHECK(co_await copy_restored_segments(context, *asked.store, plan));
-    const auto deadline = runtime::after(context.world.shard.now(), asked.wait.value_or(default_restore_wait));
-    CLI_CO_CHECK(co_await await_adoption(context, plan, deadline));
-    CLI_CO_CHECK(co_await restore_groups(context, plan));
-    co_return co_await promote_restored_topics(context, plan, deadline);
+    RestoreTicker(const RestoreTicker&) = delete;
+    RestoreTicker& operator=(const RestoreTicker&) = delete;
+    ~RestoreTicker() { context_.world.shard.timers().cancel(timer_); }
+
+ private:
+    void arm() {
+        runtime::Shard& shard = context_.world.shard;
+        timer_ = shard.timers().add(shard.now() + std::chrono::seconds(3), [this] {
+            const auto done = static_cast<std::int64_t>(progress_.done_bytes.load());
+            const auto total = static_cast<std::int64_t>(progress_.total_bytes.load());
+            if (total > 0)
+                context_.note("Restored {} of {} ({} %){}", size_text(done), size_text(total), 100 * done / total,
+                              done == total ? "; the replicas and groups follow" : "");
+            arm();
+        });
+    }
+
+    const Context& context_;
+    const backup::RestoreProgress& progress_;
+    runtime::TimerQueue::Id timer_;
+};
+
+Outcome<backup::RestoreOptions> restore_options(const Context& context, const RemoteCommand& asked) {
+    backup::RestoreOptions options{
+        .new_name = asked.new_name,
+        .backup = asked.backup,
+        .settings = {asked.settings.begin(), asked.settings.end()},
+        .gap_rule = asked.begins_after_gaps ? backup::GapRule::begin_after_last : backup::GapRule::stop_before_first,
+        .accepts_loss = asked.accepts_loss};
+    for (const std::string& pattern : asked.topics) {
+        Result<TopicMatcher> matcher = matcher_of(pattern);
+        if (!matcher) return failed(FailureKind::invalid, matcher.error().message);
+        options.topics.push_back({pattern, std::move(*matcher)});
+    }
+    if (asked.at) options.at = resolve_and_print(context, *asked.at);
+    options.wait = asked.wait.value_or(options.wait);
+    return options;
 }
 
 }  // namespace
 
 CommandTask remote_restore(const Context& context, const RemoteCommand& asked) {
-    Outcome<RestorePlan> plan = co_await plan_restore(context, asked);
+    const Outcome<backup::RestoreOptions> options = restore_options(context, asked);
+    if (!options) co_return context.report(options.error());
+    const backup::RestoreContext restoring{context.session, context.world.disk, *asked.store, context.notices()};
+    Outcome<RestorePlan> plan = co_await backup::plan_restore(restoring, *options);
     if (!plan) co_return context.report(plan.error());
     if (!context.json()) context.print(restore_text(*plan));
-    for (const std::string& note : plan->notes) context.note("moldau: {}", note);
-    Outcome<> done = asked.executes ? co_await execute_restore(context, asked, *plan) : Outcome<>();
-    const std::vector<std::string>& problems = plan->problems;
-    for (const std::string& problem : std::span(problems).first(std::min(problems.size(), max_shown_restore_problems)))
-        context.note("moldau: {}", problem);
-    if (problems.size() > max_shown_restore_problems)
-        context.note("moldau: and {} more; -o json lists all", problems.size() - max_shown_restore_problems);
+    const std::size_t shown_notes = plan->notes.size();
+    show_lines(context, plan->notes);
+    show_lines(context, plan->losses);
+    const bool executes = asked.executes && plan->losses.empty();
+    Outcome<> done;
+    if (executes) {
+        backup::RestoreProgress progress;
+        const RestoreTicker ticker(context, progress);
+        done = co_await backup::execute_restore(restoring, *options, *plan, progress);
+    }
+    show_lines(context, std::span(plan->notes).subspan(shown_notes));
+    show_lines(context, plan->problems);
     if (!done) {
         // The exit code 2 promises that nothing was done.
         if (done.error().code == FailureKind::invalid) done.error().code = FailureKind::other;
         co_return context.report(done.error());
     }
-    if (context.json()) context.print(restore_json(*plan, asked.executes));
-    context.note("{}", asked.executes ? "Done. Later records were not uploaded, and their offsets are used again."
-                                      : "Nothing is changed. Stop the clients, then add --execute.");
-    co_return problems.empty() ? ExitCode::ok : ExitCode::failed;
+    if (context.json()) context.print(restore_json(*plan, executes));
+    if (!plan->losses.empty()) {
+        context.note(
+            "Nothing is changed, because less would return than the backup promises. If objects are missing, "
+            "put them back first.");
+    } else if (!executes) {
+        context.note("Nothing is changed. Stop the clients, then add --execute.");
+    } else {
+        context.note("{}. Later records were not uploaded, and their offsets are used again.",
+                     plan->problems.empty() ? "Done" : "Restored only in part");
+    }
+    co_return plan->losses.empty() && plan->problems.empty() ? ExitCode::ok : ExitCode::failed;
 }
 
 }  // namespace moldau::cli

@@ -33,22 +33,6 @@ Outcome<> open_remote_store(Environment& environment, RemoteCommand& asked) {
     return {};
 }
 
-std::uint64_t SegmentObjects::total_bytes() const {
-    std::uint64_t total = 0;
-    for (const std::optional<std::uint64_t>& size : sizes) total += size.value_or(0);
-    return total;
-}
-
-Result<StoredSegments> list_segments(const RemoteStore& store) {
-    StoredSegments segments;
-    MOLDAU_CHECK(store.objects->list(store.prefix, [&](const objects::ObjectEntry& entry) {
-        if (!entry.key.starts_with(store.prefix)) return;
-        if (const auto name = tiering::parse_object_name(std::string_view(entry.key).substr(store.prefix.size())))
-            segments[name->segment].sizes.at(std::to_underlying(name->kind)) = entry.size_bytes;
-    }));
-    return segments;
-}
-
 ExitCode report_remote_problem(Terminal& terminal, std::string_view message) {
     terminal.write_error(fmt::format("moldau: {}\n", visible(message)));
     return ExitCode::failed;

@@ -332,7 +332,9 @@ class Search {
         if (stopped.empty())
             return fmt::format(
                 "Running, but without the latest data: {}. Check that log.dirs names all its directories. Otherwise "
-                "restore it from a copy, or delete the topic. If other "
+                "restore it from a copy of its volume. If the topic is tiered or backed up, 'moldau remote restore "
+                "--topics TOPIC "
+                "--as NEW_NAME' brings its records back beside it (docs/BACKUP.md). If other "
                 "replicas exist, unclean.leader.election.enable=true lets one lead, without the records that it lacks.",
                 named("broker", brokers));
         return fmt::format(

@@ -104,7 +104,8 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
              .message =
                  fmt::format("The backup to remote storage has failed for {} s{}{}.", overview.backup_failing_ms / 1000,
                              overview.backup_problem.empty() ? "" : ": ", overview.backup_problem),
-             .remedy = "A restore would use the last backup; 'moldau remote list --backups' shows it."});
+             .remedy = "A restore would lack the newest changes; 'moldau remote list --backups' shows the last "
+                       "complete backup."});
     return problems;
 }
 

@@ -121,6 +121,17 @@ void check_tiering(const ConfigView& before, const ConfigView& view, const std::
     }
 }
 
+/// Otherwise the records would only seem to be backed up.
+void check_record_backup(const ConfigView& view, Errors& errors) {
+    if (!parse_boolean(*view.broker_value("remote.log.storage.system.enable"))) {
+        errors.emplace_back(
+            "moldau.remote.backup.records=true needs remote storage; set remote.log.storage.system.enable=true and a "
+            "store on all nodes (docs/BACKUP.md)");
+    } else if (number(view, "moldau.remote.backup.interval.ms") == 0) {
+        errors.emplace_back("moldau.remote.backup.records=true needs backups, but moldau.remote.backup.interval.ms is 0");
+    }
+}
+
 }  // namespace
 
 std::vector<std::string> check_together(const ConfigView& broker, Occasion occasion) {
@@ -133,6 +144,7 @@ std::vector<std::string> check_together(const ConfigView& broker, Occasion occas
     check_replication(broker, errors);
     check_directories(broker, errors);
     check_cleaner(broker, errors);
+    if (parse_boolean(*broker.broker_value("moldau.remote.backup.records"))) check_record_backup(broker, errors);
     const auto node = broker.broker_value("node.id");
     const auto old_name = broker.broker_value("broker.id");
     // −1 is what broker.id has when it is not set.
@@ -162,6 +174,8 @@ std::vector<std::string> check_together(const ConfigView& before, const ConfigVi
         errors.push_back(fmt::format("min.compaction.lag.ms={}: it must be at most max.compaction.lag.ms, which is {}",
                                      min_lag_ms, max_lag_ms));
     if (topic == remote_metadata_topic) check_catalogue(before, after, topic, errors);
+    if (is_true(after, topic, "moldau.remote.backup.records") && !is_true(before, topic, "moldau.remote.backup.records"))
+        check_record_backup(after, errors);
     if (is_true(after, topic, "remote.storage.enable")) {
         check_tiering(before, after, topic, errors);
     } else if (is_true(before, topic, "remote.storage.enable") &&

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <ranges>
-#include <set>
 
 #include <moldau/storage/log_names.h>
 
@@ -17,7 +16,6 @@ namespace {
 
 /// A damaged size must not exhaust the memory. Kafka's requests have at most 100 MiB.
 constexpr std::uint64_t max_download_bytes = 256 << 20;
-constexpr std::size_t max_backups = 100;
 
 std::unexpected<Error> damaged_object(const std::string& key, const Error& damage) {
     return fail(damage.code, fmt::format("the object '{}' cannot be used: {}", key, damage.message));
@@ -250,26 +248,9 @@ Task<Result<>> Bucket::write_marker(runtime::Shard& home, TopicId owner) {
                [this, owner] { return put(marker_key(owner, self_), objects::Content::of(bytes_of("1\n"))); });
 }
 
-Task<Result<>> Bucket::write_backup(runtime::Shard& home, TopicId owner, const tiering::Backup& backup) {
-    return run(home, Operation::backup, [this, owner, &backup, now = home.clock().wall_time()]() -> Result<> {
-        const std::string& prefix = options_.key_prefix;
-        const std::string text = tiering::write_backup(backup);
-        if (text.size() > tiering::max_backup_bytes)
-            return fail(Errc::invalid, fmt::format("it has more than {} MiB", tiering::max_backup_bytes >> 20));
-        std::set<tiering::BackupName> names;
-        MOLDAU_CHECK(
-            options_.store.list(prefix + tiering::backup_folder(owner), [&](const objects::ObjectEntry& entry) {
-                const auto name = tiering::parse_backup_name(
-                    std::string_view(entry.key).substr(std::min(prefix.size(), entry.key.size())));
-                if (name && name->owner == owner) names.insert(*name);
-            }));
-        // The clock of the former writer may be ahead.
-        const tiering::BackupName name{owner, names.empty() ? now : std::max(now, names.rbegin()->time + 1)};
-        MOLDAU_CHECK(put(prefix + name.key(), objects::Content::of(bytes_of(text))));
-        for (; names.size() >= max_backups; names.erase(names.begin()))
-            MOLDAU_CHECK(options_.store.remove(prefix + names.begin()->key()));
-        return {};
-    });
+Task<Result<>> Bucket::write_pack(runtime::Shard& home, std::string key, ByteView bytes) {
+    return run(home, Operation::upload,
+               [this, key = options_.key_prefix + key, bytes] { return put(key, objects::Content::of(bytes)); });
 }
 
 }  // namespace moldau::remote

@@ -8,7 +8,6 @@
 
 #include <moldau/remote/remote_storage.h>
 #include <moldau/storage/segment_export.h>
-#include <moldau/tiering/backup.h>
 #include <moldau/tiering/segment_index.h>
 
 namespace moldau::remote {
@@ -63,8 +62,8 @@ class Bucket {
     runtime::Task<Result<>> find_marker(runtime::Shard& home, TopicId owner, NodeId broker);
     runtime::Task<Result<>> write_marker(runtime::Shard& home, TopicId owner);
 
-    /// Adds a version, and deletes the oldest ones.
-    runtime::Task<Result<>> write_backup(runtime::Shard& home, TopicId owner, const tiering::Backup& backup);
+    /// `key` lacks the prefix.
+    runtime::Task<Result<>> write_pack(runtime::Shard& home, std::string key, ByteView bytes);
 
  private:
     struct Indexes {

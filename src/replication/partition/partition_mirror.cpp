@@ -35,8 +35,8 @@ Result<> Partition::append_restored(ByteView records, Offset from, Offset start)
     }
     if (log_->has_unsynced_truncation()) return fail(Errc::would_block, "the start of the log is not on disk yet");
     if (std::max(from, start) > log_->log_end())
-        return fail(Errc::invalid, fmt::format("the log ends at offset {}, before offset {}", log_->log_end(),
-                                               std::max(from, start)));
+        return fail(Errc::invalid,
+                    fmt::format("the log ends at offset {}, before offset {}", log_->log_end(), std::max(from, start)));
     return append_foreign(records, start);
 }
 
