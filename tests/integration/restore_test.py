@@ -2,61 +2,20 @@
 """`moldau remote restore` rebuilds a node from its store."""
 
 import json
-import pathlib
-import tempfile
+import os
 import unittest
 
-import integration
 from integration import processes
+from restoring import RECORDS, RestoringTest
 
 # isort: split
-import secured
+import backups
 import tiers
-from mirrors import Site
-from object_stores import directory_settings, remote
-from schema_registry import Registry, avro_record
-
-SETTINGS = {
-    "offsets.topic.num.partitions": 1,
-    "transaction.state.log.num.partitions": 1,
-    "authorizer.class.name": secured.AUTHORIZER,
-    "super.users": "User:ANONYMOUS",
-    **tiers.NODE,
-}
-RECORDS = tiers.values(0, 1000)
-IDLE = {"segment_ms": 200}
+from object_stores import remote
+from schema_registry import avro_record
 
 
-class RestoreTest(unittest.TestCase):
-    def setUp(self):
-        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.root = self.directory / "store"
-        self.root.mkdir()
-        self.store = directory_settings(self.root)
-        self.restore = ("remote", "restore", "--config", secured.write_properties(self.directory / "c", self.store))
-        self.old_node, self.old, self.old_registry = self.start()
-
-    def start(self):
-        (port,) = processes.free_ports(1)
-        own = {"moldau.registry.listener": f"127.0.0.1:{port}"}
-        node = self.enterContext(integration.broker(**SETTINGS | self.store | own))
-        return node, Site(node.address), Registry(port)
-
-    def fill(self, topic):
-        tiers.create(self.old, topic, **IDLE)
-        self.old.write(topic, RECORDS, *tiers.SMALL_BATCHES)
-        self.await_copies(self.old_node, topic, len(RECORDS))
-
-    def await_copies(self, node, topic, end):
-        processes.wait_until(lambda: tiers.segment_bases(node.data / f"{topic}-0") == [end], "the copies")
-
-    def await_backup(self, *texts):
-        def is_written():
-            newest = max(self.root.glob("moldau/*/backups/*.json"), default=None)
-            return newest and all(text in newest.read_text() for text in texts)
-
-        processes.wait_until(is_written, f"a backup with {texts}")
-
+class RestoreTest(RestoringTest):
     def test_records_settings_groups_acls_and_schemas_come_back(self):
         self.fill("t")
         self.old.run("topic", "create", "plain", "--partitions", 2, "--config", "retention.ms=1234567")
@@ -65,7 +24,7 @@ class RestoreTest(unittest.TestCase):
         self.old.run("acl", "grant", "app", "--producer", "--topic", "t")
         self.old_registry.register("first", avro_record("First", "a"))
         schema_id = self.old_registry.register("t-value", avro_record("Order", "a"))
-        self.await_backup("[0,100]", "[0,500]", "User:app", "Order")
+        self.await_backup('"start":100,', "[0,500]", "User:app", "Order")
         self.old_node.kill()
 
         node, site, registry = self.start()
@@ -114,19 +73,85 @@ class RestoreTest(unittest.TestCase):
         site.write("t", ["new"])
         self.assertEqual(site.read("t"), ["first", "new"])
 
-    def test_gap_is_reported_and_either_side_of_it_is_restored(self):
+    def lose_segment(self, index):
+        """Returns its offsets, and the flag that names the lost cluster."""
         self.fill("t")
-        self.await_backup('"t"')
+        backup = backups.wait_for_end(self.root, "t", len(RECORDS))
         self.old_node.kill()
-        _, lost, after, *_ = sorted(self.root.glob("t-*/0/*.rsm-manifest"))
-        lost.unlink()
-        start, end = (int(path.name[:20]) for path in (lost, after))
-        (backup,) = {path.name for path in self.root.glob("moldau/*")}
-        for flags, expected in (((), RECORDS[:start]), (("--after-gaps",), RECORDS[end:])):
-            _, site, _ = self.start()
-            message = site.rejects(*self.restore, f"--backup={backup}", *flags, "--execute")
-            self.assertIn(f"lacks the offsets {start} to {end - 1}", message)
-            self.assertEqual(site.read("t"), expected)
+        manifests = sorted(self.root.glob("t-*/0/*.rsm-manifest"))
+        starts = [*(int(path.name[:20]) for path in manifests), len(RECORDS)]
+        manifests[index].unlink()
+        index %= len(manifests)
+        return starts[index], starts[index + 1], f"--backup={backup['name']}"
+
+    def expect_loss(self, start, end, backup, flag, expected):
+        _, site, _ = self.start()
+        message = site.rejects(*self.restore, backup, "--execute")
+        self.assertIn(f"lacks the offsets {start} to {end - 1}", message)
+        self.assertIn(flag, message)
+        self.assertNotIn("t", site.run("topic", "list").split())
+        site.run(*self.restore, backup, flag, "--execute")
+        self.assertEqual(site.read("t"), expected)
+
+    def test_either_side_of_a_gap_is_restored_only_with_a_flag(self):
+        start, end, backup = self.lose_segment(1)
+        self.expect_loss(start, end, backup, "--accept-loss", RECORDS[:start])
+        self.expect_loss(start, end, backup, "--after-gaps", RECORDS[end:])
+
+    def test_missing_first_segment_is_a_loss(self):
+        start, end, backup = self.lose_segment(0)
+        self.expect_loss(start, end, backup, "--after-gaps", RECORDS[end:])
+
+    def test_missing_last_segment_is_a_loss(self):
+        start, end, backup = self.lose_segment(-1)
+        self.expect_loss(start, end, backup, "--accept-loss", RECORDS[:start])
+
+    def test_topic_that_only_the_store_knows_is_listed_and_can_be_restored(self):
+        self.fill("known")
+        self.old.run("topic", "create", "plain")
+        first = self.await_backup('"plain"')
+        self.fill("late")
+        self.old_node.kill()
+        for path in self.root.glob("moldau/*/backups/*"):
+            if '"late"' in path.read_text():
+                path.unlink()
+        _, site, _ = self.start()
+        owner = f"--backup={first['name'].split('/')[0]}"
+        plan = site.json(*self.restore, owner, "--execute")
+        self.assertEqual([each["topic"] for each in plan["omissions"]], ["late"])
+        self.assertRegex("\n".join(plan["notes"]), "return empty.*: plain")
+        site.run(*self.restore, owner, "--topics", "late", "--execute")
+        self.assertEqual(site.read("late"), RECORDS)
+
+    def test_backup_of_version_1_is_restored(self):
+        self.fill("t")
+        self.old.run("consume", "t", "--group", "readers", "--from-beginning", "--max-messages", 400)
+        backup = self.await_backup("[0,400]")
+        self.old_node.kill()
+        topics = [{"name": each["name"], "id": each["id"], "log_starts": [[0, 7]]} for each in backup["topics"]]
+        kept = {key: backup[key] for key in ("cluster_id", "declaration", "groups", "schemas")}
+        max(self.root.glob("moldau/*/backups/*")).write_text(json.dumps(kept | {"version": 1, "topics": topics}))
+        _, site, _ = self.start()
+        site.run(*self.restore, "--execute")
+        self.assertEqual(site.read("t"), RECORDS[7:])
+        self.assertEqual(site.run("consume", "t", "--group", "readers", "-e").split(), RECORDS[400:])
+
+    def test_odd_names_and_a_large_schema_survive(self):
+        self.fill("t")
+        group, latin = "readers\u00a0", os.fsdecode(b"caf\xe9")
+        self.old.run("consume", "t", "--group", group, "--from-beginning", "--max-messages", 400)
+        self.old.run("config", "alter", "--group", group, "--add", "share.auto.offset.reset=earliest")
+        self.old.run("config", "alter", "--topic", "t", "--add", f"confluent.schema.validation.context.name={latin}")
+        large = avro_record("Large", *(f"field_{number}" for number in range(32_000)))
+        schema_id = self.old_registry.register("t-value", large)
+        self.await_backup("field_31999", "[0,400]")
+        expected = self.old.run("export")
+        self.old_node.kill()
+        _, site, registry = self.start()
+        site.run(*self.restore, "--execute")
+        self.assertIn("field_31999", json.dumps(registry.schema(schema_id)))
+        self.assertEqual(site.run("consume", "t", "--group", group, "-e").split(), RECORDS[400:])
+        self.assertEqual([line for line in site.run("export").splitlines() if "mirror" not in line], expected.splitlines())
 
     def test_existing_topic_is_not_overwritten(self):
         self.fill("t")

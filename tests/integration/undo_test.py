@@ -1,0 +1,115 @@
+#!/usr/bin/env python3
+"""A running node gets back the records that a mistake has deleted, from the store alone."""
+
+import time
+import unittest
+
+from integration import processes
+from restoring import HOUR_MS, RECORDS, RestoringTest
+
+# isort: split
+import backups
+import tiers
+
+MORE = tiers.values(1000, 1500)
+
+
+class UndoTest(RestoringTest):
+    settings = {backups.DELAY_KEY: HOUR_MS}  # noqa: RUF012
+
+    def await_deletion(self, topic, kind):
+        def find():
+            return next((each for each in self.listed() if (each["topic"], each.get("deleted")) == (topic, kind)), None)
+
+        until_ms = processes.wait_until(find, f"the deletion in {topic}")["restorable_until"]
+        self.assertAlmostEqual(until_ms, time.time() * 1000 + HOUR_MS, delta=1000 * processes.DEADLINE_S)
+
+    def fill_compacted(self, topic):
+        self.old.run("topic", "create", topic, "-c", "cleanup.policy=compact", "-c", f"{backups.RECORDS_KEY}=true")
+        self.old.write(topic, [f"{number}:{value}" for number, value in enumerate(RECORDS)], "--key-separator", ":")
+
+    def test_one_command_brings_a_deleted_topic_back_with_its_offsets(self):
+        self.fill("tiered")
+        self.fill_compacted("compacted")
+        for topic in ("tiered", "compacted"):
+            self.old.run("consume", topic, "--group", topic, "--from-beginning", "--max-messages", 400)
+            backups.wait_for_end(self.root, topic, len(RECORDS))
+        backups.wait_for(self.root, lambda each: str(each["groups"]).count("[0, 400]") == 2)
+        self.old.run("topic", "delete", "tiered", "compacted")
+        for topic in ("tiered", "compacted"):
+            self.await_deletion(topic, "topic")
+        self.old_node.kill()
+        self.old_node.start()
+        for topic in ("tiered", "compacted"):
+            for _ in range(2):
+                self.old.run(*self.restore, "--topics", topic, "--execute")
+            self.assertEqual(self.old.read(topic), RECORDS)
+            self.assertEqual(self.old.run("consume", topic, "--group", topic, "-e").split(), RECORDS[400:])
+
+    def test_advice_for_a_present_topic_keeps_its_records(self):
+        self.fill("t")
+        backups.wait_for_end(self.root, "t", len(RECORDS))
+        message = self.old.rejects(*self.restore, "--topics", "t", "--execute")
+        self.assertNotIn("delet", message)
+        self.assertIn("--topics t --as NEW_NAME", message)
+        self.old.run(*self.restore, "--topics", "t", "--as", "beside", "--execute")
+        self.assertEqual([self.old.read(topic) for topic in ("t", "beside")], [RECORDS, RECORDS])
+
+    def test_topic_that_a_client_has_created_again_does_not_hide_the_deleted_one(self):
+        self.fill("t")
+        first_id = backups.wait_for_end(self.root, "t", len(RECORDS))["topics"][0]["id"]
+        self.old.run("topic", "delete", "t")
+        self.old.run("topic", "create", "t")
+        backups.wait_for(self.root, lambda each: [topic for topic in each["topics"] if topic["id"] != first_id])
+        self.assertIn("you may also delete it", self.old.rejects(*self.restore, "--topics", "t", "--execute"))
+        self.old.run("topic", "delete", "t")
+        self.old.run(*self.restore, "--topics", "t", "--execute")
+        self.assertEqual(self.old.read("t"), RECORDS)
+
+    def test_restore_after_a_trim_begins_where_the_backup_does(self):
+        """The segment with the offsets from 1000 on is copied after the trim, and its first records have epoch 0."""
+        self.fill("t")
+        self.old.run("config", "alter", "--topic", "t", "--add", "segment.ms=3600000")
+        self.old.write("t", MORE[:50])
+        self.old_node.stop()
+        self.old_node.start()
+        self.old.write("t", MORE[50:100])
+        backups.wait_for_end(self.root, "t", len(RECORDS))
+        before = backups.now()
+        self.old.run("topic", "trim", "t:0", "--before", 1075, "--execute")
+        self.old.write("t", MORE[100:], *tiers.SMALL_BATCHES)
+        self.old.run("config", "alter", "--topic", "t", "--add", "segment.ms=200")
+        backups.wait_for_end(self.root, "t", 1500)
+        self.await_deletion("t", "records")
+        plan = self.old.json(*self.restore, "--topics", "t", "--as", "undone", "--execute")
+        self.assertEqual([(each["start"], each["end"]) for each in plan["omissions"]], [(0, 1075)])
+        undo = (*self.restore, "--topics", "t", "--at", before, "--execute", "--as")
+        self.assertIn("lacks offset 0", self.old.rejects(*undo, "undone"))
+        self.old.run(*undo, "whole")
+        self.old_node.kill()
+        self.old_node.start()
+        self.assertEqual(self.old.read("whole"), RECORDS + MORE)
+
+    def test_records_that_a_lowered_retention_has_deleted_return(self):
+        self.fill("t")
+        backups.wait_for_end(self.root, "t", len(RECORDS))
+        before = backups.now()
+        self.old.run("config", "alter", "--topic", "t", "--add", "retention.ms=1")
+        self.await_deletion("t", "records")
+        self.old.write("t", MORE, *tiers.SMALL_BATCHES)
+        backups.wait_for(self.root, lambda each: backups.partition(each, "t")["start"] == 1500)
+        self.old.run(*self.restore, "--topics", "t", "--as", "whole", "--at", before, "--execute")
+        self.assertEqual(self.old.read("whole")[:1000], RECORDS)
+
+    def test_restore_of_records_that_expire_at_once_needs_another_retention(self):
+        self.old.run("topic", "create", "t", "-c", "retention.ms=1", "-c", f"{backups.RECORDS_KEY}=true")
+        self.old.write("t", RECORDS)
+        backups.wait_for_end(self.root, "t", len(RECORDS))
+        self.old.run("topic", "delete", "t")
+        self.assertIn("--set retention.ms=-1", self.old.rejects(*self.restore, "--topics", "t", "--execute"))
+        self.old.run(*self.restore, "--topics", "t", "--set", "retention.ms=-1", "--execute")
+        self.assertEqual(self.old.read("t"), RECORDS)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,63 @@
+"""Reads the backups in a directory store, for the tests of restores."""
+
+import contextlib
+import json
+import time
+
+import processes
+
+RECORDS_KEY = "moldau.remote.backup.records"
+DELAY_KEY = "moldau.remote.delete.delay.ms"
+
+
+def newest(root):
+    """Returns the newest backup of any cluster, with its `name`; None if there is none."""
+    path = max(root.glob("moldau/*/backups/*.json"), key=lambda each: each.name, default=None)
+    with contextlib.suppress(FileNotFoundError):
+        return path and json.loads(path.read_text()) | {"name": f"{path.parts[-3]}/{int(path.stem)}"}
+    return None
+
+
+def partition(backup, topic, index=0):
+    """Returns an empty one if the backup lacks it."""
+    found = (each for entry in backup["topics"] if entry["name"] == topic for each in entry.get("partitions", ()))
+    return next((each for each in found if each["index"] == index), {"start": 0, "copied_end": 0, "extents": []})
+
+
+def end(backup, topic, index=0):
+    found = partition(backup, topic, index)
+    return found["extents"][-1][1] if found["extents"] else found["copied_end"]
+
+
+def lagging(backup):
+    return [topic["name"] for topic in backup["topics"] for each in topic["partitions"] if each.get("lagging")]
+
+
+def wait_for(root, condition, what="the backup"):
+    """Returns the newest backup once it meets the condition."""
+
+    def find():
+        backup = newest(root)
+        return backup if backup and condition(backup) else None
+
+    return processes.wait_until(find, lambda: f"{what}; the newest is {str(newest(root))[:3000]}")
+
+
+def wait_for_end(root, topic, offset, index=0):
+    def has_reached(backup):
+        return end(backup, topic, index) >= offset and not lagging(backup) and not backup["defects"]
+
+    return wait_for(root, has_reached, f"a complete backup with offset {offset - 1} of {topic}")
+
+
+def pack_bytes(root):
+    total = 0
+    for path in root.glob("moldau/*/packs/*.pack"):
+        with contextlib.suppress(FileNotFoundError):
+            total += path.stat().st_size
+    return total
+
+
+def now():
+    """Returns a value for --at."""
+    return str(int(time.time() * 1000))
