@@ -10,6 +10,7 @@ import rig  # It makes the modules of tests/lib known.
 
 # isort: split
 import backups
+import processes
 import secured
 import tiers
 from cluster import Cluster
@@ -86,7 +87,12 @@ class BackupTest(unittest.TestCase):
         before = backups.now()
         self.cluster.node(2).kill()
         self.cluster.node(3).start()
-        self.site.run("partition", "elect", "t", "--unclean")
+
+        def is_elected():
+            self.site.attempt("partition", "elect", "t", "--unclean")
+            return self.cluster.partitions("t")[0].leader == 3
+
+        processes.wait_until(is_elected, "the unclean election", poll_s=0.2)
         self.cluster.node(2).start()
         others = tiers.values(5000, 5100)
         self.site.write("t", others)

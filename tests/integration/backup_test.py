@@ -12,7 +12,7 @@ import backups
 import tiers
 from mirrors import Site
 
-COMPACTED = ("-c", "cleanup.policy=compact", "-c", "segment.ms=100", "-c", "min.cleanable.dirty.ratio=0.01")
+COMPACTED = ("-c", "cleanup.policy=compact", "-c", "segment.ms=100", "-c", "min.cleanable.dirty.ratio=0")
 
 
 class BackupTest(RestoringTest):
@@ -66,7 +66,7 @@ class BackupTest(RestoringTest):
             backups.wait_for_end(self.root, "t", 200 * lap)
 
         def is_in_proportion():
-            return backups.pack_bytes(self.root) <= 2 * tiers.sizes(self.old, "t")["size_bytes"] < 300_000
+            return backups.pack_bytes(self.root) <= 2 * tiers.sizes(self.old, "t")["bytes"] < 300_000
 
         processes.wait_until(is_in_proportion, "the removal of packs")
         _, site = self.restored()

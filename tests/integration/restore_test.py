@@ -142,14 +142,15 @@ class RestoreTest(RestoringTest):
         self.old.run("consume", "t", "--group", group, "--from-beginning", "--max-messages", 400)
         self.old.run("config", "alter", "--group", group, "--add", "share.auto.offset.reset=earliest")
         self.old.run("config", "alter", "--topic", "t", "--add", f"confluent.schema.validation.context.name={latin}")
-        large = avro_record("Large", *(f"field_{number}" for number in range(32_000)))
+        fields = [{"name": f"f{number}", "type": "int"} for number in range(32_000)]
+        large = json.dumps({"type": "record", "name": "Large", "fields": fields}, separators=(",", ":"))
         schema_id = self.old_registry.register("t-value", large)
-        self.await_backup("field_31999", "[0,400]")
+        self.await_backup("f31999", "[0,400]")
         expected = self.old.run("export")
         self.old_node.kill()
         _, site, registry = self.start()
         site.run(*self.restore, "--execute")
-        self.assertIn("field_31999", json.dumps(registry.schema(schema_id)))
+        self.assertIn("f31999", json.dumps(registry.schema(schema_id)))
         self.assertEqual(site.run("consume", "t", "--group", group, "-e").split(), RECORDS[400:])
         self.assertEqual([line for line in site.run("export").splitlines() if "mirror" not in line], expected.splitlines())
 
