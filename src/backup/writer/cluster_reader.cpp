@@ -10,7 +10,6 @@
 #include <moldau/client/offsets.h>
 #include <moldau/client/retry.h>
 #include <moldau/client/schemas_topic.h>
-#include <moldau/declared/exported_state.h>
 #include <moldau/declared/present_state.h>
 #include <moldau/declared/state_writer.h>
 #include <moldau/metadata/topic_name.h>
@@ -79,8 +78,6 @@ Task<Outcome<client::ClusterInfo>> ClusterReader::read_topics(const RoundOptions
         }
     }
     backup.declaration = declared::write_state(state);
-    CLI_CO_TRY(read, declared::read_exported_state("the backup", backup.declaration));
-    if (!read.skipped.empty()) add_defect(backup, "some of its entries cannot be read", read.skipped.front());
     co_return cluster;
 }
 

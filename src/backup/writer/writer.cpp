@@ -3,7 +3,7 @@
 
 #include <moldau/backup/extents.h>
 #include <moldau/backup/writer.h>
-#include <moldau/base/log.h>
+#include <moldau/declared/exported_state.h>
 
 #include "writer/cluster_reader.h"
 #include "writer/record_round.h"
@@ -30,6 +30,13 @@ bool compare_packs(Backup& backup, const PackSizes& stored) {
     }
     std::erase_if(backup.packs, [&used](const auto& each) { return !used.contains(each.first); });
     return has_lost;
+}
+
+/// Reads the declaration as a restore does.
+void check_declaration(Backup& backup) {
+    const Outcome<declared::ExportedState> read = declared::read_exported_state("its declaration", backup.declaration);
+    if (read && read->skipped.empty()) return;
+    backup.defects.push_back("a restore cannot read " + (read ? read->skipped.front() : read.error().message));
 }
 
 }  // namespace
@@ -120,6 +127,7 @@ Result<> Writer::store_backup(Backup next, const RoundOptions& options, Timestam
     const auto listed = list_own_objects(store_, owner_);
     if (!listed) return std::unexpected(listed.error());
     stored_packs_ = listed->packs;
+    if (!last_name_ || !last_->defects.empty() || next.declaration != last_->declaration) check_declaration(next);
     if (compare_packs(next, stored_packs_))
         report.problem =
             "the store lacks packs that brokers have written. They are written again; if this lasts, give "
