@@ -152,7 +152,8 @@ class RestoreTest(RestoringTest):
         site.run(*self.restore, "--execute")
         self.assertIn("f31999", json.dumps(registry.schema(schema_id)))
         self.assertEqual(site.run("consume", "t", "--group", group, "-e").split(), RECORDS[400:])
-        self.assertEqual([line for line in site.run("export").splitlines() if "mirror" not in line], expected.splitlines())
+        exported = [line for line in site.run("export").splitlines() if "mirror" not in line]
+        self.assertEqual(exported, expected.splitlines())
 
     def test_existing_topic_is_not_overwritten(self):
         self.fill("t")
