@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import http.server
 import json
+import subprocess
 import threading
 import urllib.parse
 import urllib.request
@@ -60,6 +61,13 @@ def seaweedfs(directory):
     command += [f"-dir={data}", "-s3", f"-s3.config={users}", "-master.telemetry=false", "-s3.port.iceberg=0"]
     command += ["-master.volumeSizeLimitMB=256", *(f"-{name}={port}" for name, port in ports.items())]
     return _serve("seaweedfs", command, ports["s3.port"], directory)
+
+
+def create_bucket(url, directory):
+    target = f":s3,provider=Other,endpoint='{url}',access_key_id={KEY_ID},secret_access_key='{SECRET}':{BUCKET}"
+    environment = {"AWS_EC2_METADATA_DISABLED": "true", "HOME": directory}
+    command = [rclone_program(), "mkdir", "--quiet", target]
+    subprocess.run(command, env=environment, check=True, timeout=processes.DEADLINE_S)
 
 
 class FaultyProxy(http.server.ThreadingHTTPServer):
