@@ -1,19 +1,24 @@
 #!/usr/bin/env python3
-"""Upgrades a directory of an earlier release, and its cluster under load. MOLDAU_BEFORE names its binary."""
+"""Upgrades an earlier release's directory and cluster, and restores its store. MOLDAU_BEFORE names its binary."""
 
+import json
 import os
 import pathlib
+import struct
 import tempfile
 import unittest
 
 import rig
+import verifiable
 
 # isort: split
+import backups
 import moldau_broker
 import processes
 import secured
 import tiers
-from cluster import MoldauProgram
+import wire
+from cluster import Cluster, MoldauProgram
 from mirrors import Site
 from object_stores import directory_settings
 from schema_registry import Registry, avro_record
@@ -88,6 +93,114 @@ class UpgradeTest(rig.FaultTest):
 
     def test_cluster_upgrades_node_by_node(self):
         self.run_faults(self.upgrade, program=MoldauProgram(BEFORE), overrides=rig.SHORT_SESSIONS)
+
+
+@unittest.skipUnless(BEFORE, "MOLDAU_BEFORE is not set")
+class StoreTest(unittest.TestCase):
+    RECORDS = tiers.values(0, 2000)
+    GROUP = "readers\u00a0"
+    CREATE_ACLS = 30
+
+    def setUp(self):
+        home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.root = home / "store"
+        self.root.mkdir()
+        self.settings = tiers.NODE | directory_settings(self.root)
+        self.restore = ("remote", "restore", "--config", secured.write_properties(home / "c", self.settings))
+
+    def start_node(self, executable=None):
+        registry = Registry(*processes.free_ports(1))
+        own = {"authorizer.class.name": secured.AUTHORIZER, "super.users": "User:ANONYMOUS"}
+        own["moldau.registry.listener"] = registry.address
+        node = self.enterContext(moldau_broker.MoldauBroker(overrides=self.settings | own, executable=executable))
+        return node, Site(node.address), registry
+
+    def add_literal_acl(self, node, name, host):
+        """Uses Kafka's protocol, because the command takes `logs-*` for a prefix and rejects a host name."""
+        topic, literal, read, allow = 2, 3, 3, 3
+        resource = bytes([topic]) + wire.text(name) + bytes([literal])
+        entry = wire.text("User:app") + wire.text(host) + bytes([read, allow])
+        with wire.Connection(node.port) as connection:
+            response = connection.call(self.CREATE_ACLS, 1, wire.array([resource + entry]))
+        self.assertEqual(struct.unpack_from(">iih", response)[2], 0)
+
+    def test_store_with_odd_names_is_restored(self):
+        node, old, registry = self.start_node(BEFORE)
+        tiers.create(old, "t", segment_ms=200)
+        old.write("t", self.RECORDS, *tiers.SMALL_BATCHES)
+        processes.wait_until(lambda: tiers.segment_bases(node.data / "t-0") == [len(self.RECORDS)], "the copies")
+        old.run("topic", "create", "plain", "--partitions", 2)
+        old.run("topic", "trim", "t:0", "--before", 500, "--execute")
+        processes.wait_until(lambda: not list(self.root.glob(f"t-*/0/{0:020}-*")), "the removal of trimmed objects")
+        old.run("config", "alter", "--group", self.GROUP, "--add", "share.auto.offset.reset=earliest")
+        latin = os.fsdecode(b"caf\xe9")
+        old.run("config", "alter", "--topic", "t", "--add", f"confluent.schema.validation.context.name={latin}")
+        self.add_literal_acl(node, "logs-*", "*")
+        self.add_literal_acl(node, "t", "app.example.com")
+        schema_id = registry.register("t-value", avro_record("Large", *(f"field_{at}" for at in range(21_500))))
+        schema = registry.schema(schema_id)
+        self.assertGreater(len(json.dumps(schema)), 1 << 20)
+        old.run("consume", "t", "--group", self.GROUP, "--from-beginning", "--max-messages", 200)
+
+        def has_backup():
+            text = max(self.root.glob("moldau/*/backups/*.json")).read_bytes()
+            return b"field_21499" in text and b"[0,700]" in text
+
+        processes.wait_until(has_backup, "the backup")
+        expected = old.run("export").splitlines()
+        node.kill()
+
+        _, new, registry = self.start_node()
+        new.run(*self.restore, "--execute")
+        self.assertEqual(new.read("t", "-f", "%o:%s\n"), [f"{at}:{self.RECORDS[at]}" for at in range(500, 2000)])
+        self.assertEqual(new.run("consume", "t", "--group", self.GROUP, "-e").split(), self.RECORDS[700:])
+        self.assertEqual(registry.schema(schema_id), schema)
+        self.assertEqual([line for line in new.run("export").splitlines() if "mirror" not in line], expected)
+
+    def upgrade_under_writes(self, cluster, producer):
+        def await_copies():
+            before = set(self.root.glob("t-*/*/*.rsm-manifest"))
+
+            def has_copied():
+                return len({path.parent for path in set(self.root.glob("t-*/*/*.rsm-manifest")) - before}) == 3
+
+            producer.wait_for_more()
+            processes.wait_until(has_copied, "new remote segments of each partition")
+
+        for node in cluster.nodes:
+            await_copies()
+            node.kill() if node.id == 2 else node.stop()
+            node.program = MoldauProgram()
+            node.start()
+            cluster.wait_until_in_sync()
+        await_copies()
+
+    def test_tiered_cluster_upgrades_and_backs_up_all_records(self):
+        def read(site):
+            return sorted(site.read("t", "-f", "%s:%p:%o\n")), site.read("plain")
+
+        with Cluster(program=MoldauProgram(BEFORE), overrides=rig.SHORT_SESSIONS | self.settings) as cluster:
+            site = Site(cluster.bootstrap)
+            tiers.create(site, "t", "--partitions", 3, internal_segment_bytes=5000)
+            site.run("topic", "create", "plain")
+            site.write("plain", self.RECORDS)
+            producer = verifiable.Producer(cluster, "t")
+            self.upgrade_under_writes(cluster, producer)
+            site.run("config", "alter", "--brokers", "--add", f"{backups.RECORDS_KEY}=true")
+            producer.wait_for_more()
+            producer.stop()
+            self.assertEqual(producer.errors, [])
+            places = producer.acknowledged
+            expected = sorted(f"{number}:{index}:{offset}" for number, (index, offset) in places.items()), self.RECORDS
+            self.assertEqual(read(site), expected)
+            for index, last in dict(sorted(places.values())).items():
+                backups.wait_for_end(self.root, "t", last + 1, index)
+            backups.wait_for_end(self.root, "plain", len(self.RECORDS))
+            site.run("cluster", "health", "--wait", "1m")
+        with Cluster(overrides=self.settings) as cluster:
+            site = Site(cluster.bootstrap)
+            site.run(*self.restore, "--execute")
+            self.assertEqual(read(site), expected)
 
 
 if __name__ == "__main__":
