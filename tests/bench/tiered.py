@@ -5,16 +5,20 @@ The store is a directory in which opening an object takes 50 ms, because an S3 s
 """
 
 import contextlib
+import json
 import pathlib
 import random
+import statistics
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 
+import backups
 import moldau_broker
 import paced_readers
 import processes
@@ -22,8 +26,9 @@ import secured
 import tiers
 from cluster import Cluster
 from mirrors import Site
-from object_stores import PLUGIN, directory_settings
+from object_stores import PLUGIN, StrictS3, directory_settings, s3_settings
 from rows import run_rows
+from s3_servers import FaultyProxy
 from tiered_kafka import TieredKafka
 
 SLOW_STORE = moldau_broker.ROOT / "build/release/tests/bench/libslow_store.so"
@@ -38,6 +43,9 @@ PLUGIN_CACHE = {
     "rsm.config.fetch.chunk.cache.prefetch.max.size": 32 << 20,
     "rsm.config.fetch.chunk.cache.thread.pool.size": 16,
 }
+DEFAULT_INTERVAL_S, INTERVAL_S = 60, 2  # of backups
+SLOW_PARTITIONS = 1000
+SHORT_BACKUPS = {"moldau.remote.backup.interval.ms": INTERVAL_S * 1000, backups.DELAY_KEY: 5 * INTERVAL_S * 1000}
 
 
 class Store:
@@ -50,6 +58,31 @@ class Store:
 
     def node(self, stack, **settings):
         return stack.enter_context(moldau_broker.MoldauBroker(overrides=self.settings | settings, prefix=self.prefix))
+
+
+class Producer:
+    """Sends `make_block()` every `period_s` until the stack ends. `blocks` counts those that the command has read."""
+
+    def __init__(self, stack, site, topic, make_block, *flags, period_s=0):
+        command = [moldau_broker.binary(), "produce", topic, "-b", site.bootstrap, *flags]
+        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        self.blocks, self.has_ended = 0, threading.Event()
+        self.thread = threading.Thread(target=self.feed, args=(make_block, period_s), daemon=True)
+        self.thread.start()
+        stack.callback(self.finish)
+
+    def feed(self, make_block, period_s):
+        begun = time.monotonic()
+        with self.process.stdin as lines:
+            while not self.has_ended.wait(begun + self.blocks * period_s - time.monotonic()):
+                lines.write(make_block())
+                lines.flush()
+                self.blocks += 1
+
+    def finish(self):
+        self.has_ended.set()
+        self.thread.join(WAIT_S)
+        assert self.process.wait(WAIT_S) == 0, "records were not acknowledged"
 
 
 def create(site, topic, *flags):
@@ -153,11 +186,15 @@ def restore(stack, rounds):
     for name in names:
         fill(site, name, 1)
     processes.wait_until(lambda: len(list(store.root.glob("t*/0/*.rsm-manifest"))) >= len(names), "copies", WAIT_S)
-    backups = lambda: sorted(store.root.glob("moldau/*/backups/*.json"))  # noqa: E731
-    processes.wait_until(lambda: backups() and '"t99"' in backups()[-1].read_text(), "the backup", WAIT_S)
+
+    def find_backup():
+        backup = backups.newest(store.root)
+        return backup and all(backups.end(backup, name) == 1000 for name in names) and backup
+
+    owner = processes.wait_until(find_backup, "the backup", WAIT_S, poll_s=0.5)["name"].split("/")[0]
     source.kill()
     config = secured.write_properties(store.directory / "store.properties", store.settings)
-    words = ("remote", "restore", "--config", str(config), f"--backup={backups()[-1].parts[-3]}", "--execute")
+    words = ("remote", "restore", "--config", str(config), f"--backup={owner}", "--execute")
     for _ in range(rounds):
         with contextlib.ExitStack() as inner:
             address = store.node(inner).address
@@ -195,5 +232,126 @@ def catalogue(stack, rounds):
         )
 
 
+def start_slow_partitions(stack, cluster):
+    """Each partition gets one record of 200 bytes in an interval, on average."""
+    site = Site(cluster.bootstrap)
+    site.run("topic", "create", "slow", "--partitions", SLOW_PARTITIONS, f"--config={backups.RECORDS_KEY}=true")
+    cluster.wait_until_in_sync("slow")
+
+    def make_block():
+        return "".join(f"{random.getrandbits(32)}:{'v' * 200}\n" for _ in range(SLOW_PARTITIONS // 10)).encode()
+
+    Producer(stack, site, "slow", make_block, "--key-separator", ":", period_s=INTERVAL_S / 10)
+    return site
+
+
+def backup_requests(stack, rounds):
+    """Each broker reaches the S3 server through a proxy of its own, which counts."""
+    s3 = stack.enter_context(StrictS3(page_keys=1000))
+    cluster = Cluster(overrides={"remote.log.storage.system.enable": "true"} | SHORT_BACKUPS)
+    proxies = [stack.enter_context(FaultyProxy(s3.url, lambda _: None)) for _ in cluster.nodes]
+    for node, proxy in zip(cluster.nodes, proxies, strict=True):
+        node.own_settings = s3_settings(proxy.url)
+    start_slow_partitions(stack, stack.enter_context(cluster))
+    intervals = 35
+
+    def count_backups():
+        return sum("/backups/" in path for proxy in proxies for path in list(proxy.bodies))
+
+    def count_requests():
+        return [proxy.injected.total() for proxy in proxies]
+
+    def await_backups(count):
+        processes.wait_until(lambda: count_backups() >= count, "backups", WAIT_S)
+
+    await_backups(40)  # Thinning begins after 20.
+    for _ in range(rounds):
+        before = count_requests()
+        seconds = timed(await_backups, count_backups() + intervals)
+        # Neither late nor additional backups may lower the figure.
+        passed = min(intervals, seconds / INTERVAL_S)
+        requests = [(end - start) / passed for start, end in zip(before, count_requests(), strict=True)]
+        newest = json.loads(s3.objects[max(key for key in list(s3.objects) if "/backups/" in key)])
+        assert newest["packs"] and not newest["defects"] and not backups.lagging(newest), "the backup is incomplete"
+        yield (
+            "Moldau",
+            {
+                "requests in an interval for each broker": statistics.mean(requests),
+                "those of the broker that writes the backups": max(requests),
+                "objects in the store": len(s3.objects),
+            },
+        )
+
+
+def backup_rate(stack, rounds):
+    store = Store(stack)
+    settings = store.settings | SHORT_BACKUPS | {"log.retention.check.interval.ms": 1000}
+    cluster = stack.enter_context(Cluster(overrides=settings, prefix=store.prefix))
+    site = start_slow_partitions(stack, cluster)
+    limits = (f"segment.bytes={SEGMENT_BYTES}", "retention.bytes=1", "file.delete.delay.ms=0")
+    site.run("topic", "create", "fast", "--partitions", 3, *(f"--config={each}" for each in limits))
+    fast = Producer(stack, site, "fast", lambda: BLOCK)
+
+    def measure(is_backed_up):
+        def has_followed(backup):
+            held = [topic["name"] for topic in backup["topics"] if topic["holds_records"]]
+            return held == ["slow"] * is_backed_up and not backups.lagging(backup)
+
+        site.run("config", "alter", "--topic", "slow", "--add", f"{backups.RECORDS_KEY}={str(is_backed_up).lower()}")
+        backups.wait_for(store.root, has_followed)
+        before = fast.blocks
+        seconds = timed(time.sleep, 3 * INTERVAL_S)
+        return (fast.blocks - before) / seconds
+
+    measure(True)  # The page cache fills.
+    for pair in range(10 * rounds):
+        rates = {each: measure(each) for each in ((True, False), (False, True))[pair % 2]}
+        share = rates[True] / rates[False]
+        yield (
+            "Moldau",
+            {
+                "a producer without a backup of records, MB/s": rates[False],
+                f"share of it with a backup every {INTERVAL_S} s": share,
+                "share at the default interval, derived": 1 - (1 - share) * INTERVAL_S / DEFAULT_INTERVAL_S,
+            },
+        )
+
+
+def log_bytes(replica):
+    """Retries if the cleaner has replaced a segment meanwhile."""
+    while True:
+        with contextlib.suppress(FileNotFoundError):
+            return sum(path.stat().st_size for path in replica.glob("*.log"))
+
+
+def backup_size(_, rounds):
+    """All 10,000 keys are overwritten once in each interval of 1 s. The cleaner's pause is shortened in proportion."""
+    keys, laps = 10_000, 101
+    lap = b"".join(b"%d:%s" % pair for pair in enumerate(BLOCK.splitlines(keepends=True) * (keys // 1000)))
+    settings = {"moldau.remote.backup.interval.ms": 1000, backups.DELAY_KEY: 0, "log.cleaner.backoff.ms": 250}
+    for _ in range(rounds):
+        with contextlib.ExitStack() as stack:
+            store = Store(stack)
+            node = store.node(stack, **settings)
+            site = Site(node.address)
+            own = ("cleanup.policy=compact", f"segment.bytes={2 << 20}", f"{backups.RECORDS_KEY}=true")
+            site.run("topic", "create", "t", *(f"--config={each}" for each in own))
+            producer = Producer(stack, site, "t", lambda: lap, "--key-separator", ":", period_s=1)
+            ratios = []
+
+            def sample(store=store, node=node, ratios=ratios):
+                time.sleep(0.05)
+                ratios.append(backups.pack_bytes(store.root) / max(1, log_bytes(node.data / "t-0")))
+
+            while producer.blocks < laps:
+                sample()
+            producer.finish()
+            median = statistics.median(ratios)
+            backups.wait_for_end(store.root, "t", producer.blocks * keys)
+            for _ in range(100):  # five intervals, for the last compaction and its backup
+                sample()
+            yield "Moldau", {"packs / log, worst": max(ratios), "median": median, "at the end": ratios[-1]}
+
+
 if __name__ == "__main__":
-    run_rows(__doc__, read, paced, produce, replica, restore, catalogue)
+    run_rows(__doc__, read, paced, produce, replica, restore, catalogue, backup_requests, backup_rate, backup_size)

@@ -63,8 +63,9 @@ class StrictS3(http.server.ThreadingHTTPServer):
 
     request_queue_size = 128
 
-    def __init__(self, tls=None):
+    def __init__(self, tls=None, page_keys=PAGE_KEYS):
         super().__init__(("127.0.0.1", 0), _Handler)
+        self.page_keys = page_keys
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.url = f"http://127.0.0.1:{self.server_port}"
@@ -208,7 +209,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         after, objects = query.get("continuation-token", ""), self.server.objects
         objects = dict(objects)  # Other requests change it.
         keys = sorted(key for key in objects if key.startswith(query.get("prefix", "")) and key > after)
-        page = keys[:PAGE_KEYS]
+        page = keys[: self.server.page_keys]
         text = "".join(f"<Contents><Key>{escape(key)}</Key><Size>{len(objects[key])}</Size></Contents>" for key in page)
         if len(keys) > len(page):
             text += f"<IsTruncated>true</IsTruncated><NextContinuationToken>{escape(page[-1])}</NextContinuationToken>"
