@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`moldau apply` and `moldau export` with real nodes and their registries."""
 
+import io
 import json
 import os
 import pathlib
@@ -172,6 +173,20 @@ def raw_text(data):
     return struct.pack(">h", -1) if data is None else struct.pack(">h", len(data)) + data
 
 
+def decoded(stream, layout):
+    """`layout` has a size for a fixed field, `str` for a text, and a list for an array, which becomes a set."""
+    fields = []
+    for part in layout:
+        if part is str:
+            size = struct.unpack(">h", stream.read(2))[0]
+            fields.append(None if size < 0 else stream.read(size))
+        elif isinstance(part, list):
+            fields.append(frozenset(decoded(stream, part) for _ in range(struct.unpack(">i", stream.read(4))[0])))
+        else:
+            fields.append(stream.read(part))
+    return tuple(fields)
+
+
 class UnusualNamesTest(unittest.TestCase):
     """Writes and compares by Kafka's protocol, because the commands reject or change many of these names."""
 
@@ -211,12 +226,15 @@ class UnusualNamesTest(unittest.TestCase):
     def state_of(self, node):
         resources = [bytes([kind]) + raw_text(name) + struct.pack(">i", -1) for kind, name in self.described]
         with wire.Connection(node.broker.port) as connection:
-            return (
-                connection.call(self.DESCRIBE_CONFIGS, 1, wire.array(resources) + b"\0"),
-                connection.call(self.DESCRIBE_ACLS, 1, b"\1" + raw_text(None) + b"\1" + 2 * raw_text(None) + b"\1\1"),
-                connection.call(self.DESCRIBE_QUOTAS, 0, wire.array([]) + b"\0"),
-                node.registry.get("/schemas?subjectPrefix=:*:"),
-            )
+            configs = connection.call(self.DESCRIBE_CONFIGS, 1, wire.array(resources) + b"\0")
+            acls = connection.call(self.DESCRIBE_ACLS, 1, b"\1" + raw_text(None) + b"\1" + 2 * raw_text(None) + b"\1\1")
+            quotas = connection.call(self.DESCRIBE_QUOTAS, 0, wire.array([]) + b"\0")
+        return (
+            configs,
+            decoded(io.BytesIO(acls), [6, str, [1, str, 1, [str, str, 2]]]),
+            decoded(io.BytesIO(quotas), [6, str, [[str, str], [str, 8]]]),
+            node.registry.get("/schemas?subjectPrefix=:*:"),
+        )
 
     def assert_export_is_applied(self):
         self.assertTrue(self.state_of(self.target) != self.state_of(self.source))

@@ -15,9 +15,10 @@ std::expected<Declaration, std::string> read_declared(std::string_view text) {
                                   .variable = [](const std::string& name) { return std::optional(name); },
                                   .schema_file = {}};
     DeclarationReader reader;
-    return reader.read("f", text, sources)
-        .and_then([&reader] { return reader.finish(); })
-        .transform_error([](const client::Failure& failure) { return failure.message; });
+    if (const auto read = reader.read("f", text, sources); !read) return std::unexpected(read.error().message);
+    const auto declaration = reader.finish();
+    if (!declaration) return std::unexpected(declaration.error().message);
+    return *declaration;
 }
 
 /// Returns the file as `moldau export` would write it, or the first mistake.

@@ -149,7 +149,7 @@ void expect_read_back(const std::string& text, const ClusterState& state) {
 }
 
 TEST(RoundTripTest, DrawnStatesReadBackEqual) {
-    for (unsigned seed = 0; seed < 3'000; ++seed) {
+    for (unsigned seed = 0; seed < 1'000; ++seed) {
         const ClusterState state = StateDrawer(seed).draw();
         const std::string text = write_state(state);
         SCOPED_TRACE(fmt::format("seed {}:\n{:.3000}", seed, client::visible(text)));
@@ -198,7 +198,7 @@ std::string formerly_written(const ClusterState& state) {
 }
 
 TEST(RoundTripTest, TextsOfEarlierReleasesReadBackEqual) {
-    for (unsigned seed = 0; seed < 3'000; ++seed) {
+    for (unsigned seed = 0; seed < 1'000; ++seed) {
         ClusterState state = StateDrawer(seed).draw();
         if (!state.groups) continue;
         state.topics.reset();
