@@ -317,11 +317,16 @@ def backup_rate(stack, rounds):
         )
 
 
-def log_bytes(replica):
-    """Retries if the cleaner has replaced a segment meanwhile."""
+def sample_sizes(store, node):
+    """Returns the bytes of the packs and of the log. Repeats a sample during which the cleaner replaced segments."""
+    time.sleep(0.05)
+    replica = node.data / "t-0"
     while True:
         with contextlib.suppress(FileNotFoundError):
-            return sum(path.stat().st_size for path in replica.glob("*.log"))
+            segments = set(replica.glob("*.log"))
+            sizes = backups.pack_bytes(store.root), sum(path.stat().st_size for path in segments)
+            if segments == set(replica.glob("*.log")):
+                return sizes
 
 
 def backup_size(_, rounds):
@@ -337,20 +342,24 @@ def backup_size(_, rounds):
             own = ("cleanup.policy=compact", f"segment.bytes={2 << 20}", f"{backups.RECORDS_KEY}=true")
             site.run("topic", "create", "t", *(f"--config={each}" for each in own))
             producer = Producer(stack, site, "t", lambda: lap, "--key-separator", ":", period_s=1)
-            ratios = []
-
-            def sample(store=store, node=node, ratios=ratios):
-                time.sleep(0.05)
-                ratios.append(backups.pack_bytes(store.root) / max(1, log_bytes(node.data / "t-0")))
-
+            sizes = []
             while producer.blocks < laps:
-                sample()
+                sizes.append(sample_sizes(store, node))
             producer.finish()
-            median = statistics.median(ratios)
             backups.wait_for_end(store.root, "t", producer.blocks * keys)
-            for _ in range(100):  # five intervals, for the last compaction and its backup
-                sample()
-            yield "Moldau", {"packs / log, worst": max(ratios), "median": median, "at the end": ratios[-1]}
+            sizes += [sample_sizes(store, node) for _ in range(100)]  # five intervals, for the last compaction
+            ratios = [packs / log for packs, log in sizes if log]
+            most_packs, most_log = map(max, zip(*sizes, strict=True))
+            yield (
+                "Moldau",
+                {
+                    "packs / log, worst": max(ratios),
+                    "packs / log, at the end": ratios[-1],
+                    "share of the time above 3": statistics.mean(ratio > 3 for ratio in ratios),
+                    "largest packs, MB": most_packs / 1e6,
+                    "largest log, MB": most_log / 1e6,
+                },
+            )
 
 
 if __name__ == "__main__":
