@@ -49,8 +49,15 @@ target_link_libraries(moldau_sim_mirror PUBLIC moldau_sim_scenarios moldau::clie
 moldau_precompiled(moldau_sim_mirror ASIO)
 moldau_cold(moldau_sim_mirror)
 
+add_library(moldau_sim_operator STATIC
+  operator/audit.cpp operator/clients.cpp operator/desk.cpp operator/ledger.cpp operator/operator.cpp
+  operator/restores.cpp operator/scenario.cpp operator/store.cpp)
+target_link_libraries(moldau_sim_operator PUBLIC moldau_sim_scenarios moldau::backup)
+moldau_precompiled(moldau_sim_operator ASIO)
+moldau_cold(moldau_sim_operator)
+
 add_executable(moldau_sim main.cpp $<TARGET_OBJECTS:moldau_sim_world> ${MOLDAU_HOT_OBJECTS})
-target_link_libraries(moldau_sim PRIVATE moldau_sim_broker moldau_sim_mirror CLI11::CLI11)
+target_link_libraries(moldau_sim PRIVATE moldau_sim_broker moldau_sim_mirror moldau_sim_operator CLI11::CLI11)
 moldau_precompiled(moldau_sim ASIO)
 moldau_cold(moldau_sim)
 
@@ -81,6 +88,7 @@ endfunction()
 if(MOLDAU_SANITIZE)
   run_brokers(single_broker --seeds 1..10)
   run_brokers(mirrors --mirrors --seed 1)
+  run_brokers(operator --operator --seed 1)
   foreach(seeds IN ITEMS 1..2 3..4)
     run_brokers(cluster_seeds_${seeds} --brokers 3 --seeds ${seeds})
   endforeach()
@@ -102,6 +110,7 @@ else()
   run_brokers(abandoned_join_arrives_late --brokers 3 --tiered --seed 801547)
   run_brokers(abandoned_commit_arrives_late --brokers 3 --tiered --seed 1798594827000251)
   run_brokers(probes_stay_below_the_connection_limit --brokers 3 --tiered --seed 1798593668000082)
+  run_brokers(operator --operator --seeds 1..12)
   run_brokers(balanced --brokers 5 --balanced --seeds 1..6)
   run_brokers(mirrors --mirrors --seeds 1..12)
   foreach(seed IN ITEMS 1407 10634 20601 30254 40972 41262 44590 53345 80176)

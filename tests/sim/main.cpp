@@ -30,6 +30,7 @@ struct Options {
     std::vector<std::string> with;
     std::vector<std::string> without;
     bool mirrors = false;
+    bool has_operator = false;
     bool tiered = false;
     bool balanced = false;
     bool keep_going = false;
@@ -95,6 +96,7 @@ std::string arguments_of(const Options& options, std::uint64_t seed) {
     if (options.shards != "draw") arguments += " --shards " + options.shards;
     if (options.brokers != 1) arguments += fmt::format(" --brokers {}", options.brokers);
     if (options.mirrors) arguments += " --mirrors";
+    if (options.has_operator) arguments += " --operator";
     if (options.tiered) arguments += " --tiered";
     if (options.balanced) arguments += " --balanced";
     if (!options.without.empty()) arguments += fmt::format(" --without {}", fmt::join(options.without, ","));
@@ -127,6 +129,7 @@ bool run_seed(sim::Scenario& scenario, const Options& options, std::uint64_t see
 
 int run(const Options& options) {
     const auto scenario = options.mirrors        ? sim::mirror_scenario(program_of(options))
+                          : options.has_operator ? sim::operator_scenario(program_of(options))
                           : options.brokers == 1 ? sim::single_broker_scenario(program_of(options))
                                                  : sim::cluster_scenario(program_of(options), options.brokers);
     const auto [first, last] = range_of(options);
@@ -157,6 +160,7 @@ int main(int argc, char** argv) {
     app.add_option("--brokers", options.brokers, "Brokers of a cluster: 3 to 5; 1: a single one")
         ->check(CLI::IsMember({1, 3, 4, 5}));
     app.add_flag("--mirrors", options.mirrors, "Two clusters of three brokers that mirror a topic");
+    app.add_flag("--operator", options.has_operator, "An operator changes, deletes and restores topics with backups");
     app.add_flag("--tiered", options.tiered, "The topics of a cluster are tiered")->needs("--brokers");
     app.add_flag("--balanced", options.balanced, "A cluster balances itself")->needs("--brokers");
     app.add_option("--with", options.with, "Features and faults that every run of a cluster has")

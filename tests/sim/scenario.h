@@ -65,6 +65,7 @@ struct BrokerStart {
     std::uint64_t replaced_volumes = 0;                         ///< of this machine so far
     bool has_second_directory = false;
     std::shared_ptr<StoreAccess> store = nullptr;  ///< for tiered storage
+    std::size_t max_pack_bytes = 0;                ///< 0: it writes no backups
 
     bool is_controller() const { return voters.empty() || voters.contains(id); }
 };
@@ -116,5 +117,8 @@ std::unique_ptr<Scenario> cluster_scenario(BrokerProgram program, unsigned broke
 
 /// Two clusters of three brokers that mirror a topic, under an operator who switches, fails over and restores.
 std::unique_ptr<Scenario> mirror_scenario(BrokerProgram program);
+
+/// Three brokers with a store and backups, under an operator who makes mistakes and restores.
+std::unique_ptr<Scenario> operator_scenario(BrokerProgram program);
 
 }  // namespace moldau::sim

@@ -91,8 +91,11 @@ class RealBroker final : public BrokerProcess {
                              server_options()),
           mirrors_(mirror::make_mirrors(world_, node_, {.round_interval = std::chrono::seconds(1)})),
           store_(start.store),
+          writes_backups_(start.max_pack_bytes > 0),
           stop_(world_.shard(0)) {
-        if (store_) remote_ = remote::make_remote_storage(world_, node_, {*store_, "", *store_, *store_, piece_bytes});
+        if (store_)
+            remote_ = remote::make_remote_storage(world_, node_,
+                                                  {*store_, "", *store_, *store_, piece_bytes, start.max_pack_bytes});
         if (!start.voters.empty()) format_member(world_.disk, start);
         if (start.has_second_directory) format_second_directory(world_.disk, start);
         world_.shard(0).post([this] { runtime::spawn(world_.shard(0), live(*this)); });
@@ -174,6 +177,7 @@ class RealBroker final : public BrokerProcess {
                 co_return std::unexpected(std::move(bound).error());
         if (auto unfenced = co_await node_.unfence(); !unfenced) co_return unfenced;
         server_.accept();
+        if (writes_backups_) remote_->start_backups({world_.transport});
         if (node_.options().is_broker) mirrors_->start(world_.transport);
         if (node_.options().is_broker && node_.options().file.contains("moldau.balance.enable"))
             balancer_->start(world_.transport);
@@ -222,6 +226,7 @@ class RealBroker final : public BrokerProcess {
     net::Server controller_server_;
     std::unique_ptr<mirror::Mirrors> mirrors_;
     std::shared_ptr<StoreAccess> store_;
+    const bool writes_backups_;
     std::unique_ptr<remote::RemoteStorage> remote_;
     std::unique_ptr<balance::Balancer> balancer_ = balance::make_balancer(world_.shard(0), node_);
     runtime::Signal stop_;
