@@ -127,6 +127,8 @@ Task<Result<bool>> TieredLog::work() {
     if (!snapshot_.copies && storage::has_remote_part(log().config().tiering))
         co_return fail(Errc::would_block, "__remote_log_metadata is not read yet");
     if (partition_->is_adopting()) co_return is_loaded() && is_tiered() ? co_await adopt_copies() : false;
+    if (const Result<> extended = is_tiered() ? extend_first_epoch() : Result<>(); !extended)
+        add(std::unexpected(extended.error()));
     if (const Result<> rolled = is_copying() ? roll_if_idle() : Result<>(); !rolled)
         add(std::unexpected(rolled.error()));
     if (const auto epoch = partition_->led_epoch()) {
@@ -176,6 +178,19 @@ Task<Result<bool>> TieredLog::adopt_copies() {
     log::info("{}-{}: the offsets {} to {} are restored from remote storage", last->name.topic, key_.second, start,
               last->end - 1);
     co_return true;
+}
+
+// A replica that got a compacted log from a leader or from a restore knows epochs only from its first batch on.
+Result<> TieredLog::extend_first_epoch() {
+    const Offset start = log().log_start();
+    const std::optional<storage::EpochStart> first = log().epochs().earliest();
+    if (!first || first->start_offset <= start || log().local_start() > start) return {};
+    MOLDAU_TRY(slice, log().read({.from = start, .max_bytes = 0, .up_to = first->start_offset}));
+    if (slice.first_offset != no_offset) return {};
+    std::vector<storage::EpochStart> epochs = log().epochs().entries();
+    epochs.front().start_offset = start;
+    for (const auto& [epoch, offset] : epochs) log().assign_epoch(epoch, offset);
+    return {};
 }
 
 Result<> TieredLog::roll_if_idle() {

@@ -129,6 +129,8 @@ class TieredLog final : public replication::RemoteLog {
     void note_outcome(const Result<bool>& outcome);
     /// Lets the leader of a topic that is being restored go on at the end of its finished copies.
     runtime::Task<Result<bool>> adopt_copies();
+    /// Lets the first epoch begin at the log start if compaction has left no record before it.
+    Result<> extend_first_epoch();
     Result<> roll_if_idle();
     void apply_retention();
     /// Commits "delete started". The Remover does the rest.
