@@ -14,6 +14,13 @@
 
 namespace moldau::backup {
 
+/// The remote segments of a topic that await their removal.
+struct DeletedSegments {
+    std::string topic;
+    std::set<Timestamp> times{};  ///< of their deletions; not empty
+};
+using DeletedSegmentsByTopic = std::map<TopicId, DeletedSegments>;
+
 class BackupSeries {
  public:
     /// Takes the times of the backups in the store, and forgets the others.
@@ -30,6 +37,12 @@ class BackupSeries {
     std::optional<std::set<PackName>> needed_packs(Timestamp now, std::int64_t delay_ms) const;
     /// Returns the topics that have records in the extents of protected backups which `next` lacks.
     std::map<TopicId, Deletion> find_deletions(const Backup& next, Timestamp now, std::int64_t delay_ms) const;
+    /// Returns the deletions that `next` names, of extents and of segments. `segments`: `nullopt` while they are not
+    /// known. `earlier`: the deletions of the last backup.
+    std::map<TopicId, Deletion> name_deletions(const Backup& next,
+                                               const std::optional<DeletedSegmentsByTopic>& segments,
+                                               const std::map<TopicId, Deletion>& earlier, Timestamp now,
+                                               std::int64_t delay_ms) const;
 
     std::optional<Timestamp> newest() const;
 
@@ -59,6 +72,8 @@ class BackupSeries {
     static Summary summary_of(const Backup& backup);
     /// Returns true if `middle` is the last backup before a change that may have been a mistake.
     static bool precedes_loss(const Summary& before, const Summary& middle, const Summary& after);
+    /// Returns the time of the newest backup that is known to have the topic; `no_timestamp` if there is none.
+    Timestamp last_with(TopicId topic) const;
     /// Returns the oldest backup whose successor is younger than the delay, or the newest one.
     Entries::const_iterator first_recent(Timestamp now, std::int64_t delay_ms) const;
     /// Returns the times of the protected backups, as far as they are known, the newest first.

@@ -24,8 +24,8 @@ struct TopicRule {
 
 struct RoundOptions {
     std::function<TopicRule(const std::string& topic)> rule_of;
-    /// Returns the topics whose remote segments await their removal, given the backup that will name them.
-    std::function<std::map<TopicId, Deletion>(const Backup& backup)> deleted_segments;
+    /// Returns `nullopt` while the catalogue is not read.
+    std::function<std::optional<DeletedSegmentsByTopic>()> deleted_segments;
     std::function<bool()> is_still_writer;
     std::int64_t delete_delay_ms = 0;
     runtime::Duration time_for_packs{};  ///< no further pack begins afterwards
@@ -62,7 +62,8 @@ class Writer {
 
     // These wait for the store.
     Result<> load_newest();
-    Result<> store_backup(Backup next, const RoundOptions& options, Timestamp now, RoundReport& report);
+    Result<> store_backup(Backup next, const std::optional<DeletedSegmentsByTopic>& deleted,
+                          const RoundOptions& options, Timestamp now, RoundReport& report);
     Result<> put_and_read_back(const Backup& backup, const BackupName& name, RoundReport& report);
     Result<> remove_obsolete(std::int64_t delay_ms, Timestamp round_start, Timestamp now);
 

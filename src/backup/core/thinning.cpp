@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <ranges>
 
 #include <moldau/backup/thinning.h>
 #include <moldau/base/crc32c.h>
@@ -133,6 +134,42 @@ std::map<TopicId, Deletion> BackupSeries::find_deletions(const Backup& next, Tim
                 deletions[id] = {topic.name, until};
         }
     }
+    return deletions;
+}
+
+Timestamp BackupSeries::last_with(TopicId topic) const {
+    for (const auto& [time, summary] : entries_ | std::views::reverse)
+        if (summary && summary->topics.contains(topic)) return time;
+    return no_timestamp;
+}
+
+std::map<TopicId, Deletion> BackupSeries::name_deletions(const Backup& next,
+                                                         const std::optional<DeletedSegmentsByTopic>& segments,
+                                                         const std::map<TopicId, Deletion>& earlier, Timestamp now,
+                                                         std::int64_t delay_ms) const {
+    if (delay_ms == 0) return {};
+    std::map<TopicId, Deletion> deletions = find_deletions(next, now, delay_ms);
+    const auto add = [&deletions](TopicId id, const Deletion& deletion) {
+        Timestamp& until = deletions.try_emplace(id, deletion).first->second.until;
+        until = std::min(until, deletion.until);
+    };
+    const auto is_gone = [&next](TopicId id, const std::string& name) {
+        return !next.topics.contains(name) || next.topics.at(name).id != id;
+    };
+    if (!segments) {
+        for (const auto& [id, deletion] : earlier) add(id, deletion);
+        return deletions;
+    }
+    for (const auto& [id, deleted] : *segments) {
+        // The last records of a deleted topic go in several steps, after its last backup.
+        const auto first = deleted.times.lower_bound(is_gone(id, deleted.topic) ? last_with(id) : no_timestamp);
+        const Timestamp time = first != deleted.times.end() ? *first : *deleted.times.rbegin();
+        add(id, {deleted.topic, time + std::min(delay_ms, INT64_MAX - std::max<std::int64_t>(time.value(), 0))});
+    }
+    // The rest of a deleted topic is no longer all of it.
+    for (const auto& [id, deletion] : earlier)
+        if (deletion.until <= now && deletions.contains(id) && is_gone(id, deletion.topic) && last_with(id) != newest())
+            add(id, deletion);
     return deletions;
 }
 

@@ -82,9 +82,10 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     if (!last_) CLI_CO_CHECK(co_await with_store(report, [this] { return load_newest(); }));
     CLI_CO_TRY(next, co_await collect(options, report));
     if (!options.is_still_writer()) co_return Outcome<>();
-    next.deletions = options.deleted_segments(next);
+    const std::optional<DeletedSegmentsByTopic> deleted = options.deleted_segments();
     const Timestamp now = clock.wall_time();
-    CLI_CO_CHECK(co_await with_store(report, [&] { return store_backup(std::move(next), options, now, report); }));
+    CLI_CO_CHECK(
+        co_await with_store(report, [&] { return store_backup(std::move(next), deleted, options, now, report); }));
     if (!last_->is_complete())
         report.problem = fmt::format("the newest backup is incomplete: {}{}", last_->describe_lack(),
                                      report.problem.empty() ? "" : " (" + report.problem + ")");
@@ -123,7 +124,8 @@ Result<> Writer::load_newest() {
     return {};
 }
 
-Result<> Writer::store_backup(Backup next, const RoundOptions& options, Timestamp now, RoundReport& report) {
+Result<> Writer::store_backup(Backup next, const std::optional<DeletedSegmentsByTopic>& deleted,
+                              const RoundOptions& options, Timestamp now, RoundReport& report) {
     const auto listed = list_own_objects(store_, owner_);
     if (!listed) return std::unexpected(listed.error());
     stored_packs_ = listed->packs;
@@ -138,10 +140,7 @@ Result<> Writer::store_backup(Backup next, const RoundOptions& options, Timestam
         if (!earlier && !is_of_one_object(earlier.error())) return std::unexpected(earlier.error());
         series_.add(*time, earlier ? &*earlier : nullptr);
     }
-    for (const auto& [id, deletion] : series_.find_deletions(next, now, options.delete_delay_ms)) {
-        Timestamp& until = next.deletions.try_emplace(id, deletion).first->second.until;
-        until = std::min(until, deletion.until);
-    }
+    next.deletions = series_.name_deletions(next, deleted, last_->deletions, now, options.delete_delay_ms);
     if (last_name_ && last_name_ == series_.newest() && next == *last_) return {};
     last_ = std::move(next);
     last_name_.reset();

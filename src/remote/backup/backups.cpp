@@ -109,12 +109,11 @@ Task<backup::RoundReport> Backups::run_round(TopicId owner) {
     }
     const std::int64_t delay_ms = metadata::parse_integer(
         node_.config(*node_.view(shard_).image).broker_value("moldau.remote.delete.delay.ms").value_or(""));
-    return writer_->run_round(
-        {.rule_of = [this](const std::string& topic) { return rule_of(topic); },
-         .deleted_segments = [this, delay_ms](const backup::Backup& next) { return deleted_segments(next, delay_ms); },
-         .is_still_writer = [this, owner] { return !is_closed_ && find_owner() == owner; },
-         .delete_delay_ms = delay_ms,
-         .time_for_packs = std::min(interval_ / 2, longest_time_for_packs)});
+    return writer_->run_round({.rule_of = [this](const std::string& topic) { return rule_of(topic); },
+                               .deleted_segments = [this] { return deleted_segments(); },
+                               .is_still_writer = [this, owner] { return !is_closed_ && find_owner() == owner; },
+                               .delete_delay_ms = delay_ms,
+                               .time_for_packs = std::min(interval_ / 2, longest_time_for_packs)});
 }
 
 backup::TopicRule Backups::rule_of(const std::string& topic) const {
@@ -129,16 +128,14 @@ backup::TopicRule Backups::rule_of(const std::string& topic) const {
         .delete_retention_ms = metadata::parse_integer(config.topic_value(topic, "delete.retention.ms").value_or("0"))};
 }
 
-std::map<TopicId, backup::Deletion> Backups::deleted_segments(const backup::Backup& backup,
-                                                              std::int64_t delay_ms) const {
-    std::map<TopicId, backup::Deletion> deletions;
-    if (delay_ms == 0) return deletions;
-    for (const auto& [id, pending] : feed_.pending_deletions()) {
-        const auto topic = backup.topics.find(pending.topic);
-        const Timestamp time = topic != backup.topics.end() && topic->second.id == id ? pending.first : pending.last;
-        deletions[id] = {pending.topic, time + std::min(delay_ms, INT64_MAX - std::max<std::int64_t>(time.value(), 0))};
-    }
-    return deletions;
+std::optional<backup::DeletedSegmentsByTopic> Backups::deleted_segments() const {
+    if (!feed_.is_loaded()) return std::nullopt;
+    backup::DeletedSegmentsByTopic segments;
+    for (const tiering::Deletions* part : feed_.deletions(false))
+        for (const auto& [id, each] : part->topics())
+            segments.try_emplace(id, each.topic)
+                .first->second.times.insert(each.deleted_at.begin(), each.deleted_at.end());
+    return segments;
 }
 
 Task<void> Backups::close() {

@@ -38,7 +38,7 @@ class Backups {
     std::optional<TopicId> find_owner() const;
     runtime::Task<backup::RoundReport> run_round(TopicId owner);
     backup::TopicRule rule_of(const std::string& topic) const;
-    std::map<TopicId, backup::Deletion> deleted_segments(const backup::Backup& backup, std::int64_t delay_ms) const;
+    std::optional<backup::DeletedSegmentsByTopic> deleted_segments() const;
     void take_report(backup::RoundReport report);
 
     runtime::Shard& shard_;

@@ -201,19 +201,6 @@ std::vector<const tiering::Deletions*> Feed::deletions(bool only_led) const {
     return deletions;
 }
 
-std::map<TopicId, PendingDeletion> Feed::pending_deletions() const {
-    std::map<TopicId, PendingDeletion> pending;
-    for (const tiering::Deletions* part : deletions(false)) {
-        for (const auto& [id, times] : part->topics()) {
-            const PendingDeletion own{times.topic, *times.deleted_at.begin(), *times.deleted_at.rbegin()};
-            PendingDeletion& merged = pending.try_emplace(id, own).first->second;
-            merged.first = std::min(merged.first, own.first);
-            merged.last = std::max(merged.last, own.last);
-        }
-    }
-    return pending;
-}
-
 Result<bool> Feed::is_retained(const tiering::RemoteSegment& segment) const {
     if (!is_loaded(segment.partition())) return catalogue_not_read();
     const auto& known = parts_[part_of(segment.partition())].catalogue.segments();

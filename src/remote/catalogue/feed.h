@@ -22,13 +22,6 @@ struct CopiesSnapshot {
     std::uint64_t version = 0;                        ///< higher in a later one
 };
 
-/// When the deletion of a topic's finished copies has started, of those that await their removal.
-struct PendingDeletion {
-    std::string topic;
-    Timestamp first;
-    Timestamp last;
-};
-
 class Feed {
  public:
     struct Ports {
@@ -61,7 +54,6 @@ class Feed {
 
     // Deletions, as far as the catalogue is loaded.
 
-    std::map<TopicId, PendingDeletion> pending_deletions() const;
     /// Returns those of each partition of the topic; with `only_led`, of those that this broker leads. Valid until the
     /// caller suspends.
     std::vector<const tiering::Deletions*> deletions(bool only_led) const;

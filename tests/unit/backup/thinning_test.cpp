@@ -113,5 +113,23 @@ TEST_F(ThinningTest, BackupsGoAfterThirtyDays) {
     EXPECT_EQ(stored_.size(), 2U);
 }
 
+TEST_F(ThinningTest, DeletedTopicIsRestorableUntilItsFirstLastSegmentGoes) {
+    run(10);
+    has_topic_ = false;
+    const Timestamp swept = time_of(9) + 1'000;
+    DeletedSegmentsByTopic segments{{thinned_topic, {"t", {time_of(3), swept, swept + 5'000}}}};
+    const auto name_at = [&](Timestamp now, const std::optional<DeletedSegmentsByTopic>& known) {
+        const Backup next = next_backup();
+        deletions_ = series_.name_deletions(next, known, deletions_, now, delay_ms_);
+        series_.add(now, &next);
+        return deletions_.at(thinned_topic).until;
+    };
+    EXPECT_EQ(name_at(time_of(10), segments), swept + day_ms);
+    EXPECT_EQ(name_at(time_of(11), std::nullopt), swept + day_ms);
+
+    // Only its packs are left.
+    EXPECT_EQ(name_at(swept + day_ms + 10'000, DeletedSegmentsByTopic()), swept + day_ms);
+}
+
 }  // namespace
 }  // namespace moldau::backup
