@@ -81,6 +81,14 @@ Task<Outcome<client::ClusterInfo>> ClusterReader::read_topics(const RoundOptions
     co_return cluster;
 }
 
+Task<void> ClusterReader::drop_deleted_topics(Backup& backup) {
+    if (!co_await session_.refresh(std::nullopt)) co_return;
+    std::erase_if(backup.topics, [this](const auto& each) {
+        const client::TopicInfo* present = session_.topic(each.first);
+        return present == nullptr || present->id != each.second.id;
+    });
+}
+
 Task<void> ClusterReader::read_groups(const client::ClusterInfo& cluster, const Backup& last, Backup& backup) {
     backup.groups = last.groups;
     Outcome<> read = check_coordinators(cluster, metadata::consumer_offsets_topic);
