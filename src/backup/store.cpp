@@ -1,12 +1,9 @@
 #include <algorithm>
-#include <atomic>
-#include <thread>
 
 #include <fmt/format.h>
 
 #include <moldau/backup/store.h>
 #include <moldau/base/crc32c.h>
-#include <moldau/runtime/guarded.h>
 
 namespace moldau::backup {
 
@@ -61,22 +58,9 @@ Result<StoredSegments> list_segments(const Store& store) {
     return segments;
 }
 
-Result<> Store::for_each(std::size_t count, const std::function<Result<>(std::size_t)>& work) const {
-    std::atomic<std::size_t> next = 0;
-    runtime::Guarded<Result<>> outcome;
-    const auto take_turns = [&] {
-        for (std::size_t index = next++; index < count; index = next++) {
-            Result<> done = work(index);
-            if (done) continue;
-            next = count;
-            outcome.with([&done](Result<>& failure) { failure = std::move(done); });
-        }
-    };
-    std::vector<std::jthread> helpers;
-    while (helpers.size() + 1 < std::min(threads, count)) helpers.emplace_back(take_turns);
-    take_turns();
-    helpers.clear();
-    return outcome.with([](Result<>& result) { return std::move(result); });
+Result<> for_each_in_order(std::size_t count, const IndexedWork& work) {
+    for (std::size_t index = 0; index < count; ++index) MOLDAU_CHECK(work(index));
+    return {};
 }
 
 Result<std::vector<Result<Manifest>>> read_manifests(const Store& store, const StoredSegments& segments) {

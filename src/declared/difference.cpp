@@ -105,6 +105,9 @@ class BrokerComparison {
             if (is_retention_setting(name))
                 report_.warn(fmt::format("--prune resets {} of {}, which may delete records", name,
                                          is_cluster ? "the cluster" : "topic " + change.entity.name));
+            if (name.starts_with("moldau.remote."))
+                report_.warn(fmt::format("--prune resets {} of {}, so a restore may bring back fewer records", name,
+                                         is_cluster ? "the cluster" : "topic " + change.entity.name));
         }
         if (!change.set.empty() || !change.removed.empty()) changes_.settings.push_back(std::move(change));
     }

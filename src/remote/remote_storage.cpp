@@ -192,7 +192,7 @@ class BrokerStorage final : public RemoteStorage {
         response.store_problem = protocol::error_text(bucket_.options().store.problem());
         if (backups_) {
             response.backup_failing_ms = backups_->failing_for() / unit;
-            response.backup_problem = protocol::error_text(backups_->last_round().problem);
+            response.backup_problem = protocol::error_text(backups_->problem());
         }
         for (const auto& [name, report] : reports) {
             Response::ReplicaReport& replica = response.replicas.emplace_back();

@@ -14,16 +14,20 @@
 
 namespace moldau::backup {
 
+using IndexedWork = std::function<Result<>(std::size_t index)>;
+
+/// Calls `work` for each index below `count`, until one call fails.
+Result<> for_each_in_order(std::size_t count, const IndexedWork& work);
+
 struct Store {
     objects::Store* objects;  ///< not null
     std::string prefix;
-    std::size_t threads = 1;  ///< for requests that may overlap
+    /// A program with threads lets the calls overlap.
+    Result<> (*for_each)(std::size_t count, const IndexedWork& work) = for_each_in_order;
 
     std::string key_of(const tiering::SegmentName& segment, tiering::ObjectKind kind) const {
         return prefix + segment.stem() + std::string(suffix_of(kind));
     }
-    /// Calls `work` for each index below `count`, until one call fails.
-    Result<> for_each(std::size_t count, const std::function<Result<>(std::size_t)>& work) const;
 };
 
 /// The sizes of a segment's objects by their kinds; `nullopt` for a missing one.

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include <moldau/backup/store.h>
@@ -23,6 +24,8 @@ struct TopicRule {
 };
 
 struct RoundOptions {
+    /// Returns the topics in the metadata, also those that the session may not describe.
+    std::function<std::set<std::string>()> list_topics;
     std::function<TopicRule(const std::string& topic)> rule_of;
     /// Returns `nullopt` while the catalogue is not read.
     std::function<std::optional<DeletedSegmentsByTopic>()> deleted_segments;

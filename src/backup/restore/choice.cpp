@@ -42,17 +42,23 @@ class BackupChoice {
         if (!newest) return take_segments_alone(names);
         plan_.is_own_backup = newest->name.owner == target_.owner;
         if (options_.backup.empty() && has_own && !plan_.is_own_backup && !goes_on(newest->backup)) return ambiguous();
-        return prefer_complete(names, std::move(*newest));
+        if (!options_.at && options_.backup != newest->name.text()) MOLDAU_CHECK(check_earlier_topics(names, *newest));
+        check_later_records(*newest);
+        MOLDAU_CHECK(prefer_complete(names, std::move(*newest)));
+        list_later_records();
+        return {};
     }
 
  private:
     std::unexpected<client::Failure> ambiguous() const {
-        return failed(
-            FailureKind::invalid,
-            fmt::format(
-                "the store has backups of several clusters; choose one of 'moldau remote list "
-                "--backups' with --backup{}",
-                target_.owner == TopicId() ? "" : fmt::format(". For this cluster's own: --backup={}", target_.owner)));
+        return failed(FailureKind::invalid,
+                      fmt::format("the store has backups of several clusters; choose one of 'moldau remote list "
+                                  "--backups' with --backup{}",
+                                  target_.owner == TopicId()
+                                      ? ""
+                                      : fmt::format(", by the part of its name before the slash. This cluster's own "
+                                                    "backups begin with {}; a lost cluster's do not",
+                                                    target_.owner)));
     }
 
     /// Returns the backups that the options allow, the newest first.
@@ -73,6 +79,13 @@ class BackupChoice {
                             store_.prefix, options_.backup.empty() ? ". --topics restores topics of this one" : ""));
         if (names.empty()) return names;
         if (names.front().owner != names.back().owner) return ambiguous();
+        if (options_.at && names.back().time > target_.now + max_step_back_ms)
+            add_loss(
+                plan_, options_.accepts_loss,
+                fmt::format(
+                    "the newest backup is dated {}, so a clock is or was wrong, and --at may take too early a backup",
+                    utc(names.back().time)),
+                "--backup takes one of 'moldau remote list --backups', and --accept-loss this one");
         if (options_.at && names.front().time > *options_.at)
             return failed(FailureKind::not_found,
                           fmt::format("the oldest backup is from {}, after that time", utc(names.front().time)));
@@ -84,12 +97,75 @@ class BackupChoice {
     /// Returns `nullopt` for a backup that cannot be used.
     Outcome<std::optional<Candidate>> read(const BackupName& name) {
         Result<Backup> backup = read_backup(store_, name);
-        if (backup) return Candidate{name, std::move(*backup)};
+        if (backup) {
+            note_ends(name, *backup);
+            return Candidate{name, std::move(*backup)};
+        }
         if (backup.error().code == Errc::not_found) return std::nullopt;  // thinned since the listing
         if (backup.error().code != Errc::corrupt || options_.backup == name.text())
             return failed(FailureKind::other, backup.error().message + "; --backup or --at names an earlier one");
         plan_.notes.push_back(backup.error().message + "; it is skipped");
         return std::nullopt;
+    }
+
+    void note_ends(const BackupName& name, const Backup& backup) {
+        for (const auto& [topic_name, topic] : backup.topics) {
+            if (!options_.selects(topic_name)) continue;
+            seen_topics_.insert(topic_name);
+            for (const auto& [index, partition] : topic.partitions)
+                if (!partition.extents.empty()) newest_ends_.try_emplace({topic.id, index}, partition.end(), name);
+        }
+    }
+
+    /// Calls `visit` for each selected partition of which a later backup has more records.
+    template <class Visit>
+    void for_later_records(const Candidate& chosen, Visit visit) const {
+        for (const auto& [name, topic] : chosen.backup.topics)
+            for (const auto& [index, partition] : topic.partitions)
+                if (const auto later = newest_ends_.find({topic.id, index}); later != newest_ends_.end() &&
+                                                                             later->second.second > chosen.name &&
+                                                                             later->second.first > partition.end())
+                    visit(Omission{name, topic.id, index, OffsetRange{partition.end(), later->second.first},
+                                   fmt::format("only the later backup {} has them", later->second.second.text())});
+    }
+
+    /// Topics that were deleted at different times have different last backups.
+    void check_later_records(const Candidate& chosen) {
+        std::set<std::string> topics;
+        for_later_records(chosen, [&topics](const Omission& each) { topics.insert(each.topic); });
+        for (const std::string& topic : topics)
+            add_loss(plan_, options_.accepts_loss, fmt::format("a later backup has more records of topic '{}'", topic),
+                     "restore it by a command of its own, or add --accept-loss");
+    }
+
+    void list_later_records() {
+        Candidate chosen{plan_.name, std::move(plan_.backup)};
+        for_later_records(chosen, [this](const Omission& each) { plan_.omissions.push_back(each); });
+        plan_.backup = std::move(chosen.backup);
+    }
+
+    /// The user may mean a deleted topic whose name a later one has taken.
+    Outcome<> check_earlier_topics(const std::vector<BackupName>& names, const Candidate& chosen) {
+        for (const auto& [id, deletion] : chosen.backup.deletions) {
+            const auto topic = chosen.backup.topics.find(deletion.topic);
+            if (options_.topics.empty() || !options_.selects(deletion.topic) || topic == chosen.backup.topics.end() ||
+                topic->second.id == id)
+                continue;
+            for (auto name = std::ranges::find(names, chosen.name) + 1; name != names.end(); ++name) {
+                MOLDAU_TRY(earlier, read(*name));
+                if (!earlier || !earlier->backup.topics.contains(deletion.topic) ||
+                    earlier->backup.topics.at(deletion.topic).id != id)
+                    continue;
+                add_loss(
+                    plan_, options_.accepts_loss,
+                    fmt::format("topic '{}' was deleted after {} and created again, and this backup has the later one",
+                                deletion.topic, utc(name->time)),
+                    fmt::format("--backup={} takes the deleted topic, and --backup={} the later one", name->text(),
+                                chosen.name.text()));
+                return {};
+            }
+        }
+        return {};
     }
 
     bool has_topics(const Backup& backup) const {
@@ -187,11 +263,13 @@ class BackupChoice {
             if (options_.selects(name) && is_larger) backup.topics[name] = {id};
         }
         for (const TopicPattern& pattern : options_.topics)
-            if (std::ranges::none_of(backup.topics | std::views::keys, pattern.matches))
+            if (std::ranges::none_of(backup.topics | std::views::keys, pattern.matches) &&
+                std::ranges::none_of(seen_topics_, pattern.matches))
                 return failed(
                     FailureKind::not_found,
-                    fmt::format("'{}' matches no topic in the backup{}; see 'moldau remote list'", pattern.text,
-                                options_.topics.size() > 1 ? ", or none has all these topics" : ""));
+                    fmt::format("'{}' matches no topic in the backup; see 'moldau remote list'", pattern.text));
+        if (!seen_topics_.empty())
+            return failed(FailureKind::not_found, "no backup has all these topics; restore them one by one");
         declared::ClusterState state;
         for (const auto& [segment, objects] : plan_.stored) {
             const auto topic = backup.topics.find(segment.topic);
@@ -214,6 +292,9 @@ class BackupChoice {
     const Target& target_;
     RestorePlan& plan_;
     std::map<std::pair<std::string, TopicId>, std::size_t> segment_counts_;
+    // Of the selected topics in the backups that were read, which come newest first.
+    std::set<std::string> seen_topics_;
+    std::map<std::pair<TopicId, std::int32_t>, std::pair<Offset, BackupName>> newest_ends_;
 };
 
 }  // namespace

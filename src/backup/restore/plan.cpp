@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/number.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/client/offsets.h>
 #include <moldau/config/config_def.h>
 #include <moldau/declared/exported_state.h>
@@ -32,11 +33,16 @@ Outcome<> select_topics(const RestoreOptions& options, std::size_t brokers, Rest
     MOLDAU_TRY(exported, declared::read_exported_state(plan.name.key(), plan.backup.declaration));
     for (const std::string& entry : exported.skipped) plan.problems.push_back(entry + "; the entry is left out");
     bool has_fewer_replicas = false;
+    std::vector<std::string> mirrored;
     for (auto& [name, state] : declared::declare_section(exported.state.topics)) {
         if (!plan.backup.topics.contains(name) || !options.selects(name)) continue;
         if (!options.new_name.empty() && !plan.topics.empty())
             return failed(FailureKind::invalid, fmt::format("--as takes one topic, but --topics selects '{}' and '{}'",
                                                             plan.topics.begin()->second.source, name));
+        const auto mirror_state = state.config.find(std::string(metadata::mirror_keys::state));
+        if (mirror_state != state.config.end() &&
+            mirror_state->second.value != name_of(metadata::MirrorState::promoted))
+            mirrored.push_back(name);
         drop_transient_settings(state.config);
         has_fewer_replicas = has_fewer_replicas || std::cmp_greater(state.replicas.value_or(1), brokers);
         state.replicas = std::min(state.replicas.value_or(1), static_cast<std::int32_t>(brokers));
@@ -45,6 +51,9 @@ Outcome<> select_topics(const RestoreOptions& options, std::size_t brokers, Rest
     }
     if (has_fewer_replicas)
         plan.notes.push_back(fmt::format("topics get only as many replicas as this cluster has brokers: {}", brokers));
+    if (!mirrored.empty())
+        plan.notes.push_back(
+            fmt::format("mirrors are not restored, so these topics return writable: {}", fmt::join(mirrored, ", ")));
     exported.state.topics.reset();
     if (exported.state.config) drop_transient_settings(*exported.state.config);
     plan.settings = std::move(exported.state);
@@ -69,9 +78,15 @@ void complete_settings(const RestoreOptions& options, RestoredTopic& topic) {
         topic.state.config[std::string(key)] = {value};
 }
 
+/// Names the backup too, because by itself --as takes the newest one with a topic of that name.
+std::string advice_beside(const RestoredTopic& topic, const RestorePlan& plan) {
+    return fmt::format("'--topics {} --as NEW_NAME{}' restores beside it", topic.source,
+                       plan.name.time == no_timestamp ? "" : " --backup=" + plan.name.text());
+}
+
 /// Advises a deletion only for a topic that has never had a record.
 Task<client::Failure> reject_existing(client::Session& session, const std::string& name, const RestoredTopic& topic,
-                                      const client::TopicInfo& present) {
+                                      const client::TopicInfo& present, const RestorePlan& plan) {
     client::TopicPartitionSet partitions;
     for (const auto& [index, partition] : present.partitions) partitions.insert({name, index});
     bool is_unused = present.id != topic.source_id && std::ranges::none_of(present.partitions, [](const auto& each) {
@@ -84,7 +99,7 @@ Task<client::Failure> reject_existing(client::Session& session, const std::strin
     }
     co_return client::Failure{
         FailureKind::invalid,
-        fmt::format("topic '{}' exists already. '--topics {} --as NEW_NAME' restores beside it{}", name, topic.source,
+        fmt::format("topic '{}' exists already. {}{}", name, advice_beside(topic, plan),
                     is_unused ? ". It has no records, and a client may have created it: stop the clients, and if this "
                                 "message still appears, you may also delete it"
                               : "")};
@@ -99,9 +114,8 @@ void compare_with_earlier_run(const std::string& name, const RestoredTopic& topi
         const bool lacks_start = partition->log_start > wanted.offsets.start;
         if (!lacks_start && partition->own_start >= wanted.offsets.end) continue;
         plan.problems.push_back(fmt::format(
-            "topic '{}' was restored before and stays as it is, but it lacks offset {} of partition {}. '--topics {} "
-            "--as NEW_NAME' restores beside it",
-            name, lacks_start ? wanted.offsets.start : partition->own_start, index, topic.source));
+            "topic '{}' was restored before and stays as it is, but it lacks offset {} of partition {}. {}", name,
+            lacks_start ? wanted.offsets.start : partition->own_start, index, advice_beside(topic, plan)));
         return;
     }
 }
@@ -117,25 +131,42 @@ Task<Outcome<>> choose_steps(client::Session& session, const Target& target, Res
         topic.step = is_unfinished ? Step::resume : Step::keep;
         if (is_ours && !is_unfinished) compare_with_earlier_run(name, topic, begun->second, plan);
         if (!is_ours && topic.has_records())
-            co_return std::unexpected(co_await reject_existing(session, name, topic, present->second));
+            co_return std::unexpected(co_await reject_existing(session, name, topic, present->second, plan));
     }
     co_return Outcome<>();
 }
 
-/// Returns the topic's own setting, or else the default of the cluster that has written the backup, as far as known.
-std::string setting_of(const RestoredTopic& topic, const RestorePlan& plan, const std::string& key,
-                       const std::string& otherwise) {
-    if (topic.state.config.contains(key)) return topic.state.config.at(key).value.value_or(otherwise);
-    const auto& defaults = plan.settings.config;
-    return defaults && defaults->contains("log." + key) ? defaults->at("log." + key).value.value_or(otherwise)
-                                                        : otherwise;
+Task<Outcome<>> fetch_defaults(client::Session& session, Target& target) {
+    if (target.cluster.brokers.empty()) co_return Outcome<>();
+    const client::ConfigEntity broker{client::ConfigEntity::Kind::broker,
+                                      fmt::to_string(target.cluster.brokers.begin()->first)};
+    CLI_CO_TRY(entries, co_await client::fetch_configs(session, broker, {}));
+    for (const client::ConfigEntry& entry : entries)
+        if (entry.value) target.defaults[entry.name] = *entry.value;
+    for (const auto& [key, unit_ms] : {std::pair("log.retention.minutes", 60'000), {"log.retention.hours", 3'600'000}})
+        if (const auto count = parse_number<std::int32_t>(target.defaults.contains(key) ? target.defaults.at(key) : ""))
+            target.defaults.try_emplace("log.retention.ms",
+                                        std::to_string(*count < 0 ? -1 : std::int64_t{unit_ms} * *count));
+    co_return Outcome<>();
 }
 
-void check_retention(const RestoreOptions& options, const std::string& name, const RestoredTopic& topic, Timestamp now,
-                     RestorePlan& plan) {
-    if (!setting_of(topic, plan, "cleanup.policy", "delete").contains("delete")) return;
-    const auto limit_ms = parse_number<std::int64_t>(setting_of(topic, plan, "retention.ms", "604800000")).value_or(-1);
-    const auto limit_bytes = parse_number<std::int64_t>(setting_of(topic, plan, "retention.bytes", "-1")).value_or(-1);
+/// Returns the setting that will be in force for the topic; an empty text if it is not known.
+std::string setting_of(const RestoredTopic& topic, const RestorePlan& plan, const Target& target,
+                       const std::string& key) {
+    if (topic.state.config.contains(key)) return topic.state.config.at(key).value.value_or("");
+    const std::string broker_key = "log." + key;
+    const auto& restored = plan.settings.config;
+    if (restored && restored->contains(broker_key)) return restored->at(broker_key).value.value_or("");
+    return target.defaults.contains(broker_key) ? target.defaults.at(broker_key) : "";
+}
+
+void check_retention(const RestoreOptions& options, const std::string& name, const RestoredTopic& topic,
+                     const Target& target, RestorePlan& plan) {
+    if (!setting_of(topic, plan, target, "cleanup.policy").contains("delete")) return;
+    const auto limit_ms = parse_number<std::int64_t>(setting_of(topic, plan, target, "retention.ms")).value_or(-1);
+    const auto limit_bytes =
+        parse_number<std::int64_t>(setting_of(topic, plan, target, "retention.bytes")).value_or(-1);
+    const Timestamp now = target.now;
     bool loses_some = false;
     bool loses_all = limit_ms >= 0;
     for (const auto& [index, each] : topic.partitions) {
@@ -156,11 +187,11 @@ void check_retention(const RestoreOptions& options, const std::string& name, con
     plan.notes.push_back(fmt::format("{}; {}", loss, remedy));
 }
 
-void add_topic_notes(const RestoreOptions& options, Timestamp now, RestorePlan& plan) {
+void add_topic_notes(const RestoreOptions& options, const Target& target, RestorePlan& plan) {
     std::vector<std::string> never_backed_up;
     for (const auto& [name, topic] : plan.topics) {
         if (topic.step == Step::keep) continue;
-        if (topic.has_records()) check_retention(options, name, topic, now, plan);
+        if (topic.has_records()) check_retention(options, name, topic, target, plan);
         if (!topic.has_records() && !plan.backup.topics.at(topic.source).holds_records) never_backed_up.push_back(name);
     }
     if (!never_backed_up.empty())
@@ -201,6 +232,8 @@ Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const Res
     std::erase_if(target.cluster.topics, [](const auto& each) { return each.second.partitions.empty(); });
     if (const client::TopicInfo* own = session.topic(std::string(metadata::remote_metadata_topic)))
         target.owner = own->id;
+    target.now = session.shard().clock().wall_time();
+    CLI_CO_CHECK(co_await fetch_defaults(session, target));
     RestorePlan plan;
     Outcome<> chosen;
     CLI_CO_CHECK(co_await with_store(context, [&]() -> Result<> {
@@ -211,16 +244,17 @@ Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const Res
         return chosen ? find_records(context.store, options, plan) : Result<>();
     }));
     CLI_CO_CHECK(chosen);
-    // An unfinished restore has copied segments to its new topics.
-    std::erase_if(plan.omissions, [&target](const Omission& omission) {
-        return std::ranges::any_of(target.mirrors.topics, [&omission](const auto& each) {
-            return each.second.id == omission.id && each.second.state == metadata::MirrorState::adopting;
-        });
+    // An earlier run has copied segments to its new topics.
+    std::erase_if(plan.omissions, [&](const Omission& omission) {
+        const auto present = target.mirrors.topics.find(omission.topic);
+        const auto planned = plan.topics.find(omission.topic);
+        return present != target.mirrors.topics.end() && planned != plan.topics.end() &&
+               present->second.id == omission.id && present->second.source_id == planned->second.source_id;
     });
     for (auto& [name, topic] : plan.topics) complete_settings(options, topic);
     CLI_CO_CHECK(co_await choose_steps(session, target, plan));
-    add_topic_notes(options, session.shard().clock().wall_time(), plan);
     if (!options.topics.empty()) plan.settings = {};
+    add_topic_notes(options, target, plan);
     co_return plan;
 }
 

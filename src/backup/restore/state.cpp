@@ -130,8 +130,10 @@ Task<Outcome<>> restore_settings(const RestoreContext& context, declared::Cluste
         }
     }
     CLI_CO_TRY(present, co_await declared::fetch_declared_sections(context.session, wanted));
-    // Each new cluster has this setting.
-    if (present.config) present.config->erase("min.insync.replicas");
+    // Each new cluster has this setting, so its lowest value counts as absent.
+    if (present.config)
+        std::erase_if(*present.config,
+                      [](const auto& each) { return each.first == "min.insync.replicas" && each.second.value == "1"; });
     keep_absent(wanted.config, present.config);
     keep_absent(wanted.groups, present.groups);
     keep_absent(wanted.quotas, present.quotas);
@@ -165,7 +167,7 @@ Task<Outcome<>> create_restored_topics(const RestoreContext& context, RestorePla
         CLI_CO_CHECK(co_await execute_or_leave_out(context.session, {.new_topics = {topic}},
                                                    fmt::format("topic '{}'", topic.name), plan));
         if (plan.problems.size() == problems) continue;
-        plan.problems.back() += "; --set replaces a setting";
+        plan.problems.back() += "; --set replaces a setting, and 'moldau rule' changes a rule";
         plan.topics.erase(topic.name);
     }
     co_return Outcome<>();

@@ -13,6 +13,8 @@ struct Target {
     client::ClusterInfo cluster;
     client::MirrorOverview mirrors;
     TopicId owner{};  ///< of its own backups
+    Timestamp now{0};
+    std::map<std::string, std::string> defaults{};  ///< of a broker, by its keys: those that decide on retention
 };
 
 // Planning. These wait for the store.

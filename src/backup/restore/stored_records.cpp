@@ -184,11 +184,14 @@ class RecordSearch {
         for (const Omission& each : plan_.omissions) named.insert(each.id);
         for (const auto& [id, deletion] : plan_.backup.deletions)
             if (options_.selects(deletion.topic) && !named.contains(id))
-                plan_.omissions.push_back(
-                    {deletion.topic, id, std::nullopt, std::nullopt,
-                     fmt::format("records were deleted before this backup; --at takes an earlier one until {}",
-                                 utc(deletion.until)),
-                     true});
+                plan_.omissions.push_back({deletion.topic, id, std::nullopt, std::nullopt,
+                                           fmt::format("{} before this backup; --at takes an earlier one until {}",
+                                                       plan_.backup.topics.contains(deletion.topic) &&
+                                                               plan_.backup.topics.at(deletion.topic).id == id
+                                                           ? "records were deleted"
+                                                           : "the topic was deleted",
+                                                       utc(deletion.until)),
+                                           true});
     }
 
     void add_losses(const PartitionSearch& search) {
@@ -214,7 +217,8 @@ class RecordSearch {
                                  (has_later ? later->start : search.promised.end()) - 1, name,
                                  has_later ? ", so the later ones are left out" : ""),
                      has_later ? "--accept-loss restores the earlier ones, and --after-gaps the later ones"
-                               : "--accept-loss restores the earlier ones");
+                     : chosen.start < chosen.end ? "--accept-loss restores the earlier ones"
+                                                 : "--accept-loss restores the partition empty");
         // Version 1 does not say whether it counts on these segments.
         for (const std::string& reason : search.unusable)
             if (!plan_.backup.names_ends)

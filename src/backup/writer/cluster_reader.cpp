@@ -67,7 +67,11 @@ void ClusterReader::add_defect(Backup& backup, std::string defect, const std::st
 
 Task<Outcome<client::ClusterInfo>> ClusterReader::read_topics(const RoundOptions& options, Backup& backup) {
     problem_.clear();
-    CLI_CO_TRY(state, co_await declared::fetch_whole_state(session_));
+    const std::set<std::string> topics_before = options.list_topics();
+    Outcome<declared::ClusterState> fetched = co_await declared::fetch_whole_state(session_);
+    if (!fetched && fetched.error().code == client::FailureKind::denied)
+        fetched.error().message = fmt::format("name the brokers' user in super.users ({})", fetched.error().message);
+    CLI_CO_TRY(state, std::move(fetched));
     client::ClusterInfo cluster = session_.cluster();
     for (const auto& [name, topic] : cluster.topics) {
         // An unfinished restore must find its source again, not itself.
@@ -76,6 +80,12 @@ Task<Outcome<client::ClusterInfo>> ClusterReader::read_topics(const RoundOptions
         } else if (!metadata::is_broker_state(name) && !topic.partitions.empty()) {
             backup.topics[name] = {topic.id};
         }
+    }
+    for (const std::string& name : options.list_topics()) {
+        if (!topics_before.contains(name) || cluster.topics.contains(name)) continue;
+        add_defect(backup, fmt::format("it lacks topics that the brokers' user may not describe, such as '{}'", name),
+                   "name that user in super.users");
+        break;
     }
     backup.declaration = declared::write_state(state);
     co_return cluster;

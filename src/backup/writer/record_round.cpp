@@ -26,9 +26,15 @@ RecordRound::RecordRound(client::Session& session, TopicId owner, const client::
     if (!last.packs.empty()) last_pack_time_ = last.packs.rbegin()->first.time;
     for (auto& [name, topic] : backup.topics) {
         const TopicRule rule = options.rule_of(name);
-        if (declared::is_cluster_topic(name) || (!rule.holds_records && !rule.may_have_segments)) continue;
         const auto before = last.topics.find(name);
-        if (before != last.topics.end() && before->second.id == topic.id) topic.partitions = before->second.partitions;
+        const bool is_known = before != last.topics.end() && before->second.id == topic.id;
+        if (is_known && before->second.holds_records && !rule.holds_records)
+            log::warn(
+                "the records of topic {} are no longer backed up: on this broker moldau.remote.backup.records is false "
+                "for it",
+                name);
+        if (declared::is_cluster_topic(name) || (!rule.holds_records && !rule.may_have_segments)) continue;
+        if (is_known) topic.partitions = before->second.partitions;
         topic.holds_records = rule.holds_records;
         for (const auto& [index, info] : cluster.topics.at(name).partitions) {
             PartitionBackup& partition = topic.partitions[index];

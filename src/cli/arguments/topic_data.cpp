@@ -129,7 +129,7 @@ void define_trim(CLI::App& topic, Plan& plan) {
         ->excludes(execute);
     add_connect_options(command, plan);
     command.footer(
-        fmt::format("Deleted records do not come back.\n{}"
+        fmt::format("Deleted records come back only from remote storage, by 'moldau remote restore'.\n{}"
                     "\nExamples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders':\n"
                     "  moldau topic trim orders --before 500\n  moldau topic trim orders:0 --before 500 --execute\n"
                     "  moldau topic trim orders --to-time 7d\n  moldau topic trim orders --all --execute",

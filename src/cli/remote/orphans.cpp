@@ -4,6 +4,7 @@
 #include <set>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/remote_logs.h>
 #include <moldau/client/consumer.h>
 #include <moldau/client/offsets.h>
 #include <moldau/metadata/topic_name.h>
@@ -122,20 +123,34 @@ Task<Outcome<std::set<TopicId>>> find_absent_topics(Session& session, const Cata
     co_return absent;
 }
 
+/// Returns the partitions with offsets that are neither local nor in a known copy.
+Task<Outcome<std::set<tiering::PartitionKey>>> find_gaps(Session& session) {
+    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    const RemoteOverview overview = co_await fetch_remote_logs(session);
+    std::set<tiering::PartitionKey> gaps;
+    for (const auto& [name, replica] : overview.replicas)
+        if (const TopicInfo* topic = session.topic(name.topic); topic != nullptr && replica.gap != no_offset)
+            gaps.emplace(topic->id, PartitionIndex(name.partition));
+    co_return gaps;
+}
+
 /// Topics that the catalogue does not know may be another cluster's. Lists the store again, because retention may have
 /// deleted an object since. Waits for the store.
 Result<std::vector<Finding>> find_orphans(const RemoteStore& store, const StoredSegments& stored,
-                                          const Catalogue& catalogue, const std::set<TopicId>& absent) {
+                                          const Catalogue& catalogue, const std::set<TopicId>& absent,
+                                          const std::set<tiering::PartitionKey>& gaps) {
     std::map<std::string, std::string_view> problems;
     for (const auto& [name, objects] : stored) {
-        if (!catalogue.knows_topic(name.topic_id)) continue;
+        const bool has_gap = gaps.contains({name.topic_id, name.partition});
+        if (!catalogue.knows_topic(name.topic_id) && !has_gap) continue;
         const auto recorded = catalogue.segments().find(name.id);
         const bool is_forgotten = recorded == catalogue.segments().end();
         if (!is_forgotten &&
             (recorded->second->state == SegmentState::delete_started || !absent.contains(name.topic_id)))
             continue;
+        const std::string_view forgotten = has_gap ? "may fill a gap" : "orphan";
         for (const ObjectKind kind : tiering::object_kinds)
-            if (objects.size_of(kind)) problems[store.key_of(name, kind)] = is_forgotten ? "orphan" : "deleted topic";
+            if (objects.size_of(kind)) problems[store.key_of(name, kind)] = is_forgotten ? forgotten : "deleted topic";
     }
     std::vector<Finding> orphans;
     if (problems.empty()) return orphans;
@@ -214,7 +229,8 @@ Task<Outcome<std::vector<Finding>>> compare_with_catalogue(const Context& contex
         co_await runtime::sleep_until(context.world.shard, context.world.shard.now() + time_for_writes);
         CLI_CO_CHECK(co_await reader.read_to_end());
     }
-    auto findings = co_await beside([&] { return find_orphans(store, *stored, catalogue, absent); });
+    CLI_CO_TRY(gaps, co_await find_gaps(context.session));
+    auto findings = co_await beside([&] { return find_orphans(store, *stored, catalogue, absent, gaps); });
     if (!findings) co_return failed(FailureKind::other, findings.error().message);
     const auto temporary = co_await find_temporary_files(context, store);
     if (!temporary) co_return failed(FailureKind::other, temporary.error().message);

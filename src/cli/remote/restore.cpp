@@ -178,12 +178,13 @@ CommandTask remote_restore(const Context& context, const RemoteCommand& asked) {
     if (context.json()) context.print(restore_json(*plan, executes));
     if (!plan->losses.empty()) {
         context.note(
-            "Nothing is changed, because less would return than the backup promises. If objects are missing, "
-            "put them back first.");
+            "Nothing is changed, because less would return than is asked for. Objects are missing if "
+            "moldau.remote.delete.delay.ms has passed since their deletion; a bucket with versions may still have "
+            "them.");
     } else if (!executes) {
         context.note("Nothing is changed. Stop the clients, then add --execute.");
     } else {
-        context.note("{}. Later records were not uploaded, and their offsets are used again.",
+        context.note("{}. Later records are not restored, and their offsets are used again.",
                      plan->problems.empty() ? "Done" : "Restored only in part");
     }
     co_return plan->losses.empty() && plan->problems.empty() ? ExitCode::ok : ExitCode::failed;

@@ -1,9 +1,14 @@
 #include "store.h"
 
+#include <algorithm>
+#include <atomic>
+#include <thread>
+
 #include <moldau/cli/security_host.h>
 #include <moldau/config/config_providers.h>
 #include <moldau/metadata/configs.h>
 #include <moldau/objects/settings.h>
+#include <moldau/runtime/guarded.h>
 
 namespace moldau::cli {
 namespace {
@@ -31,6 +36,24 @@ Outcome<> open_remote_store(Environment& environment, RemoteCommand& asked) {
     if (!store) return failed(FailureKind::other, fmt::format("{}: {}", asked.config, store.error().message));
     asked.store = std::make_shared<const RemoteStore>(std::move(*store));
     return {};
+}
+
+Result<> for_each_at_once(std::size_t count, const backup::IndexedWork& work) {
+    constexpr std::size_t requests_at_once = 32;
+    std::atomic<std::size_t> next = 0;
+    runtime::Guarded<Result<>> outcome;
+    const auto take_turns = [&] {
+        for (std::size_t index = next++; index < count; index = next++) {
+            Result<> done = work(index);
+            if (done) continue;
+            next = count;
+            outcome.with([&done](Result<>& failure) { failure = std::move(done); });
+        }
+    };
+    std::vector<std::jthread> threads;
+    while (threads.size() < std::min(requests_at_once, count)) threads.emplace_back(take_turns);
+    threads.clear();
+    return outcome.with([](Result<>& result) { return std::move(result); });
 }
 
 ExitCode report_remote_problem(Terminal& terminal, std::string_view message) {

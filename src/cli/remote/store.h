@@ -11,14 +11,14 @@ namespace moldau::cli {
 
 using backup::StoredSegments;
 
+/// As backup::for_each_in_order(), on several threads.
+Result<> for_each_at_once(std::size_t count, const backup::IndexedWork& work);
+
 struct RemoteStore : backup::Store {
     RemoteStore(std::unique_ptr<objects::Store> opened, std::string key_prefix)
-        : Store{opened.get(), std::move(key_prefix), requests_at_once}, owned_(std::move(opened)) {}
+        : Store{opened.get(), std::move(key_prefix), for_each_at_once}, owned_(std::move(opened)) {}
 
  private:
-    /// Their round trips overlap.
-    static constexpr std::size_t requests_at_once = 32;
-
     std::unique_ptr<objects::Store> owned_;
 };
 

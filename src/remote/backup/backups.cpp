@@ -20,6 +20,10 @@ constexpr runtime::Duration longest_time_for_packs = std::chrono::seconds(30);
 /// An outage that lasts must not multiply the requests to the store.
 constexpr int max_early_retries = 3;
 
+runtime::Duration time_for_packs(runtime::Duration interval) {
+    return std::min(interval / 2, longest_time_for_packs);
+}
+
 bool holds_records(const metadata::ConfigView& config, const std::string& topic) {
     return metadata::parse_boolean(config.topic_value(topic, "moldau.remote.backup.records").value_or("false"));
 }
@@ -51,6 +55,15 @@ void Backups::on_topics_changed() {
     changed_.notify_all();
 }
 
+runtime::Duration Backups::failing_for() const {
+    return shard_.now() - std::min({shard_.now(), overdue_at_, failing_since_.value_or(runtime::never)});
+}
+
+std::string Backups::problem() const {
+    return shard_.now() > overdue_at_ && report_.problem.empty() ? "the store or a broker does not respond"
+                                                                 : report_.problem;
+}
+
 std::optional<TopicId> Backups::find_owner() const {
     const metadata::Image& image = *node_.view(shard_).image;
     const auto lowest = std::ranges::find_if(image.brokers, [](const auto& each) {
@@ -67,9 +80,11 @@ Task<void> Backups::run([[maybe_unused]] runtime::Gate::Hold hold) {
         const runtime::TimePoint began = shard_.now();
         const std::optional<TopicId> owner = find_owner();
         if (writer_ && writer_->owner() != owner) writer_.reset();
+        overdue_at_ = began + time_for_packs(interval_) + shortest_backup_interval;
         backup::RoundReport report = owner ? co_await run_round(*owner) : backup::RoundReport();
         if (is_closed_) break;
         take_report(std::move(report));
+        overdue_at_ = runtime::never;
         if (report_.has_more) continue;
         failures = report_.problem.empty() ? 0 : std::min(failures + 1, max_early_retries + 1);
         const bool is_early = !owner || (failures > 0 && failures <= max_early_retries);
@@ -88,7 +103,7 @@ void Backups::take_report(backup::RoundReport report) {
         if (failing_since_ && writer_) log::info("the backup to remote storage is complete again");
         failing_since_.reset();
     } else if (!failing_since_) {
-        failing_since_ = shard_.now();
+        failing_since_ = std::min(shard_.now(), overdue_at_);
         log::warn("the backup to remote storage waits: {}", report.problem);
     }
     report_ = std::move(report);
@@ -109,11 +124,17 @@ Task<backup::RoundReport> Backups::run_round(TopicId owner) {
     }
     const std::int64_t delay_ms = metadata::parse_integer(
         node_.config(*node_.view(shard_).image).broker_value("moldau.remote.delete.delay.ms").value_or(""));
-    return writer_->run_round({.rule_of = [this](const std::string& topic) { return rule_of(topic); },
+    const auto list_topics = [this] {
+        std::set<std::string> names;
+        for (const auto& [name, topic] : node_.view(shard_).image->topics_by_name) names.insert(name);
+        return names;
+    };
+    return writer_->run_round({.list_topics = list_topics,
+                               .rule_of = [this](const std::string& topic) { return rule_of(topic); },
                                .deleted_segments = [this] { return deleted_segments(); },
                                .is_still_writer = [this, owner] { return !is_closed_ && find_owner() == owner; },
                                .delete_delay_ms = delay_ms,
-                               .time_for_packs = std::min(interval_ / 2, longest_time_for_packs)});
+                               .time_for_packs = time_for_packs(interval_)});
 }
 
 backup::TopicRule Backups::rule_of(const std::string& topic) const {

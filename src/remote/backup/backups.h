@@ -26,10 +26,10 @@ class Backups {
     void on_topics_changed();
     runtime::Task<void> close();
 
-    /// Returns the time since the first of the rounds in a row without a complete backup; zero after one.
-    runtime::Duration failing_for() const {
-        return failing_since_ ? shard_.now() - *failing_since_ : runtime::Duration();
-    }
+    /// Returns the time since the first of the rounds in a row without a complete backup, or for which a round is
+    /// overdue; zero after a complete backup.
+    runtime::Duration failing_for() const;
+    std::string problem() const;
     const backup::RoundReport& last_round() const { return report_; }
 
  private:
@@ -51,6 +51,7 @@ class Backups {
     std::optional<backup::Writer> writer_;
     backup::RoundReport report_;
     std::optional<runtime::TimePoint> failing_since_;
+    runtime::TimePoint overdue_at_ = runtime::never;  ///< of the round in progress
     bool has_changes_ = false;
     bool is_closed_ = false;
     runtime::Signal changed_{shard_};
