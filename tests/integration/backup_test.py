@@ -10,7 +10,9 @@ from restoring import RECORDS, RestoringTest
 # isort: split
 import backups
 import tiers
+import wire
 from mirrors import Site
+from object_stores import StrictS3, s3_settings
 
 COMPACTED = ("-c", "cleanup.policy=compact", "-c", "segment.ms=100", "-c", "min.cleanable.dirty.ratio=0")
 
@@ -127,6 +129,45 @@ class BackupTest(RestoringTest):
         self.assertLess(after["packs"][-1][2], 100)
         self.assertGreater(self.listed()[0]["backup_bytes"], 200_000)
         self.assertEqual(integration.metric(self.metrics_port, "moldau_remote_backup_lagging_partitions"), 0)
+
+    def test_target_keeps_its_minimum_of_replicas_and_its_retention_is_judged(self):
+        self.old.run("config", "alter", "--brokers", "--add", "log.retention.ms=-1")
+        self.old.run("topic", "create", "t")
+        with wire.Connection(self.old_node.port) as connection:
+            connection.produce("t", wire.record_batch([b"old"], first_timestamp=1000))
+        backups.wait_for_end(self.root, "t", 1)
+        self.old_node.kill()
+        _, site, _ = self.start()
+        site.run("config", "alter", "--brokers", "--add", "min.insync.replicas=2")
+        self.assertIn("beyond its retention", site.rejects(*self.restore, "--topics", "t", "--execute"))
+        site.run(*self.restore, "--execute")
+        self.assertEqual(site.read("t"), ["old"])
+        self.assertIn("min.insync.replicas: 2", site.run("export"))
+
+
+class HiddenTopicTest(RestoringTest):
+    settings = {backups.RECORDS_KEY: "true", "super.users": "User:other", "allow.everyone.if.no.acl.found": "true"}  # noqa: RUF012
+
+    def test_topic_that_the_broker_may_not_describe_makes_the_backup_incomplete(self):
+        self.old.run("topic", "create", "t")
+        self.old.write("t", RECORDS)
+        backups.wait_for_end(self.root, "t", len(RECORDS))
+        self.old.run("acl", "grant", "app", "--producer", "--topic", "t")
+        backups.wait_for(self.root, lambda each: "may not describe" in str(each["defects"]))
+
+
+class HangingStoreTest(unittest.TestCase):
+    def test_round_that_waits_counts_as_failing(self):
+        store = self.enterContext(StrictS3())
+        (port,) = processes.free_ports(1)
+        own = {backups.RECORDS_KEY: "true", "moldau.http.listener": f"127.0.0.1:{port}"}
+        site = Site(self.enterContext(integration.broker(**tiers.NODE | s3_settings(store.url) | own)).address)
+        site.run("topic", "create", "t")
+        site.write("t", RECORDS)
+        processes.wait_until(lambda: integration.metric(port, "moldau_remote_backup_size_bytes"), "a pack")
+        store.is_open.clear()
+        self.addCleanup(store.is_open.set)
+        processes.wait_until(lambda: integration.metric(port, "moldau_remote_backup_failing_seconds"), "the report")
 
 
 class WithoutStoreTest(unittest.TestCase):

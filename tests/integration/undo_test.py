@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """A running node gets back the records that a mistake has deleted, from the store alone."""
 
+import json
+import re
 import time
 import unittest
 
@@ -65,6 +67,52 @@ class UndoTest(RestoringTest):
         self.old.run("topic", "delete", "t")
         self.old.run(*self.restore, "--topics", "t", "--execute")
         self.assertEqual(self.old.read("t"), RECORDS)
+
+    def test_deleted_topic_and_its_successor_with_records_need_a_choice(self):
+        self.fill_compacted("t")
+        backups.wait_for_end(self.root, "t", len(RECORDS))
+        self.old.run("topic", "delete", "t")
+        self.old.run("topic", "create", "t", "-c", f"{backups.RECORDS_KEY}=true")
+        self.old.write("t", ["later"])
+        backups.wait_for(self.root, lambda each: backups.end(each, "t") == 1)
+        asked = self.old.rejects(*self.restore, "--topics", "t", "--as", "first", "--execute")
+        advised = self.old.rejects(*self.restore, "--topics", "t", "--execute")
+        for name, message in (("first", asked), ("second", advised)):
+            flag = re.search(r"--backup=[\w/-]+", message).group()
+            self.old.run(*self.restore, "--topics", "t", "--as", name, flag, "--execute")
+            self.assertEqual(self.old.read(name), RECORDS)
+
+    def test_topics_that_were_deleted_at_different_times_do_not_share_a_backup(self):
+        for topic in ("a", "b"):
+            self.fill_compacted(topic)
+            backups.wait_for_end(self.root, topic, len(RECORDS))
+        self.old.run("topic", "delete", "a")
+        self.await_deletion("a", "topic")
+        self.old.write("b", ["key:later"], "--key-separator", ":")
+        backups.wait_for_end(self.root, "b", len(RECORDS) + 1)
+        self.old.run("topic", "delete", "b")
+        self.assertIn("more records of topic 'b'", self.old.rejects(*self.restore, "--topics", "a,b", "--execute"))
+        self.assertIn("'typo' matches no topic", self.old.rejects(*self.restore, "--topics", "a,typo"))
+        self.old.run(*self.restore, "--topics", "b", "--execute")
+        self.assertEqual(self.old.read("b"), [*RECORDS, "later"])
+
+    def test_objects_that_a_lost_catalogue_named_are_no_orphans(self):
+        self.fill("t")
+        self.old.run("topic", "delete", "--internal", "__remote_log_metadata")
+
+        def find_problems():
+            done = self.old.attempt("remote", "orphans", *self.restore[2:], "-o", "json")
+            return {each["problem"] for each in json.loads(done.stdout or "[]")}
+
+        self.assertEqual(processes.wait_until(find_problems, "the objects"), {"may fill a gap"})
+
+    def test_backup_from_the_future_makes_a_time_unreliable(self):
+        self.fill("t")
+        backups.wait_for_end(self.root, "t", len(RECORDS))
+        path = max(self.root.glob("moldau/*/backups/*.json"))
+        path.with_name(f"{int(path.stem) + HOUR_MS:020}.json").write_bytes(path.read_bytes())
+        message = self.old.rejects(*self.restore, "--topics", "t", "--as", "u", "--at", backups.now())
+        self.assertIn("a clock is or was wrong", message)
 
     def test_restore_after_a_trim_begins_where_the_backup_does(self):
         """The segment with the offsets from 1000 on is copied after the trim, and its first records have epoch 0."""
