@@ -160,6 +160,22 @@ std::string setting_of(const RestoredTopic& topic, const RestorePlan& plan, cons
     return target.defaults.contains(broker_key) ? target.defaults.at(broker_key) : "";
 }
 
+/// A topic may be compacted while the end of its tiering waits. With its remote segments it is tiered again.
+void drop_compaction(const RestoreOptions& options, const std::string& name, RestoredTopic& topic, const Target& target,
+                     RestorePlan& plan) {
+    const std::string policy = setting_of(topic, plan, target, "cleanup.policy");
+    const auto has_segments = [](const auto& each) { return !each.second.segments.empty(); };
+    if (!policy.contains("compact") || options.settings.contains("cleanup.policy") ||
+        std::ranges::none_of(topic.partitions, has_segments))
+        return;
+    topic.state.config["cleanup.policy"] = {"delete"};
+    for (const std::string key : {"retention.ms", "retention.bytes"})
+        if (!policy.contains("delete") && !options.settings.contains(key)) topic.state.config[key] = {"-1"};
+    plan.notes.push_back(fmt::format(
+        "topic '{}' returns tiered and not compacted{}, because some of its records are only in remote segments", name,
+        policy.contains("delete") ? "" : ", without a limit of retention"));
+}
+
 void check_retention(const RestoreOptions& options, const std::string& name, const RestoredTopic& topic,
                      const Target& target, RestorePlan& plan) {
     if (!setting_of(topic, plan, target, "cleanup.policy").contains("delete")) return;
@@ -251,9 +267,12 @@ Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const Res
         return present != target.mirrors.topics.end() && planned != plan.topics.end() &&
                present->second.id == omission.id && present->second.source_id == planned->second.source_id;
     });
-    for (auto& [name, topic] : plan.topics) complete_settings(options, topic);
-    CLI_CO_CHECK(co_await choose_steps(session, target, plan));
     if (!options.topics.empty()) plan.settings = {};
+    for (auto& [name, topic] : plan.topics) {
+        complete_settings(options, topic);
+        drop_compaction(options, name, topic, target, plan);
+    }
+    CLI_CO_CHECK(co_await choose_steps(session, target, plan));
     add_topic_notes(options, target, plan);
     co_return plan;
 }
