@@ -42,7 +42,7 @@ std::vector<ExportedEntry> split_into_entries(std::string_view text) {
         } else if (indent == entry_indent && !line.substr(indent).starts_with(": ")) {
             entries.push_back({section, line, number});
         } else if (!entries.empty()) {
-            entries.back().lines = {entries.back().lines.data(), line.data() + line.size()};
+            entries.back().lines = {entries.back().lines.begin(), line.end()};
         } else if (!is_blank) {
             entries.push_back({{}, line, number});
         }
