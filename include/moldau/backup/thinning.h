@@ -14,10 +14,10 @@
 
 namespace moldau::backup {
 
-/// The remote segments of a topic that await their removal.
+/// The remote segments of a topic that await their removal, or their deletion after that of the topic.
 struct DeletedSegments {
     std::string topic;
-    std::set<Timestamp> times{};  ///< of their deletions; not empty
+    std::set<Timestamp> times{};  ///< of the deletions so far
 };
 using DeletedSegmentsByTopic = std::map<TopicId, DeletedSegments>;
 
@@ -52,6 +52,7 @@ class BackupSeries {
         Offset end{0};
         std::int32_t truncations = 0;
         bool has_extents = false;
+        bool has_segments = false;
     };
     struct TopicSpans {
         std::string name;
@@ -74,6 +75,8 @@ class BackupSeries {
     static bool precedes_loss(const Summary& before, const Summary& middle, const Summary& after);
     /// Returns the time of the newest backup that is known to have the topic; `no_timestamp` if there is none.
     Timestamp last_with(TopicId topic) const;
+    /// Returns true if that backup names remote segments of the topic.
+    bool had_segments(TopicId topic) const;
     /// Returns the oldest backup whose successor is younger than the delay, or the newest one.
     Entries::const_iterator first_recent(Timestamp now, std::int64_t delay_ms) const;
     /// Returns the times of the protected backups, as far as they are known, the newest first.

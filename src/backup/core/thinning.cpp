@@ -26,7 +26,7 @@ BackupSeries::Summary BackupSeries::summary_of(const Backup& backup) {
     for (const auto& [name, topic] : backup.topics)
         for (const auto& [index, each] : topic.partitions)
             summary.topics.try_emplace(topic.id, name).first->second.partitions[index] = {
-                each.start, each.end(), each.truncations, !each.extents.empty()};
+                each.start, each.end(), each.truncations, !each.extents.empty(), each.copied_end > each.start};
     return summary;
 }
 
@@ -143,6 +143,12 @@ Timestamp BackupSeries::last_with(TopicId topic) const {
     return no_timestamp;
 }
 
+bool BackupSeries::had_segments(TopicId topic) const {
+    const auto last = entries_.find(last_with(topic));
+    return last != entries_.end() && std::ranges::any_of(last->second->topics.at(topic).partitions,
+                                                         [](const auto& each) { return each.second.has_segments; });
+}
+
 std::map<TopicId, Deletion> BackupSeries::name_deletions(const Backup& next,
                                                          const std::optional<DeletedSegmentsByTopic>& segments,
                                                          const std::map<TopicId, Deletion>& earlier, Timestamp now,
@@ -156,15 +162,27 @@ std::map<TopicId, Deletion> BackupSeries::name_deletions(const Backup& next,
     const auto is_gone = [&next](TopicId id, const std::string& name) {
         return !next.topics.contains(name) || next.topics.at(name).id != id;
     };
+    const auto after_delay = [delay_ms](Timestamp time) {
+        return time + std::min(delay_ms, INT64_MAX - std::max<std::int64_t>(time.value(), 0));
+    };
+    const auto needs_segments = [&](const auto& each) {
+        return is_gone(each.first, each.second.topic) && had_segments(each.first);
+    };
     if (!segments) {
+        std::erase_if(deletions, needs_segments);
         for (const auto& [id, deletion] : earlier) add(id, deletion);
         return deletions;
     }
+    // While no backup was written, the segments may have been removed already.
+    for (auto& each : deletions)
+        if (needs_segments(each) && !segments->contains(each.first))
+            each.second.until = after_delay(last_with(each.first));
     for (const auto& [id, deleted] : *segments) {
+        if (deleted.times.empty()) continue;
         // The last records of a deleted topic go in several steps, after its last backup.
         const auto first = deleted.times.lower_bound(is_gone(id, deleted.topic) ? last_with(id) : no_timestamp);
         const Timestamp time = first != deleted.times.end() ? *first : *deleted.times.rbegin();
-        add(id, {deleted.topic, time + std::min(delay_ms, INT64_MAX - std::max<std::int64_t>(time.value(), 0))});
+        add(id, {deleted.topic, after_delay(time)});
     }
     // The rest of a deleted topic is no longer all of it.
     for (const auto& [id, deletion] : earlier)

@@ -156,6 +156,9 @@ std::optional<backup::DeletedSegmentsByTopic> Backups::deleted_segments() const 
         for (const auto& [id, each] : part->topics())
             segments.try_emplace(id, each.topic)
                 .first->second.times.insert(each.deleted_at.begin(), each.deleted_at.end());
+    for (const TopicId id : feed_.recorded_topics())
+        if (!node_.view(shard_).image->find_topic(id) && !feed_.segments_of(id, false).empty())
+            segments.try_emplace(id);
     return segments;
 }
 

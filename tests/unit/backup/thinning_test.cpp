@@ -131,5 +131,20 @@ TEST_F(ThinningTest, DeletedTopicIsRestorableUntilItsFirstLastSegmentGoes) {
     EXPECT_EQ(name_at(swept + day_ms + 10'000, DeletedSegmentsByTopic()), swept + day_ms);
 }
 
+TEST_F(ThinningTest, DeletedTopicIsNotRestorableOnceItsSegmentsAreRemoved) {
+    Backup last = next_backup();
+    last.topics.at("t").partitions.at(0).copied_end = Offset(1);
+    series_.add(time_of(0), &last);
+    const Timestamp now = time_of(2 * minutes_of_day);
+    const auto name_with = [&](const std::optional<DeletedSegmentsByTopic>& segments) {
+        return series_.name_deletions(Backup(), segments, {}, now, delay_ms_);
+    };
+    EXPECT_LT(name_with(DeletedSegmentsByTopic()).at(thinned_topic).until, now);
+    EXPECT_TRUE(name_with(std::nullopt).empty());
+
+    const DeletedSegmentsByTopic not_deleted_yet{{thinned_topic, {"t"}}};
+    EXPECT_EQ(name_with(not_deleted_yet).at(thinned_topic).until, now + day_ms);
+}
+
 }  // namespace
 }  // namespace moldau::backup
