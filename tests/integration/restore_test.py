@@ -3,6 +3,7 @@
 
 import json
 import os
+import re
 import unittest
 
 from integration import processes
@@ -122,6 +123,21 @@ class RestoreTest(RestoringTest):
         self.assertRegex("\n".join(plan["notes"]), "return empty.*: plain")
         site.run(*self.restore, owner, "--topics", "late", "--execute")
         self.assertEqual(site.read("late"), RECORDS)
+
+    def test_compacted_topic_whose_tiering_has_not_ended_returns_tiered(self):
+        self.fill("t")
+        backups.wait_for_end(self.root, "t", len(RECORDS))
+        self.old_node.kill()
+        path = max(self.root.glob("moldau/*/backups/*"))
+        backup = json.loads(path.read_text())
+        backup["declaration"], count = re.subn(
+            r"( +)remote\.storage\.enable: .*", r"\1cleanup.policy: compact", backup["declaration"]
+        )
+        self.assertEqual(count, 1)
+        path.write_text(json.dumps(backup))
+        _, site, _ = self.start()
+        self.assertIn("tiered and not compacted", "\n".join(site.json(*self.restore, "--execute")["notes"]))
+        self.assertEqual(site.read("t"), RECORDS)
 
     def test_backup_of_version_1_is_restored(self):
         self.fill("t")
