@@ -120,6 +120,16 @@ void compare_with_earlier_run(const std::string& name, const RestoredTopic& topi
     }
 }
 
+/// The leaders' epochs must stay above those of the records, and an earlier run has chosen them for its own backup.
+bool fits_leader_epochs(const RestoredTopic& topic, const client::TopicInfo& present) {
+    const auto newest = topic.state.config.find(std::string(metadata::mirror_keys::source_epoch));
+    if (newest == topic.state.config.end()) return true;
+    const LeaderEpoch epoch(parse_number<std::int32_t>(newest->second.value.value_or("")).value_or(0));
+    return std::ranges::all_of(present.partitions, [epoch](const auto& each) {
+        return each.second.leader_epoch == no_leader_epoch || each.second.leader_epoch > epoch;
+    });
+}
+
 Task<Outcome<>> choose_steps(client::Session& session, const Target& target, RestorePlan& plan) {
     for (auto& [name, topic] : plan.topics) {
         const auto present = target.cluster.topics.find(name);
@@ -129,6 +139,11 @@ Task<Outcome<>> choose_steps(client::Session& session, const Target& target, Res
                              begun->second.mirror.empty();
         const bool is_unfinished = is_ours && begun->second.state == metadata::MirrorState::adopting;
         topic.step = is_unfinished ? Step::resume : Step::keep;
+        if (is_unfinished && !fits_leader_epochs(topic, present->second))
+            co_return failed(
+                FailureKind::invalid,
+                fmt::format("an earlier run has begun topic '{}' with another backup, which this one does not fit. {}",
+                            name, advice_beside(topic, plan)));
         if (is_ours && !is_unfinished) compare_with_earlier_run(name, topic, begun->second, plan);
         if (!is_ours && topic.has_records())
             co_return std::unexpected(co_await reject_existing(session, name, topic, present->second, plan));
