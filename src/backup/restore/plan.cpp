@@ -1,4 +1,4 @@
-// What a restore will do, from the store and the cluster as they are now.
+// Plans a restore from the present state of the store and the cluster.
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 #pragma once
-// What the operator, its restores and the writers share. They use Moldau's own client library.
+// Shared state of the operator, its restores and the writers. They use Moldau's own client library.
 
 #include <functional>
 #include <string>
