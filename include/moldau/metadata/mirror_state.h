@@ -23,11 +23,6 @@ constexpr bool is_copy(MirrorState state) {
            state == MirrorState::adopting;
 }
 
-/// Returns whether its log may still be replaced, so that consumers must wait.
-constexpr bool is_being_rebuilt(MirrorState state) {
-    return state == MirrorState::restoring || state == MirrorState::adopting;
-}
-
 constexpr bool is_read_only(MirrorState state) {
     return is_copy(state) || state == MirrorState::frozen;
 }

@@ -15,9 +15,9 @@
 
 #include <moldau/base/ids.h>
 #include <moldau/base/result.h>
-#include <moldau/metadata/mirror_state.h>
 #include <moldau/protocol/batch_validator.h>
 #include <moldau/protocol/error_code.h>
+#include <moldau/replication/access.h>
 #include <moldau/replication/fetch_waiter.h>
 #include <moldau/replication/followers.h>
 #include <moldau/replication/partition_core.h>
@@ -40,7 +40,7 @@ struct PartitionConfig {
     bool verifies_transactions = true;  ///< transaction.partition.verification.enable
     ThrottledPartitions throttled_as_leader = {};
     ThrottledPartitions throttled_as_follower = {};
-    metadata::MirrorState mirror_state = metadata::MirrorState::none;
+    Access access = {};
     std::string mirror = {};
 };
 
@@ -302,7 +302,7 @@ class Partition {
     /// Removes the local segments that end by `end`. Requires: remote storage has their records.
     runtime::Task<Result<>> release_local(Offset end);
     /// Returns whether a restore gives the topic its remote segments.
-    bool is_adopting() const { return config_.mirror_state == metadata::MirrorState::adopting; }
+    bool is_adopting() const { return config_.access.writer == Access::Writer::restore; }
     /// Drops the local records of a follower or an adopting leader in `epoch`, which goes on at `state.end`.
     /// Errors: would_block; corrupt; io.
     runtime::Task<Result<>> restart_at(storage::LogState state, LeaderEpoch epoch);

@@ -166,7 +166,7 @@ TopicSettings Node::Life::topic_settings(const metadata::Image& image, std::stri
     set_tiering(config, log);
     log.has_remote_storage = metadata::has_remote_storage(options_.file);
     const metadata::MirrorTopic mirror = metadata::mirror_topic_of(image, topic);
-    settings.partition.mirror_state = mirror.state;
+    settings.partition.access = replication::access_of(mirror.state);
     settings.partition.mirror = mirror.mirror;
     log.foreign_end = mirror.foreign_end();
     const metadata::BrokerConfig broker = view.broker();

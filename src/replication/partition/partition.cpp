@@ -140,7 +140,7 @@ void Partition::lead(const Assignment& assignment) {
     if (stamped_epoch_ != epoch)
         log::warn("{}-{} is led with epoch {}, and has records of epoch {}: the metadata is older than they are",
                   log_->name().topic, log_->name().partition, epoch, stamped_epoch_);
-    leads_copy_ = metadata::is_copy(config_.mirror_state);
+    leads_copy_ = config_.access.is_foreign();
     leads_copy_ ? log_->drop_empty_epoch() : log_->assign_epoch(stamped_epoch_, log_->log_end());
     followers_.lead(assignment, log_->log_end(), tools_.shard.now());
     core_.become_leader(epoch, log_->log_end(), log_->durable_end(), replicated_end());
@@ -200,7 +200,7 @@ ErrorCode Partition::check_leading(LeaderEpoch current_leader_epoch) const {
 
 ErrorCode Partition::check_serving(LeaderEpoch current_leader_epoch) const {
     const ErrorCode error = check_leading(current_leader_epoch);
-    const bool is_away = is_cut_off() || metadata::is_being_rebuilt(config_.mirror_state);
+    const bool is_away = is_cut_off() || !config_.access.serves_consumers;
     return error == ErrorCode::none && is_away ? ErrorCode::not_leader_or_follower : error;
 }
 
@@ -210,7 +210,7 @@ ErrorCode Partition::check_reading(const ReadRequest& request) const {
         is_client ? check_serving(request.current_leader_epoch) : check_leading(request.current_leader_epoch);
     const bool follows = closed_ == ErrorCode::none && followed_epoch_ != no_leader_epoch;
     if (error != ErrorCode::not_leader_or_follower || !follows || !request.may_follow) return error;
-    if (metadata::is_being_rebuilt(config_.mirror_state)) return error;
+    if (!config_.access.serves_consumers) return error;
     // This follower may be cut off from its leader.
     if (tools_.confirms_leaders && tools_.may_be_replaced()) return error;
     return compare_epochs(request.current_leader_epoch, followed_epoch_);
@@ -232,7 +232,7 @@ bool Partition::is_throttled(const ReplicaFetch& fetch) const {
 }
 
 AppendOutcome Partition::append(MutableBytes records, const AppendRequest& request) {
-    if (metadata::is_copy(config_.mirror_state) && leading_ && !is_adopting()) return refuse_read_only();
+    if (config_.access.writer == Access::Writer::source && leading_) return refuse_read_only();
     if (const ErrorCode error = check_serving(no_leader_epoch); error != ErrorCode::none)
         return refuse_for_now(records, {.error = error});
     // The settings of a promotion arrive before its leader epoch.
@@ -277,7 +277,7 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
                 .end = end};
     }
     if (request.veto != nullptr) return refuse_for_now(records, *request.veto);
-    if (config_.mirror_state == metadata::MirrorState::frozen && !batch.is_control()) return refuse_read_only();
+    if (config_.access.writer == Access::Writer::open_transactions && !batch.is_control()) return refuse_read_only();
     // Not for what is here already: producers would take it as not stored, and may send it again as new records.
     if (request.acks_all && !followers_.has_enough(config_.min_insync_replicas))
         return refuse_for_now(records, refuse(ErrorCode::not_enough_replicas,
@@ -363,7 +363,7 @@ runtime::Task<ErrorCode> Partition::acknowledged_by(Offset end, runtime::TimePoi
 
 DeletionOutcome Partition::delete_records(Offset before) {
     if (const ErrorCode error = check_serving(no_leader_epoch); error != ErrorCode::none) return {.error = error};
-    if (metadata::is_read_only(config_.mirror_state)) return {.error = ErrorCode::policy_violation};
+    if (config_.access.writer != Access::Writer::clients) return {.error = ErrorCode::policy_violation};
     if (log_->config().cleanup_compact && !log_->config().cleanup_delete) return {.error = ErrorCode::policy_violation};
     // The high watermark may still be below the one that clients have seen: they try again in a moment.
     if (core_.is_catching_up()) return {.error = ErrorCode::not_leader_or_follower};
@@ -511,9 +511,7 @@ EpochEndOutcome Partition::epoch_end(LeaderEpoch current_leader_epoch, LeaderEpo
     const storage::EpochEnd end = log_->end_offset_for_epoch(requested);
     // The consumer has read the source further than it is copied.
     const bool is_ahead = leads_copy_ && requested != no_leader_epoch && end.epoch == no_leader_epoch;
-    // The followers of a topic that is being adopted need the answer to choose their copy.
-    if (is_ahead || config_.mirror_state == metadata::MirrorState::restoring)
-        return {.error = ErrorCode::not_leader_or_follower};
+    if (is_ahead || !config_.access.reports_epoch_ends) return {.error = ErrorCode::not_leader_or_follower};
     return {.leader_epoch = end.epoch, .end_offset = end.end_offset};
 }
 

@@ -31,7 +31,7 @@ void Partition::follow(LeaderEpoch epoch) {
     lags_ = true;  // until the leader tells
     followed_epoch_ = epoch;
     has_unsaved_tail_ = false;
-    if (metadata::is_copy(config_.mirror_state)) log_->drop_empty_epoch();
+    if (config_.access.is_foreign()) log_->drop_empty_epoch();
     guards_.clear();  // markers of the next leader end them, too
     answer_waiters(protocol::ErrorCode::not_leader_or_follower);
     // The leader hears nothing of this replica before all that it has is kept.

@@ -10,13 +10,10 @@
 
 namespace moldau::replication {
 
-using metadata::MirrorState;
 using protocol::ErrorCode;
 
 bool Partition::copies_in(LeaderEpoch epoch) const {
-    const MirrorState state = config_.mirror_state;
-    return (state == MirrorState::mirroring || state == MirrorState::restoring) && leads_copy_ &&
-           check_leading(epoch) == ErrorCode::none;
+    return config_.access.fetches && leads_copy_ && check_leading(epoch) == ErrorCode::none;
 }
 
 Result<> Partition::append_mirrored(ByteView records, Offset source_start) {
@@ -95,7 +92,7 @@ std::optional<MirrorPosition> Partition::mirror_position() const {
 }
 
 AppendOutcome Partition::refuse_read_only() const {
-    const bool is_frozen = config_.mirror_state == MirrorState::frozen;
+    const bool is_frozen = config_.access.writer == Access::Writer::open_transactions;
     return {.error = ErrorCode::policy_violation,
             .message = fmt::format("the topic is read-only, because it is {} mirror '{}'",
                                    is_frozen ? "frozen for a switch to the source of" : "a copy in", config_.mirror)};

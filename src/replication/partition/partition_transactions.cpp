@@ -116,11 +116,11 @@ AppendOutcome Partition::append_marker(const TransactionEnd& end) {
     // A needless marker would make the log differ from its counterpart in the other cluster.
     const ProducerEntry* known = log_->producers().find(end.producer_id);
     const bool is_needless =
-        metadata::is_copy(config_.mirror_state) ||
-        (config_.mirror_state == metadata::MirrorState::frozen && (known == nullptr || !known->in_transaction()));
+        config_.access.is_foreign() ||
+        (config_.access.writer == Access::Writer::open_transactions && (known == nullptr || !known->in_transaction()));
     if (!is_needless || check_leading(no_leader_epoch) != ErrorCode::none) return write_marker(end, true);
     // In a frozen topic an earlier try may have written it, and that one may not be committed yet.
-    if (metadata::is_copy(config_.mirror_state)) return {.end = core_.acknowledged_end()};
+    if (config_.access.is_foreign()) return {.end = core_.acknowledged_end()};
     flush_unawaited();
     return {.end = log_->log_end()};
 }

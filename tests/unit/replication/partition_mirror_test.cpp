@@ -1,3 +1,5 @@
+#include <moldau/metadata/mirror_state.h>
+
 #include "partition_fixture.h"
 
 namespace moldau::replication {
@@ -13,7 +15,7 @@ class MirroredPartition : public PartitionFixture {
         open();
     }
     void lead() {
-        partition.emplace(tools, std::move(log), PartitionConfig{.validator = {}, .mirror_state = state_});
+        partition.emplace(tools, std::move(log), PartitionConfig{.validator = {}, .access = access_of(state_)});
         partition->lead({.leader_epoch = own_epoch + 1});
         settle();
     }
