@@ -1,5 +1,6 @@
 #include "source_offsets.h"
 
+#include <moldau/base/assert.h>
 #include <moldau/protocol/messages/list_offsets.h>
 #include <moldau/protocol/messages/offset_for_leader_epoch.h>
 
@@ -63,6 +64,7 @@ Task<Outcome<std::map<std::string, std::vector<Offset>>>> ask_log_ends(client::S
     std::map<NodeId, EpochQuestions> by_leader;
     std::map<std::string, std::vector<Offset>> ends;
     for (const std::string& name : topics) {
+        MOLDAU_ASSERT(source.topic(name) != nullptr);
         const auto& partitions = source.topic(name)->partitions;
         ends[name].resize(partitions.size(), no_offset);
         for (const auto& [index, partition] : partitions)

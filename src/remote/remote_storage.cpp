@@ -133,6 +133,7 @@ class BrokerStorage final : public RemoteStorage {
     }
 
     void start_backups(BackupOptions options) override {
+        MOLDAU_ASSERT(feed_.has_value());
         const runtime::Duration interval = runtime::duration_of_ms(number("moldau.remote.backup.interval.ms"));
         if (interval > runtime::Duration()) backups_.emplace(first_, node_, *feed_, bucket_, options, interval);
     }

@@ -110,6 +110,7 @@ void write_segment_id(Json& json, const SegmentName& name) {
 
 ByteView Manifest::part_of(ByteView indexes, IndexKind kind) const {
     const ObjectPart& part = index_parts.at(std::to_underlying(kind));
+    MOLDAU_ASSERT(part.position + part.size_bytes <= indexes.size());
     return indexes.subspan(part.position, part.size_bytes);
 }
 

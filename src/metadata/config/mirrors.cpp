@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/assert.h>
 #include <moldau/base/nearest.h>
 #include <moldau/base/number.h>
 #include <moldau/config/config_def.h>
@@ -130,6 +131,7 @@ std::string mirror_key(std::string_view mirror, std::string_view key) {
 }
 
 std::pair<std::string_view, std::string_view> split_mirror_key(std::string_view full_key) {
+    MOLDAU_ASSERT(full_key.starts_with(mirror_prefix));
     full_key.remove_prefix(mirror_prefix.size());
     const std::size_t dot = full_key.find('.');
     if (dot == std::string_view::npos) return {full_key, {}};

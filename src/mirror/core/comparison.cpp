@@ -22,6 +22,7 @@ void CommonEndSearch::limit_to(LeaderEpoch limit) {
 
 void CommonEndSearch::on_answer(const storage::EpochEnd& theirs) {
     MOLDAU_ASSERT(question_ && theirs.epoch >= LeaderEpoch(0) && theirs.epoch <= *question_);
+    MOLDAU_ASSERT(theirs.end_offset >= Offset(0));
     common_end_ = std::min(common_end_, theirs.end_offset);
     limit_to(theirs.epoch);
     if (question_ == theirs.epoch) question_.reset();

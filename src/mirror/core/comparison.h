@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include <moldau/base/assert.h>
 #include <moldau/storage/leader_epoch_cache.h>
 
 namespace moldau::mirror {
@@ -23,7 +24,10 @@ class CommonEndSearch {
     /// Takes the source's response. Requires: its epoch is at most question(), and neither number is negative.
     void on_answer(const storage::EpochEnd& theirs);
     /// Requires: the search is over.
-    Offset common_end() const { return common_end_; }
+    Offset common_end() const {
+        MOLDAU_ASSERT(!question_);
+        return common_end_;
+    }
 
  private:
     /// Asks next for the last own epoch that is at most `limit`.

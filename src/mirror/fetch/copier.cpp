@@ -179,6 +179,8 @@ void Copier::log_problem(const Copy& copy) {
 }
 
 void Copier::truncate(const CopyPtr& copy, Offset end, std::string reason) {
+    // Only a restore removes records that the source lacks. Otherwise the log restarts after its end.
+    MOLDAU_ASSERT(copy->topic.state == metadata::MirrorState::restoring || end > copy->partition->log().log_end());
     copy->phase = MirrorPhase::waiting;
     truncations_.emplace_back(copy, node::MirrorTruncation{copy->partition, copy->epoch, end, std::move(reason)});
     if (!std::exchange(is_truncating_, true))

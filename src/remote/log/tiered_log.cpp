@@ -53,6 +53,7 @@ void TieredLog::notify() {
 }
 
 const tiering::Chain& TieredLog::chain_up_to(Offset end, tiering::Agreement agreement, CachedChain& cached) {
+    MOLDAU_ASSERT(snapshot_.copies != nullptr);
     end = std::min(end, copies_end_);
     const std::tuple inputs(snapshot_.version, log().log_start(), end, log().truncations());
     if (std::exchange(cached.inputs, inputs) != inputs)

@@ -75,7 +75,9 @@ tiering::ObjectPart Downloads::plan_piece(const PieceKey& key, const tiering::Se
 Result<std::shared_ptr<const PieceFile>> Downloads::piece(const SegmentPtr& segment, const tiering::SegmentIndex& index,
                                                           Offset from, std::size_t wanted_bytes) {
     if (is_closed_) return nullptr;
-    const PieceKey key{segment->name.id, index.piece_for(from).position};
+    const tiering::ObjectPart part = index.piece_for(from);
+    MOLDAU_ASSERT(part.size_bytes > 0);
+    const PieceKey key{segment->name.id, part.position};
     auto found = find_piece(key);
     if (found != pieces_.end() && found->first != key && found->second.file) {
         const auto& batches = found->second.file->piece().batches;

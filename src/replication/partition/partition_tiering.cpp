@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 #include <moldau/metrics/shard_metrics.h>
 #include <moldau/replication/partition.h>
@@ -27,6 +28,7 @@ std::optional<LeaderEpoch> Partition::led_epoch() const {
 }
 
 void Partition::raise_log_start(Offset start) {
+    MOLDAU_ASSERT(leading_);
     if (!log_->advance_log_start(std::min(start, core_.acknowledged_end()))) return;
     fetch_waiters_.fire(tools_.shard);
     follower_waiters_.fire(tools_.shard);
