@@ -11,7 +11,7 @@ constexpr ValidValues subject_name_strategies = one_of(
     "io.confluent.kafka.serializers.subject.RecordNameStrategy, "
     "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy");
 
-const std::array<ConfigDef, 51> topic_config_table{{
+const std::array<ConfigDef, 54> topic_config_table{{
     {"cleanup.policy", list, "delete", elements("compact, delete"), medium, cluster_wide, works,
      "Treatment of old segments: delete, compact or both."},
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
@@ -76,10 +76,16 @@ const std::array<ConfigDef, 51> topic_config_table{{
      "Replicas that must be in sync, the leader included, for a partition to accept records with acks=all."},
     {"moldau.durability", string, "disk", one_of("disk, page-cache"), high, cluster_wide, works,
      "When acks=all is answered: after the disk has the record, or the page cache."},
+    {"moldau.mirror.current.at", long_integer, nullptr, at_least(0), low, cluster_wide, works,
+     "When a compacted mirrored topic last had all records of its source. Set by the mirror.", internal},
     {"moldau.mirror.first.own.epoch", integer, nullptr, at_least(0), low, cluster_wide, works,
      "The first leader epoch in which clients could write to a former copy. Set by the controller.", internal},
+    {"moldau.mirror.inherited", string, nullptr, non_empty, low, cluster_wide, works,
+     "The settings that the topic inherits again after a promotion. Set by the mirror.", internal},
     {"moldau.mirror.name", string, nullptr, non_empty, low, cluster_wide, works,
      "The mirror that the topic belongs to. Set by 'moldau mirror'.", internal},
+    {"moldau.mirror.resets.groups", boolean, nullptr, any, low, cluster_wide, works,
+     "Present until the groups of an attached topic have the source's offsets. Set by the mirror.", internal},
     {"moldau.mirror.source.epoch", integer, nullptr, between(0, 1 << 30), low, cluster_wide, works,
      "The highest leader epoch of the source topic. Set by the mirror.", internal},
     {"moldau.mirror.source.id", string, nullptr, non_empty, low, cluster_wide, works,

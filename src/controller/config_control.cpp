@@ -30,16 +30,6 @@ std::string_view name_of(ConfigOperation operation) {
     return operation == ConfigOperation::append ? "APPEND" : "SUBTRACT";
 }
 
-protocol::MetadataRecord config_record(const ConfigResource& resource, const std::string& key,
-                                       const std::optional<std::string>& value) {
-    protocol::ConfigRecord record;
-    record.resource_type = static_cast<std::int8_t>(resource.type);
-    record.resource_name = resource.name;
-    record.name = key;
-    record.value = owned_text(value);
-    return record;
-}
-
 /// Null when the key is no list.
 const metadata::ConfigDef* find_list(ResourceType type, std::string_view key) {
     const metadata::ConfigDef* def = type == ResourceType::broker
@@ -180,7 +170,8 @@ ApiError null_value(std::string_view key) {
 }
 
 ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
-               const protocol::IncrementalAlterConfigsRequest::AlterConfigsResource& resource, Records& records) {
+               const protocol::IncrementalAlterConfigsRequest::AlterConfigsResource& resource,
+               const RandomBits& random, Records& records) {
     if (static_cast<ResourceType>(resource.resource_type) == ResourceType::broker_logger) {
         const std::string_view logger = resource.configs.empty() ? "" : resource.configs.front().name.view();
         return {ErrorCode::invalid_config, fmt::format("Logger {} does not exist!", logger)};
@@ -198,14 +189,17 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
         if (!from.value && operation != ConfigOperation::remove) return null_value(from.name);
         changes.push_back({from.name.str(), operation, from.value ? from.value->str() : ""});
     }
-    return change_settings(image, config,
-                           {static_cast<ResourceType>(resource.resource_type), resource.resource_name.str()}, changes,
-                           false, records);
+    const ConfigResource changed{static_cast<ResourceType>(resource.resource_type), resource.resource_name.str()};
+    if (changed.type == ResourceType::topic && image.find_topic(std::string_view(changed.name)) != nullptr &&
+        std::ranges::count(changes, metadata::mirror_keys::copy_again, &ConfigChange::key) > 0)
+        return copy_topic_again(image, config, changed.name, std::move(changes), random, records);
+    return change_settings(image, config, changed, changes, false, records);
 }
 
 /// The older request: all settings that the resource has afterwards.
 ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
-               const protocol::AlterConfigsRequest::AlterConfigsResource& from, Records& records) {
+               const protocol::AlterConfigsRequest::AlterConfigsResource& from, const RandomBits& /*random*/,
+               Records& records) {
     if (auto error = check_request(from); error.is_error()) return error;
     const ConfigResource resource{static_cast<ResourceType>(from.resource_type), from.resource_name.str()};
     const auto before = settings_of(image, resource);
@@ -233,7 +227,8 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
 }
 
 template <class Response, class Request>
-Outcome<Response> alter_all(const metadata::Image& image, const metadata::ConfigView& config, const Request& request) {
+Outcome<Response> alter_all(const metadata::Image& image, const metadata::ConfigView& config, const Request& request,
+                            const RandomBits& random) {
     Outcome<Response> outcome;
     const metadata::TopicRules rules(image);
     std::set<std::pair<std::int8_t, std::string_view>> resources;
@@ -246,8 +241,13 @@ Outcome<Response> alter_all(const metadata::Image& image, const metadata::Config
         ApiError error{ErrorCode::invalid_request, "Each resource must appear at most once."};
         if (!twice.contains({resource.resource_type, resource.resource_name.view()})) {
             Records made;
-            error = alter(image, config, resource, made);
-            if (!error.is_error() && static_cast<ResourceType>(resource.resource_type) == ResourceType::topic)
+            error = alter(image, config, resource, random, made);
+            const bool is_topic = static_cast<ResourceType>(resource.resource_type) == ResourceType::topic;
+            const bool is_from_mirror = std::ranges::any_of(
+                resource.configs, [](const auto& each) { return metadata::is_mirror_key(each.name.view()); });
+            if (!error.is_error() && is_topic && !is_from_mirror)
+                error = check_no_mirror_owns(image, resource.resource_name.str(), made);
+            if (!error.is_error() && is_topic)
                 error = check_rules_after(rules, image, config, resource.resource_name.str(), made);
             if (!error.is_error()) std::ranges::move(made, std::back_inserter(outcome.records));
         }
@@ -263,6 +263,16 @@ Outcome<Response> alter_all(const metadata::Image& image, const metadata::Config
 }
 
 }  // namespace
+
+protocol::MetadataRecord config_record(const ConfigResource& resource, const std::string& key,
+                                       const std::optional<std::string>& value) {
+    protocol::ConfigRecord record;
+    record.resource_type = static_cast<std::int8_t>(resource.type);
+    record.resource_name = resource.name;
+    record.name = key;
+    record.value = owned_text(value);
+    return record;
+}
 
 void clear_eligible_leaders(const metadata::Image& image, Records& records) {
     if (!uses_eligible_leaders(image)) return;
@@ -343,13 +353,13 @@ ApiError change_settings(const metadata::Image& image, const metadata::ConfigVie
 
 Outcome<protocol::IncrementalAlterConfigsResponse> alter_configs(
     const metadata::Image& image, const metadata::ConfigView& config,
-    const protocol::IncrementalAlterConfigsRequest& request) {
-    return alter_all<protocol::IncrementalAlterConfigsResponse>(image, config, request);
+    const protocol::IncrementalAlterConfigsRequest& request, const RandomBits& random) {
+    return alter_all<protocol::IncrementalAlterConfigsResponse>(image, config, request, random);
 }
 
 Outcome<protocol::AlterConfigsResponse> alter_configs(const metadata::Image& image, const metadata::ConfigView& config,
-                                                      const protocol::AlterConfigsRequest& request) {
-    return alter_all<protocol::AlterConfigsResponse>(image, config, request);
+                                                      const protocol::AlterConfigsRequest& request, const RandomBits& random) {
+    return alter_all<protocol::AlterConfigsResponse>(image, config, request, random);
 }
 
 }  // namespace moldau::controller

@@ -18,6 +18,10 @@ struct ConfigChange {
     std::string value;  ///< empty when removed
 };
 
+/// `value`: `nullopt` removes the setting.
+protocol::MetadataRecord config_record(const metadata::ConfigResource& resource, const std::string& key,
+                                     const std::optional<std::string>& value);
+
 /// Whether a resource may have these settings; the error is the answer.
 ApiError check_settings(const metadata::ConfigView& config, const metadata::ConfigResource& resource,
                         const std::map<std::string, std::string>& settings);
@@ -41,8 +45,8 @@ VersionedRecord min_in_sync_of_cluster(const metadata::ConfigView& config);
 
 Outcome<protocol::IncrementalAlterConfigsResponse> alter_configs(
     const metadata::Image& image, const metadata::ConfigView& config,
-    const protocol::IncrementalAlterConfigsRequest& request);
+    const protocol::IncrementalAlterConfigsRequest& request, const RandomBits& random);
 Outcome<protocol::AlterConfigsResponse> alter_configs(const metadata::Image& image, const metadata::ConfigView& config,
-                                                      const protocol::AlterConfigsRequest& request);
+                                                      const protocol::AlterConfigsRequest& request, const RandomBits& random);
 
 }  // namespace moldau::controller

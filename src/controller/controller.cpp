@@ -149,13 +149,13 @@ Outcome<protocol::ListPartitionReassignmentsResponse> Controller::handle(
 }
 
 Outcome<protocol::IncrementalAlterConfigsResponse> Controller::handle(
-    const protocol::IncrementalAlterConfigsRequest& request, const Context&) {
-    return alter_configs(image(), config(), request);
+    const protocol::IncrementalAlterConfigsRequest& request, const Context& context) {
+    return alter_configs(image(), config(), request, context.random);
 }
 
 Outcome<protocol::AlterConfigsResponse> Controller::handle(const protocol::AlterConfigsRequest& request,
-                                                           const Context&) {
-    return alter_configs(image(), config(), request);
+                                                           const Context& context) {
+    return alter_configs(image(), config(), request, context.random);
 }
 
 Outcome<protocol::BrokerRegistrationResponse> Controller::handle(const protocol::BrokerRegistrationRequest& request,

@@ -2,9 +2,13 @@
 
 #include <algorithm>
 
+#include <moldau/base/assert.h>
 #include <moldau/metadata/image_writer.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/topic_name.h>
+
+#include "assignment.h"
+#include "topic_control.h"
 
 namespace moldau::controller {
 namespace {
@@ -19,14 +23,9 @@ ApiError broken_mirror_rule(fmt::format_string<Args...> format, Args&&... args) 
 }
 
 ApiError check_nodes_know_mirrors(const metadata::Image& image) {
-    const auto outdated = [](NodeId id) {
-        return broken_mirror_rule("Node {} runs Apache Kafka or a Moldau without mirrors. Upgrade it first.", id);
-    };
-    for (const auto& [id, broker] : image.brokers)
-        if (!announces(broker.features, metadata::mirror_feature)) return outdated(id);
-    for (const auto& [id, controller] : image.controllers)
-        if (!announces(controller.features, metadata::mirror_feature)) return outdated(id);
-    return {};
+    const std::optional<NodeId> node = find_node_without(image, metadata::mirror_feature);
+    if (!node) return {};
+    return broken_mirror_rule("Node {} runs Apache Kafka or a Moldau without mirrors. Upgrade it first.", *node);
 }
 
 metadata::ConfigMap with_changes(metadata::ConfigMap settings, const std::vector<ConfigChange>& changes) {
@@ -104,7 +103,7 @@ class MirrorTopicChange {
         return broken_mirror_rule("Only a mirror or a restore creates topics with the settings moldau.mirror.*.");
     }
 
-    ApiError alter(const metadata::Topic& topic, Records& epoch_records) {
+    ApiError check_expectations(const metadata::Topic& topic) {
         const auto expected = take(mirror_keys::expected_state);
         if (!expected) return broken_mirror_rule("Only 'moldau mirror' changes the settings moldau.mirror.*.");
         const auto expected_epochs = take(mirror_keys::expected_epochs);
@@ -114,6 +113,11 @@ class MirrorTopicChange {
             (expected_epochs && *expected_epochs != std::to_string(epochs)))
             return {protocol::ErrorCode::invalid_update_version,
                     fmt::format("The topic has changed meanwhile; its state is {}.", name_of(before_.state))};
+        return {};
+    }
+
+    ApiError alter(const metadata::Topic& topic, Records& epoch_records) {
+        if (auto error = check_expectations(topic); error.is_error()) return error;
         if (changes_.empty()) return {};
         if (auto error = check_target(); error.is_error()) return error;
         if (after_.state == before_.state) return keep_state(topic, epoch_records);
@@ -174,6 +178,10 @@ class MirrorTopicChange {
         for (const auto& [index, partition] : topic.partitions) first = std::max(first, partition.leader_epoch);
         first = first + metadata::mirror_epoch_margin;
         changes_.push_back({std::string(mirror_keys::first_own_epoch), ConfigOperation::set, fmt::to_string(first)});
+        for (const std::string& key : before_.inherited)
+            if (!metadata::is_mirror_key(key)) changes_.push_back({key, ConfigOperation::remove, ""});
+        for (const std::string_view key : {mirror_keys::inherited, mirror_keys::resets_groups})
+            changes_.push_back({std::string(key), ConfigOperation::remove, ""});
         for (const auto& [index, partition] : topic.partitions) raise(topic, index, first, epoch_records);
     }
 
@@ -224,6 +232,54 @@ ApiError apply_mirror_rules(const metadata::Image& image, const metadata::Config
         return {protocol::ErrorCode::unknown_topic_or_partition,
                 fmt::format("The topic '{}' does not exist.", resource.name)};
     return change.alter(*topic, epoch_records);
+}
+
+ApiError copy_topic_again(const metadata::Image& image, const metadata::ConfigView& config, const std::string& name,
+                          std::vector<ConfigChange> changes, const RandomBits& random, Records& records) {
+    const metadata::TopicPtr topic = image.find_topic(std::string_view(name));
+    MOLDAU_ASSERT(topic != nullptr);
+    if (auto error = MirrorTopicChange(image, name, changes).check_expectations(*topic); error.is_error()) return error;
+    metadata::ConfigMap settings = image.configs_of({metadata::ResourceType::topic, name});
+    const MirrorTopic mirrored = metadata::mirror_topic_of(settings);
+    if (changes.size() != 1 || mirrored.state != MirrorState::mirroring || !mirrored.source_epoch)
+        return broken_mirror_rule("Only a topic that copies its source can be copied again.");
+    settings.erase(std::string(mirror_keys::first_own_epoch));
+    settings.erase(std::string(mirror_keys::current_at));
+
+    protocol::RemoveTopicRecord removal;
+    removal.topic_id = topic->id;
+    protocol::TopicRecord creation;
+    creation.name = name;
+    creation.topic_id = random_topic_id(random);
+    Records made{{removal, 0}, {creation, 0}};
+    for (const auto& [key, value] : settings)
+        made.push_back({config_record({metadata::ResourceType::topic, name}, key, value), 0});
+    for (const auto& [index, former] : topic->partitions) {
+        std::vector<NodeId> replicas = former.replicas;
+        std::erase_if(replicas, [&](NodeId id) { return std::ranges::count(former.removing_replicas, id) > 0; });
+        std::optional<metadata::Partition> partition = new_partition(image, std::move(replicas));
+        if (!partition)
+            return {protocol::ErrorCode::leader_not_available, fmt::format("No replica of partition {} is up.", index)};
+        add_eligible_leaders(image, config.topic(settings).min_insync_replicas, *partition);
+        partition->leader_epoch = former.leader_epoch + 1;
+        partition->partition_epoch = partition->leader_epoch.value();
+        made.push_back(metadata::versioned(metadata::partition_record(creation.topic_id, index, *partition),
+                                           image.metadata_version()));
+    }
+    std::ranges::move(made, std::back_inserter(records));
+    return {};
+}
+
+ApiError check_no_mirror_owns(const metadata::Image& image, const std::string& topic, const Records& made) {
+    const auto owned = metadata::settings_owned_by_mirror(image, topic);
+    for (const VersionedRecord& each : made)
+        if (const auto* setting = std::get_if<protocol::ConfigRecord>(&each.record);
+            setting != nullptr && owned.contains(setting->name.view()))
+            return broken_mirror_rule(
+                "Mirror '{0}' copies {1} from its source. Change it there, or first add it to the settings that "
+                "'moldau mirror alter {0} --exclude-settings' names.",
+                metadata::mirror_topic_of(image, topic).mirror, setting->name.view());
+    return {};
 }
 
 bool has_read_only_topic(const metadata::Image& image) {

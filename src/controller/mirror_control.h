@@ -24,6 +24,14 @@ namespace moldau::controller {
 ApiError apply_mirror_rules(const metadata::Image& image, const metadata::ConfigResource& resource, bool creating,
                             std::vector<ConfigChange>& changes, Records& epoch_records);
 
+/// Appends the records that replace a mirrored topic by an empty one with a new id, so that every replica begins again,
+/// also one that is away. Requires: the topic exists.
+ApiError copy_topic_again(const metadata::Image& image, const metadata::ConfigView& config, const std::string& name,
+                          std::vector<ConfigChange> changes, const RandomBits& random, Records& records);
+
+/// Rejects a change of a setting that the topic gets from its mirror's source.
+ApiError check_no_mirror_owns(const metadata::Image& image, const std::string& topic, const Records& made);
+
 /// Returns whether a broker that knows nothing of mirrors could let clients write where they must not.
 bool has_read_only_topic(const metadata::Image& image);
 

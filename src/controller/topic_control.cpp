@@ -42,18 +42,6 @@ auto given_twice(const Elements& elements, KeyOf key_of = {}) {
     return twice;
 }
 
-Uuid random_topic_id(const RandomBits& random) {
-    // As Java's random ids: version 4, variant 1; Kafka keeps the ids 0 and 1 for itself.
-    constexpr std::uint64_t version = 0x4000;
-    constexpr std::uint64_t variant = std::uint64_t{1} << 63;
-    for (;;) {
-        const Uuid id = Uuid::from_halves((random() & ~std::uint64_t{0xf000}) | version,
-                                          (random() & ~(std::uint64_t{3} << 62)) | variant);
-        // Tools take a name that begins with '-' for an option.
-        if (!id.to_string().starts_with('-')) return id;
-    }
-}
-
 void set_initial_epochs(const metadata::MirrorTopic& mirror, Partition& partition) {
     partition.leader_epoch = mirror.initial_epoch();
     partition.partition_epoch = partition.leader_epoch.value();
@@ -237,6 +225,18 @@ CreatableTopicResult& add_result(protocol::CreateTopicsResponse& response, std::
 }
 
 }  // namespace
+
+Uuid random_topic_id(const RandomBits& random) {
+    // As Java's random ids: version 4, variant 1; Kafka keeps the ids 0 and 1 for itself.
+    constexpr std::uint64_t version = 0x4000;
+    constexpr std::uint64_t variant = std::uint64_t{1} << 63;
+    for (;;) {
+        const Uuid id = Uuid::from_halves((random() & ~std::uint64_t{0xf000}) | version,
+                                          (random() & ~(std::uint64_t{3} << 62)) | variant);
+        // Tools take a name that begins with '-' for an option.
+        if (!id.to_string().starts_with('-')) return id;
+    }
+}
 
 Outcome<protocol::CreateTopicsResponse> TopicControl::create(const protocol::CreateTopicsRequest& request) const {
     Outcome<protocol::CreateTopicsResponse> outcome;

@@ -5,6 +5,8 @@
 
 namespace moldau::controller {
 
+Uuid random_topic_id(const RandomBits& random);
+
 /// What all of them look at.
 struct TopicControl {
     const metadata::Image& image;

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,8 @@ namespace moldau::metadata {
 
 /// Nodes announce it in their registrations. It is never finalised, because Apache Kafka could not replay that.
 inline constexpr std::string_view mirror_feature = "moldau.mirror";
+/// Announced likewise by nodes that know the keys `current_at`, `resets_groups`, `inherited` and `copy_again`.
+inline constexpr std::string_view mirror_checks_feature = "moldau.mirror.checks";
 inline constexpr std::string_view mirror_client_id = "moldau-mirror";
 
 /// The settings of a topic.
@@ -25,6 +28,11 @@ inline constexpr std::string_view state = "moldau.mirror.state";
 inline constexpr std::string_view source_id = "moldau.mirror.source.id";
 inline constexpr std::string_view source_epoch = "moldau.mirror.source.epoch";
 inline constexpr std::string_view first_own_epoch = "moldau.mirror.first.own.epoch";
+inline constexpr std::string_view current_at = "moldau.mirror.current.at";
+inline constexpr std::string_view resets_groups = "moldau.mirror.resets.groups";
+inline constexpr std::string_view inherited = "moldau.mirror.inherited";
+/// Not stored. Replaces a mirrored topic by an empty one with the same replicas and settings.
+inline constexpr std::string_view copy_again = "moldau.mirror.copy.again";
 /// Not stored. A request names the state that it expects, so that a late or repeated one changes nothing.
 inline constexpr std::string_view expected_state = "moldau.mirror.expected.state";
 /// Not stored. The sum of the leader epochs, by which a request notices that the expected state has come back.
@@ -43,6 +51,10 @@ struct MirrorTopic {
     std::optional<TopicId> source_id{};            ///< zero if the source has no topic ids
     std::optional<LeaderEpoch> source_epoch{};     ///< the highest that was seen; absent until the source is checked
     std::optional<LeaderEpoch> first_own_epoch{};  ///< absent if clients have never been able to write
+    /// Of a compacted topic: at this time it had all records of the source, and had missed no deletion.
+    std::optional<Timestamp> current_at{};
+    bool resets_groups = false;            ///< it was attached, and some groups may not have the source's offsets yet
+    std::vector<std::string> inherited{};  ///< settings that only the mirror has set; a promotion removes them
 
     /// Batches of an earlier leader epoch were written in another cluster.
     LeaderEpoch foreign_end() const;
@@ -70,6 +82,8 @@ struct MirrorSettings {
 
     /// `key` lacks the prefix with the mirror's name. Errc::invalid names what is wrong.
     Result<> set(std::string_view key, std::string_view value);
+    /// Returns the settings of a topic that come from the source.
+    std::set<std::string_view> copied_settings() const;
     bool operator==(const MirrorSettings&) const = default;
 };
 
@@ -88,6 +102,10 @@ std::map<std::string, MirrorSettings> mirrors_of(const Image& image);
 /// Returns the stored settings of a mirror, by their short keys.
 std::map<std::string, std::string> stored_mirror_settings(const Image& image, std::string_view mirror);
 bool has_mirrors(const Image& image);
+/// Returns the settings of the topic that only its mirror may change.
+std::set<std::string_view> settings_owned_by_mirror(const Image& image, std::string_view topic);
+/// Returns a node that does not announce `feature`, if there is one.
+std::optional<NodeId> find_node_without(const Image& image, std::string_view feature);
 
 /// Clusters with mirrors take their producer ids from a random range above this, so that they differ from those of the
 /// source.

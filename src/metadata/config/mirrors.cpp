@@ -2,6 +2,7 @@
 #include <array>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include <moldau/base/assert.h>
 #include <moldau/base/nearest.h>
@@ -27,6 +28,13 @@ std::optional<LeaderEpoch> epoch_setting(const ConfigMap& settings, std::string_
     const std::string* text = settings.find(key);
     const auto number = text == nullptr ? std::nullopt : parse_number<std::int32_t>(trimmed(*text));
     return number ? std::optional(LeaderEpoch(*number)) : std::nullopt;
+}
+
+/// These depend on the brokers of a cluster, not on the records.
+bool is_local_setting(std::string_view key) {
+    return key == "min.insync.replicas" || key == "unclean.leader.election.enable" ||
+           key.ends_with(".throttled.replicas") || key.starts_with("remote.") || key.starts_with("local.retention.") ||
+           (key.starts_with("moldau.") && key != "moldau.schema.content.validation");
 }
 
 template <class T>
@@ -70,6 +78,10 @@ MirrorTopic mirror_topic_of(const ConfigMap& settings) {
     if (const std::string* state = settings.find(mirror_keys::state))
         topic.state = parse_mirror_state(*state).value_or(MirrorState::paused);
     if (const std::string* id = settings.find(mirror_keys::source_id)) topic.source_id = Uuid::parse(trimmed(*id));
+    if (const std::string* time = settings.find(mirror_keys::current_at))
+        topic.current_at = Timestamp(parse_number<std::int64_t>(trimmed(*time)).value_or(0));
+    topic.resets_groups = settings.find(mirror_keys::resets_groups) != nullptr;
+    if (const std::string* keys = settings.find(mirror_keys::inherited)) topic.inherited = parse_list(*keys);
     return topic;
 }
 
@@ -119,6 +131,18 @@ Result<> MirrorSettings::set(std::string_view key, std::string_view value) {
                                            nearest ? fmt::format("; did you mean {}?", *nearest) : ""));
 }
 
+std::set<std::string_view> MirrorSettings::copied_settings() const {
+    std::set<std::string_view> keys;
+    for (const ConfigDef& def : topic_configs())
+        if (!is_local_setting(def.name)) keys.insert(def.name);
+    for (const std::string& text : topic_properties_exclude) {
+        const re2::RE2 excluded(text, re2::RE2::Quiet);
+        std::erase_if(keys,
+                      [&](std::string_view key) { return re2::RE2::FullMatch({key.data(), key.size()}, excluded); });
+    }
+    return keys;
+}
+
 Result<> check_mirror_name(std::string_view name) {
     const auto is_allowed = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-'; };
     if (!name.empty() && name.size() <= max_mirror_name_length && std::ranges::all_of(name, is_allowed)) return {};
@@ -161,6 +185,22 @@ std::map<std::string, std::string> stored_mirror_settings(const Image& image, st
 
 bool has_mirrors(const Image& image) {
     return std::ranges::any_of(cluster_settings(image), [](const auto& entry) { return is_mirror_key(entry.first); });
+}
+
+std::set<std::string_view> settings_owned_by_mirror(const Image& image, std::string_view topic) {
+    const MirrorTopic mirrored = mirror_topic_of(image, topic);
+    if (!is_copy(mirrored.state)) return {};
+    const auto mirrors = mirrors_of(image);
+    const auto found = mirrors.find(mirrored.mirror);
+    return found == mirrors.end() ? std::set<std::string_view>() : found->second.copied_settings();
+}
+
+std::optional<NodeId> find_node_without(const Image& image, std::string_view feature) {
+    for (const auto& [id, broker] : image.brokers)
+        if (!announces(broker.features, feature)) return id;
+    for (const auto& [id, controller] : image.controllers)
+        if (!announces(controller.features, feature)) return id;
+    return std::nullopt;
 }
 
 }  // namespace moldau::metadata

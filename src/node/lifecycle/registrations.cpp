@@ -21,6 +21,7 @@ void add_listeners(const std::vector<metadata::Endpoint>& endpoints, auto& reque
 void add_features(const NodeOptions& options, auto& request) {
     std::vector<metadata::SupportedFeature> features = metadata::registered_features();
     features.push_back({std::string(metadata::mirror_feature), 0, 1});
+    features.push_back({std::string(metadata::mirror_checks_feature), 0, 1});
     features.push_back({std::string(metadata::teams_feature), 0, 1});
     if (metadata::has_remote_storage(options.file)) features.push_back({std::string(metadata::tiering_feature), 0, 1});
     for (const metadata::SupportedFeature& supported : features) {

@@ -59,6 +59,16 @@ class MirrorRules : public testing::Test {
     Cluster cluster;
 };
 
+TEST_F(MirrorRules, CopyOnlyUnchangedCopyAgain) {
+    ASSERT_EQ(create_copy("50"), Code::none);
+    const Changes again{{"expected.state", "mirroring"}, {"expected.epochs", "10050"}, {"copy.again", "true"}};
+    ASSERT_EQ(change(again), Code::none);
+    EXPECT_EQ(epoch(), 10'051);
+    EXPECT_EQ(change(again), Code::invalid_update_version) << "a late request";
+    ASSERT_EQ(move("mirroring", "promoted"), Code::none);
+    EXPECT_EQ(change({{"expected.state", "promoted"}, {"copy.again", "true"}}), Code::invalid_config);
+}
+
 TEST_F(MirrorRules, KeepLeaderEpochAboveSources) {
     ASSERT_EQ(create_copy("50"), Code::none);
     EXPECT_EQ(epoch(), 10'050);

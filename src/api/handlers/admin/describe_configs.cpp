@@ -50,6 +50,13 @@ Described describe_broker(const Call& call, const metadata::ConfigView& view, st
     return {.configs = view.describe_broker()};
 }
 
+Described describe_topic(const metadata::Image& image, const metadata::ConfigView& view, std::string_view name) {
+    Described described{.configs = view.describe_topic(name)};
+    const auto owned = metadata::settings_owned_by_mirror(image, name);
+    for (DescribedConfig& config : described.configs) config.read_only = owned.contains(config.name);
+    return described;
+}
+
 Described describe(const Call& call, const metadata::Image& image,
                    const DescribeConfigsRequest::DescribeConfigsResource& resource) {
     const metadata::ConfigView view = call.shell.node.config(image);
@@ -61,7 +68,7 @@ Described describe(const Call& call, const metadata::Image& image,
             if (const auto valid = metadata::check_topic_name(name); !valid)
                 return {ErrorCode::invalid_topic_exception, valid.error().message, {}};
             if (!image.find_topic(name)) return {ErrorCode::unknown_topic_or_partition, "", {}};
-            return {.configs = view.describe_topic(name)};
+            return describe_topic(image, view, name);
         case metadata::ResourceType::broker:
             if (!call.allows(Operation::describe_configs, ResourceType::cluster, cluster_resource))
                 return {ErrorCode::cluster_authorization_failed, "", {}};
