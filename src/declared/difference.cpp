@@ -148,16 +148,37 @@ class BrokerComparison {
                          present.config);
     }
 
+    /// The same files may serve both clusters, so what the mirror decides is only a warning.
+    void compare_mirrored_topic(const std::string& name, TopicState declared, TopicState present) {
+        const auto warn = [&](std::string_view what) {
+            report_.warn(fmt::format("topic {} keeps its {}, which mirror {} copies from the source", name, what,
+                                     present.mirror));
+        };
+        if (declared.partitions && declared.partitions != present.partitions) warn("partitions");
+        declared.partitions.reset();
+        for (const std::string& key : present.mirrored_settings) {
+            const auto wanted = declared.config.extract(key);
+            const auto found = present.config.extract(key);
+            if (wanted && (!found || !is_same_setting(find_config(metadata::ResourceType::topic, key),
+                                                      *wanted.mapped().value, found.mapped().value.value_or(""))))
+                warn(key);
+        }
+        compare_topic(name, declared, present);
+    }
+
     void compare_topics(const std::map<std::string, TopicState>& declared,
                         const std::map<std::string, TopicState>& present) {
         for (const auto& [name, topic] : declared) {
-            if (present.contains(name))
+            if (!present.contains(name))
+                create_topic(name, topic);
+            else if (present.at(name).mirror.empty())
                 compare_topic(name, topic, present.at(name));
             else
-                create_topic(name, topic);
+                compare_mirrored_topic(name, topic, present.at(name));
         }
         for (const auto& [name, topic] : present)
-            if (!declared.contains(name) && !matches_any(kept_.topics, name) && report_.prune("topic", name))
+            if (!declared.contains(name) && topic.mirror.empty() && !matches_any(kept_.topics, name) &&
+                report_.prune("topic", name))
                 changes_.deleted_topics.push_back(name);
     }
 

@@ -5,6 +5,8 @@
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/users.h>
 #include <moldau/declared/present_state.h>
+#include <moldau/metadata/mirrors.h>
+#include <moldau/protocol/messages/describe_mirrors.h>
 #include <moldau/protocol/messages/list_config_resources.h>
 
 namespace moldau::declared {
@@ -16,10 +18,11 @@ namespace {
 using protocol::ErrorCode;
 using runtime::Task;
 
+constexpr std::size_t entities_per_request = 500;
+
 /// Returns the settings that are set on the entities themselves.
 Task<Outcome<std::map<std::string, SettingStates>>> fetch_own_settings(Session& session, ConfigEntity::Kind kind,
                                                                        std::vector<std::string> names) {
-    constexpr std::size_t entities_per_request = 500;
     // As DescribeConfigs numbers the sources.
     const std::int8_t own_source = kind == ConfigEntity::Kind::topic ? 1 : kind == ConfigEntity::Kind::group ? 8 : 3;
     std::map<std::string, SettingStates> settings;
@@ -61,6 +64,43 @@ std::int32_t usual_replicas(const std::string& name, const TopicInfo& topic, con
     return static_cast<std::int32_t>(most->first);
 }
 
+/// Returns whether the result names the mirror of a read-only topic.
+bool note_mirror(const protocol::DescribeConfigsResponse::DescribeConfigsResult& result, TopicState& topic) {
+    metadata::ConfigMap settings;
+    for (const auto& config : result.configs) {
+        if (config.value) settings.set(config.name.str(), config.value->str());
+        if (config.read_only && !topic.mirror.empty()) topic.mirrored_settings.insert(config.name.str());
+    }
+    const metadata::MirrorTopic mirrored = metadata::mirror_topic_of(settings);
+    if (!is_read_only(mirrored.state) || mirrored.state == metadata::MirrorState::adopting) return false;
+    topic.mirror = mirrored.mirror;
+    return true;
+}
+
+/// Brokers show the settings of mirrors only if they are named. A topic that the user may not describe counts as an
+/// ordinary one.
+Task<Outcome<>> mark_mirrored_topics(Session& session, std::map<std::string, TopicState>& topics) {
+    namespace mirror_keys = metadata::mirror_keys;
+    std::vector<std::string> names;
+    names.reserve(topics.size());
+    for (const auto& [name, topic] : topics) names.push_back(name);
+    for (const bool reads_all_keys : {false, true}) {
+        std::vector<std::string_view> keys;
+        if (!reads_all_keys) keys = {mirror_keys::name, mirror_keys::state};
+        const std::vector<std::string> asked = std::exchange(names, {});
+        for (std::size_t first = 0; first < asked.size(); first += entities_per_request) {
+            const auto batch = std::span(asked).subspan(first, std::min(entities_per_request, asked.size() - first));
+            const auto request = configs_request(ConfigEntity::Kind::topic, {batch.begin(), batch.end()}, keys);
+            CLI_CO_TRY(response, co_await session.call(request));
+            for (const auto& result : response->results)
+                if (const auto topic = topics.find(result.resource_name.str());
+                    topic != topics.end() && note_mirror(result, topic->second))
+                    names.push_back(topic->first);
+        }
+    }
+    co_return Outcome<>();
+}
+
 /// `described`: the topics whose settings are needed; null for all.
 Task<Outcome<>> fetch_topic_states(Session& session, const std::map<std::string, TopicState>* described,
                                    ClusterState& state) {
@@ -80,7 +120,8 @@ Task<Outcome<>> fetch_topic_states(Session& session, const std::map<std::string,
     }
     CLI_CO_TRY(settings, co_await fetch_own_settings(session, ConfigEntity::Kind::topic, std::move(names)));
     for (auto& [name, config] : settings) topics[name].config = std::move(config);
-    co_return Outcome<>();
+    if (!session.offers(protocol::DescribeMirrorsRequest::api_key)) co_return Outcome<>();
+    co_return co_await mark_mirrored_topics(session, topics);
 }
 
 /// Returns the groups that have settings. Brokers before Kafka 4.1 do not list them.

@@ -35,6 +35,8 @@ struct TopicState {
     std::optional<std::int32_t> replicas{};
     SettingStates config{};
     Place place{};
+    std::string mirror{};                       ///< of a present topic that a mirror or a switch keeps read-only
+    std::set<std::string> mirrored_settings{};  ///< only that mirror changes these
 };
 
 struct GroupState {

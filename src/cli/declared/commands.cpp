@@ -144,6 +144,12 @@ CommandTask export_state(const Context& context) {
     for (const auto& [name, setting] : *state->config)
         if (!setting.value)
             notes.push_back(fmt::format("{} is not exported, because the brokers hide its value", name));
+    const auto is_mirrored = [](const auto& each) { return !each.second.mirror.empty(); };
+    if (const auto first = std::ranges::find_if(*state->topics, is_mirrored); first != state->topics->end())
+        notes.push_back(fmt::format(
+            "{} topics, such as {}, belong to a mirror, which decides their partitions and most "
+            "settings. In a cluster without them, 'apply' creates ordinary topics that a mirror cannot fill",
+            std::ranges::count_if(*state->topics, is_mirrored), first->first));
     if (const Outcome<Users> users = co_await fetch_users(context.session, std::nullopt); users && !users->empty())
         notes.emplace_back("the users of SCRAM are not exported, because the brokers hide their passwords");
 
