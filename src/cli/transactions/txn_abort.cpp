@@ -53,6 +53,28 @@ Task<Outcome<>> check_nobody_ends(const Context& context, ProducerId producer, T
                     live->id, live->state, live->id));
 }
 
+Task<Outcome<std::optional<Offset>>> find_open_transaction(Session& session, TopicPartition partition,
+                                                           ProducerId producer, Outage& outage) {
+    CLI_CO_TRY(found, co_await describe_producers(session, {partition}, std::nullopt, outage));
+    const auto entry = std::ranges::find(found[partition], producer, &PartitionProducer::id);
+    co_return entry == found[partition].end() ? std::nullopt : entry->transaction_start;
+}
+
+/// A mirrored topic acknowledges a marker without writing it.
+Task<Outcome<>> abort_and_check(Session& session, TopicPartition partition, MarkerOwner owner, Outage& outage) {
+    // Brokers before Apache Kafka 3.0 cannot tell, and the user may lack the right to ask.
+    const auto before = co_await find_open_transaction(session, partition, owner.producer_id, outage);
+    CLI_CO_CHECK(co_await write_abort_marker(session, partition, owner, outage));
+    if (!before || !*before) co_return Outcome<>();
+    CLI_CO_TRY(after, co_await find_open_transaction(session, partition, owner.producer_id, outage));
+    if (after != *before) co_return Outcome<>();
+    co_return failed(
+        FailureKind::other,
+        fmt::format("the transaction at offset {} of {} is still open. In a mirrored topic only the source "
+                    "ends it; see 'moldau mirror verify'",
+                    **before, to_text(partition)));
+}
+
 }  // namespace
 
 CommandTask txn_abort(const Context& context, const TransactionAbort& asked) {
@@ -68,7 +90,7 @@ CommandTask txn_abort(const Context& context, const TransactionAbort& asked) {
         const Outcome<> checked = co_await check_nobody_ends(context, owner->producer_id, partition);
         if (!checked) co_return context.report(checked.error());
     }
-    const Outcome<> aborted = co_await write_abort_marker(context.session, partition, *owner, outage);
+    const Outcome<> aborted = co_await abort_and_check(context.session, partition, *owner, outage);
     if (!aborted) co_return context.report(aborted.error());
     if (context.json()) {
         Json json;
