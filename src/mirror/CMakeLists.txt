@@ -2,6 +2,8 @@ moldau_module(mirror
   SOURCES
     core/comparison.cpp
     core/patterns.cpp
+    core/record_comparison.cpp
+    core/retention.cpp
     core/round_plan.cpp
     fetch/copier.cpp
     fetch/link.cpp
@@ -12,7 +14,9 @@ moldau_module(mirror
     source_offsets.cpp
     sync/acls.cpp
     sync/check.cpp
+    sync/logs.cpp
     sync/offsets.cpp
+    sync/records.cpp
     sync/synchronizer.cpp
     sync/topics.cpp
   USES moldau::client moldau::node moldau_re2

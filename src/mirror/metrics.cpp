@@ -73,7 +73,7 @@ std::string mirror_metrics(const Report& report, const TrafficByMirror& traffic)
     by_round("moldau_mirror_sync_problems", "Topics, groups and ACLs that the last round could not synchronise.",
              [](const Report::MirrorReport& each) {
                  return std::ranges::count_if(each.problems, [](const auto& problem) {
-                     return problem.kind != client::round_problems::incomplete;
+                     return client::RoundProblem{problem.kind.str(), {}, {}}.needs_operator();
                  });
              });
     return out;

@@ -77,6 +77,8 @@ class ShardMirrors {
             if (!position) continue;
             Response::PartitionReport& partition = topic.partitions.emplace_back(report_of(*position));
             partition.partition_index = PartitionIndex(index);
+            partition.stable_end = (*open)->log().last_stable_offset(position->high_watermark);
+            partition.size_bytes = static_cast<std::int64_t>((*open)->log().size_bytes());
             partition.phase = static_cast<std::int8_t>(is_fetched ? MirrorPhase::waiting : MirrorPhase::idle);
             Copy* copy = copier == copiers_.end() ? nullptr : copier->second->find({topic.name.str(), index});
             if (copy == nullptr || copy->partition != *open || copy->epoch != position->leader_epoch) continue;
@@ -85,6 +87,7 @@ class ShardMirrors {
             partition.source_end = copy->lag.source_end();
             partition.common_end = copy->common_end;
             partition.lag_ms = ms_of(copy->lag.at(sessions.shard().now()));
+            partition.has_caught_up = copy->lag.has_caught_up();
             partition.problem = protocol::error_text(copy->problem);
         }
     }
@@ -217,11 +220,16 @@ class BrokerMirrors final : public Mirrors {
                 co_return co_await synchronize(request.mirror.str(), false);
             case MirrorAction::define:
                 co_return co_await synchronize(request.mirror.str(), true);
+            case MirrorAction::compare_records:
+                outcome = co_await compare_records(request, response);
+                break;
             case MirrorAction::check:
                 outcome = co_await check_source(sessions, node_.view(first_).image, request, response);
                 break;
             case MirrorAction::source_ends:
                 outcome = co_await list_source_ends(sessions, node_.view(first_).image, request.mirror.str(), response);
+                break;
+            default:
                 break;
         }
         if (outcome) co_return response;
@@ -231,9 +239,31 @@ class BrokerMirrors final : public Mirrors {
         co_return response;
     }
 
-    Task<Response> synchronize(std::string mirror, bool is_defining) {
+    std::shared_ptr<Synchronizer> find_synchronizer(const std::string& mirror) const {
         const auto found = synchronizers_.find(mirror);
-        const std::shared_ptr<Synchronizer> synchronizer = found == synchronizers_.end() ? nullptr : found->second;
+        return found == synchronizers_.end() ? nullptr : found->second;
+    }
+
+    Task<Outcome<>> compare_records(const protocol::DescribeMirrorsRequest& request, Response& response) {
+        const std::shared_ptr<Synchronizer> synchronizer = find_synchronizer(request.mirror.str());
+        if (!synchronizer) {
+            response.error_code = ErrorCode::not_coordinator;
+            co_return Outcome<>();
+        }
+        std::vector<std::string> topics;
+        topics.reserve(request.topics.size());
+        for (const protocol::Text& name : request.topics) topics.push_back(name.str());
+        CLI_CO_TRY(progress, co_await synchronizer->compare_records(std::move(topics), request.comparison));
+        response.comparison = progress.comparison;
+        response.compared_offsets = progress.compared_offsets;
+        Response::MirrorReport& report = response.mirrors.emplace_back();
+        for (const auto& [kind, subject, message] : progress.differences)
+            report.problems.push_back({kind, subject, protocol::error_text(message)});
+        co_return Outcome<>();
+    }
+
+    Task<Response> synchronize(std::string mirror, bool is_defining) {
+        const std::shared_ptr<Synchronizer> synchronizer = find_synchronizer(mirror);
         Response response;
         if (synchronizer && co_await synchronizer->complete_round(is_defining)) {
             response.mirrors.push_back(report_of(mirror, *node_.view(first_).image, synchronizer.get()));
@@ -251,9 +281,10 @@ class BrokerMirrors final : public Mirrors {
             report.settings.push_back({key, value});
         if (synchronizer == nullptr) return report;
         report.round_age_ms = ms_of(synchronizer->age());
-        std::map<std::string_view, std::size_t> counts;
+        report.compares_logs = true;
+        std::size_t of_groups = 0;
         for (const auto& [kind, subject, message] : synchronizer->problems())
-            if (kind == client::round_problems::incomplete || ++counts[kind] <= max_reported_problems)
+            if (kind != client::round_problems::offsets || ++of_groups <= max_reported_problems)
                 report.problems.push_back({kind, subject, protocol::error_text(message)});
         report.active_groups.assign(synchronizer->active_groups().begin(), synchronizer->active_groups().end());
         return report;
@@ -263,11 +294,8 @@ class BrokerMirrors final : public Mirrors {
         const node::View view{node_.view(first_).image, node_.view(first_).partitions, {}, {}};
         Response response;
         response.metadata_offset = view.image->provenance.last_offset;
-        for (const auto& [name, settings] : metadata::mirrors_of(*view.image)) {
-            const auto found = synchronizers_.find(name);
-            response.mirrors.push_back(
-                report_of(name, *view.image, found == synchronizers_.end() ? nullptr : found->second.get()));
-        }
+        for (const auto& [name, settings] : metadata::mirrors_of(*view.image))
+            response.mirrors.push_back(report_of(name, *view.image, find_synchronizer(name).get()));
         for (const auto& [name, mirror] : metadata::mirror_topics_of(*view.image)) {
             const metadata::TopicPtr topic = view.image->find_topic(std::string_view(name));
             Response::TopicReport& entry = response.topics.emplace_back();

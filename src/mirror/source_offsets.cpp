@@ -20,6 +20,25 @@ void note_offset(SourceOffsets& offsets, const TopicPartition& name, const Sourc
     if (const auto asked = offsets.find(name); asked != offsets.end()) asked->second = offset;
 }
 
+void add_query(protocol::ListOffsetsRequest& request, const TopicPartition& name, LeaderEpoch current,
+               Timestamp query) {
+    if (request.topics.empty() || request.topics.back().name != name.topic)
+        request.topics.emplace_back().name = protocol::Text::borrow(name.topic);
+    request.topics.back().partitions.push_back({PartitionIndex(name.partition), current, query});
+}
+
+Task<Outcome<>> list_offsets_into(client::Session& source, protocol::ListOffsetsRequest& request,
+                                  std::optional<NodeId> leader, SourceOffsets& offsets) {
+    request.replica_id = no_node;
+    request.timeout_ms = static_cast<std::int32_t>(source_timeout / std::chrono::milliseconds(1));
+    CLI_CO_TRY(answer, co_await source.call(request, {.node = leader}));
+    for (const auto& topic : answer->topics)
+        for (const auto& each : topic.partitions)
+            note_offset(offsets, {topic.name.str(), each.partition_index.value()},
+                        {each.error_code, each.leader_epoch, each.offset});
+    co_return Outcome<>();
+}
+
 }  // namespace
 
 Task<Outcome<SourceOffsets>> ask_epoch_ends(client::Session& source, const EpochQuestions& questions,
@@ -43,19 +62,26 @@ Task<Outcome<SourceOffsets>> ask_epoch_ends(client::Session& source, const Epoch
 
 Task<Outcome<SourceOffsets>> ask_log_bounds(client::Session& source, const EpochQuestions& questions, Timestamp query) {
     protocol::ListOffsetsRequest request;
-    request.replica_id = no_node;
-    request.timeout_ms = static_cast<std::int32_t>(source_timeout / std::chrono::milliseconds(1));
-    for (const auto& [name, question] : questions) {
-        if (request.topics.empty() || request.topics.back().name != name.topic)
-            request.topics.emplace_back().name = protocol::Text::borrow(name.topic);
-        request.topics.back().partitions.push_back({PartitionIndex(name.partition), question.current, query});
-    }
-    CLI_CO_TRY(answer, co_await source.call(request));
+    for (const auto& [name, question] : questions) add_query(request, name, question.current, query);
     SourceOffsets offsets = without_answers(questions);
-    for (const auto& topic : answer->topics)
-        for (const auto& each : topic.partitions)
-            note_offset(offsets, {topic.name.str(), each.partition_index.value()},
-                        {each.error_code, each.leader_epoch, each.offset});
+    CLI_CO_CHECK(co_await list_offsets_into(source, request, std::nullopt, offsets));
+    co_return offsets;
+}
+
+Task<Outcome<SourceOffsets>> ask_leaders_for_offsets(client::Session& source,
+                                                     std::map<TopicPartition, Timestamp> queries,
+                                                     bool reads_committed) {
+    std::map<NodeId, protocol::ListOffsetsRequest> requests;
+    SourceOffsets offsets;
+    for (const auto& [name, query] : queries) {
+        offsets[name].error = protocol::ErrorCode::leader_not_available;
+        if (const NodeId leader = source.leader_of(name.topic, name.partition); leader != no_node)
+            add_query(requests[leader], name, no_leader_epoch, query);
+    }
+    for (auto& [leader, request] : requests) {
+        request.isolation_level = reads_committed ? 1 : 0;
+        CLI_CO_CHECK(co_await list_offsets_into(source, request, leader, offsets));
+    }
     co_return offsets;
 }
 

@@ -32,6 +32,12 @@ runtime::Task<Outcome<SourceOffsets>> ask_epoch_ends(client::Session& source, co
 runtime::Task<Outcome<SourceOffsets>> ask_log_bounds(client::Session& source, const EpochQuestions& questions,
                                                      Timestamp query);
 
+/// Asks the leaders for the first offset at or after a time, or for one of the bounds above. no_offset: no record is as
+/// late. Returns an entry for each query. Requires: the session's metadata has the topics.
+runtime::Task<Outcome<SourceOffsets>> ask_leaders_for_offsets(client::Session& source,
+                                                              std::map<TopicPartition, Timestamp> queries,
+                                                              bool reads_committed = false);
+
 /// Returns the log ends of whole topics. Requires: the session's metadata has them.
 runtime::Task<Outcome<std::map<std::string, std::vector<Offset>>>> ask_log_ends(client::Session& source,
                                                                                 std::vector<std::string> topics);

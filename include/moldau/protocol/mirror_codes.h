@@ -13,6 +13,12 @@ enum class MirrorAction : std::int8_t {
     source_ends,  ///< the present log ends of the mirror's topics at the source
     synchronize,  ///< completes a round, then reports. NOT_COORDINATOR: another broker runs the rounds
     define,       ///< the same after a change of the mirror. It takes new topics even if all others are promoted
+    /// Compares the records of the request's topics for a moment. A response names the comparison until it has ended,
+    /// and the next request goes on with it. NOT_COORDINATOR as above.
+    compare_records,
+    list_tails,    ///< the saved tails of this broker
+    read_tail,     ///< a piece of the batches of one of them, which must be of the request's only topic
+    discard_tail,  ///< likewise
 };
 
 enum class MirrorPhase : std::int8_t {

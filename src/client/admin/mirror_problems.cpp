@@ -49,7 +49,7 @@ void add_copy_problems(const MirrorOverview& overview, const std::string& mirror
         stopped, "mirror-stopped", "have stopped",
         "They keep their records, and go on once the cause is gone. Otherwise fail over, or delete the topics here.");
     report(lagging, "mirror-lag", "are more than a minute behind the source",
-           "A compacted topic may miss deletions once its lag exceeds delete.retention.ms; copy it again then.");
+           fmt::format("They catch up by themselves. If the source is lost, run 'moldau mirror failover {}'.", mirror));
 }
 
 }  // namespace
@@ -65,8 +65,9 @@ std::vector<Problem> find_mirror_problems(const MirrorOverview& overview) {
                  .message = fmt::format("Mirror '{}': {}{}.", name,
                                         std::ranges::find_if(mirror.problems, &RoundProblem::needs_operator)->to_text(),
                                         count > 1 ? fmt::format("; {} more problems", count - 1) : ""),
-                 .remedy = fmt::format("'moldau mirror describe {0}' lists them. After a move, run 'moldau mirror "
-                                       "delete {0}'. After a failover, keep it and go back (docs/MIRRORING.md).",
+                 .remedy = fmt::format("'moldau mirror describe {0}' lists them. If the source is lost, run 'moldau "
+                                       "mirror failover {0}', keep the mirror and go back later (docs/MIRRORING.md). "
+                                       "After a move, run 'moldau mirror delete {0}'.",
                                        name)});
         const auto is_frozen = [&name](const auto& each) {
             return each.second.mirror == name && each.second.state == metadata::MirrorState::frozen;

@@ -85,6 +85,7 @@ MirrorInfo mirror_info_of(const MirrorsResponse::MirrorReport& report) {
     for (const auto& each : report.problems)
         info.problems.push_back({each.kind.str(), each.subject.str(), each.message.str()});
     for (const auto& group : report.active_groups) info.active_groups.push_back(group.str());
+    info.compares_logs = report.compares_logs;
     return info;
 }
 
@@ -107,7 +108,10 @@ MirrorPartition mirror_partition_of(const MirrorsResponse::PartitionReport& repo
             .common_end = report.common_end,
             .open_transactions = report.open_transactions,
             .lag_ms = report.lag_ms,
-            .problem = report.problem.str()};
+            .problem = report.problem.str(),
+            .stable_end = report.stable_end,
+            .size_bytes = report.size_bytes,
+            .has_caught_up = report.has_caught_up};
 }
 
 /// The newest metadata decides which reports come from present leaders.
@@ -171,9 +175,13 @@ const MirrorPartition* MirroredTopic::find(std::int32_t index) const {
     return partition ? &*partition : nullptr;
 }
 
-std::int64_t MirroredTopic::lag_records() const {
+std::optional<std::int64_t> MirroredTopic::lag_records() const {
     std::int64_t sum = 0;
-    for (const auto& partition : partitions) sum += partition ? partition->lag_records() : 0;
+    for (const auto& partition : partitions) {
+        const std::optional<std::int64_t> lag = partition ? partition->lag_records() : std::nullopt;
+        if (!lag) return std::nullopt;
+        sum += *lag;
+    }
     return sum;
 }
 
@@ -184,8 +192,14 @@ std::optional<std::int64_t> MirroredTopic::lag_ms() const {
     return most;
 }
 
+bool RoundProblem::needs_operator() const {
+    return kind != round_problems::incomplete && kind != round_problems::resetting && kind != round_problems::group &&
+           kind != round_problems::expired && kind != round_problems::unwatched && !is_warning();
+}
+
 std::string RoundProblem::to_text() const {
-    if (kind == round_problems::acls) return "the ACLs are not copied: " + message;
+    if (kind == round_problems::acls || kind == round_problems::acls_stopped)
+        return "the ACLs are not copied: " + message;
     if (subject.empty()) return kind == round_problems::offsets ? "no group offsets are copied: " + message : message;
     return fmt::format("{} '{}': {}", kind == round_problems::offsets ? "group" : "topic", subject, message);
 }
@@ -229,6 +243,17 @@ Task<Outcome<MirrorInfo>> synchronize_mirror(Session& session, std::string mirro
     CLI_CO_TRY(answer, co_await ask_any_about_mirrors(session, mirrors_request(action, mirror)));
     if (answer->mirrors.empty()) co_return failed(FailureKind::other, "the broker has not reported the round");
     co_return mirror_info_of(answer->mirrors.front());
+}
+
+Task<Outcome<RecordProgress>> compare_mirrored_records(Session& session, std::string mirror,
+                                                       std::vector<std::string> topics, std::int64_t comparison) {
+    auto request = mirrors_request(MirrorAction::compare_records, mirror);
+    request.topics.assign(topics.begin(), topics.end());
+    request.comparison = comparison;
+    CLI_CO_TRY(answer, co_await ask_any_about_mirrors(session, std::move(request)));
+    if (answer->mirrors.empty()) co_return failed(FailureKind::other, "the broker has not reported the comparison");
+    co_return RecordProgress{answer->comparison, answer->compared_offsets,
+                             mirror_info_of(answer->mirrors.front()).problems};
 }
 
 Task<Outcome<>> change_mirror(Session& session, std::string mirror, MirrorChanges changes, bool is_dry_run) {

@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include <moldau/config/config_def.h>
 #include <moldau/metadata/topic_name.h>
 
 namespace moldau::mirror {
@@ -53,25 +52,18 @@ Result<Selection> Selection::compile(const metadata::MirrorSettings& settings) {
           std::tuple(&selection.other_topics, &settings.topics_exclude, "topics.exclude"),
           std::tuple(&selection.groups, &settings.groups_include, "groups.include"),
           std::tuple(&selection.other_groups, &settings.groups_exclude, "groups.exclude"),
-          std::tuple(&selection.other_settings, &settings.topic_properties_exclude, "topic.properties.exclude"),
           std::tuple(&selection.principals, &settings.acls_principals, "acls.principals")}) {
         MOLDAU_TRY(patterns, Patterns::compile(*expressions, setting));
         *target = std::move(patterns);
     }
+    MOLDAU_CHECK(Patterns::compile(settings.topic_properties_exclude, "topic.properties.exclude"));
+    selection.settings = settings.copied_settings();
     return selection;
 }
 
 bool Selection::has_topic(std::string_view name) const {
     if (metadata::is_broker_state(name)) return false;
     return topics.match(name) && !other_topics.match(name);
-}
-
-bool Selection::has_setting(std::string_view key) const {
-    // These depend on the brokers of a cluster, not on the records.
-    const bool is_local = key == "min.insync.replicas" || key == "unclean.leader.election.enable" ||
-                          key.ends_with(".throttled.replicas") || key.starts_with("remote.") ||
-                          key.starts_with("local.retention.") || key.starts_with("moldau.");
-    return !is_local && metadata::find_config(metadata::topic_configs(), key) != nullptr && !other_settings.match(key);
 }
 
 bool is_allowed_address(const std::vector<std::string>& allowed, std::string_view host, std::uint16_t port) {

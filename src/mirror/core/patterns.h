@@ -2,6 +2,7 @@
 // Selects names by a mirror's regular expressions, and addresses by moldau.mirror.allowed.hosts. Pure.
 
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,14 +35,14 @@ struct Selection {
     bool has_topic(std::string_view name) const;
     bool has_group(std::string_view name) const { return groups.match(name) && !other_groups.match(name); }
     /// Returns whether a copy has this setting of its source.
-    bool has_setting(std::string_view key) const;
+    bool has_setting(std::string_view key) const { return settings.contains(key); }
 
     Patterns topics;
     Patterns other_topics;
     Patterns groups;
     Patterns other_groups;
-    Patterns other_settings;
     Patterns principals;
+    std::set<std::string_view> settings;
 };
 
 /// `allowed`: entries of the form host or host:port, in which * stands for any characters. Ignores case.

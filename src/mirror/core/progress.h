@@ -22,6 +22,7 @@ class Lag {
         if (!goal_ || high_watermark < goal_->end) return;
         current_at_ = goal_->asked_at;
         goal_.reset();
+        has_caught_up_ = true;
     }
     /// The source's log may have become shorter.
     void on_comparison(Offset source_end) {
@@ -30,6 +31,8 @@ class Lag {
     }
 
     runtime::Duration at(runtime::TimePoint now) const { return now - current_at_; }
+    /// Until then at() counts only from the construction.
+    bool has_caught_up() const { return has_caught_up_; }
     /// Returns no_offset until the source has responded.
     Offset source_end() const { return source_end_; }
 
@@ -41,6 +44,7 @@ class Lag {
     runtime::TimePoint current_at_;
     std::optional<Goal> goal_;
     Offset source_end_ = no_offset;
+    bool has_caught_up_ = false;
 };
 
 /// Followers stay in sync only if they reach the log's end now and then. A backlog would never let them, so the copy

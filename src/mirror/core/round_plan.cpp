@@ -19,8 +19,10 @@ constexpr std::array<std::string_view, 9> effective_keys{
 SettingChanges changes_of_settings(const SourceSettings& source, const metadata::ConfigMap& own,
                                    const Selection& selection) {
     SettingChanges changes;
+    // A source that lacks a setting of Moldau's own may be Apache Kafka, and has no say in it.
+    const bool is_of_moldau = source.contains("moldau.durability");
     for (const auto& [key, value] : own)
-        if (selection.has_setting(key)) changes[key] = std::nullopt;
+        if (selection.has_setting(key) && (is_of_moldau || !key.starts_with("moldau."))) changes[key] = std::nullopt;
     for (const auto& [key, setting] : source) {
         if (!selection.has_setting(key) || (!setting.is_override && std::ranges::count(effective_keys, key) == 0))
             continue;
@@ -35,6 +37,21 @@ SettingChanges changes_of_settings(const SourceSettings& source, const metadata:
         }
     }
     return changes;
+}
+
+std::vector<std::string> inherited_settings(std::vector<std::string> before, const SettingChanges& changes,
+                                            const metadata::ConfigMap& own, const Defaults& defaults) {
+    std::erase_if(before, [&](const std::string& key) { return changes.contains(key) || own.find(key) == nullptr; });
+    for (const auto& [key, value] : changes)
+        if (defaults && own.find(key) == nullptr && value == defaults(key)) before.push_back(key);
+    return before;
+}
+
+Retention retention_in(const SourceSettings& settings) {
+    return Retention::of([&settings](std::string_view key) {
+        const auto found = settings.find(std::string(key));
+        return found == settings.end() ? std::nullopt : std::optional(found->second.value);
+    });
 }
 
 metadata::MirrorTopic mirror_topic_in(const SourceSettings& source) {

@@ -2,6 +2,7 @@
 // The decisions of a round about settings, group offsets and attached topics. Pure.
 
 #include <compare>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 
 #include "core/comparison.h"
 #include "core/patterns.h"
+#include "core/retention.h"
 
 namespace moldau::mirror {
 
@@ -25,6 +27,15 @@ using SettingChanges = std::map<std::string, std::optional<std::string>>;
 /// left out.
 SettingChanges changes_of_settings(const SourceSettings& source, const metadata::ConfigMap& own,
                                    const Selection& selection);
+
+/// Returns the value that a topic without the setting has in this cluster.
+using Defaults = std::function<std::optional<std::string>(std::string_view key)>;
+/// Returns the settings that a topic is to inherit again after its promotion: those that it inherited before its
+/// attachment, while the source has the same value. `defaults`: null except at the attachment.
+std::vector<std::string> inherited_settings(std::vector<std::string> before, const SettingChanges& changes,
+                                            const metadata::ConfigMap& own, const Defaults& defaults);
+
+Retention retention_in(const SourceSettings& settings);
 
 /// Returns the mirror's keys among the source's settings. Only Moldau has any.
 metadata::MirrorTopic mirror_topic_in(const SourceSettings& source);

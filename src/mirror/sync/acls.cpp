@@ -36,9 +36,16 @@ Task<Outcome<>> add_missing_acls(Round& round, const std::vector<Acl>& acls, met
     co_return Outcome<>();
 }
 
+/// After a promotion this cluster's ACLs are its own.
+std::string_view reason_not_to_follow(const Round& round) {
+    if (round.has_own_topic()) return "a topic of the mirror is promoted";
+    return round.has_running_topic() ? "" : "the mirror is paused";
+}
+
 }  // namespace
 
 Task<Outcome<>> synchronize_acls(Round& round) {
+    if (round.selection.principals.empty() || !round.has_topic_in(metadata::is_copy)) co_return Outcome<>();
     CLI_CO_TRY(theirs, co_await selected_acls(round.source, round.selection));
     CLI_CO_TRY(own, co_await selected_acls(round.local, round.selection));
     std::vector<Acl> missing;
@@ -46,6 +53,15 @@ Task<Outcome<>> synchronize_acls(Round& round) {
     std::vector<metadata::AclFilter> surplus;
     for (const Acl& acl : own)
         if (!theirs.contains(acl)) surplus.push_back(client::exact_filter(acl));
+    if (const std::string_view reason = reason_not_to_follow(round); !reason.empty()) {
+        const bool differ = !missing.empty() || !surplus.empty();
+        round.report(
+            differ ? client::round_problems::acls : client::round_problems::acls_stopped, "",
+            fmt::format("{}, so rights that the source revokes stay here. {} ACLs are missing, and {} are only here. "
+                        "To manage them here, run 'moldau mirror alter {} --acls \"\"'",
+                        reason, missing.size(), surplus.size(), round.mirror));
+        co_return Outcome<>();
+    }
     // Denials come first, so that a new right is never wider here than at the source.
     CLI_CO_CHECK(co_await add_missing_acls(round, missing, metadata::AclPermission::deny));
     CLI_CO_CHECK(co_await add_missing_acls(round, missing, metadata::AclPermission::allow));

@@ -20,7 +20,9 @@ namespace moldau::mirror {
 /// The offsets that a group had committed at the source in the last round.
 struct GroupMemory {
     client::PartitionOffsets offsets;
-    bool is_settled = false;  ///< these offsets need no more work
+    bool is_settled = false;               ///< these offsets need no more work
+    client::PartitionOffsets copied{};     ///< the offsets here that came from the source
+    client::TopicPartitionSet vanished{};  ///< those of them that the source lacked in the last round
 };
 
 struct OffsetMemory {
@@ -30,19 +32,34 @@ struct OffsetMemory {
     void on_attachment(const std::string& topic);
 };
 
+/// The results of comparisons of records, by the id of the topic here.
+struct RecordVerdicts {
+    std::map<TopicId, Timestamp> equal_at;
+    std::map<TopicId, client::RoundProblem> differences;
+};
+
+struct RoundKind {
+    bool is_full = false;        ///< it also compares settings and ACLs
+    bool is_awaited = false;     ///< a command waits for it, and may promote next
+    bool is_defining = false;    ///< 'mirror create' or 'mirror alter' waits for it
+    bool compares_logs = false;  ///< implies `is_full`
+};
+
 struct Round {
     std::string mirror;
     metadata::MirrorSettings settings;
     Selection selection;
     std::shared_ptr<const metadata::Image> image;
+    metadata::ConfigView config;
+    const RecordVerdicts& verdicts;
     client::Session& source;  ///< with the metadata of all topics
     client::Session& local;
-    bool is_full = false;      ///< it also compares settings and ACLs
-    bool is_awaited = false;   ///< a command waits for it, and may promote next
-    bool is_defining = false;  ///< 'mirror create' or 'mirror alter' waits for it
+    RoundKind kind;
 
     std::vector<std::string> attached_topics{};
-    client::MirrorOverview overview{};  ///< of this cluster
+    std::set<std::string> promoted_topics{};               ///< whose source is no copy
+    std::map<std::string, Retention> source_retentions{};  ///< of the topics that are being copied, in a full round
+    client::MirrorOverview overview{};                     ///< of this cluster
     std::vector<client::RoundProblem> problems{};
     std::vector<std::string> active_groups{};  ///< at the source, with offsets in the mirror's topics
 
@@ -55,8 +72,14 @@ struct Round {
     bool has_own_topic() const {
         return has_topic_in([](metadata::MirrorState state) { return !is_copy(state); });
     }
-    void report(std::string_view kind, std::string subject, std::string message) {
-        problems.push_back({std::string(kind), std::move(subject), std::move(message)});
+    bool has_running_topic() const {
+        return has_topic_in([](metadata::MirrorState state) { return state != metadata::MirrorState::paused; });
+    }
+    /// Returns whether the controller accepts the keys that metadata::mirror_checks_feature announces.
+    bool may_store_checks() const { return !find_node_without(*image, metadata::mirror_checks_feature); }
+    Timestamp now() const { return local.shard().clock().wall_time(); }
+    void report(std::string_view problem, std::string subject, std::string message) {
+        problems.push_back({std::string(problem), std::move(subject), std::move(message)});
     }
 };
 
@@ -74,7 +97,11 @@ runtime::Task<Outcome<std::map<std::string, Outcome<SourceSettings>>>> ask_setti
                                                                                     std::vector<std::string> topics);
 
 runtime::Task<Outcome<>> synchronize_topics(Round& round);
-runtime::Task<Outcome<>> synchronize_offsets(Round& round, LocalGroups& local, OffsetMemory& memory);
+runtime::Task<void> synchronize_offsets(Round& round, LocalGroups& local, OffsetMemory& memory);
+/// Reports mirrored topics that lack older records or markers.
+runtime::Task<Outcome<>> compare_logs(Round& round);
+/// Reports paused and promoted topics whose source has further records.
+runtime::Task<Outcome<>> watch_idle_topics(Round& round);
 runtime::Task<Outcome<>> synchronize_acls(Round& round);
 
 }  // namespace moldau::mirror

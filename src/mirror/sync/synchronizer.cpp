@@ -13,7 +13,19 @@ namespace {
 
 /// Every so many rounds also compare settings and ACLs.
 constexpr std::uint64_t rounds_per_full_round = 6;
+/// Looking up a time may cost the source a download from its remote storage.
+constexpr std::uint64_t rounds_per_log_comparison = 120;
 constexpr std::size_t max_logged_problems = 10;
+constexpr runtime::Duration record_check_step = std::chrono::seconds(1);
+/// Its command has ended by then.
+constexpr runtime::Duration record_check_timeout = std::chrono::minutes(1);
+constexpr std::size_t max_record_checks = 2;
+
+/// A message may hold a number that changes with every round.
+std::pair<std::string_view, std::string_view> identity_of(const client::RoundProblem& problem) {
+    return {problem.kind,
+            problem.subject.empty() && problem.kind != round_problems::replicas ? problem.message : problem.subject};
+}
 
 client::Failure from_source(client::Failure failure) {
     failure.message = "the source: " + failure.message;
@@ -29,6 +41,7 @@ Synchronizer::Synchronizer(std::string mirror, const node::Node& node, Sessions&
       sessions_(sessions),
       shard_(sessions.shard()),
       interval_(interval),
+      local_transport_(local),
       local_(sessions.local(local)),
       succeeded_at_(shard_.now()),
       changed_(shard_) {}
@@ -54,20 +67,57 @@ Task<bool> Synchronizer::complete_round(bool is_defining) {
     co_return !is_closed_;
 }
 
+Task<Outcome<client::RecordProgress>> Synchronizer::compare_records(std::vector<std::string> topics, std::int64_t id) {
+    auto known = record_checks_.extract(id);
+    std::unique_ptr<RecordCheck> check = known ? std::move(known.mapped()) : nullptr;
+    if (!check) {
+        if (record_checks_.size() >= max_record_checks)
+            co_return client::failed(client::FailureKind::other, "other comparisons of records are running");
+        CLI_CO_TRY(source, co_await sessions_.open_source(mirror_, settings_));
+        check = std::make_unique<RecordCheck>(std::move(source), sessions_.local(local_transport_));
+        CLI_CO_CHECK(co_await check->begin(node_.view(shard_).image, settings_.source_cluster_id, std::move(topics)));
+        id = ++last_record_check_;
+    }
+    const Outcome<> worked = co_await check->work(shard_.now() + record_check_step);
+    const std::int64_t compared = check->compared_offsets();
+    if (check->has_ended()) co_return client::RecordProgress{0, compared, check->conclude(verdicts_)};
+    // The command learns the id of a new comparison only from a success.
+    if (worked || known) record_checks_[id] = std::move(check);
+    CLI_CO_CHECK(worked);
+    co_return client::RecordProgress{id, compared};
+}
+
+RoundKind Synchronizer::begin_round() {
+    RoundKind kind{.is_awaited = awaited_round_ == ++begun_rounds_,
+                   .is_defining = std::exchange(is_next_round_defining_, false)};
+    const bool is_new = std::exchange(has_new_settings_, false);
+    // A name may have led to another broker for a while, and sources before Kafka 4.4 do not notice that.
+    const bool may_be_misled = begun_rounds_ % rounds_per_full_round == 0 && !problems_.empty();
+    if (is_new || may_be_misled) source_ = nullptr;
+    // Otherwise a problem that only some rounds see would vanish for a while.
+    const auto is_of_logs = [](const client::RoundProblem& problem) {
+        return problem.kind == round_problems::older || problem.kind == round_problems::deletions ||
+               problem.kind == round_problems::round;
+    };
+    kind.compares_logs = kind.is_awaited || is_new || begun_rounds_ % rounds_per_log_comparison == 0 ||
+                         std::ranges::any_of(problems_, is_of_logs);
+    kind.is_full = kind.compares_logs || begun_rounds_ % rounds_per_full_round == 0 ||
+                   std::ranges::any_of(problems_, &client::RoundProblem::needs_operator);
+    return kind;
+}
+
 Task<void> Synchronizer::run(std::shared_ptr<Synchronizer> /*self*/, runtime::Gate::Hold hold) {
     while (hold && !is_closed_) {
-        const bool is_awaited = awaited_round_ == ++begun_rounds_;
-        const bool is_new = std::exchange(has_new_settings_, false);
-        // A name may have led to another broker for a while, and sources before Kafka 4.4 do not notice that.
-        const bool may_be_misled = begun_rounds_ % rounds_per_full_round == 0 && !problems_.empty();
-        if (is_new || may_be_misled) source_ = nullptr;
-        // Otherwise a problem that only a full round sees would vanish for a while.
-        const bool has_problems = std::ranges::any_of(problems_, &client::RoundProblem::needs_operator);
-        const bool is_full = is_awaited || is_new || has_problems || begun_rounds_ % rounds_per_full_round == 0;
-        const bool is_defining = std::exchange(is_next_round_defining_, false);
-        if (const Outcome<> outcome = co_await run_round(is_full, is_awaited, is_defining); !outcome && !is_closed_) {
+        std::erase_if(record_checks_, [this](const auto& each) {
+            return shard_.now() - each.second->used_at() > record_check_timeout;
+        });
+        if (const Outcome<> outcome = co_await run_round(begin_round()); !outcome && !is_closed_) {
             source_ = nullptr;
-            set_problems({{std::string(round_problems::round), "", outcome.error().message}});
+            // A failover needs to know what was missing when the source last responded.
+            std::vector<client::RoundProblem> problems = problems_;
+            std::erase_if(problems, [](const auto& problem) { return problem.kind == round_problems::round; });
+            problems.push_back({std::string(round_problems::round), "", outcome.error().message});
+            set_problems(std::move(problems));
         }
         ended_rounds_ = begun_rounds_;
         changed_.notify_all();
@@ -85,12 +135,13 @@ Task<Outcome<>> Synchronizer::reach_source() {
     co_return co_await refresh_source(*source_, settings_.source_cluster_id, std::nullopt);
 }
 
-Task<Outcome<>> Synchronizer::run_round(bool is_full, bool is_awaited, bool is_defining) {
+Task<Outcome<>> Synchronizer::run_round(RoundKind kind) {
     Result<Selection> selection = Selection::compile(settings_);
     if (!selection) co_return std::unexpected(client::failure_of(selection.error()));
     if (Outcome<> reached = co_await reach_source(); !reached) co_return std::unexpected(from_source(reached.error()));
-    Round round{mirror_,    settings_,  std::move(*selection), node_.view(shard_).image, *source_, *local_, is_full,
-                is_awaited, is_defining};
+    const std::shared_ptr<const metadata::Image> image = node_.view(shard_).image;
+    Round round{mirror_, settings_, std::move(*selection), image, node_.config(*image), verdicts_, *source_,
+                *local_, kind};
     if (is_closed_) co_return Outcome<>();
     CLI_CO_CHECK(co_await run_steps(round));
     succeeded_at_ = shard_.now();
@@ -108,22 +159,35 @@ Task<Outcome<>> Synchronizer::run_steps(Round& round) {
     const Outcome<> topics = co_await synchronize_topics(round);
     for (const std::string& topic : round.attached_topics) memory_.on_attachment(topic);
     CLI_CO_CHECK(topics);
-    // After a promotion this cluster's groups and ACLs are its own.
-    if (!round.has_topic_in([](metadata::MirrorState state) { return state == metadata::MirrorState::mirroring; }))
-        co_return Outcome<>();
-    if (const Outcome<> offsets = co_await synchronize_offsets(round, local_groups_, memory_); !offsets)
-        round.report(round_problems::offsets, "", offsets.error().message);
-    if (!round.is_full || round.selection.principals.empty() || round.has_own_topic()) co_return Outcome<>();
+    report_verdicts(round);
+    CLI_CO_CHECK(co_await watch_idle_topics(round));
+    if (round.kind.compares_logs) CLI_CO_CHECK(co_await compare_logs(round));
+    // After a promotion this cluster's groups are its own.
+    if (round.has_topic_in([](metadata::MirrorState state) { return state == metadata::MirrorState::mirroring; }))
+        co_await synchronize_offsets(round, local_groups_, memory_);
+    if (!round.kind.is_full && !round.has_own_topic() && round.has_running_topic()) co_return Outcome<>();
     if (const Outcome<> acls = co_await synchronize_acls(round); !acls)
         round.report(round_problems::acls, "", acls.error().message);
     co_return Outcome<>();
 }
 
+void Synchronizer::report_verdicts(Round& round) {
+    const auto is_obsolete = [&round](const auto& each) {
+        const metadata::TopicPtr topic = round.image->find_topic(each.first);
+        return topic == nullptr || !is_copy(metadata::mirror_topic_of(*round.image, topic->name).state);
+    };
+    std::erase_if(verdicts_.equal_at, is_obsolete);
+    std::erase_if(verdicts_.differences, is_obsolete);
+    for (const auto& [id, problem] : verdicts_.differences) round.problems.push_back(problem);
+}
+
 void Synchronizer::set_problems(std::vector<client::RoundProblem> problems) {
     std::ranges::sort(problems);
+    std::set<std::pair<std::string_view, std::string_view>> known;
+    for (const client::RoundProblem& problem : problems_) known.insert(identity_of(problem));
     std::size_t logged = 0;
     for (const client::RoundProblem& problem : problems)
-        if (problem.needs_operator() && !std::ranges::binary_search(problems_, problem) &&
+        if ((problem.needs_operator() || problem.is_warning()) && !known.contains(identity_of(problem)) &&
             ++logged <= max_logged_problems)
             log::warn("mirror {}: {}", mirror_, problem.to_text());
     problems_ = std::move(problems);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "sync/records.h"
 #include "sync/round.h"
 
 namespace moldau::mirror {
@@ -22,13 +23,18 @@ class Synchronizer {
     /// Completes after a full round that began after the call; with false if the rounds have ended.
     runtime::Task<bool> complete_round(bool is_defining);
 
+    /// Works on a comparison of records for a moment. One that it does not know begins again.
+    runtime::Task<Outcome<client::RecordProgress>> compare_records(std::vector<std::string> topics, std::int64_t id);
+
     /// Returns the time since the last round that reached the source, or since this broker began to run them.
     runtime::Duration age() const { return shard_.now() - succeeded_at_; }
     const std::vector<client::RoundProblem>& problems() const { return problems_; }
     const std::vector<std::string>& active_groups() const { return active_groups_; }
 
  private:
-    runtime::Task<Outcome<>> run_round(bool is_full, bool is_awaited, bool is_defining);
+    RoundKind begin_round();
+    runtime::Task<Outcome<>> run_round(RoundKind kind);
+    void report_verdicts(Round& round);
     runtime::Task<Outcome<>> reach_source();
     runtime::Task<Outcome<>> run_steps(Round& round);
     void set_problems(std::vector<client::RoundProblem> problems);
@@ -38,6 +44,7 @@ class Synchronizer {
     Sessions& sessions_;
     runtime::Shard& shard_;
     const runtime::Duration interval_;
+    runtime::Transport& local_transport_;
     const SessionPtr local_;
     LocalGroups local_groups_{*local_};
     SessionPtr source_;
@@ -46,6 +53,9 @@ class Synchronizer {
     bool is_next_round_defining_ = false;
 
     OffsetMemory memory_;
+    RecordVerdicts verdicts_;
+    std::map<std::int64_t, std::unique_ptr<RecordCheck>> record_checks_;   ///< between two requests
+    std::int64_t last_record_check_ = shard_.clock().wall_time().value();  ///< differs from another broker's
     std::vector<client::RoundProblem> problems_;
     std::vector<std::string> active_groups_;
     runtime::TimePoint succeeded_at_;

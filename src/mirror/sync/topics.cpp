@@ -3,12 +3,13 @@
 #include <algorithm>
 #include <span>
 
+#include <fmt/ranges.h>
+
 #include <moldau/base/log.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/config/config_def.h>
 #include <moldau/protocol/messages/create_topics.h>
 
-#include "source_offsets.h"
 #include "sync/round.h"
 
 namespace moldau::mirror {
@@ -39,6 +40,19 @@ std::pair<LeaderEpoch, LeaderEpoch> epoch_range_of(const metadata::Topic& topic)
     return range;
 }
 
+/// Moves add replicas for a while, so the smallest number counts.
+std::size_t replicas_of(const auto& topic) {
+    std::size_t fewest = SIZE_MAX;
+    for (const auto& [index, partition] : topic.partitions) fewest = std::min(fewest, partition.replicas.size());
+    return fewest;
+}
+
+struct FewReplicas {
+    std::string topic;
+    std::size_t here;
+    std::size_t at_source;
+};
+
 /// A topic of the source, and the one of the same name here.
 struct Pair {
     std::string name;
@@ -51,7 +65,7 @@ class TopicRound {
  public:
     explicit TopicRound(Round& round)
         : round_(round),
-          has_taken_over_(!round.is_defining && round.has_own_topic() && !round.has_topic_in(metadata::is_copy)) {}
+          has_taken_over_(!round.kind.is_defining && round.has_own_topic() && !round.has_topic_in(metadata::is_copy)) {}
 
     Task<Outcome<>> run() {
         std::vector<Pair> pairs;
@@ -60,6 +74,7 @@ class TopicRound {
             if (info.error != ErrorCode::none || info.partitions.empty()) continue;
             Pair pair{name, info, round_.image->find_topic(std::string_view(name)),
                       metadata::mirror_topic_of(*round_.image, name)};
+            if (pair.own && is_ours(pair) && is_copy(pair.mirror.state)) note_replicas(name, replicas_of(*pair.own));
             if (!needs_work(pair)) continue;
             names.push_back(name);
             pairs.push_back(std::move(pair));
@@ -74,8 +89,8 @@ class TopicRound {
             }
         }
         CLI_CO_CHECK(co_await create_topics());
-        CLI_CO_CHECK(co_await alter_topics());
-        co_return co_await watch_promoted();
+        warn_of_few_replicas();
+        co_return co_await alter_topics();
     }
 
  private:
@@ -87,7 +102,7 @@ class TopicRound {
         if (is_copy(pair.mirror.state) && !pair.mirror.source_epoch) return true;
         if (!obstacle_at_source(&pair.source, pair.mirror).empty() || pair.mirror.state == MirrorState::paused)
             return false;
-        return round_.is_full || pair.mirror.state == MirrorState::promoted || needs_raise(pair) ||
+        return round_.kind.is_full || pair.mirror.state == MirrorState::promoted || needs_raise(pair) ||
                pair.source.partitions.size() > pair.own->partitions.size();
     }
 
@@ -107,7 +122,7 @@ class TopicRound {
         } else if (!pair.own) {
             plan_creation(pair, settings);
         } else if (is_ours(pair) && pair.mirror.state == MirrorState::promoted) {
-            promoted_.push_back(pair.name);
+            round_.promoted_topics.insert(pair.name);
         } else {
             round_.report(
                 round_problems::conflict, pair.name,
@@ -123,6 +138,8 @@ class TopicRound {
         changes[std::string(mirror_keys::state)] = name_of(MirrorState::mirroring);
         changes[std::string(mirror_keys::source_id)] = pair.source.id.to_string();
         changes[std::string(mirror_keys::source_epoch)] = fmt::to_string(last_epoch_of(pair.source));
+        if (may_store_checks_ && retention_in(settings).compacts)
+            changes[std::string(mirror_keys::current_at)] = fmt::to_string(round_.now());
         if (creations_.empty() || new_partitions_ + pair.source.partitions.size() > partitions_per_creation) {
             creations_.emplace_back().timeout_ms =
                 static_cast<std::int32_t>(source_timeout / std::chrono::milliseconds(1));
@@ -132,7 +149,8 @@ class TopicRound {
         auto& topic = creations_.back().topics.emplace_back();
         topic.name = pair.name;
         topic.num_partitions = static_cast<std::int32_t>(pair.source.partitions.size());
-        topic.replication_factor = -1;
+        topic.replication_factor =
+            static_cast<std::int16_t>(std::min(replicas_of(pair.source), round_.image->brokers.size()));
         for (const auto& [key, value] : changes) topic.configs.push_back({key, value});
     }
 
@@ -144,8 +162,14 @@ class TopicRound {
                                                           {pair.source.id, theirs, source_epoch});
             if (!obstacle.empty()) return round_.report(round_problems::topic, pair.name, std::move(obstacle));
         }
-        SettingChanges changes = changes_of_settings(
-            settings, round_.image->configs_of({metadata::ResourceType::topic, pair.name}), round_.selection);
+        const metadata::ConfigMap& own = round_.image->configs_of({metadata::ResourceType::topic, pair.name});
+        SettingChanges changes = changes_of_settings(settings, own, round_.selection);
+        const Retention retention = round_.source_retentions[pair.name] = retention_in(settings);
+        SettingChanges checks = plan_inheritance(pair, changes, own);
+        if (is_attached) checks[std::string(mirror_keys::resets_groups)] = "true";
+        if (const auto time = retention.compacts ? watch_tombstones(pair, theirs, retention) : std::nullopt)
+            checks[std::string(mirror_keys::current_at)] = fmt::to_string(*time);
+        if (may_store_checks_) changes.merge(checks);
         if (is_attached) {
             changes[std::string(mirror_keys::source_id)] = pair.source.id.to_string();
             round_.attached_topics.push_back(pair.name);
@@ -158,12 +182,87 @@ class TopicRound {
             growths_.emplace_back(pair.name, static_cast<std::int32_t>(pair.source.partitions.size()));
     }
 
+    SettingChanges plan_inheritance(const Pair& pair, const SettingChanges& changes,
+                                    const metadata::ConfigMap& own) const {
+        Defaults defaults;
+        if (!pair.mirror.source_epoch)
+            defaults = [this](std::string_view key) { return round_.config.topic_value(metadata::ConfigMap(), key); };
+        std::vector<std::string> keys = inherited_settings(pair.mirror.inherited, changes, own, defaults);
+        // An excluded setting is the operator's from then on.
+        std::erase_if(keys, [this](const std::string& key) { return !round_.selection.has_setting(key); });
+        if (keys == pair.mirror.inherited) return {};
+        const auto text = keys.empty() ? std::nullopt : std::optional(fmt::to_string(fmt::join(keys, ",")));
+        return {{std::string(mirror_keys::inherited), text}};
+    }
+
+    /// Returns the lag of the slowest partition, if it is known.
+    std::optional<std::int64_t> lag_ms_of(const std::string& name) const {
+        const auto topic = round_.overview.topics.find(name);
+        const auto is_known = [](const auto& partition) { return partition && partition->has_caught_up; };
+        if (topic == round_.overview.topics.end() || !std::ranges::all_of(topic->second.partitions, is_known))
+            return std::nullopt;
+        return topic->second.lag_ms();
+    }
+
+    /// Reports a compacted topic that may have missed deletions. Returns the time to record as `current_at`, if any.
+    std::optional<Timestamp> watch_tombstones(const Pair& pair, const metadata::MirrorTopic& theirs,
+                                              const Retention& retention) {
+        const bool is_attached = !pair.mirror.source_epoch;
+        std::optional<Timestamp> known = pair.mirror.current_at;
+        // The source's later records were written after one of the clusters had last caught up with the other.
+        if (is_attached) known = std::max(known, theirs.current_at).value_or(Timestamp(0));
+        if (const auto equal = round_.verdicts.equal_at.find(pair.own->id); equal != round_.verdicts.equal_at.end())
+            known = std::max(known, std::optional(equal->second));
+        const Currency currency = judge_currency(known, round_.now(), retention.tombstone_ms,
+                                                 is_attached ? std::nullopt : lag_ms_of(pair.name));
+        if (currency.kind != Currency::Kind::current && !round_.verdicts.differences.contains(pair.own->id))
+            round_.report(
+                currency.kind == Currency::Kind::unverified ? round_problems::unverified : round_problems::unwatched,
+                pair.name,
+                "it may have been behind the source for longer than delete.retention.ms, and may serve deleted keys; "
+                "'moldau mirror verify' compares its records");
+        if (currency.new_time) return currency.new_time;
+        return known == pair.mirror.current_at ? std::nullopt : known;
+    }
+
+    void note_replicas(const std::string& name, std::size_t here) {
+        const client::TopicInfo* source = round_.source.topic(name);
+        if (source != nullptr && here < replicas_of(*source))
+            few_replicas_.push_back({name, here, replicas_of(*source)});
+    }
+
+    void warn_of_few_replicas() {
+        if (few_replicas_.empty()) return;
+        const FewReplicas& first = few_replicas_.front();
+        round_.report(round_problems::replicas, "",
+                      fmt::format("{} topics have fewer replicas than at the source, such as '{}' with {} instead of "
+                                  "{}; see 'moldau topic alter --replication-factor'",
+                                  few_replicas_.size(), first.topic, first.here, first.at_source));
+    }
+
+    /// The controller has a file of its own, and only a trial shows its default.
+    Task<Outcome<bool>> has_default_replicas() {
+        for (const metadata::DescribedConfig& config : round_.config.describe_broker())
+            if (config.name == "default.replication.factor" && config.source != metadata::ConfigSource::default_value)
+                co_return true;
+        protocol::CreateTopicsRequest trial = creations_.front();
+        trial.validate_only = true;
+        for (auto& topic : trial.topics) topic.replication_factor = -1;
+        CLI_CO_TRY(answer, co_await round_.local.call(trial));
+        co_return std::ranges::any_of(answer->topics, [](const auto& topic) { return topic.replication_factor > 1; });
+    }
+
     Task<Outcome<>> create_topics() {
-        for (const protocol::CreateTopicsRequest& request : creations_) {
+        if (creations_.empty()) co_return Outcome<>();
+        CLI_CO_TRY(has_default, co_await has_default_replicas());
+        for (protocol::CreateTopicsRequest& request : creations_) {
+            for (auto& topic : request.topics)
+                if (has_default) topic.replication_factor = -1;
             CLI_CO_TRY(answer, co_await round_.local.call(request));
             for (const auto& topic : answer->topics) {
                 if (topic.error_code == ErrorCode::none) {
                     log::info("mirror {}: created topic {}", round_.mirror, topic.name);
+                    note_replicas(topic.name.str(), static_cast<std::size_t>(topic.replication_factor));
                 } else if (topic.error_code != ErrorCode::topic_already_exists) {
                     round_.report(round_problems::topic, topic.name.str(),
                                   "it cannot be created: " + client::reason_of(topic.error_code, topic.error_message));
@@ -184,31 +283,15 @@ class TopicRound {
         co_return Outcome<>();
     }
 
-    Task<Outcome<>> watch_promoted() {
-        CLI_CO_TRY(ends, co_await ask_log_ends(round_.source, promoted_));
-        for (const auto& [name, source_ends] : ends) {
-            const auto own = round_.overview.topics.find(name);
-            if (own == round_.overview.topics.end()) continue;
-            std::int64_t missing = 0;
-            for (std::size_t i = 0; i < std::min(source_ends.size(), own->second.partitions.size()); ++i)
-                if (const auto& partition = own->second.partitions[i]; partition && partition->own_start != no_offset)
-                    missing += std::max<std::int64_t>(source_ends[i] - partition->own_start, 0);
-            if (missing > 0)
-                round_.report(
-                    round_problems::source_ahead, name,
-                    fmt::format("the source has {} records that were not copied before the promotion", missing));
-        }
-        co_return Outcome<>();
-    }
-
     Round& round_;
     /// A source that returns after a failover must not bring back topics that were deleted here.
     const bool has_taken_over_;
+    const bool may_store_checks_ = round_.may_store_checks();
     std::vector<protocol::CreateTopicsRequest> creations_;
     std::size_t new_partitions_ = 0;  ///< in the last of them
     std::vector<client::MirrorTopicChange> changes_;
     std::vector<std::pair<std::string, std::int32_t>> growths_;
-    std::vector<std::string> promoted_;
+    std::vector<FewReplicas> few_replicas_;
 };
 
 Outcome<SourceSettings> settings_in(const protocol::DescribeConfigsResponse::DescribeConfigsResult& result) {

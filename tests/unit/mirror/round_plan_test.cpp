@@ -38,6 +38,18 @@ TEST(MirrorRound, CopiesOverridesAndEffectiveRetentionButNotSettingsOfReplicatio
               (SettingChanges{{"flush.ms", std::nullopt}, {"retention.ms", "-1"}, {"segment.ms", "5000"}}));
 }
 
+TEST(MirrorRound, InheritsAgainOnlyWhatSourceHasLeftAtTheDefault) {
+    metadata::ConfigMap own;
+    own.set("cleanup.policy", "compact");
+    const SettingChanges attachment{{"cleanup.policy", "delete"}, {"retention.bytes", "7"}, {"retention.ms", "5"}};
+    const auto defaults = [](std::string_view key) { return key == "cleanup.policy" ? "delete" : "5"; };
+    const std::vector<std::string> inherited = inherited_settings({}, attachment, own, defaults);
+    EXPECT_EQ(inherited, std::vector<std::string>{"retention.ms"});
+    own.set("retention.ms", "5");
+    EXPECT_EQ(inherited_settings(inherited, {}, own, nullptr), inherited);
+    EXPECT_TRUE(inherited_settings(inherited, {{"retention.ms", "6"}}, own, nullptr).empty());
+}
+
 TEST(MirrorRound, OffsetStaysInCopyAndMovesBackOnlyIfSourcesMoves) {
     const LogRange committed{Offset(10), Offset(50)};
     EXPECT_EQ(offset_to_commit({Offset(70), {}, {}}, committed), Offset(50));

@@ -26,8 +26,15 @@ struct MirrorPartition {
     std::int32_t open_transactions = 0;
     std::int64_t lag_ms = -1;
     std::string problem{};
+    Offset stable_end = no_offset;  ///< the last stable offset. This and the next two are unknown for an older leader
+    std::int64_t size_bytes = -1;   ///< of its local segments
+    bool has_caught_up = false;     ///< once under this leader; until then `lag_ms` is too low
 
-    std::int64_t lag_records() const { return std::max<std::int64_t>(source_end - high_watermark, 0); }
+    /// Returns `nullopt` unless it is being copied, because the source may have any number of further records.
+    std::optional<std::int64_t> lag_records() const {
+        if (phase != protocol::MirrorPhase::copying) return std::nullopt;
+        return std::max<std::int64_t>(source_end - high_watermark, 0);
+    }
     bool needs_operator() const {
         return phase == protocol::MirrorPhase::diverged || phase == protocol::MirrorPhase::stopped;
     }
@@ -44,20 +51,35 @@ struct MirroredTopic {
 
     /// Null if the topic has no such partition, or it is absent.
     const MirrorPartition* find(std::int32_t index) const;
-    std::int64_t lag_records() const;
+    /// Returns `nullopt` if that of a partition is unknown.
+    std::optional<std::int64_t> lag_records() const;
     /// Returns the largest; `nullopt` if nothing is copied.
     std::optional<std::int64_t> lag_ms() const;
 };
 
 /// The kinds of RoundProblem, with their subjects.
 namespace round_problems {
-inline constexpr std::string_view round = "round";                ///< none: the whole round has failed
-inline constexpr std::string_view conflict = "conflict";          ///< a topic
-inline constexpr std::string_view topic = "topic";                ///< a topic
-inline constexpr std::string_view source_ahead = "source-ahead";  ///< a promoted topic
-inline constexpr std::string_view offsets = "offsets";            ///< a group, or none
-inline constexpr std::string_view incomplete = "incomplete";      ///< a topic; passes by itself
-inline constexpr std::string_view acls = "acls";                  ///< none
+inline constexpr std::string_view round = "round";                 ///< none: the whole round has failed
+inline constexpr std::string_view conflict = "conflict";           ///< a topic
+inline constexpr std::string_view topic = "topic";                 ///< a topic
+inline constexpr std::string_view source_ahead = "source-ahead";   ///< a promoted topic
+inline constexpr std::string_view offsets = "offsets";             ///< a group, or none
+inline constexpr std::string_view incomplete = "incomplete";       ///< a topic; passes by itself
+inline constexpr std::string_view acls = "acls";                   ///< none
+inline constexpr std::string_view acls_stopped = "acls-stopped";   ///< none; they are equal so far
+inline constexpr std::string_view replicas = "replicas";           ///< none; only a warning
+inline constexpr std::string_view paused = "paused";               ///< a paused topic that lacks records
+inline constexpr std::string_view resetting = "resetting";         ///< an attached topic whose groups are not reset yet
+inline constexpr std::string_view in_use = "in-use";               ///< the same, because a group has members here
+inline constexpr std::string_view older = "older-records";         ///< a topic that lacks them
+inline constexpr std::string_view expired = "expired";             ///< the same, by its own shorter retention
+inline constexpr std::string_view deletions = "missed-deletions";  ///< a compacted topic
+inline constexpr std::string_view unverified = "unverified";       ///< a compacted topic that may have missed some
+inline constexpr std::string_view unwatched = "unwatched";  ///< the same, because tombstones live too briefly to tell
+inline constexpr std::string_view undecided = "undecided";  ///< the same, and its records cannot tell either
+inline constexpr std::string_view group =
+    "group";  ///< a topic in which a group would skip or repeat; also `incomplete`
+inline constexpr std::string_view records = "records";  ///< a topic with other records than the source's
 }  // namespace round_problems
 
 struct RoundProblem {
@@ -65,7 +87,8 @@ struct RoundProblem {
     std::string subject;
     std::string message;
 
-    bool needs_operator() const { return kind != round_problems::incomplete; }
+    bool needs_operator() const;
+    bool is_warning() const { return kind == round_problems::replicas; }
     std::string to_text() const;
     friend auto operator<=>(const RoundProblem&, const RoundProblem&) = default;
 };
@@ -75,6 +98,7 @@ struct MirrorInfo {
     std::optional<std::int64_t> round_age_ms{};     ///< absent if the broker that runs the rounds has not responded
     std::vector<RoundProblem> problems{};           ///< of the last round
     std::vector<std::string> active_groups{};       ///< those that read its topics at the source
+    bool compares_logs = false;                     ///< false: an older release runs the rounds
 };
 
 struct MirrorOverview {
@@ -107,6 +131,17 @@ runtime::Task<Outcome<SourceInfo>> fetch_source_ends(Session& session, std::stri
 /// Completes after a whole round, with its problems.
 runtime::Task<Outcome<MirrorInfo>> synchronize_mirror(
     Session& session, std::string mirror, protocol::MirrorAction action = protocol::MirrorAction::synchronize);
+
+struct RecordProgress {
+    std::int64_t comparison = 0;  ///< 0 once it has ended
+    std::int64_t compared_offsets = 0;
+    std::vector<RoundProblem> differences{};  ///< at the end
+};
+/// Lets a broker compare the records of mirrored topics with the source's for about a second. `comparison`: of the last
+/// response; 0 begins.
+runtime::Task<Outcome<RecordProgress>> compare_mirrored_records(Session& session, std::string mirror,
+                                                                std::vector<std::string> topics,
+                                                                std::int64_t comparison);
 
 /// Creates, changes or deletes a mirror's definition.
 runtime::Task<Outcome<>> change_mirror(Session& session, std::string mirror, MirrorChanges changes, bool is_dry_run);
