@@ -30,6 +30,7 @@ moldau_module(api
     handlers/admin/envelope.cpp
     handlers/admin/list_config_resources.cpp
     handlers/admin/restore_records.cpp
+    handlers/admin/saved_tails.cpp
     handlers/admin/unregister_broker.cpp
     handlers/admin/update_features.cpp
     handlers/data/empty_fetch.cpp

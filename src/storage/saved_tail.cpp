@@ -131,6 +131,16 @@ Result<std::vector<SavedTail>> list_saved_tails(runtime::Disk& disk, const std::
     return tails;
 }
 
+Result<Bytes> read_saved_tail(runtime::Disk& disk, const std::string& directory, const SavedTail& tail,
+                              std::uint64_t position, std::size_t max_bytes) {
+    if (position >= tail.size_bytes) return Bytes();
+    MOLDAU_TRY(file, disk.open(tail_path(directory, tail.id), runtime::OpenMode::read));
+    Bytes piece(std::min<std::uint64_t>(max_bytes, tail.size_bytes - position));
+    MOLDAU_TRY(count, file->read_at(piece, tail_header_bytes + position));
+    piece.resize(count);
+    return piece;
+}
+
 Result<> export_saved_tail(runtime::Disk& disk, const std::string& directory, const SavedTail& tail,
                            const std::string& path) {
     MOLDAU_TRY(source, disk.open(tail_path(directory, tail.id), runtime::OpenMode::read));

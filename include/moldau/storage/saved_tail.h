@@ -59,6 +59,10 @@ Result<> remove_unfinished_tail(runtime::Disk& disk, const std::string& director
 /// Returns the tails by partition and offset. One with a damaged header has the topic "?" and no offsets.
 Result<std::vector<SavedTail>> list_saved_tails(runtime::Disk& disk, const std::string& directory);
 
+/// Returns up to `max_bytes` of the batches, from `position` on. The piece may end within a batch.
+Result<Bytes> read_saved_tail(runtime::Disk& disk, const std::string& directory, const SavedTail& tail,
+                              std::uint64_t position, std::size_t max_bytes);
+
 /// Writes the batches to the new file `path`, durably. Errors: exists; no_space; io.
 Result<> export_saved_tail(runtime::Disk& disk, const std::string& directory, const SavedTail& tail,
                            const std::string& path);

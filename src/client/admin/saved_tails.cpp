@@ -26,8 +26,8 @@ std::optional<Problem> tail_problem(NodeId broker,
             .message = fmt::format(
                 "Broker {} has saved committed records that the leaders lacked. Consumers no longer get them.", broker),
             .remedy =
-                "On that broker, 'moldau storage tails list' shows them. Export those that you need, then discard "
-                "them.",
+                "'moldau mirror tails' lists them, and can produce and discard them. On that broker, 'moldau storage "
+                "tails list' shows the files.",
             .nodes = {broker},
             .partitions = {partitions.begin(), partitions.end()}};
     if (std::string_view(report.log_dir) == storage::unsaved_tails_report)

@@ -27,6 +27,10 @@ inline bool is_of_mirror(const Call& call) {
     return call.request.client_id == metadata::mirror_client_id;
 }
 
+/// Serves the actions for saved tails. The caller has checked the right on the cluster.
+runtime::Task<protocol::DescribeMirrorsResponse> serve_saved_tails(Call& call,
+                                                                   const protocol::DescribeMirrorsRequest& request);
+
 Answer<protocol::DescribeMirrorsResponse> describe_mirrors(Call& call, protocol::DescribeMirrorsRequest& request);
 
 }  // namespace moldau::api

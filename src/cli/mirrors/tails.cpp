@@ -1,0 +1,108 @@
+// mirror tails.
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/ranges.h>
+
+#include <moldau/base/utc.h>
+#include <moldau/client/admin/tail_records.h>
+#include <moldau/client/single_partition.h>
+
+#include "../output/table.h"
+#include "../topics/selection.h"
+#include "commands.h"
+
+namespace moldau::cli {
+namespace {
+
+Outcome<> keep_selected_tails(const MirrorCommand& asked, ClusterTails& tails) {
+    std::vector<std::string> names;
+    for (const auto& [name, files] : tails.partitions)
+        if (names.empty() || names.back() != name.topic) names.push_back(name.topic);
+    MOLDAU_TRY(topics, select_matching(asked.topics, std::move(names), "with a saved tail"));
+    std::erase_if(tails.partitions,
+                  [&topics](const auto& each) { return std::ranges::count(topics, each.first.topic) == 0; });
+    if (asked.target.empty() || topics.size() < 2 || !asked.topics.empty()) return {};
+    return failed(FailureKind::invalid,
+                  fmt::format("{} topics have tails; name those for '{}' with --topics", topics.size(), asked.target));
+}
+
+void print_tails(const Context& context, const MirrorCommand& asked, const ClusterTails& tails,
+                 const std::map<TopicPartition, TailCounts>& counts) {
+    Table table({{"TOPIC"},
+                 {"PARTITION", Align::right},
+                 {"FIRST", Align::right},
+                 {"LAST", Align::right},
+                 {"RECORDS", Align::right},
+                 {"UNCOMMITTED", Align::right},
+                 {"FILES", Align::right},
+                 {"BROKERS"},
+                 {"LAST SAVED"}});
+    Json json;
+    json.begin_object().field("executed", asked.executes).key("tails").begin_array();
+    for (const auto& [name, files] : tails.partitions) {
+        const Offset first = std::ranges::min(files, {}, &TailFile::first).first;
+        const Offset end = std::ranges::max(files, {}, &TailFile::end).end;
+        const Timestamp saved_at = std::ranges::max(files, {}, &TailFile::saved_at).saved_at;
+        std::set<std::int32_t> brokers;
+        for (const TailFile& file : files) brokers.insert(file.broker.value());
+        const auto counted = counts.find(name);
+        const auto records = counted == counts.end() ? std::nullopt : std::optional(counted->second.records);
+        const auto uncommitted = counted == counts.end() ? std::nullopt : std::optional(counted->second.uncommitted);
+        table.add({name.topic, std::to_string(name.partition), fmt::to_string(first), fmt::to_string(end - 1),
+                   lag_records_text(records), lag_records_text(uncommitted), std::to_string(files.size()),
+                   fmt::to_string(fmt::join(brokers, ",")), utc(saved_at)});
+        json.begin_object().field("topic", name.topic).field("partition", name.partition);
+        json.field("first", first.value()).field("end", end.value()).field("records", records);
+        json.field("uncommitted", uncommitted)
+            .field("files", files.size())
+            .field("saved_at", saved_at.value())
+            .end_object();
+    }
+    if (context.json()) return context.print(json.end_array().end_object().take() + "\n");
+    table.empty() ? context.note("There are no saved tails.") : context.print(table.text());
+}
+
+/// Discards the tails of a partition right after their records are produced, so that a second run repeats no other.
+MirrorTask act_on_partition(const Context& context, const MirrorCommand& asked, const TopicPartition& name,
+                            const std::vector<TailFile>& files, std::map<TopicPartition, TailCounts>& counts) {
+    if (!asked.target.empty())
+        CLI_CO_CHECK(
+            co_await produce_tails(context.session, name, files, asked.executes ? asked.target : "", counts[name]));
+    for (const TailFile& file : files)
+        if (asked.discards && asked.executes) CLI_CO_CHECK(co_await discard_tail(context.session, name.topic, file));
+    co_return Outcome<>();
+}
+
+}  // namespace
+
+MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked) {
+    CLI_CO_TRY(tails, co_await fetch_saved_tails(context.session));
+    CLI_CO_CHECK(keep_selected_tails(asked, tails));
+    const bool changes = !asked.target.empty() || asked.discards;
+    if (!asked.target.empty())
+        CLI_CO_CHECK(co_await find_partition_indexes(context.session, asked.target, std::nullopt));
+    Outcome<> done;
+    // That broker's tails would later be produced a second time.
+    for (const auto& [broker, reason] : tails.failures)
+        done = failed(FailureKind::other, fmt::format("the tails of broker {} are unknown: {}", broker, reason));
+    std::map<TopicPartition, TailCounts> counts;
+    for (const auto& [name, files] : tails.partitions)
+        if (done) done = co_await act_on_partition(context, asked, name, files, counts);
+    print_tails(context, asked, tails, counts);
+    if (!done && asked.executes && !counts.empty())
+        done.error().message += "\nThe column RECORDS shows how many were produced.";
+    CLI_CO_CHECK(done);
+    if (!changes || tails.partitions.empty()) co_return Outcome<>();
+    if (!asked.executes) {
+        context.note("Nothing was changed; --execute does it.");
+    } else {
+        context.note("{}", asked.discards ? "Done."
+                                          : "Done. The tails remain, and a second run would produce their records "
+                                            "again; --discard removes them.");
+    }
+    co_return Outcome<>();
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,264 @@
+#include <algorithm>
+#include <set>
+
+#include <moldau/client/admin/brokers.h>
+#include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/tail_records.h>
+#include <moldau/client/single_partition.h>
+#include <moldau/protocol/batch_builder.h>
+#include <moldau/protocol/messages/describe_mirrors.h>
+#include <moldau/protocol/messages/offset_for_leader_epoch.h>
+#include <moldau/protocol/mirror_codes.h>
+
+namespace moldau::client {
+
+using runtime::Task;
+
+namespace {
+
+using TailAnswer = Answer<protocol::DescribeMirrorsResponse>;
+
+/// Well below the default of max.message.bytes. A larger record travels alone.
+constexpr std::size_t max_produced_batch_bytes = 256 << 10;
+
+Task<Outcome<TailAnswer>> ask_about_tails(Session& session, NodeId broker, protocol::MirrorAction action,
+                                          protocol::DescribeMirrorsRequest request = {}) {
+    request.action = static_cast<std::int8_t>(action);
+    CLI_CO_TRY(answer, co_await session.call(request, {.node = broker}));
+    if (answer->error_code == protocol::ErrorCode::invalid_config)
+        co_return failed(FailureKind::other, "it runs an older release; use 'moldau storage tails' on that broker");
+    if (answer->error_code != protocol::ErrorCode::none)
+        co_return std::unexpected(
+            failure_of(answer->error_code, fmt::format("the saved tails of broker {}", broker), answer->error_message));
+    co_return std::move(answer);
+}
+
+protocol::DescribeMirrorsRequest tail_request(const std::string& topic, const TailFile& file) {
+    protocol::DescribeMirrorsRequest request;
+    request.topics.emplace_back(topic);
+    request.tail_id = file.id;
+    return request;
+}
+
+/// Gives the batches of one tail, piece by piece.
+class TailReader {
+ public:
+    TailReader(Session& session, const std::string& topic, const TailFile& file)
+        : session_(session), request_(tail_request(topic, file)), file_(file) {}
+
+    /// Returns whole batches, which are valid until the next call; none at the end.
+    Task<Outcome<std::vector<protocol::BatchView>>> next() {
+        buffer_.erase(buffer_.begin(), buffer_.begin() + static_cast<std::ptrdiff_t>(std::exchange(given_bytes_, 0)));
+        std::vector<protocol::BatchView> batches;
+        while (batches.empty() && request_.position < file_.size_bytes) {
+            CLI_CO_TRY(answer,
+                       co_await ask_about_tails(session_, file_.broker, protocol::MirrorAction::read_tail, request_));
+            const ByteView piece = answer->tail_bytes.view();
+            if (piece.empty()) co_return failed(FailureKind::not_found, fmt::format("tail {} was discarded", file_.id));
+            request_.position += std::ssize(piece);
+            buffer_.insert(buffer_.end(), piece.begin(), piece.end());
+            protocol::BatchIterator whole(buffer_);
+            for (protocol::BatchView batch; whole.next(batch); given_bytes_ += batch.size_bytes())
+                batches.push_back(batch);
+        }
+        if (batches.empty() && !buffer_.empty())
+            co_return failed(FailureKind::other,
+                             fmt::format("tail {} on broker {} is damaged, or older than Kafka 0.11; "
+                                         "see 'moldau storage tails export'",
+                                         file_.id, file_.broker));
+        co_return batches;
+    }
+
+ private:
+    Session& session_;
+    protocol::DescribeMirrorsRequest request_;
+    const TailFile& file_;
+    Bytes buffer_;
+    std::size_t given_bytes_ = 0;
+};
+
+/// Equal in all replicas, and different for the batches of two drills at the same offset.
+using BatchName = std::pair<LeaderEpoch, Offset>;
+
+BatchName batch_name_of(const protocol::BatchView& batch) {
+    return {batch.partition_leader_epoch(), batch.base_offset()};
+}
+
+bool commits_transaction(const protocol::BatchView& marker) {
+    protocol::RecordIterator records(marker.records(), marker.count());
+    protocol::RecordView record;
+    return records.next(record) && protocol::control_type_of(record) == protocol::ControlType::commit;
+}
+
+/// The records of one partition's tails. It reads them twice, because a marker follows its records.
+class TailProduction {
+ public:
+    TailProduction(Session& session, TopicPartition partition, TailCounts& counts)
+        : session_(session), partition_(std::move(partition)), counts_(counts) {}
+
+    Task<Outcome<>> run(std::vector<TailFile> files, std::optional<TopicPartition> target) {
+        std::ranges::sort(files, {}, &TailFile::id);
+        files.erase(std::ranges::unique(files, {}, &TailFile::id).begin(), files.end());
+        for (const TailFile& file : files) CLI_CO_CHECK(co_await survey(file));
+        CLI_CO_CHECK(co_await drop_common_batches());
+        for (const auto& [name, batch] : batches_)
+            if (!batch.is_committed) counts_.uncommitted += batch.records;
+        std::erase_if(batches_, [](const auto& each) { return !each.second.is_committed; });
+        target_ = std::move(target);
+        // A shorter tail of the same records comes before the rest of the longer one.
+        std::ranges::sort(files, {}, [this](const TailFile& file) { return last_batches_[file.id]; });
+        for (const TailFile& file : files) CLI_CO_CHECK(co_await produce(file));
+        co_return co_await flush();
+    }
+
+ private:
+    struct BatchFacts {
+        std::int32_t records = 0;
+        bool is_committed = false;
+    };
+
+    Task<Outcome<>> survey(const TailFile& file) {
+        std::map<ProducerId, std::vector<BatchName>> open;
+        TailReader reader(session_, partition_.topic, file);
+        for (bool has_more = true; has_more;) {
+            CLI_CO_TRY(batches, co_await reader.next());
+            has_more = !batches.empty();
+            for (const protocol::BatchView& batch : batches) {
+                const BatchName name = last_batches_[file.id] = batch_name_of(batch);
+                if (batch.is_control()) {
+                    for (const BatchName& ended : std::exchange(open[batch.producer_id()], {}))
+                        batches_[ended].is_committed |= commits_transaction(batch);
+                    continue;
+                }
+                batches_.try_emplace(name, batch.count(), !batch.is_transactional());
+                if (batch.is_transactional()) open[batch.producer_id()].push_back(name);
+            }
+        }
+        co_return Outcome<>();
+    }
+
+    /// The follower of a compacted mirrored topic may have saved its whole log. The leader knows which batches both
+    /// clusters had.
+    Task<Outcome<>> drop_common_batches() {
+        const auto settings = co_await fetch_configs(session_, {ConfigEntity::Kind::topic, partition_.topic},
+                                                     {"cleanup.policy", "moldau.mirror.state"});
+        if (!settings && settings.error().code == FailureKind::not_found) co_return Outcome<>();
+        CLI_CO_CHECK(settings);
+        if (settings->size() < 2 || !settings->front().value.value_or("").contains("compact")) co_return Outcome<>();
+        CLI_CO_CHECK(co_await find_partition_indexes(session_, partition_.topic, partition_.partition));
+        for (auto next = batches_.begin(); next != batches_.end();) {
+            const LeaderEpoch epoch = next->first.first;
+            CLI_CO_TRY(end, co_await ask_end_of(epoch));
+            batches_.erase(next, batches_.lower_bound({epoch, std::max(end, next->first.second)}));
+            next = batches_.lower_bound({epoch + 1, Offset(0)});
+        }
+        co_return Outcome<>();
+    }
+
+    /// Returns no_offset if the present log has no batch of that epoch.
+    Task<Outcome<Offset>> ask_end_of(LeaderEpoch epoch) {
+        protocol::OffsetForLeaderEpochRequest request;
+        request.replica_id = no_node;
+        request.topics.emplace_back().topic = partition_.topic;
+        request.topics.back().partitions.push_back({PartitionIndex(partition_.partition), no_leader_epoch, epoch});
+        CLI_CO_TRY(answer, co_await session_.call(
+                               request, {.node = session_.leader_of(partition_.topic, partition_.partition)}));
+        for (const auto& topic : answer->topics)
+            for (const auto& each : topic.partitions)
+                if (each.error_code == protocol::ErrorCode::none)
+                    co_return each.leader_epoch == epoch ? each.end_offset : no_offset;
+        co_return failed(FailureKind::other, to_text(partition_) + " is not served now; end its restore first");
+    }
+
+    Task<Outcome<>> produce(const TailFile& file) {
+        TailReader reader(session_, partition_.topic, file);
+        for (bool has_more = true; has_more && !batches_.empty();) {
+            CLI_CO_TRY(batches, co_await reader.next());
+            has_more = !batches.empty();
+            for (const protocol::BatchView& batch : batches) {
+                if (batch.is_control() || batches_.erase(batch_name_of(batch)) == 0) continue;
+                const auto take = [this](Offset, Timestamp timestamp, const protocol::RecordView& record) {
+                    add(timestamp, record);
+                    return true;
+                };
+                if (const Result<> read = records_.read(batch.bytes(), Offset(0), {}, take); !read)
+                    co_return failed(FailureKind::other, fmt::format("tail {}: {}", file.id, read.error().message));
+                if (pending_.size() > 1) CLI_CO_CHECK(co_await flush());
+            }
+        }
+        co_return Outcome<>();
+    }
+
+    void add(Timestamp timestamp, const protocol::RecordView& record) {
+        std::vector<protocol::HeaderView> headers;
+        protocol::HeaderIterator iterator = record.headers();
+        for (protocol::HeaderView header; iterator.next(header);) headers.push_back(header);
+        const protocol::RecordToWrite written{timestamp, record.key, record.value, headers};
+        if (pending_.empty() || pending_.back().size_bytes() + protocol::BatchBuilder::record_size_bound(written) >
+                                    max_produced_batch_bytes)
+            pending_.emplace_back(protocol::BatchOptions());
+        pending_.back().append(written);
+    }
+
+    Task<Outcome<>> flush() {
+        for (protocol::BatchBuilder& builder : std::exchange(pending_, {})) {
+            const std::int32_t count = builder.count();
+            const Bytes batch = builder.finish();
+            if (target_) CLI_CO_CHECK(co_await produce_batch(session_, *target_, batch));
+            counts_.records += count;
+        }
+        co_return Outcome<>();
+    }
+
+    Session& session_;
+    const TopicPartition partition_;
+    TailCounts& counts_;
+    std::optional<TopicPartition> target_;
+    std::map<BatchName, BatchFacts> batches_;        ///< that are not produced yet
+    std::map<std::string, BatchName> last_batches_;  ///< by the id of the tail
+    RecordsReader records_;
+    std::vector<protocol::BatchBuilder> pending_;
+};
+
+}  // namespace
+
+Task<Outcome<ClusterTails>> fetch_saved_tails(Session& session) {
+    CLI_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
+    if (!session.offers(protocol::DescribeMirrorsRequest::api_key))
+        co_return failed(FailureKind::other, "the broker is Apache Kafka, which saves no tails");
+    CLI_CO_TRY(registered, co_await fetch_brokers(session));
+    ClusterTails tails;
+    for (const auto& [id, broker] : registered.by_id) {
+        Outcome<TailAnswer> answer = failed(FailureKind::unreachable, "it is fenced");
+        if (!broker.is_fenced) answer = co_await ask_about_tails(session, id, protocol::MirrorAction::list_tails);
+        if (!answer && answer.error().code == FailureKind::denied) co_return std::unexpected(answer.error());
+        if (!answer) {
+            tails.failures[id] = answer.error().message;
+            continue;
+        }
+        for (const auto& tail : (*answer)->tails)
+            tails.partitions[{tail.topic.str(), tail.partition_index.value()}].push_back(
+                {id, tail.id.str(), tail.first, tail.end, tail.size_bytes, Timestamp(tail.saved_at_ms)});
+    }
+    co_return tails;
+}
+
+Task<Outcome<>> produce_tails(Session& session, TopicPartition partition, std::vector<TailFile> files,
+                              std::string target, TailCounts& counts) {
+    std::optional<TopicPartition> destination;
+    if (!target.empty()) {
+        CLI_CO_TRY(indexes, co_await find_partition_indexes(session, target, std::nullopt));
+        if (indexes.empty()) co_return no_such_partition(target, 0, 0);
+        destination = {target, partition.partition % static_cast<std::int32_t>(indexes.size())};
+    }
+    TailProduction production(session, std::move(partition), counts);
+    co_return co_await production.run(std::move(files), std::move(destination));
+}
+
+Task<Outcome<>> discard_tail(Session& session, std::string topic, TailFile file) {
+    CLI_CO_CHECK(co_await ask_about_tails(session, file.broker, protocol::MirrorAction::discard_tail,
+                                          tail_request(topic, file)));
+    co_return Outcome<>();
+}
+
+}  // namespace moldau::client
