@@ -94,6 +94,8 @@ moldau_module(cli
     mirrors/definition.cpp
     mirrors/operations.cpp
     mirrors/reports.cpp
+    mirrors/tails.cpp
+    mirrors/verify.cpp
     moves/balancer_commands.cpp
     moves/directory_moves.cpp
     moves/drain.cpp

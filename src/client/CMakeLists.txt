@@ -14,7 +14,9 @@ moldau_module(client
     admin/hanging.cpp
     admin/lag.cpp
     admin/log_offsets.cpp
+    admin/mirror_comparison.cpp
     admin/mirror_failback.cpp
+    admin/mirror_groups.cpp
     admin/mirror_problems.cpp
     admin/mirror_promotion.cpp
     admin/mirror_steps.cpp
@@ -33,6 +35,7 @@ moldau_module(client
     admin/single_partition.cpp
     admin/stuck_moves.cpp
     admin/survey.cpp
+    admin/tail_records.cpp
     admin/throttle.cpp
     admin/topics.cpp
     admin/transaction_client.cpp

@@ -88,11 +88,12 @@ struct MirrorVerbRow {
     const char* example;
 };
 
-constexpr std::array<MirrorVerbRow, 12> mirror_verbs{{
+constexpr std::array<MirrorVerbRow, 14> mirror_verbs{{
     {MirrorVerb::create, "create", "Copy topics and group offsets of another cluster",
      "dr --source old1:9092 --topics '.*' --execute"},
     {MirrorVerb::list, "list", "List the mirrors with their lag", ""},
     {MirrorVerb::describe, "describe", "Show a mirror's topics, lag and problems", "dr --partitions"},
+    {MirrorVerb::verify, "verify", "Compare the topics, groups, settings and ACLs with the source's", "dr --records"},
     {MirrorVerb::alter, "alter", "Change the settings of a mirror", "dr --throttle 50MiB --execute"},
     {MirrorVerb::pause, "pause", "Stop copying for a while", "dr --topics 'logs-.*' --execute"},
     {MirrorVerb::resume, "resume", "Go on copying", "dr --execute"},
@@ -104,6 +105,8 @@ constexpr std::array<MirrorVerbRow, 12> mirror_verbs{{
     {MirrorVerb::attach, "attach", "Make a former source a copy of its promoted copy", "back --execute"},
     {MirrorVerb::restore, "restore", "Save and remove the records that the source lacks, and go on copying",
      "back --execute"},
+    {MirrorVerb::tails, "tails", "List the records that brokers have saved and removed, and produce them again",
+     "--topics orders --to orders --discard --execute"},
     {MirrorVerb::remove, "delete", "Delete a mirror whose topics are all promoted; they remain", "dr --execute"},
 }};
 
@@ -111,9 +114,10 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
     const auto asked = std::make_shared<MirrorCommand>(row.verb);
     CLI::App& command = *group.add_subcommand(row.name, row.help);
     const bool defines = row.verb == MirrorVerb::create || row.verb == MirrorVerb::alter;
-    const bool shows = row.verb == MirrorVerb::list || row.verb == MirrorVerb::describe;
+    const bool shows =
+        row.verb == MirrorVerb::list || row.verb == MirrorVerb::describe || row.verb == MirrorVerb::verify;
     const bool is_for_topics = !defines && row.verb != MirrorVerb::list && row.verb != MirrorVerb::remove;
-    if (row.verb != MirrorVerb::list)
+    if (row.verb != MirrorVerb::list && row.verb != MirrorVerb::tails)
         command.add_option("name", asked->name, "The mirror")
             ->required()
             ->transform(without_carriage_return)
@@ -127,9 +131,20 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
     if (row.verb == MirrorVerb::restore)
         command.add_flag("--discard-remote", asked->discards_remote,
                          "Also remove records that are only in remote storage, although they are not saved");
+    if (row.verb == MirrorVerb::verify)
+        command.add_flag("--records", asked->compares_records, "Also read all records of both clusters");
+    if (row.verb == MirrorVerb::promote || row.verb == MirrorVerb::switch_roles || row.verb == MirrorVerb::restore)
+        command.add_flag("--accept-loss", asked->accepts_loss,
+                         "Go on although the clusters differ in a way that this command does not remove");
     if (row.verb == MirrorVerb::switch_roles) add_switch_options(command, asked);
-    if (is_for_topics && !shows)
+    if (row.verb == MirrorVerb::tails) {
+        command.add_option("--to", asked->target, "Produce each committed record once into this topic")
+            ->type_name("TOPIC");
+        command.add_flag("--discard", asked->discards,
+                         "Delete the tails on all brokers; with --to, after their records are produced");
+    } else if (is_for_topics && !shows) {
         add_duration(command, "--wait", asked->wait, parse_timeout, "How long to wait for the end (default 10m)");
+    }
     if (!shows) command.add_flag("--execute", asked->executes, "Make the change; otherwise it is only shown");
     add_connect_options(command, plan);
     command.footer(

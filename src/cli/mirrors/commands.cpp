@@ -8,6 +8,7 @@ namespace {
 
 MirrorTask run_mirror_command(const Context& context, const MirrorCommand& asked) {
     using enum MirrorCommand::Verb;
+    if (asked.verb == tails) co_return co_await handle_saved_tails(context, asked);
     CLI_CO_TRY(overview, co_await fetch_mirrors(context.session));
     if (asked.verb == list) {
         list_mirrors(context, overview);
@@ -18,6 +19,7 @@ MirrorTask run_mirror_command(const Context& context, const MirrorCommand& asked
                          fmt::format("there is no mirror '{}'; 'moldau mirror list' shows what there is", asked.name));
     if (asked.verb == create || asked.verb == alter || asked.verb == remove)
         co_return co_await define_mirror(context, asked, overview);
+    if (asked.verb == verify) co_return co_await verify_mirror(context, asked);
     if (asked.verb != describe) co_return co_await operate_mirror(context, asked, overview);
     std::vector<std::string> names;
     for (const auto& [name, topic] : overview.topics)

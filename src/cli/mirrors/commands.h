@@ -1,7 +1,8 @@
 #pragma once
 // The commands for mirrors.
 
-#include <moldau/client/admin/mirrors.h>
+#include <moldau/base/json.h>
+#include <moldau/client/admin/mirror_comparison.h>
 
 #include "../commands.h"
 
@@ -19,11 +20,18 @@ using MirrorTask = runtime::Task<Outcome<>>;
 MirrorTask define_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview);
 /// The commands that change the states of topics.
 MirrorTask operate_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview);
+MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked);
+MirrorTask verify_mirror(const Context& context, const MirrorCommand& asked);
 void list_mirrors(const Context& context, const MirrorOverview& overview);
 void describe_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview,
                      const std::vector<std::string>& topics);
 
 /// "0.3 s", or "-" if nothing is copied.
 std::string mirror_lag_text(std::optional<std::int64_t> lag_ms);
+/// "-" if it is unknown.
+std::string lag_records_text(std::optional<std::int64_t> records);
+void add_differences(Json& json, std::string_view key, const std::vector<MirrorDifference>& differences);
+/// Returns a function for MirrorOperation::on_waiting that shows a new reason at most every 2 s.
+std::function<void(const std::string&)> waiting_notes(const Context& context);
 
 }  // namespace moldau::cli

@@ -50,7 +50,7 @@ MirrorTask await_first_round(const Context& context, const MirrorCommand& asked,
             co_await synchronize_mirror(context.session, asked.name, protocol::MirrorAction::define);
         if (round && has_changes(*round)) {
             for (const RoundProblem& problem : round->problems)
-                if (problem.needs_operator()) context.note("moldau: {}", problem.to_text());
+                if (problem.needs_operator() || problem.is_warning()) context.note("moldau: {}", problem.to_text());
             co_return Outcome<>();
         }
         if (shard.now() >= deadline)
@@ -60,6 +60,30 @@ MirrorTask await_first_round(const Context& context, const MirrorCommand& asked,
                             asked.name));
         co_await runtime::sleep_until(shard, shard.now() + definition_poll);
     }
+}
+
+void warn_of_excluded_retention(const Context& context, const MirrorChanges& changes) {
+    metadata::MirrorSettings settings;
+    for (const auto& [key, value] : changes)
+        if (value) static_cast<void>(settings.set(key, *value));
+    const auto copied = settings.copied_settings();
+    if (!copied.contains("retention.ms") || !copied.contains("retention.bytes") || !copied.contains("cleanup.policy"))
+        context.note(
+            "moldau: the source's deletions still apply: records that its retention or a trim removes go here too. A "
+            "retention of this cluster's own can only be shorter");
+}
+
+/// Names the records and topics that only the source has, because nothing reports them after the deletion.
+runtime::Task<std::vector<MirrorDifference>> find_stranded(const Context& context, const MirrorCommand& asked) {
+    const Outcome<MirrorInfo> round = co_await synchronize_mirror(context.session, asked.name);
+    std::vector<MirrorDifference> stranded;
+    if (round) stranded = round->problems;
+    if (!round) stranded.push_back({std::string(client::round_problems::round), "", round.error().message});
+    std::erase_if(stranded, [](const MirrorDifference& each) { return !each.needs_operator(); });
+    for (MirrorDifference& each : stranded)
+        if (each.kind == client::round_problems::round)
+            each.message = "it is unknown whether the source has further records: " + each.message;
+    co_return stranded;
 }
 
 MirrorTask save_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview) {
@@ -79,6 +103,7 @@ MirrorTask save_mirror(const Context& context, const MirrorCommand& asked, const
     if (!source.cluster_id.empty()) changes["source.cluster.id"] = source.cluster_id;
     if (asked.executes) CLI_CO_CHECK(co_await change_mirror(context.session, asked.name, changes, false));
     print_source(context, asked, source);
+    warn_of_excluded_retention(context, changes);
     if (!asked.executes) {
         context.note("Nothing was changed; --execute saves the mirror.");
         co_return Outcome<>();
@@ -91,11 +116,14 @@ MirrorTask save_mirror(const Context& context, const MirrorCommand& asked, const
 MirrorTask delete_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview) {
     MirrorChanges changes;
     for (const auto& [key, value] : overview.mirrors.at(asked.name).settings) changes[key] = std::nullopt;
-    CLI_CO_CHECK(co_await change_mirror(context.session, asked.name, changes, !asked.executes));
-    if (context.json())
-        context.print(
-            Json().begin_object().field("name", asked.name).field("executed", asked.executes).end_object().take() +
-            "\n");
+    CLI_CO_CHECK(co_await change_mirror(context.session, asked.name, changes, true));
+    const std::vector<MirrorDifference> stranded = co_await find_stranded(context, asked);
+    if (asked.executes) CLI_CO_CHECK(co_await change_mirror(context.session, asked.name, changes, false));
+    for (const MirrorDifference& each : stranded) context.note("moldau: {}", each.to_text());
+    Json json;
+    json.begin_object().field("name", asked.name).field("executed", asked.executes);
+    add_differences(json, "differences", stranded);
+    if (context.json()) context.print(json.end_object().take() + "\n");
     if (asked.executes) {
         context.note("Mirror '{}' is deleted. Its topics remain.", asked.name);
     } else {

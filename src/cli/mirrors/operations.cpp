@@ -18,6 +18,8 @@ namespace {
 
 using metadata::MirrorState;
 using Verb = MirrorCommand::Verb;
+namespace log_differences = client::log_differences;
+namespace round_problems = client::round_problems;
 
 constexpr runtime::Duration quiet_time = std::chrono::seconds(2);
 
@@ -47,11 +49,12 @@ class MirrorRun {
                      asked.name,
                      {},
                      runtime::after(context.session.shard().now(), asked.wait),
-                     [this](const std::string& reason) { show_waiting(reason); }},
-          shown_at_(context.session.shard().now()) {}
+                     waiting_notes(context),
+                     asked.topics.empty(),
+                     asked.accepts_loss} {}
 
     MirrorTask run() {
-        if (promotes_all()) CLI_CO_CHECK(co_await find_new_topics());
+        if (hands_over() && asked_.executes) CLI_CO_CHECK(co_await find_new_topics());
         CLI_CO_CHECK(co_await select());
         json_.begin_object().field("name", asked_.name).field("executed", asked_.executes);
         if (asked_.verb == Verb::restore) {
@@ -59,6 +62,7 @@ class MirrorRun {
         } else {
             show_topics();
         }
+        CLI_CO_CHECK(co_await show_differences());
         CLI_CO_CHECK(co_await (asked_.verb == Verb::switch_roles ? switch_with_source() : execute()));
         if (asked_.executes && (asked_.verb == Verb::restore || asked_.cancels)) CLI_CO_CHECK(co_await check_result());
         if (context_.json()) context_.print(json_.end_object().take() + "\n");
@@ -67,24 +71,72 @@ class MirrorRun {
     }
 
  private:
-    bool promotes_all() const { return asked_.verb == Verb::promote && asked_.executes && asked_.topics.empty(); }
+    bool hands_over() const {
+        return asked_.verb == Verb::promote || (asked_.verb == Verb::switch_roles && !asked_.cancels);
+    }
 
     /// The source may have got a topic since the last round.
     MirrorTask find_new_topics() {
-        if (const Outcome<MirrorInfo> round = co_await synchronize_mirror(context_.session, asked_.name))
-            CLI_CO_CHECK(check_all_copied(*round));
+        // The comparison reports a failure.
+        static_cast<void>(co_await synchronize_mirror(context_.session, asked_.name));
         CLI_CO_TRY(overview, co_await fetch_mirrors(context_.session));
         overview_.topics = std::move(overview.topics);
         co_return Outcome<>();
     }
 
-    static Outcome<> check_all_copied(const MirrorInfo& round) {
-        for (const RoundProblem& problem : round.problems)
-            if (problem.kind == client::round_problems::conflict || problem.kind == client::round_problems::topic)
-                return failed(
-                    FailureKind::other,
-                    fmt::format("{}. To promote only the other topics, name them with --topics", problem.to_text()));
-        return {};
+    /// Shows what the command will find, or will leave behind. A failover does not wait for the source.
+    MirrorTask show_differences() {
+        std::vector<MirrorDifference> differences;
+        if (asked_.verb == Verb::failover) {
+            differences = known_differences(operation_, overview_);
+        } else if (hands_over() || asked_.verb == Verb::restore) {
+            // A promotion reads the records now, because the clients are stopped later.
+            const bool reads = asked_.executes && hands_over();
+            auto comparison =
+                co_await compare_with_source(operation_, reads ? RecordScope::doubtful : RecordScope::none);
+            if (!comparison)
+                context_.note("moldau: the clusters cannot be compared now: {}", comparison.error().message);
+            if (comparison && !comparison->is_complete)
+                context_.note(
+                    "moldau: first offsets and records are not compared, because an older release runs the mirror");
+            if (comparison) differences = std::move(comparison->differences);
+            if (reads) CLI_CO_CHECK(check_no_loss(operation_, differences, {round_problems::source_ahead}));
+            // The tables show these.
+            std::erase_if(differences, [this](const MirrorDifference& each) {
+                return is_of_kind(each,
+                                  {log_differences::lag, round_problems::incomplete, round_problems::resetting}) ||
+                       (asked_.verb == Verb::restore && each.kind == log_differences::diverged);
+            });
+        } else {
+            co_return Outcome<>();
+        }
+        add_differences(json_, "differences", differences);
+        for (const MirrorDifference& each : differences) context_.note("moldau: {}", each.to_text());
+        co_return Outcome<>();
+    }
+
+    /// Fails for what the source has got while the command ran.
+    MirrorTask check_nothing_is_left() {
+        Outcome<MirrorComparison> comparison = co_await compare_with_source(operation_, RecordScope::none);
+        if (!comparison && asked_.accepts_loss) co_return Outcome<>();
+        if (!comparison && asked_.accepts_loss) co_return Outcome<>();
+        if (!comparison)
+            co_return failed(
+                comparison.error().code,
+                "the topics are writable here, but it is unknown whether the source got further records or "
+                "topics meanwhile: " +
+                    comparison.error().message + ". Run 'moldau mirror verify'");
+        // ACLs stop following with the first promotion, and were compared before it.
+        std::erase_if(comparison->differences, [](const auto& each) { return each.kind == round_problems::acls; });
+        if (Outcome<> checked = check_no_loss(operation_, comparison->differences, {}); !checked)
+            co_return failed(FailureKind::other, "the topics are writable here, but " + checked.error().message);
+        if (!operation_.is_for_all) co_return Outcome<>();
+        CLI_CO_TRY(overview, co_await fetch_mirrors(context_.session));
+        for (const auto& [name, topic] : overview.topics)
+            if (topic.mirror == asked_.name && is_copy(topic.state))
+                co_return failed(FailureKind::other,
+                                 fmt::format("topic '{}' has appeared meanwhile; repeat the command", name));
+        co_return Outcome<>();
     }
 
     MirrorTask select() {
@@ -123,18 +175,18 @@ class MirrorRun {
                 asked_.cancels && topic.state == MirrorState::promoted ? topic.state : states_for(asked_).second;
             std::int64_t transactions = 0;
             for (const auto& partition : topic.partitions) transactions += partition ? partition->open_transactions : 0;
+            const std::optional<std::int64_t> lag = topic.lag_records();
             // A leader that has never reached the source does not know how far it is behind.
             const bool is_known = std::ranges::all_of(
                 topic.partitions, [](const auto& each) { return each && each->source_end != no_offset; });
-            const auto lag = is_known && topic.lag_ms() ? std::optional(topic.lag_records()) : std::nullopt;
-            table.add({name, std::string(name_of(topic.state)), std::string(name_of(next)),
-                       lag ? std::to_string(*lag) : "-", mirror_lag_text(lag ? topic.lag_ms() : std::nullopt),
-                       std::to_string(transactions)});
+            const std::optional<std::int64_t> lag_ms = is_known ? topic.lag_ms() : std::nullopt;
+            table.add({name, std::string(name_of(topic.state)), std::string(name_of(next)), lag_records_text(lag),
+                       mirror_lag_text(lag_ms), std::to_string(transactions)});
             json_.begin_object()
                 .field("name", name)
                 .field("state", name_of(topic.state))
                 .field("new_state", name_of(next));
-            json_.field("lag_records", lag).field("lag_ms", lag ? topic.lag_ms() : std::nullopt);
+            json_.field("lag_records", lag).field("lag_ms", lag_ms);
             json_.field("open_transactions", transactions).end_object();
         }
         json_.end_array();
@@ -166,7 +218,7 @@ class MirrorRun {
             table.empty()
                 ? "No partition has diverged.\n"
                 : table.text() +
-                      "\nThe brokers save these records before they remove them; see 'moldau storage tails --help'.\n";
+                      "\nThe brokers save these records before they remove them; see 'moldau mirror tails --help'.\n";
         for (const OffsetInTail& each : groups) {
             text += visible(each.has_members
                                 ? fmt::format("Group '{}' reads these partitions, and must stop first.\n", each.group)
@@ -219,18 +271,7 @@ class MirrorRun {
             context_.note(
                 "moldau: group '{}' still has members at the source. What they commit from now on is read again here",
                 group);
-        if (const Outcome<MirrorInfo> round = co_await synchronize_mirror(context_.session, asked_.name)) {
-            if (promotes_all()) CLI_CO_CHECK(check_all_copied(*round));
-            for (const RoundProblem& problem : round->problems)
-                if (problem.needs_operator()) context_.note("moldau: {}", problem.to_text());
-        }
-        if (!promotes_all()) co_return Outcome<>();
-        CLI_CO_TRY(overview, co_await fetch_mirrors(context_.session));
-        for (const auto& [name, topic] : overview.topics)
-            if (topic.mirror == asked_.name && is_copy(topic.state))
-                co_return failed(FailureKind::other,
-                                 fmt::format("topic '{}' has appeared meanwhile; repeat the command", name));
-        co_return Outcome<>();
+        co_return co_await check_nothing_is_left();
     }
 
     /// A copy keeps up with a slow producer, so equal ends alone do not show that it has stopped.
@@ -249,7 +290,7 @@ class MirrorRun {
                 fmt::format("topic '{}' still grows at the source, whose producers must stop", *growing);
             if (shard.now() >= operation_.deadline)
                 co_return failed(FailureKind::timed_out, "not done in time: " + reason);
-            show_waiting(reason);
+            operation_.on_waiting(reason);
             before = std::move(after);
         }
         co_return Outcome<>();
@@ -264,7 +305,8 @@ class MirrorRun {
                 co_return failed(FailureKind::other, fmt::format("topic '{}' is promoted already, so the source stays "
                                                                  "read-only; repeat the switch without --cancel",
                                                                  name));
-            for (std::int32_t index = 0; !asked_.cancels && std::cmp_less(index, topic.partitions.size()); ++index)
+            for (std::int32_t index = 0;
+                 !asked_.cancels && !asked_.accepts_loss && std::cmp_less(index, topic.partitions.size()); ++index)
                 if (const MirrorPartition* partition = topic.find(index);
                     partition != nullptr && partition->needs_operator())
                     co_return failed(FailureKind::other,
@@ -326,22 +368,42 @@ class MirrorRun {
         CLI_CO_CHECK(co_await check_mirror(source, name, {}));
         context_.note("The source's topics become copies in its mirror '{}'.", name);
         if (!asked_.executes) co_return Outcome<>();
-        CLI_CO_CHECK(co_await switch_roles(operation_, back));
-        MirrorOperation briefly = back;
-        briefly.deadline = source.shard().now() + quiet_time;
-        if (const auto tails = co_await find_diverged_tails(briefly); tails && !tails->empty())
-            context_.note(
-                "moldau: {} partitions of the former source have diverged; run 'moldau mirror restore {}' there",
-                tails->size(), name);
-        co_return Outcome<>();
+        if (Outcome<> switched = co_await switch_roles(operation_, back); !switched) {
+            switched.error().message += "\n" + co_await end_freeze(back);
+            co_return switched;
+        }
+        CLI_CO_CHECK(co_await check_nothing_is_left());
+        co_return co_await check_former_source(back);
     }
 
-    void show_waiting(const std::string& reason) {
-        const runtime::TimePoint now = context_.session.shard().now();
-        if (now - shown_at_ < quiet_time || reason == shown_) return;
-        context_.note("moldau: waiting: {}", reason);
-        shown_ = reason;
-        shown_at_ = now;
+    /// Leaves one side of each topic writable after a failed switch. Returns the outcome as a sentence.
+    runtime::Task<std::string> end_freeze(MirrorOperation back) {
+        MirrorOperation operation = operation_;
+        operation.deadline = back.deadline = context_.session.deadline();
+        const Outcome<bool> is_frozen = co_await has_frozen_topics(back);
+        if (is_frozen && !*is_frozen) co_return "No topic of the source is frozen.";
+        Outcome<> cancelled = is_frozen ? Outcome<>() : std::unexpected(is_frozen.error());
+        if (is_frozen) cancelled = co_await cancel_switch(operation, back);
+        if (!cancelled)
+            co_return fmt::format("The source may still be frozen ({}). Repeat the switch, or add --cancel.",
+                                  cancelled.error().message);
+        if (const Outcome<bool> is_left = co_await has_frozen_topics(back); is_left && !*is_left)
+            co_return "The source is writable again.";
+        co_return "Some topics are writable here already, and the others at the source. Repeat the switch.";
+    }
+
+    /// Its groups follow once their members have moved here.
+    static MirrorTask check_former_source(const MirrorOperation& back) {
+        Outcome<MirrorComparison> comparison = co_await compare_with_source(back, RecordScope::none);
+        std::string problem = comparison ? "" : comparison.error().message;
+        for (const MirrorDifference& each : comparison ? comparison->differences : std::vector<MirrorDifference>())
+            if (!passes_by_itself(each) && each.kind != round_problems::acls) problem = each.to_text();
+        if (problem.empty()) co_return Outcome<>();
+        co_return failed(
+            FailureKind::other,
+            fmt::format("the topics are writable here, but the former source is no whole copy yet: {}. Run "
+                        "'moldau mirror verify {}' there",
+                        problem, back.mirror));
     }
 
     const Context& context_;
@@ -349,8 +411,6 @@ class MirrorRun {
     MirrorOverview overview_;
     MirrorOperation operation_;
     Json json_;
-    std::string shown_;
-    runtime::TimePoint shown_at_;
 };
 
 }  // namespace

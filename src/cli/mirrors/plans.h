@@ -20,6 +20,7 @@ struct MirrorCommand {
         alter,
         list,
         describe,
+        verify,
         remove,
         pause,
         resume,
@@ -27,7 +28,8 @@ struct MirrorCommand {
         failover,
         switch_roles,
         attach,
-        restore
+        restore,
+        tails
     };
     Verb verb = Verb::list;
     std::string name{};
@@ -37,6 +39,12 @@ struct MirrorCommand {
     bool shows_partitions = false;
     runtime::Duration wait = std::chrono::minutes(10);
     bool discards_remote = false;  ///< of restore
+    bool accepts_loss = false;
+    bool compares_records = false;  ///< of verify
+
+    // Of tails.
+    std::string target{};  ///< the topic that gets their records
+    bool discards = false;
 
     // Of switch.
     bool cancels = false;

@@ -12,7 +12,7 @@ namespace {
 
 struct MirrorSummary {
     std::map<std::string_view, std::int64_t> topics_by_state;
-    std::int64_t lag_records = 0;
+    std::optional<std::int64_t> lag_records = 0;  ///< absent if that of a copy is unknown
     std::optional<std::int64_t> lag_ms;
     std::int64_t problems = 0;
 };
@@ -23,12 +23,19 @@ MirrorSummary summary_of(const MirrorOverview& overview, const std::string& mirr
     for (const auto& [name, topic] : overview.topics) {
         if (topic.mirror != mirror) continue;
         ++summary.topics_by_state[name_of(topic.state)];
-        summary.lag_records += topic.lag_records();
+        const std::optional<std::int64_t> lag = is_copy(topic.state) ? topic.lag_records() : 0;
+        summary.lag_records = lag && summary.lag_records ? std::optional(*summary.lag_records + *lag) : std::nullopt;
         summary.lag_ms = std::max(summary.lag_ms, topic.lag_ms());
         summary.problems +=
             std::ranges::count_if(topic.partitions, [](const auto& each) { return each && each->needs_operator(); });
     }
     return summary;
+}
+
+std::vector<RoundProblem> problems_that(const MirrorInfo& mirror, bool (RoundProblem::*is_wanted)() const) {
+    std::vector<RoundProblem> problems;
+    std::ranges::copy_if(mirror.problems, std::back_inserter(problems), is_wanted);
+    return problems;
 }
 
 std::string source_of(const MirrorInfo& mirror) {
@@ -58,15 +65,10 @@ std::string mirror_json(const std::string& name, const MirrorOverview& overview,
     Json json;
     json.begin_object().field("name", name).key("settings").begin_object();
     for (const auto& [key, value] : mirror.settings) json.field(key, value);
-    json.end_object().field("sync_age_ms", mirror.round_age_ms).key("problems").begin_array();
-    for (const RoundProblem& each : mirror.problems)
-        if (each.needs_operator())
-            json.begin_object()
-                .field("kind", each.kind)
-                .field("subject", each.subject)
-                .field("message", each.message)
-                .end_object();
-    json.end_array().key("topics").begin_array();
+    json.end_object().field("sync_age_ms", mirror.round_age_ms);
+    add_differences(json, "problems", problems_that(mirror, &RoundProblem::needs_operator));
+    add_differences(json, "warnings", problems_that(mirror, &RoundProblem::is_warning));
+    json.key("topics").begin_array();
     for (const std::string& topic_name : topics) {
         const MirroredTopic& topic = overview.topics.at(topic_name);
         json.begin_object().field("name", topic_name).field("state", name_of(topic.state));
@@ -116,6 +118,31 @@ std::string mirror_lag_text(std::optional<std::int64_t> lag_ms) {
     return lag_ms ? fmt::format("{:.1f} s", static_cast<double>(*lag_ms) / 1000) : "-";
 }
 
+std::string lag_records_text(std::optional<std::int64_t> records) {
+    return records ? std::to_string(*records) : "-";
+}
+
+void add_differences(Json& json, std::string_view key, const std::vector<MirrorDifference>& differences) {
+    json.key(key).begin_array();
+    for (const auto& [kind, subject, message] : differences)
+        json.begin_object().field("kind", kind).field("subject", subject).field("message", message).end_object();
+    json.end_array();
+}
+
+std::function<void(const std::string&)> waiting_notes(const Context& context) {
+    struct Shown {
+        std::string reason;
+        runtime::TimePoint at;
+    };
+    const auto last = std::make_shared<Shown>("", context.session.shard().now());
+    return [&context, last](const std::string& reason) {
+        const runtime::TimePoint now = context.session.shard().now();
+        if (now - last->at < std::chrono::seconds(2) || reason == last->reason) return;
+        context.note("moldau: waiting: {}", reason);
+        *last = {reason, now};
+    };
+}
+
 void list_mirrors(const Context& context, const MirrorOverview& overview) {
     Table table({{"MIRROR"},
                  {"SOURCE"},
@@ -137,7 +164,7 @@ void list_mirrors(const Context& context, const MirrorOverview& overview) {
         json.field("problems", summary.problems).end_object();
         table.add(
             {name, visible(source_of(mirror)), states.empty() ? "none" : fmt::format("{}", fmt::join(states, ", ")),
-             std::to_string(summary.lag_records), mirror_lag_text(summary.lag_ms), std::to_string(summary.problems)});
+             lag_records_text(summary.lag_records), mirror_lag_text(summary.lag_ms), std::to_string(summary.problems)});
     }
     if (context.json()) return context.print(json.end_array().take() + "\n");
     table.empty() ? context.note("There are no mirrors.") : context.print(table.text());
@@ -155,7 +182,7 @@ void describe_mirror(const Context& context, const MirrorCommand& asked, const M
     for (const std::string& name : topics) {
         const MirroredTopic& topic = overview.topics.at(name);
         table.add({name, std::string(name_of(topic.state)), std::to_string(topic.partitions.size()),
-                   topic.lag_ms() ? std::to_string(topic.lag_records()) : "-", mirror_lag_text(topic.lag_ms())});
+                   lag_records_text(topic.lag_records()), mirror_lag_text(topic.lag_ms())});
     }
     text += table.empty() ? "\nIt has no topics.\n" : "\n" + table.text();
     text += partitions_table(overview, topics, asked.shows_partitions);
@@ -163,6 +190,8 @@ void describe_mirror(const Context& context, const MirrorCommand& asked, const M
     for (const RoundProblem& problem : mirror.problems)
         if (problem.needs_operator())
             text += fmt::format("{}  {}\n", std::exchange(heading, ""), visible(problem.to_text()));
+    for (const RoundProblem& warning : problems_that(mirror, &RoundProblem::is_warning))
+        text += fmt::format("\nWarning: {}\n", visible(warning.to_text()));
     context.print(text);
 }
 

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 
-#include <moldau/client/group_client.h>
-#include <moldau/metadata/topic_name.h>
+#include <moldau/client/admin/mirror_comparison.h>
+#include <moldau/metadata/mirrors.h>
 
+#include "mirror_groups.h"
 #include "mirror_steps.h"
 
 namespace moldau::client {
@@ -17,8 +18,10 @@ namespace {
 
 MirrorStep check_attached(const MirrorOperation& operation) {
     CLI_CO_TRY(round, co_await synchronize_mirror(operation.session, operation.mirror));
+    if (const auto failure = std::ranges::find(round.problems, round_problems::round, &RoundProblem::kind);
+        failure != round.problems.end())
+        co_return failure->to_text();
     for (const RoundProblem& problem : round.problems) {
-        if (problem.kind == round_problems::round) co_return problem.to_text();
         const bool is_selected = std::ranges::count(operation.topics, problem.subject) > 0;
         // The broker that runs the rounds may not know of the attachment yet.
         if (is_selected && (problem.kind == round_problems::conflict || problem.kind == round_problems::source_ahead))
@@ -49,67 +52,6 @@ MirrorStep collect_diverged_tails(const MirrorOperation& operation, const Mirror
     });
 }
 
-Task<Outcome<OffsetInTail>> offsets_in_tails(GroupClient& groups, const ListedGroup& group,
-                                             const DivergedTails& tails) {
-    OffsetInTail found{group.id, group.type == "share"};
-    PartitionOffsets offsets;
-    if (found.is_share_group) {
-        CLI_CO_TRY(shared, co_await groups.share_offsets(group.id));
-        offsets = std::move(shared.starts);
-    } else {
-        CLI_CO_TRY(committed, co_await groups.committed(group.id));
-        offsets = std::move(committed);
-    }
-    for (const auto& [name, offset] : offsets) {
-        const auto tail = tails.find(name);
-        if (tail == tails.end()) continue;
-        // A member may have read further than it has committed.
-        found.has_members = group.state != "Empty" && group.state != "Dead";
-        if (offset > tail->second.first) found.lowered[name] = tail->second.first;
-    }
-    co_return found;
-}
-
-/// Returns the leader epochs of the coordinators. Fails if one is away.
-Task<Outcome<std::vector<LeaderEpoch>>> fetch_coordinator_epochs(Session& session) {
-    const std::string name(metadata::consumer_offsets_topic);
-    CLI_CO_CHECK(co_await session.refresh(std::vector{name}));
-    std::vector<LeaderEpoch> epochs;
-    if (const TopicInfo* topic = session.topic(name))
-        for (const auto& [index, partition] : topic->partitions) {
-            if (partition.leader == no_node)
-                co_return std::unexpected(failure_of(protocol::ErrorCode::coordinator_not_available, "the groups"));
-            epochs.push_back(partition.leader_epoch);
-        }
-    co_return epochs;
-}
-
-/// A plain list lacks the groups whose coordinator is away or moves meanwhile.
-Task<Outcome<std::vector<ListedGroup>>> list_all_groups(Session& session, GroupClient& groups) {
-    CLI_CO_TRY(before, co_await fetch_coordinator_epochs(session));
-    CLI_CO_TRY(listed, co_await groups.list({}, {}));
-    CLI_CO_TRY(after, co_await fetch_coordinator_epochs(session));
-    if (before != after) co_return std::unexpected(failure_of(protocol::ErrorCode::not_coordinator, "the groups"));
-    co_return listed;
-}
-
-MirrorStep lower_group_offsets(Session& session, const DivergedTails& tails) {
-    CLI_CO_TRY(found, co_await find_groups_in_tails(session, tails));
-    for (const OffsetInTail& each : found)
-        if (each.has_members)
-            co_return failed(FailureKind::other,
-                             fmt::format("group '{}' reads a diverged partition; stop its members first", each.group));
-    GroupClient groups(session, [](const std::string&) {});
-    for (const OffsetInTail& each : found) {
-        CLI_CO_TRY(errors, co_await (each.is_share_group ? groups.alter_share_offsets(each.group, each.lowered)
-                                                         : groups.commit(each.group, {}, each.lowered)));
-        for (const auto& [name, error] : errors)
-            if (error != protocol::ErrorCode::none)
-                co_return std::unexpected(failure_of(error, fmt::format("group '{}', {}", each.group, to_text(name))));
-    }
-    co_return "";
-}
-
 MirrorStep restore_once(const MirrorOperation& operation, const MirrorOverview& overview) {
     DivergedTails tails;
     CLI_CO_TRY(uncompared, co_await collect_diverged_tails(operation, overview, tails));
@@ -137,6 +79,122 @@ MirrorStep restore_once(const MirrorOperation& operation, const MirrorOverview& 
                                             [](const MirroredTopic&) { return MirrorState::mirroring; });
 }
 
+/// Fails for the differences that a restore leaves.
+Outcome<> check_restorable(const MirrorOperation& operation, const MirrorComparison& comparison) {
+    return check_no_loss(
+        operation, comparison.differences,
+        {log_differences::diverged, round_problems::older, round_problems::deletions, round_problems::undecided});
+}
+
+/// One run of restore_copies().
+class MirrorRestore {
+ public:
+    explicit MirrorRestore(const MirrorOperation& operation) : operation_(operation) {}
+
+    MirrorStep step(const MirrorOverview& overview) {
+        if (!is_checked_) {
+            CLI_CO_TRY(before, co_await compare_with_source(operation_, RecordScope::none));
+            CLI_CO_CHECK(check_restorable(operation_, before));
+            is_checked_ = true;
+            CLI_CO_TRY(present, co_await fetch_mirrors(operation_.session));
+            co_return co_await step(present);
+        }
+        CLI_CO_TRY(unrestored, co_await restore_once(operation_, overview));
+        if (!unrestored.empty()) co_return unrestored;
+        CLI_CO_TRY(comparison, co_await compare_with_source(operation_, RecordScope::doubtful));
+        CLI_CO_CHECK(check_restorable(operation_, comparison));
+        // The offsets that are saved for a new copy must be the source's.
+        if (std::string reason = reason_not_reset(comparison.differences); !reason.empty()) co_return reason;
+        std::set<std::string> incomplete;
+        for (const MirrorDifference& each : comparison.differences) {
+            if (!is_of_kind(each, {round_problems::older, round_problems::deletions, round_problems::undecided}))
+                continue;
+            if (copied_again_.contains(each.subject))
+                co_return failed(FailureKind::other, each.to_text() + ". It was copied again just now");
+            incomplete.insert(each.subject);
+        }
+        if (!incomplete.empty()) co_return co_await copy_again(overview, {incomplete.begin(), incomplete.end()});
+        for (const MirrorDifference& each : comparison.differences)
+            if (is_of_kind(each, {log_differences::diverged, round_problems::unverified, round_problems::unwatched}) ||
+                (each.kind == log_differences::lag && copied_again_.contains(each.subject)))
+                co_return reason_behind(comparison.differences, each);
+        co_return "";
+    }
+
+ private:
+    static std::string reason_not_reset(const std::vector<MirrorDifference>& differences) {
+        if (std::ranges::count(differences, round_problems::resetting, &MirrorDifference::kind) == 0) return {};
+        for (const std::string_view kind : {round_problems::in_use, round_problems::offsets, round_problems::resetting})
+            if (const auto found = std::ranges::find(differences, kind, &MirrorDifference::kind);
+                found != differences.end())
+                return found->to_text();
+        return {};
+    }
+
+    static std::string reason_behind(const std::vector<MirrorDifference>& differences,
+                                     const MirrorDifference& awaited) {
+        const auto lag = std::ranges::find_if(differences, [&awaited](const MirrorDifference& each) {
+            return each.kind == log_differences::lag && each.subject == awaited.subject;
+        });
+        return (lag == differences.end() ? awaited : *lag).to_text();
+    }
+
+    /// Replaces the topics by empty ones. Their groups lose their offsets by that. The mirror copies the source's
+    /// again, and only this command knows those of the other groups, so it does not stop before it has returned them.
+    MirrorStep copy_again(const MirrorOverview& before, std::vector<std::string> topics) {
+        CLI_CO_TRY(saved, co_await save_group_offsets(operation_.session, before, topics));
+        MirrorOperation renewal = operation_;
+        renewal.topics = std::move(topics);
+        renewal.deadline = std::max(renewal.deadline, operation_.session.shard().now() + renewal_timeout);
+        Outcome<> done = co_await repeat_mirror_step(
+            renewal, [&](const MirrorOverview& overview) { return renew_once(renewal, before, overview, saved); });
+        if (!done) {
+            for (const OffsetInTail& group : saved)
+                for (const auto& [name, offset] : group.present)
+                    done.error().message +=
+                        fmt::format("\n  group '{}' was at offset {} of {}", group.group, offset, to_text(name));
+            co_return std::unexpected(done.error());
+        }
+        copied_again_.insert(renewal.topics.begin(), renewal.topics.end());
+        co_return fmt::format("{} topics are being copied again, such as '{}'", renewal.topics.size(),
+                              renewal.topics.front());
+    }
+
+    static MirrorStep renew_once(const MirrorOperation& renewal, const MirrorOverview& before,
+                                 const MirrorOverview& overview, const std::vector<OffsetInTail>& saved) {
+        std::vector<MirrorTopicChange> changes;
+        for (const std::string& name : renewal.topics)
+            if (const MirroredTopic& topic = mirrored_topic(overview, name);
+                topic.id == mirrored_topic(before, name).id)
+                changes.push_back({name,
+                                   MirrorState::mirroring,
+                                   {{std::string(metadata::mirror_keys::copy_again), "true"}},
+                                   topic.partitions.size() + settings_of_a_topic,
+                                   topic.epoch_sum});
+        if (!changes.empty()) {
+            CLI_CO_TRY(failures, co_await change_mirror_topics(renewal.session, std::move(changes)));
+            for (const auto& [name, failure] : failures) co_return std::unexpected(failure);
+            co_return "the topics are being replaced";
+        }
+        if (saved.empty()) co_return "";
+        if (std::string reason = first_partition_reason(overview, renewal.topics, reason_not_copying); !reason.empty())
+            co_return reason;
+        CLI_CO_TRY(last_round, co_await synchronize_mirror(renewal.session, renewal.mirror));
+        for (const RoundProblem& problem : last_round.problems)
+            if (problem.kind == round_problems::round) co_return problem.to_text();
+        CLI_CO_CHECK(co_await return_group_offsets(renewal.session, overview, saved));
+        co_return "";
+    }
+
+    static constexpr runtime::Duration renewal_timeout = std::chrono::minutes(2);
+    /// At most; each is a record of metadata.
+    static constexpr std::size_t settings_of_a_topic = 50;
+
+    const MirrorOperation& operation_;
+    bool is_checked_ = false;
+    std::set<std::string> copied_again_;
+};
+
 }  // namespace
 
 Task<Outcome<>> attach_topics(MirrorOperation operation) {
@@ -154,21 +212,10 @@ Task<Outcome<DivergedTails>> find_diverged_tails(MirrorOperation operation) {
     co_return tails;
 }
 
-Task<Outcome<std::vector<OffsetInTail>>> find_groups_in_tails(Session& session, DivergedTails tails) {
-    std::vector<OffsetInTail> found;
-    if (tails.empty()) co_return found;
-    GroupClient groups(session, [](const std::string&) {});
-    CLI_CO_TRY(listed, co_await list_all_groups(session, groups));
-    for (const ListedGroup& group : listed) {
-        CLI_CO_TRY(offsets, co_await offsets_in_tails(groups, group, tails));
-        if (offsets.has_members || !offsets.lowered.empty()) found.push_back(std::move(offsets));
-    }
-    co_return found;
-}
-
 Task<Outcome<>> restore_copies(MirrorOperation operation) {
+    MirrorRestore restore(operation);
     co_return co_await repeat_mirror_step(
-        operation, [&operation](const MirrorOverview& overview) { return restore_once(operation, overview); });
+        operation, [&restore](const MirrorOverview& overview) { return restore.step(overview); });
 }
 
 }  // namespace moldau::client

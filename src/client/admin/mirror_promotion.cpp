@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <moldau/client/admin/mirror_comparison.h>
+
 #include "mirror_steps.h"
 
 namespace moldau::client {
@@ -31,7 +33,8 @@ MirrorOperation with_mirror_topics(MirrorOperation operation, const MirrorOvervi
 
 std::string reason_not_caught_up(const MirrorPartition& partition) {
     if (std::string reason = reason_not_copying(partition); !reason.empty()) return reason;
-    if (partition.lag_records() > 0) return fmt::format("it is {} records behind the source", partition.lag_records());
+    if (const std::int64_t lag = partition.lag_records().value_or(0); lag > 0)
+        return fmt::format("it is {} records behind the source", lag);
     return reason_not_settled(partition);
 }
 
@@ -71,14 +74,12 @@ MirrorStep promote_once(const MirrorOperation& all, const MirrorOverview& overvi
         co_return reason;
     CLI_CO_TRY(before, co_await compare_with_source_ends(operation, overview));
     if (!before.empty()) co_return before;
-    CLI_CO_TRY(round, co_await synchronize_mirror(operation.session, operation.mirror));
-    for (const RoundProblem& problem : round.problems) {
-        const bool is_of_topics =
-            problem.kind == round_problems::incomplete && std::ranges::count(operation.topics, problem.subject) > 0;
-        if (is_of_topics || problem.kind == round_problems::round || problem.kind == round_problems::offsets)
-            co_return problem.to_text();
-    }
-    active_groups = std::move(round.active_groups);
+    CLI_CO_TRY(comparison, co_await compare_with_source(operation, RecordScope::doubtful));
+    CLI_CO_CHECK(check_no_loss(operation, comparison.differences, {}));
+    if (const auto passing = std::ranges::find_if(comparison.differences, passes_by_itself);
+        passing != comparison.differences.end())
+        co_return passing->to_text();
+    active_groups = std::move(comparison.active_groups);
     CLI_CO_TRY(after, co_await compare_with_source_ends(operation, overview));
     if (!after.empty()) co_return after;
     co_return co_await change_mirror_states(operation, overview,
@@ -114,6 +115,19 @@ MirrorStep await_switch_start(const MirrorOperation& operation, const MirrorOper
     });
     if (!reason.empty()) co_return reason;
     CLI_CO_CHECK(co_await check_switch_partners(operation, back, overview));
+    if (copies.topics.empty()) co_return "";
+    CLI_CO_TRY(comparison, co_await compare_with_source(copies, RecordScope::doubtful));
+    // The source will follow this cluster's log start.
+    for (MirrorDifference& note : comparison.notes)
+        if (note.kind == round_problems::expired) {
+            note.message += ". After the switch the source would delete them too";
+            comparison.differences.push_back(std::move(note));
+        }
+    CLI_CO_CHECK(check_no_loss(copies, comparison.differences, {}));
+    // The freeze ends only the differences that the source's producers cause.
+    for (const MirrorDifference& difference : comparison.differences)
+        if (passes_by_itself(difference) && !is_of_kind(difference, {log_differences::lag, round_problems::incomplete}))
+            co_return difference.to_text();
     co_return "";
 }
 
@@ -162,6 +176,13 @@ Task<Outcome<>> switch_roles(MirrorOperation operation, MirrorOperation back) {
         back, [&back](const MirrorOverview& overview) { return await_frozen_logs(back, overview); }));
     CLI_CO_CHECK(co_await promote_copies(operation));
     co_return co_await attach_topics(back);
+}
+
+Task<Outcome<bool>> has_frozen_topics(MirrorOperation back) {
+    CLI_CO_TRY(overview, co_await fetch_mirrors(back.session));
+    co_return !with_mirror_topics(back, overview, [](MirrorState state) {
+        return state == MirrorState::frozen;
+    }).topics.empty();
 }
 
 Task<Outcome<>> cancel_switch(MirrorOperation operation, MirrorOperation back) {

@@ -4,6 +4,8 @@
 
 #include <functional>
 #include <map>
+#include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +20,10 @@ struct MirrorOperation {
     std::vector<std::string> topics;
     runtime::TimePoint deadline;  ///< then it fails with FailureKind::timed_out, and names what it waited for
     std::function<void(const std::string& reason)> on_waiting = [](const std::string&) {};
+    bool is_for_all = false;    ///< a selected topic of the source that is not copied is a difference too
+    bool accepts_loss = false;  ///< it goes on despite differences that it does not remove
+    /// The topics whose records it has found equal. All copies of the operation share the set.
+    std::shared_ptr<std::set<TopicId>> verified = std::make_shared<std::set<TopicId>>();
 };
 
 runtime::Task<Outcome<>> pause_copies(MirrorOperation operation);
@@ -44,16 +50,20 @@ struct OffsetInTail {
     std::string group;
     bool is_share_group = false;
     bool has_members = false;
+    PartitionOffsets present{};  ///< in these partitions
     PartitionOffsets lowered{};  ///< empty if it has members, and its offsets are before the tails so far
 };
 /// Returns the groups that would skip records if the tails were replaced by the source's records.
 runtime::Task<Outcome<std::vector<OffsetInTail>>> find_groups_in_tails(Session& session, DivergedTails tails);
-/// Lowers the offsets of these groups, lets the brokers save and remove the tails, and goes on copying.
+/// Lowers the offsets of these groups, lets the brokers save and remove the tails, and goes on copying. Then waits
+/// for the reset of the groups, and copies topics again that lack older records or deletions.
 runtime::Task<Outcome<>> restore_copies(MirrorOperation operation);
 
 /// Exchanges the roles of two Moldau clusters without losing a record. `back`: the same topics in the source's mirror
 /// of this cluster.
 runtime::Task<Outcome<>> switch_roles(MirrorOperation operation, MirrorOperation back);
+/// Returns whether a switch has left some of the source's topics frozen.
+runtime::Task<Outcome<bool>> has_frozen_topics(MirrorOperation back);
 /// Makes the source writable again, for the topics that a switch has not promoted yet.
 runtime::Task<Outcome<>> cancel_switch(MirrorOperation operation, MirrorOperation back);
 
