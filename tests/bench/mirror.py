@@ -30,6 +30,7 @@ PARTITIONS = 12
 BACKLOG_MB = 2000
 RECORDS_A_SECOND, LATENCY_S, WARMING_S = 5000, 10, 10
 MANY_PARTITIONS = 1000
+VERIFIED_TOPICS, PARTITIONS_A_TOPIC = 300, 10
 DELAY_S = 0.05
 WAIT_S = 600
 LATEST = -1
@@ -215,6 +216,24 @@ def roles(_, rounds):
             yield "Moldau", change_roles(stack)
 
 
+def verify(stack, rounds):
+    a, b = Node(stack), Node(stack)
+    for number in range(VERIFIED_TOPICS):
+        a.run("topic", "create", f"t{number}", "--partitions", PARTITIONS_A_TOPIC)
+        a.write(f"t{number}", [f"{key}:value" for key in range(100)], "--key-separator", ":")
+    a.run("topic", "trim", "t.*", "--before", 1, "--execute")
+    a.fill("t0", 200)
+    b.copy("dr", a.bootstrap)
+    processes.wait_until(lambda: b.attempt("mirror", "verify", "dr").returncode == 0, "the copy")
+    for _ in range(rounds):
+        figures = {}
+        for name, flags in (("verify of 3,000 partitions, s", ()), ("the same with 200 MB of records, s", ["--records"])):
+            begun = time.monotonic()
+            b.run("mirror", "verify", "dr", *flags)
+            figures[name] = time.monotonic() - begun
+        yield "Moldau", figures
+
+
 async def forward_late(reader, writer):
     loop = asyncio.get_running_loop()
     with contextlib.suppress(OSError):
@@ -257,4 +276,4 @@ def copy_from_far(target, address, ends):
 
 
 if __name__ == "__main__":
-    run_rows(__doc__, backlog, latency, roles, distance)
+    run_rows(__doc__, backlog, latency, roles, verify, distance)

@@ -129,6 +129,10 @@ class MirrorTest(unittest.TestCase):
         self.assertTrue(any(b"diverged" in path.read_bytes() for path in tails), "the diverged record is saved")
         b.run("cluster", "health", "--wait", "60s")
         self.assertIn("moldau storage tails list", a.attempt("cluster", "health").stdout)
+        a.run("topic", "create", "rescued")
+        a.run("mirror", "tails", "--to", "rescued", "--discard", "--execute")
+        self.assertEqual(a.read("rescued"), ["diverged"])
+        a.run("cluster", "health", "--wait", "60s")
         print(f"{len(kept)} acknowledged records, {KILLS} kills")
 
     def test_restore_brings_back_values_that_compaction_removed_for_the_tail(self):
@@ -157,6 +161,24 @@ class MirrorTest(unittest.TestCase):
         self.assertEqual(a.read(TOPIC), ["old-value", "other"])
         late.start()
         replicas.wait_until_equal([*directories, second.data / f"{TOPIC}-0"])
+        a.run("topic", "create", "rescued")
+        first.wait_until_complete()
+        a.run("mirror", "tails", "--to", "rescued", "--execute")
+        self.assertEqual(set(a.read("rescued")), {"new"}, "only the records that the other cluster lacks")
+
+    def test_topic_gets_replicas_of_source_unless_default_is_set_or_brokers_lack(self):
+        source = self.enterContext(Cluster())
+        target = Cluster(overrides=ANY_LOOPBACK_PORT)
+        settings = target.settings()
+        del settings["default.replication.factor"]
+        target.settings = lambda: settings
+        b = Site(self.enterContext(target).bootstrap)
+        single = Site(self.enterContext(MoldauBroker(overrides=ANY_LOOPBACK_PORT)).address)
+        source.create_topic(TOPIC, 1)
+        create = ("mirror", "create", "dr", "--source", source.bootstrap, "--topics", TOPIC, "--execute")
+        self.assertNotIn("fewer replicas", b.attempt(*create).stderr)
+        self.assertEqual(len(list(target.directory.glob(f"*/*/{TOPIC}-0"))), 3)
+        self.assertIn("1 instead of 3", single.attempt(*create).stderr)
 
     def test_promotion_waits_for_records_that_only_the_sources_leader_has(self):
         source = self.enterContext(Cluster(nodes=["broker,controller", "broker"]))

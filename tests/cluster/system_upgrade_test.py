@@ -19,7 +19,7 @@ import secured
 import tiers
 import wire
 from cluster import Cluster, MoldauProgram
-from mirrors import Site
+from mirrors import ANY_LOOPBACK_PORT, Site
 from object_stores import directory_settings
 from schema_registry import Registry, avro_record
 
@@ -93,6 +93,33 @@ class UpgradeTest(rig.FaultTest):
 
     def test_cluster_upgrades_node_by_node(self):
         self.run_faults(self.upgrade, program=MoldauProgram(BEFORE), overrides=rig.SHORT_SESSIONS)
+
+
+@unittest.skipUnless(BEFORE, "MOLDAU_BEFORE is not set")
+class MirrorTest(unittest.TestCase):
+    def test_mirror_goes_on_while_its_cluster_upgrades(self):
+        source = self.enterContext(moldau_broker.MoldauBroker(overrides=ANY_LOOPBACK_PORT, executable=BEFORE))
+        settings = rig.SHORT_SESSIONS | ANY_LOOPBACK_PORT
+        cluster = self.enterContext(Cluster(program=MoldauProgram(BEFORE), overrides=settings))
+        a, b = Site(source.address), Site(cluster.bootstrap)
+        a.run("topic", "create", "t", "--config", "cleanup.policy=compact")
+        b.run("mirror", "create", "dr", "--source", a.bootstrap, "--topics", "t", "--execute")
+        self.assertIn("older release", b.attempt("mirror", "verify", "dr").stdout)
+        for node in cluster.nodes:
+            node.stop()
+            node.program = MoldauProgram()
+            node.start()
+            cluster.wait_until_in_sync()
+            a.write("t", [f"{node.id}:{node.id}"], "-k", ":")
+            b.wait_for("dr", "t", high_watermark=node.id)
+            b.run("mirror", "failover", "dr", "--execute")
+            b.write("t", ["drill:drill"], "-k", ":")
+            b.run("mirror", "attach", "dr", "--execute")
+            b.run("mirror", "restore", "dr", "--execute")
+        b.run("mirror", "verify", "dr", "--records")
+        a.run("mirror", "create", "back", "--source", b.bootstrap, "--topics", "t", "--execute")
+        b.run("mirror", "switch", "dr", "--execute")
+        self.assertEqual(b.read("t"), ["1", "2", "3"])
 
 
 @unittest.skipUnless(BEFORE, "MOLDAU_BEFORE is not set")

@@ -35,7 +35,7 @@ if(TARGET moldau)
         continue()
       endif()
       # These take long. `./dev soak asan` runs them with a sanitizer.
-      if(name MATCHES "^(tiering|restore|undo|backup|deletion|store_access)_test$" AND (shards EQUAL 1 OR MOLDAU_SANITIZE STREQUAL "address"))
+      if(name MATCHES "^(tiering|restore|undo|backup|deletion|store_access|mirror_drill)_test$" AND (shards EQUAL 1 OR MOLDAU_SANITIZE STREQUAL "address"))
         continue()
       endif()
       if(name MATCHES "^(rules|sign_on)_test$" AND shards EQUAL 1)

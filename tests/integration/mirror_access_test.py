@@ -92,6 +92,25 @@ class AccessTest(unittest.TestCase):
             target.run("mirror", "alter", "dr", "--topics", "t,u", "--execute")
             target.wait_for("dr", "u", phase="copying")
         self.assertNotIn("User:app", target.run("acl", "list"))
+        self.assertIn("ACLs are not copied", target.run("mirror", "describe", "dr"))
+        self.assertIn("ACLs are missing", target.rejects("mirror", "promote", "dr", "--execute"))
+        target.run("mirror", "alter", "dr", "--acls", "", "--execute")
+        target.run("mirror", "promote", "dr", "--execute")
+
+    def test_paused_mirror_says_that_revoked_rights_stay(self):
+        source = self.start_secured()
+        target = self.start_secured(**{"moldau.mirror.config.dir": self.directory})
+        self.login("dr.properties", "admin", **{"bootstrap.servers": source.bootstrap})
+        source.run("topic", "create", "t")
+        source.run("acl", "grant", "app", "--operation", "Read", "--topic", "t")
+        target.run("mirror", "create", "dr", "--topics", "t", "--acls", "User:app", "--execute")
+        target.run("mirror", "pause", "dr", "--execute")
+        source.run("acl", "revoke", "app", "--all")
+        self.assertIn("1 are only here", target.attempt("mirror", "verify", "dr").stdout)
+        self.assertIn("ACLs are not copied", target.attempt("cluster", "health").stdout)
+        target.run("mirror", "resume", "dr", "--execute")
+        target.run("mirror", "verify", "dr")
+        self.assertNotIn("User:app", target.run("acl", "list"))
 
     def test_group_that_the_source_hides_holds_promotion_back(self):
         source = self.start_secured()
@@ -132,7 +151,7 @@ class AccessTest(unittest.TestCase):
         ):
             with self.subTest(command):
                 self.assertIn("Alter", app.rejects(*command.split()))
-        app.run("config", "alter", "--topic", "t", "--add", "segment.ms=1000000")
+        app.run("config", "alter", "--topic", "t", "--add", "min.insync.replicas=1")
         self.assertEqual(admin.states("dr"), {"t": "mirroring"})
 
 

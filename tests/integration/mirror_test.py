@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Mirrors between two nodes: copying, promotion, failover and the way back."""
 
+import concurrent.futures
 import shutil
 import struct
 import subprocess
@@ -67,12 +68,12 @@ class TwoNodes(unittest.TestCase):
         (directory / f"{offset:020}.log").touch()
         self.node_a.start()
 
-    def open_transaction(self):
+    def open_transaction(self, *flags):
         command = ["kcat", "-b", self.a.bootstrap, "-P", "-t", "t", "-X", "transactional.id=w", "-X", "linger.ms=0"]
-        writer = subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        writer = subprocess.Popen([*command, *flags], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)
         writer.stdin.write(b"open\n" * 20000)  # kcat reads large pieces.
         writer.stdin.flush()
-        self.addCleanup(writer.communicate)
+        self.addCleanup(writer.__exit__, None, None, None)
         self.addCleanup(writer.kill)
         self.b.wait_for("dr", "t", open_transactions=1)
         return writer
@@ -308,13 +309,14 @@ class FailoverTest(TwoNodes):
         self.start_with_copy()
         self.mirror_back()
         command = [moldau_broker.binary(), "produce", "t", "--transactional", "-b", self.a.bootstrap]
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor())
         with subprocess.Popen(command, stdin=subprocess.PIPE, bufsize=0) as writer:
             writer.stdin.write(b"late\n")
             self.b.wait_for("dr", "t", open_transactions=1)
-            self.assertIn("transaction", self.b.rejects("mirror", "switch", "dr", "--wait", "1s", "--execute"))
-            self.assertEqual(self.a.states("back"), {"t": "frozen"})
+            switch = pool.submit(self.b.run, "mirror", "switch", "dr", "--execute")
+            processes.wait_until(lambda: self.a.states("back") == {"t": "frozen"}, "the freeze")
         self.assertEqual(writer.returncode, 0)
-        self.b.run("mirror", "switch", "dr", "--execute")
+        switch.result()
         self.assertEqual(self.b.read("t"), [*numbers(0, 10), "late"])
         self.assert_equal_logs()
 

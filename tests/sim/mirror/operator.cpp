@@ -44,8 +44,8 @@ class MirrorOperator {
         while (!may_promote) co_await rest(shard_, random_, 200ms);
         // NOLINTNEXTLINE(*-capturing-lambda-coroutines): the lambda outlives the awaited call.
         co_await insist("promote", [this]() -> Task<Outcome<>> {
-            CLI_CO_CHECK(co_await client::promote_copies(at(copy())));
-            co_return Outcome<>();
+            const auto promoted = co_await client::promote_copies(at(copy()));
+            co_return co_await obey(promoted ? Outcome<>() : std::unexpected(promoted.error()));
         });
         for (const unsigned site : {0U, 1U})
             co_await insist("the last reading", [this, site] { return read_site(site); });
@@ -162,10 +162,22 @@ class MirrorOperator {
             co_await insist("look after the cancellation", [&] { return is_promoted(has_switched); });
         }
         if (has_switched) {
-            co_await insist("switch", [this] { return client::switch_roles(at(copy()), at(mirror_.source)); });
+            co_await insist("switch", [this] { return try_to_switch(); });
             mirror_.source = copy();
         }
         set_copy_read_only(true);
+    }
+
+    Task<Outcome<>> try_to_switch() {
+        co_return co_await obey(co_await client::switch_roles(at(copy()), at(mirror_.source)));
+    }
+
+    /// A new leader of the source may not know of the last trim, and then has older records than the copy.
+    Task<Outcome<>> obey(Outcome<> outcome) {
+        if (outcome || !outcome.error().message.contains("'moldau mirror restore' copies")) co_return outcome;
+        mirror_.simulation.count("mirror: restore as advised");
+        CLI_CO_CHECK(co_await client::restore_copies(at(copy())));
+        co_return outcome;
     }
 
     Task<Outcome<>> is_promoted(bool& result) {
@@ -190,7 +202,37 @@ class MirrorOperator {
     Task<> drill() {
         begin_tenure(true);
         co_await insist("failover in a drill", [this] { return client::fail_over(at(copy())); });
+        if (random_.coin()) static_cast<void>(co_await trim_by_mistake());
+        if (random_.coin()) static_cast<void>(co_await read_to_end_by_mistake());
         co_await attach_and_restore();
+    }
+
+    /// The history does not learn of it, so both clusters must have these records at the end.
+    Task<Outcome<>> trim_by_mistake() {
+        CLI_CO_TRY(overview, co_await client::fetch_mirrors(sites_[copy()]));
+        const client::MirrorPartition* partition = overview.topics[mirrored_topic_name].find(0);
+        if (partition == nullptr || partition->own_start <= Offset(0)) co_return Outcome<>();
+        if (co_await delete_records(copy(), 0, partition->own_start))
+            mirror_.simulation.count("mirror: trim in a drill");
+        co_return Outcome<>();
+    }
+
+    /// Moves the group past records that it has not processed, as an application in a drill does.
+    Task<Outcome<>> read_to_end_by_mistake() {
+        CLI_CO_TRY(overview, co_await client::fetch_mirrors(sites_[copy()]));
+        CLI_CO_TRY(at_source, co_await committed_at(mirror_.source));
+        const client::MirrorPartition* partition = overview.topics[mirrored_topic_name].find(0);
+        // The mirror leaves a group alone that the source does not know.
+        if (partition == nullptr || at_source.empty()) co_return Outcome<>();
+        client::GroupClient groups(sites_[copy()], [](const std::string&) {});
+        groups.set_patience({});
+        const client::PartitionOffsets offsets{{{mirrored_topic_name, 0}, partition->high_watermark}};
+        if (co_await groups.commit(mirrored_group, {}, offsets)) {
+            mirror_.simulation.count("mirror: commit in a drill");
+        } else {
+            mirror_.unanswered_commits.at(copy()).emplace(0, partition->high_watermark.value());
+        }
+        co_return Outcome<>();
     }
 
     Task<> attach_and_restore() {
@@ -240,6 +282,18 @@ class MirrorOperator {
         co_await insist("add a partition", [this] { return match_partitions(); });
     }
 
+    /// Returns whether the leader has responded.
+    Task<bool> delete_records(unsigned site, std::int32_t partition, Offset before) {
+        protocol::DeleteRecordsRequest request;
+        request.timeout_ms = 2000;
+        request.topics.emplace_back().name = protocol::Text::borrow(mirrored_topic_name);
+        request.topics.back().partitions.push_back({PartitionIndex(partition), before});
+        client::Session& session = sites_[site];
+        static_cast<void>(co_await session.refresh(std::vector<std::string>{mirrored_topic_name}));
+        co_return (co_await session.call(request, {.node = session.leader_of(mirrored_topic_name, partition)}))
+            .has_value();
+    }
+
     /// Deletes the source's records up to one of the last, which the copy may not have yet.
     Task<> trim() {
         const auto& records = mirror_.history.acknowledged;
@@ -249,13 +303,7 @@ class MirrorOperator {
             std::max<std::int64_t>(last.offset + 1 - static_cast<std::int64_t>(random_.below(30)), 0);
         std::int64_t& deleted = mirror_.history.deleted_before[last.partition];
         deleted = std::max(deleted, before);
-        protocol::DeleteRecordsRequest request;
-        request.timeout_ms = 2000;
-        request.topics.emplace_back().name = protocol::Text::borrow(mirrored_topic_name);
-        request.topics.back().partitions.push_back({PartitionIndex(last.partition), Offset(before)});
-        client::Session& session = sites_[mirror_.source];
-        static_cast<void>(co_await session.refresh(std::vector<std::string>{mirrored_topic_name}));
-        if (co_await session.call(request, {.node = session.leader_of(mirrored_topic_name, last.partition)}))
+        if (co_await delete_records(mirror_.source, last.partition, Offset(before)))
             mirror_.simulation.count("mirror: trim");
         // A copy that was writable once does not skip records by itself.
         if (mirror_.tenures.at(1) > 0)

@@ -1,0 +1,332 @@
+#!/usr/bin/env python3
+"""Drills and failbacks with an operator's mistakes: no command succeeds while the clusters differ."""
+
+import struct
+import subprocess
+import time
+import unittest
+
+import integration
+from integration import processes
+from mirror_test import TwoNodes, numbers
+
+# isort: split
+import moldau_broker
+import wire
+
+COMPACTS_AT_ONCE = {"log.cleaner.backoff.ms": 50, "log.cleaner.min.cleanable.ratio": 0.01, "log.roll.ms": 100}
+# The last marker of a known producer stays.
+FORGETS_PRODUCERS = {"producer.id.expiration.ms": 500, "log.retention.check.interval.ms": 100}
+SHORT_SESSIONS = {
+    "group.consumer.session.timeout.ms": 4000,
+    "group.consumer.min.session.timeout.ms": 4000,
+    "group.consumer.heartbeat.interval.ms": 1000,
+    "group.consumer.min.heartbeat.interval.ms": 1000,
+}
+
+
+class Drill(TwoNodes):
+    def differences(self, site, mirror, *flags):
+        done = site.attempt("mirror", "verify", mirror, *flags)
+        self.assertEqual(done.returncode, 1 if done.stdout else 0, done.stderr)
+        return done.stdout
+
+    def setting(self, site, key):
+        """Returns the value of a setting of topic t, and its origin."""
+        (entry,) = site.json("config", "describe", "--topic", "t", key)
+        return entry["value"], entry["source"]
+
+
+class CompactionTest(Drill):
+    def start_compacted(self):
+        self.start(COMPACTS_AT_ONCE | FORGETS_PRODUCERS, COMPACTS_AT_ONCE)
+        settings = ("--config", "cleanup.policy=compact", "--config", "delete.retention.ms=100")
+        self.a.run("topic", "create", "t", *settings)
+        self.put(self.node_a, {"kept": "1", "deleted": "1"})
+        self.mirror()
+        self.b.wait_for("dr", "t", high_watermark=2)
+
+    def put(self, node, values):
+        keys = [key.encode() for key in values]
+        batch = wire.record_batch([value and value.encode() for value in values.values()], int(time.time() * 1000), 0, keys)
+        with wire.Connection(node.port) as connection:
+            connection.produce("t", batch)
+
+    def keys(self, site):
+        return set(site.read("t", "-f", "%k\n"))
+
+    def compact_until(self, node, is_done):
+        """Writes further records, because only closed segments are compacted."""
+
+        def has_compacted():
+            self.put(node, {"filler": "1"})
+            return is_done()
+
+        processes.wait_until(has_compacted, "the compaction", 30)
+
+    def test_failback_after_long_absence_serves_no_deleted_key(self):
+        self.start_compacted()
+        self.commit(self.node_a, "only-at-a", 1)
+        self.b.run("mirror", "alter", "dr", "--exclude-groups", "only-at-a", "--execute")
+        self.node_a.stop()
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.put(self.node_b, {"deleted": None})
+        self.compact_until(self.node_b, lambda: "deleted" not in self.keys(self.b))
+        self.node_a.start()
+        create = ("mirror", "create", "back", "--source", self.b.bootstrap, "--topics", ".*", "--execute")
+        self.a.run(*create, "--exclude-groups", "only-at-a")
+        self.a.run("mirror", "attach", "back", "--execute")
+        self.a.run("mirror", "restore", "back", "--execute")
+        self.a.run("mirror", "switch", "back", "--execute")
+        self.assertEqual(self.keys(self.a), {"kept", "filler"})
+        self.assertEqual(self.committed(self.node_a, "only-at-a"), 1)
+
+    def test_progress_of_compaction_is_no_difference_but_missed_deletion_is(self):
+        self.start_compacted()
+        self.b.run("mirror", "alter", "dr", "--exclude-settings", "min.compaction.lag.ms", "--execute")
+        self.b.run("config", "alter", "--topic", "t", "--add", "min.compaction.lag.ms=86400000")
+        self.put(self.node_a, {"kept": "2"})
+        self.b.wait_for("dr", "t", high_watermark=3)
+        self.compact_until(self.node_a, lambda: "kept=1" not in self.a.read("t", "-f", "%k=%s\n"))
+        self.assertEqual(self.differences(self.b, "dr", "--records"), "")
+
+        self.b.run("mirror", "pause", "dr", "--execute")
+        self.put(self.node_a, {"deleted": None})
+        self.compact_until(self.node_a, lambda: "deleted" not in self.keys(self.a))
+        self.b.run("mirror", "resume", "dr", "--execute")
+        self.assertIn("missed deletions", self.differences(self.b, "dr"))
+        self.assertIn("missed deletions", self.b.rejects("mirror", "promote", "dr", "--execute"))
+        self.assertIn("missed deletions", self.b.attempt("cluster", "health").stdout)
+        self.b.run("mirror", "restore", "dr", "--execute")
+        self.assertEqual(self.keys(self.b), {"kept", "filler"})
+        self.assertEqual(self.setting(self.b, "min.compaction.lag.ms"), ("86400000", "topic"))
+        self.assertEqual(self.differences(self.b, "dr", "--records"), "")
+
+    def test_transaction_whose_marker_is_compacted_away_does_not_stay_open(self):
+        self.start_compacted()
+        self.mirror_back()
+        writer = self.open_transaction("-k", "open")
+        self.b.run("mirror", "pause", "dr", "--execute")
+        writer.stdin.close()
+        writer.wait(processes.DEADLINE_S)
+        self.put(self.node_a, {"open": "later"})
+
+        def has_no_marker():
+            logs = (self.node_a.data / "t-0").glob("*.log")
+            dumps = [integration.run("log", "dump", str(path), check=False).stdout for path in logs]
+            return not any("isControl: true" in dump for dump in dumps) and all(dumps)
+
+        self.compact_until(self.node_a, has_no_marker)
+        self.b.run("mirror", "resume", "dr", "--execute")
+        self.b.wait_for("dr", "t", phase="copying", lag_records=0, open_transactions=1)
+        abort = ("txn", "abort", "t", "--partition", 0, "--start-offset", 2, "--force")
+        self.assertIn("still open", self.b.rejects(*abort))
+        self.assertIn("transaction", self.b.rejects("mirror", "switch", "dr", "--wait", "5s", "--execute"))
+        self.put(self.node_a, {"still": "writable"})
+        self.b.run("mirror", "restore", "dr", "--execute")
+        self.b.run("mirror", "switch", "dr", "--execute")
+        self.assertEqual(self.keys(self.b), {"kept", "deleted", "open", "filler", "still"})
+
+
+class OlderRecordsTest(Drill):
+    def test_trim_in_drill_costs_no_record(self):
+        self.start_with_copy(1000)
+        self.mirror_back()
+        self.commit(self.node_a, "readers", 400)
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.b.run("topic", "trim", "t:0", "--before", 900, "--execute")
+        self.b.run("mirror", "attach", "dr", "--execute")
+        self.assertIn("offsets 0 to 899", self.b.rejects("mirror", "switch", "dr", "--execute"))
+        self.assertIn("offsets 0 to 899", self.b.attempt("cluster", "health").stdout)
+        self.b.run("mirror", "restore", "dr", "--execute")
+        self.b.run("mirror", "switch", "dr", "--execute")
+        self.assertEqual((self.a.read("t"), self.b.read("t")), (numbers(0, 1000), numbers(0, 1000)))
+        self.assertEqual(self.committed(self.node_b, "readers"), 400)
+
+    def test_own_retention_is_no_difference_but_switch_does_not_pass_it_on(self):
+        self.start(of_b={"log.retention.check.interval.ms": 100})
+        self.a.run("topic", "create", "t")
+        self.a.write("t", numbers(0, 10))
+        create = ("mirror", "create", "dr", "--source", self.a.bootstrap, "--topics", "t", "--execute")
+        created = self.b.attempt(*create, "--exclude-settings", "retention.ms")
+        self.assertIn("deletions still apply", created.stderr)
+        self.b.run("config", "alter", "--topic", "t", "--add", "retention.ms=1")
+        self.b.wait_for("dr", "t", log_start=10)
+        self.assertEqual(self.differences(self.b, "dr"), "")
+        self.mirror_back()
+        self.assertIn("would delete", self.b.rejects("mirror", "switch", "dr", "--execute"))
+        self.assertEqual(self.a.read("t"), numbers(0, 10))
+        self.b.run("mirror", "switch", "dr", "--accept-loss", "--execute")
+
+
+class GroupsTest(Drill):
+    def drill(self):
+        self.a.run("topic", "create", "t")
+        self.a.write("t", numbers(0, 500))
+        self.commit(self.node_a, "readers", 100)
+        self.mirror()
+        processes.wait_until(lambda: self.committed(self.node_b, "readers") == 100, "the copied offset")
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.commit(self.node_b, "readers", 500)
+        with wire.Connection(self.node_b.port) as connection:
+            connection.join_consumer_group("readers", "stopped", ["t"])
+        self.b.run("mirror", "attach", "dr", "--execute")
+
+    def test_restore_waits_for_member_that_has_not_left(self):
+        self.start(of_b=SHORT_SESSIONS)
+        self.drill()
+        self.assertIn("'readers' has members", self.b.rejects("mirror", "restore", "dr", "--wait", "1s", "--execute"))
+        self.b.run("mirror", "restore", "dr", "--execute")
+        self.assertEqual(self.committed(self.node_b, "readers"), 100)
+
+    def test_reset_outlasts_restart(self):
+        self.start(of_b=SHORT_SESSIONS)
+        self.drill()
+        self.node_b.kill()
+        self.node_b.start()
+        self.b.run("mirror", "restore", "dr", "--execute")
+        self.assertEqual(self.committed(self.node_b, "readers"), 100)
+
+    def test_offset_that_only_drill_has_committed_is_removed(self):
+        self.start_with_copy()
+        self.a.run("topic", "create", "u")
+        with wire.Connection(self.node_a.port) as connection:
+            connection.call(10, 0, wire.text("readers"))
+            processes.wait_until(lambda: connection.commit("readers", "u", [0]) == 0, "the commit")
+        self.mirror()
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.commit(self.node_b, "readers", 7)
+        self.b.run("mirror", "attach", "dr", "--execute")
+        self.b.run("mirror", "restore", "dr", "--execute")
+        self.assertEqual(self.committed(self.node_b, "readers"), -1)
+
+    def test_deleted_group_loses_copied_offsets_unless_it_has_read_here(self):
+        self.start_with_copy()
+        for group in ("idle", "moved"):
+            self.commit(self.node_a, group, 2)
+        self.mirror()
+        self.commit(self.node_b, "moved", 5)
+        for group in ("idle", "moved"):
+            self.a.run("group", "delete", group)
+        for _ in range(2):
+            self.mirror()
+        self.assertEqual([self.committed(self.node_b, group) for group in ("idle", "moved")], [-1, 5])
+
+
+class LeftBehindTest(Drill):
+    def test_switch_leaves_no_topic_behind(self):
+        self.start_with_copy()
+        self.mirror_back()
+        self.b.run("rule", "set", "no-wide", "--prefix", "wide", "--partitions", "..1")
+        self.a.run("topic", "create", "wide", "--partitions", 2)
+        self.assertIn("'wide'", self.b.rejects("mirror", "switch", "dr", "--execute"))
+        self.b.run("rule", "delete", "no-wide")
+        self.a.run("topic", "create", "new")
+        self.b.run("mirror", "switch", "dr", "--execute")
+        self.assertEqual(self.a.states("back"), dict.fromkeys(("t", "wide", "new"), "mirroring"))
+
+    def test_recreated_topic_stops_switch_and_is_unknown_to_failover(self):
+        self.start_with_copy()
+        self.mirror_back()
+        self.a.run("topic", "delete", "t")
+        self.a.run("topic", "create", "t")
+        self.a.write("t", numbers(0, 400))
+        self.assertIn("created", self.b.rejects("mirror", "switch", "dr", "--execute"))
+        self.b.wait_for("dr", "t", phase="stopped")
+        failover = self.b.json("mirror", "failover", "dr", "--execute")
+        self.assertIsNone(failover["topics"][0]["lag_records"])
+        self.assertEqual([each["kind"] for each in failover["differences"]], ["stopped"])
+
+    def test_failed_switch_makes_source_writable_again(self):
+        self.start_with_copy()
+        self.mirror_back()
+        self.open_transaction()
+        self.assertIn("writable again", self.b.rejects("mirror", "switch", "dr", "--wait", "2s", "--execute"))
+        self.a.write("t", ["later"])
+
+    def test_pause_shows_lag_and_delete_names_stranded_records(self):
+        self.start_with_copy()
+        self.b.run("mirror", "pause", "dr", "--execute")
+        self.a.write("t", numbers(10, 17))
+        self.assertIn("7 records behind", self.differences(self.b, "dr"))
+        self.assertIn("7 records behind", self.b.run("mirror", "describe", "dr"))
+        self.assertIn("7 records behind", self.b.attempt("cluster", "health").stdout)
+        self.assertIsNone(self.b.json("mirror", "list")[0]["lag_records"])
+        self.assertIn("7 records behind", self.b.attempt("mirror", "failover", "dr", "--execute").stderr)
+        self.a.write("t", numbers(17, 20))
+        self.assertRegex(self.b.attempt("mirror", "delete", "dr", "--execute").stderr, "has (3|10) records")
+
+    def test_verify_finds_changed_record_only_by_reading(self):
+        self.start_with_copy()
+        self.a.write("t", ["last"])
+        self.b.wait_for("dr", "t", high_watermark=11)
+        self.node_b.stop()
+        (segment,) = (self.node_b.data / "t-0").glob("*.log")
+        log = bytearray(segment.read_bytes())
+        size = 12 + struct.unpack_from(">i", log, 8)[0]
+        log[size - 2] ^= 1  # the last value of the first batch
+        struct.pack_into(">I", log, 17, wire.crc32c(log[21:size]))
+        segment.write_bytes(log)
+        self.node_b.start()
+        self.assertEqual(self.differences(self.b, "dr"), "")
+        self.assertIn("differ", self.differences(self.b, "dr", "--records"))
+
+
+class SettingsTest(Drill):
+    def test_apply_leaves_mirrored_topics_alone(self):
+        self.start()
+        for name in ("t", "undeclared"):
+            self.a.run("topic", "create", name, "--config", "retention.ms=-1")
+        self.mirror()
+        self.assertIn("Mirror 'dr'", self.b.rejects("config", "alter", "--topic", "t", "--delete", "retention.ms"))
+        declared = "topics:\n  - name: t\n    config:\n      min.insync.replicas: 1\n      retention.bytes: 5\n"
+        applied = self.b.attempt("apply", "-f", "-", "--prune", "--execute", stdin=declared)
+        self.assertEqual(applied.returncode, 0, applied.stderr)
+        self.assertIn("retention.bytes", applied.stderr)
+        self.assertEqual(self.b.states("dr"), {"t": "mirroring", "undeclared": "mirroring"})
+        keys = ("retention.ms", "retention.bytes", "min.insync.replicas")
+        self.assertEqual([self.setting(self.b, key) for key in keys], [("-1", "topic"), ("-1", "topic"), ("1", "topic")])
+        exported = self.b.attempt("export")
+        self.assertIn("belong to a mirror", exported.stderr)
+        self.assertEqual(self.b.attempt("apply", "-f", "-", "--prune", stdin=exported.stdout).returncode, 0)
+
+    def test_topic_inherits_again_after_switch_and_back(self):
+        self.start_with_copy()
+        checks = ("--add", "confluent.value.schema.validation=true", "--add", "moldau.schema.content.validation=true")
+        self.a.run("config", "alter", "--topic", "t", *checks)
+        self.mirror_back()
+        self.b.run("mirror", "switch", "dr", "--execute")
+        self.assertEqual(self.setting(self.b, "moldau.schema.content.validation"), ("true", "topic"))
+        self.assertEqual(self.setting(self.a, "retention.ms")[1], "topic")
+        self.b.run("config", "alter", "--topic", "t", "--add", "retention.bytes=1000000000")
+        self.a.run("mirror", "switch", "back", "--execute")
+        self.assertEqual(self.setting(self.a, "retention.ms")[1], "default")
+        self.assertEqual(self.setting(self.a, "retention.bytes"), ("1000000000", "topic"))
+
+
+class TailsTest(Drill):
+    def test_records_of_two_drills_are_produced_once_without_open_transaction(self):
+        self.start_with_copy()
+        for name in ("first", "second"):
+            self.b.run("mirror", "failover", "dr", "--execute")
+            self.b.write("t", [f"{name}-plain"])
+            self.b.write("t", [f"{name}-committed"], "--transactional")
+            command = [moldau_broker.binary(), "produce", "t", "--transactional", "-b", self.b.bootstrap]
+            with subprocess.Popen(command, stdin=subprocess.PIPE, bufsize=0) as writer:
+                writer.stdin.write(b"open\n")
+                self.b.wait_for("dr", "t", open_transactions=1, high_watermark=14)
+                writer.kill()
+            self.b.run("mirror", "attach", "dr", "--execute")
+            self.b.run("mirror", "restore", "dr", "--execute")
+        self.b.run("topic", "create", "rescued")
+        (tail,) = self.b.json("mirror", "tails", "--to", "rescued")["tails"]
+        self.assertEqual([tail[key] for key in ("topic", "first", "files", "records", "uncommitted")], ["t", 10, 2, 4, 2])
+        self.assertEqual(self.b.read("rescued"), [])
+        self.assertIn("read-only", self.b.rejects("mirror", "tails", "--to", "t", "--discard", "--execute"))
+        self.b.run("mirror", "tails", "--to", "rescued", "--discard", "--execute")
+        self.assertEqual(self.b.read("rescued"), ["first-plain", "first-committed", "second-plain", "second-committed"])
+        self.assertEqual(self.b.json("mirror", "tails")["tails"], [])
+
+
+if __name__ == "__main__":
+    unittest.main()
