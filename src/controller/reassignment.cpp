@@ -32,6 +32,19 @@ void begin_reassignment(const metadata::Image& image, Partition& partition,
     set_replicas(image, partition, std::move(replicas));
 }
 
+void keep_original_order(const metadata::Image& image, Partition& partition, const std::vector<NodeId>& original) {
+    std::vector<NodeId> replicas = partition.replicas;
+    std::erase_if(replicas,
+                  [&](NodeId node) { return contains(original, node) && contains(partition.removing_replicas, node); });
+    for (auto node = original.begin(); node != original.end(); ++node) {
+        if (contains(replicas, *node)) continue;
+        const auto last_earlier = std::find_first_of(replicas.rbegin(), replicas.rend(), original.begin(), node);
+        replicas.insert(std::find_first_of(last_earlier.base(), replicas.end(), node, original.end()), *node);
+    }
+    MOLDAU_ASSERT(std::ranges::is_permutation(replicas, partition.replicas));
+    set_replicas(image, partition, std::move(replicas));
+}
+
 void complete_reassignment(const metadata::Image& image, Partition& partition) {
     if (!is_reassigning(partition)) return;
     std::vector<NodeId> replicas = without(partition.replicas, partition.removing_replicas);

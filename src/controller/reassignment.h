@@ -14,6 +14,11 @@ bool is_reassigning(const metadata::Partition& partition);
 void begin_reassignment(const metadata::Image& image, metadata::Partition& partition,
                         const std::vector<NodeId>& target_replicas);
 
+/// Gives the replicas that leave their places in `original` again, so that a revert keeps the preferred leader. Kafka
+/// lists them last. The order of the target replicas does not change.
+void keep_original_order(const metadata::Image& image, metadata::Partition& partition,
+                         const std::vector<NodeId>& original);
+
 /// Changes the partition to step 2 if its in-sync replicas allow that.
 void complete_reassignment(const metadata::Image& image, metadata::Partition& partition);
 

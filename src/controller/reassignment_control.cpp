@@ -56,7 +56,9 @@ struct Reassignments {
         if (replicas.size() != factor)
             if (auto error = check_rules(topic_rules, {.name = topic, .replicas = {replicas.size()}}); error.is_error())
                 return error;
+        const std::vector<NodeId> original = without(partition.replicas, partition.adding_replicas);
         begin_reassignment(state.image(), partition, replicas);
+        keep_original_order(state.image(), partition, original);
         return {};
     }
 

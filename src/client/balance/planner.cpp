@@ -283,7 +283,9 @@ class Planner {
             --(brokers_[partition.replicas.front()].*count);
             ++(brokers_[leader].*count);
         }
-        std::swap(partition.replicas.front(), *std::ranges::find(partition.replicas, leader));
+        // The others keep their order, so that a cancelled move returns to the former leader.
+        const auto place = std::ranges::find(partition.replicas, leader);
+        std::rotate(partition.replicas.begin(), place, std::next(place));
     }
 
     void even_leaders() {

@@ -45,7 +45,7 @@ class Reassignments : public testing::Test {
 
 TEST_F(Reassignments, NewReplicasJoinFirstAndOldOnesLeaveOnceTheyAreInSync) {
     EXPECT_EQ(reassign({4, 2, 3}), ErrorCode::none);
-    expect_replicas({4, 2, 3, 1}, {4}, {1});
+    expect_replicas({4, 1, 2, 3}, {4}, {1});
     EXPECT_EQ(partition().leader, NodeId(1));
     EXPECT_EQ(partition().leader_epoch, LeaderEpoch(0));
 
@@ -91,7 +91,7 @@ TEST_F(Reassignments, NewOrderIsInForceAtOnce) {
 TEST_F(Reassignments, FewerReplicasWaitUntilThoseThatStayAreInSync) {
     cluster_.change_isr("events", 0, {1, 2});
     reassign({1, 3});
-    expect_replicas({1, 3, 2}, {}, {2});
+    expect_replicas({1, 2, 3}, {}, {2});
     EXPECT_EQ(cluster_.change_isr("events", 0, {1, 2, 3}).error_code, ErrorCode::none);
     expect_replicas({1, 3}, {}, {});
 }
@@ -112,6 +112,18 @@ TEST_F(Reassignments, CancelReturnsToTheOriginalReplicas) {
     expect_replicas({1, 2, 3}, {}, {});
     EXPECT_EQ(partition().isr, nodes({1, 2, 3}));
     EXPECT_EQ(partition().leader_epoch, LeaderEpoch(1));
+}
+
+TEST_F(Reassignments, CancelKeepsTheOrderOfTheOriginalReplicas) {
+    const std::vector<std::vector<std::int32_t>> targets{{4, 2, 3}, {2, 3, 4}, {3, 4, 5}, {4, 1, 3}, {2, 4}, {5, 4, 1}};
+    for (const std::vector<std::int32_t>& target : targets) {
+        EXPECT_EQ(reassign(target), ErrorCode::none);
+        EXPECT_EQ(cancel(), ErrorCode::none);
+        expect_replicas({1, 2, 3}, {}, {});
+    }
+    reassign({3, 2, 4});
+    cancel();
+    expect_replicas({1, 3, 2}, {}, {});
 }
 
 TEST_F(Reassignments, CancelThatWouldLoseRecordsNeedsUncleanElections) {
