@@ -63,7 +63,7 @@ void count_partition(PartitionNumbers& numbers, const Partition& partition) {
     if (!partition.is_led) return;
     ++numbers.led;
     if (!is_preferred) ++numbers.not_preferred;
-    if (state.isr.size() < state.replicas.size()) ++numbers.under_replicated;
+    if (partition.is_under_replicated()) ++numbers.under_replicated;
     if (partition.is_under_minimum()) ++numbers.under_min_isr;
     if (partition.is_at_minimum()) ++numbers.at_min_isr;
     if (!state.adding_replicas.empty() || !state.removing_replicas.empty()) ++numbers.moving;
@@ -168,7 +168,7 @@ void add_partition_metrics(Page& page, const Numbers& numbers) {
              numbers->leaderless);
     page.add("moldau_led_partitions", Type::gauge, "Partitions that this node leads.", numbers->led);
     page.add("moldau_under_replicated_partitions", Type::gauge,
-             "Partitions that this node leads and that have replicas which are not in sync.",
+             "Partitions that this node leads and that have too few replicas in sync, not counting those a move adds.",
              numbers->under_replicated);
     page.add("moldau_under_min_isr_partitions", Type::gauge,
              "Partitions that this node leads and that have fewer replicas in sync than min.insync.replicas.",

@@ -45,6 +45,10 @@ struct PartitionNumbers {
         std::size_t segments = 0;
         replication::PartitionTraffic traffic{};
 
+        /// As in Kafka, the replicas that a move adds are not expected in sync.
+        bool is_under_replicated() const {
+            return state->isr.size() + state->adding_replicas.size() < state->replicas.size();
+        }
         bool is_at_minimum() const { return state->isr.size() == min_in_sync; }
         bool is_under_minimum() const { return state->isr.size() < min_in_sync; }
     };

@@ -58,7 +58,7 @@ std::int64_t in_sync_count(const Scrape& /*scrape*/, const Replica& replica) {
 }
 
 std::int64_t is_under_replicated(const Scrape& /*scrape*/, const Replica& replica) {
-    return replica.state->isr.size() < replica.state->replicas.size() ? 1 : 0;
+    return replica.is_under_replicated() ? 1 : 0;
 }
 
 std::optional<std::int64_t> committed_offset(const Scrape& /*scrape*/, const Commit& commit) {
