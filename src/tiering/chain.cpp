@@ -76,14 +76,17 @@ std::uint64_t bytes_of_link(const Link& link) {
     return static_cast<std::uint64_t>(static_cast<double>(segment.size_bytes) * share);
 }
 
+bool RetentionRule::has_expired(Timestamp max_timestamp, std::uint64_t later_bytes, Timestamp now) const {
+    return (bytes >= 0 && std::cmp_greater_equal(later_bytes, bytes)) || (ms >= 0 && max_timestamp < now - ms);
+}
+
 Offset expired_end(const Chain& chain, std::uint64_t local_bytes, const RetentionRule& rule, Timestamp now) {
     std::uint64_t left = local_bytes;
     for (const Link& link : chain) left += bytes_of_link(link);
     Offset end(0);
     for (const Link& link : chain) {
         left -= bytes_of_link(link);
-        const bool is_excess = rule.bytes >= 0 && std::cmp_greater_equal(left, rule.bytes);
-        if (!is_excess && (rule.ms < 0 || link.segment->max_timestamp >= now - rule.ms)) break;
+        if (!rule.has_expired(link.segment->max_timestamp, left, now)) break;
         end = link.end;
     }
     return end;

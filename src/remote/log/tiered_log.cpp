@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 
 namespace moldau::remote {
@@ -15,6 +16,8 @@ namespace {
 
 /// Copying gets a turn after so many.
 constexpr std::size_t max_confirmations_in_round = 32;
+/// Each reads a file on the shard.
+constexpr std::size_t max_expiries_in_round = 256;
 constexpr runtime::Duration first_round_backoff = std::chrono::milliseconds(500);
 /// For a follower's catalogue to reach the copy that its leader has named.
 constexpr runtime::Duration catalogue_timeout = std::chrono::seconds(5);
@@ -134,8 +137,9 @@ Task<Result<bool>> TieredLog::work() {
     if (const auto epoch = partition_->led_epoch()) {
         if (has_remote_part()) apply_retention();
         if (is_loaded()) add(co_await delete_obsolete(*epoch));
-        if (is_copying() && partition_->led_epoch()) add(co_await copy_next(std::nullopt));
+        if (is_copying() && partition_->led_epoch()) add(co_await copy_or_expire());
     }
+    if (!is_copying() || !partition_->led_epoch()) copy_failing_since_.reset();
     add(co_await replace_damaged());
     if (const Result<> settled = co_await settle_attempts(); !settled) add(std::unexpected(settled.error()));
     if (is_loaded() && is_tiered()) add(co_await release_copied());
@@ -210,6 +214,43 @@ void TieredLog::apply_retention() {
     log::info("{}-{}: remote retention deletes the offsets {} to {} (retention.ms={}, retention.bytes={})",
               log().name().topic, key_.second, log().log_start(), start - 1, config.retention_ms,
               config.retention_bytes);
+    partition_->raise_log_start(start);
+}
+
+// An expired segment is still copied, because only a copy can be restored during the delay of deletions. So a short
+// failure, or a backlog, gives up none.
+Task<Result<bool>> TieredLog::copy_or_expire() {
+    Result<bool> copied = co_await copy_next(std::nullopt);
+    if (copied) {
+        copy_failing_since_.reset();
+        co_return copied;
+    }
+    copy_failing_since_ = copy_failing_since_.value_or(tools_.shard.now());
+    const bool has_lasted = (tools_.shard.now() - *copy_failing_since_) / 2 >= tools_.settings.task_interval;
+    if (has_lasted && is_copying() && partition_->led_epoch()) expire_uncopied();
+    co_return copied;
+}
+
+void TieredLog::expire_uncopied() {
+    MOLDAU_ASSERT(is_copying() && partition_->led_epoch());
+    const storage::LogConfig& config = log().config();
+    Offset start = log().log_start();
+    // Older records in remote storage must expire first.
+    if (!config.cleanup_delete || start < log().local_start()) return;
+    const tiering::RetentionRule rule{config.retention_ms, config.retention_bytes};
+    const Timestamp now = tools_.shard.clock().wall_time();
+    for (std::size_t count = 0; count < max_expiries_in_round; ++count) {
+        const auto segment = log().export_segment(start, log().last_stable_offset(partition_->high_watermark()), now);
+        if (!segment || !*segment) break;
+        const Offset end = (*segment)->state.end;
+        if (!rule.has_expired((*segment)->max_timestamp, log().bytes_from(end), now)) break;
+        start = end;
+    }
+    if (start <= log().log_start()) return;
+    tools_.warn(
+        fmt::format("{}-{}: retention deletes the offsets {} to {}, which could not be copied to remote storage "
+                    "(retention.ms={}, retention.bytes={})",
+                    log().name().topic, key_.second, log().log_start(), start - 1, rule.ms, rule.bytes));
     partition_->raise_log_start(start);
 }
 

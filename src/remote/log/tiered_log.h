@@ -133,6 +133,11 @@ class TieredLog final : public replication::RemoteLog {
     Result<> extend_first_epoch();
     Result<> roll_if_idle();
     void apply_retention();
+    /// Copies the next segment. If that keeps failing, it gives up the expired ones. Requires: is_copying(), and it
+    /// leads.
+    runtime::Task<Result<bool>> copy_or_expire();
+    /// Raises the log start past expired segments that await their copy. Requires: as copy_or_expire().
+    void expire_uncopied();
     /// Commits "delete started". The Remover does the rest.
     runtime::Task<Result<bool>> delete_copies(std::vector<tiering::SegmentPtr> copies);
     runtime::Task<Result<bool>> delete_obsolete(LeaderEpoch epoch);
@@ -204,6 +209,7 @@ class TieredLog final : public replication::RemoteLog {
     runtime::TimePoint next_handover_at_ = runtime::TimePoint::min();
     bool is_due_ = false;  ///< the task should not wait for its interval
     std::optional<runtime::TimePoint> failing_since_;
+    std::optional<runtime::TimePoint> copy_failing_since_;  ///< while it leads
     std::string problem_;
     std::optional<ReadFailures> read_failures_;
     Offset reported_gap_ = no_offset;
