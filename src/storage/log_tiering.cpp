@@ -62,11 +62,11 @@ std::uint64_t Log::bytes_from(Offset offset) const {
 Result<bool> Log::is_idle_for_too_long(Timestamp now) {
     Segment& segment = active();
     if (segment.size_bytes() == 0) return false;
-    // The records of a backfill are old when they arrive.
-    const std::int64_t age_ms = std::min(segment.waited_for_roll(now, now), now - segment.opened_at());
-    if (age_ms > config_.segment_ms) return true;
-    MOLDAU_TRY(newest, segment.retention_timestamp());
-    return config_.local_retention_ms >= 0 && now - std::max(newest, segment.modified_at) > config_.local_retention_ms;
+    // The records of a backfill are old when they arrive, and a timestamp in the future gives no age.
+    const std::int64_t idle_ms = now - segment.modified_at;
+    const std::int64_t age_ms =
+        std::min(std::max(segment.waited_for_roll(now, now), idle_ms), now - segment.opened_at());
+    return age_ms > config_.segment_ms || (config_.local_retention_ms >= 0 && idle_ms > config_.local_retention_ms);
 }
 
 Result<std::optional<SegmentExport>> Log::export_segment(Offset offset, Offset stable_end, Timestamp now) {
@@ -78,7 +78,7 @@ Result<std::optional<SegmentExport>> Log::export_segment(Offset offset, Offset s
     MOLDAU_TRY(newest, segment.retention_timestamp());
     const bool is_due =
         (config_.copy_lag_ms < 0 && config_.copy_lag_bytes < 0) || config_.copy_lag_ms == 0 ||
-        (config_.copy_lag_ms > 0 && now - newest >= config_.copy_lag_ms) ||
+        (config_.copy_lag_ms > 0 && now - std::min(newest, segment.modified_at) >= config_.copy_lag_ms) ||
         (config_.copy_lag_bytes >= 0 && std::cmp_greater_equal(bytes_from(end), config_.copy_lag_bytes));
     if (!is_due) return std::nullopt;
     if (!epochs_.epoch_of(std::max(segment.base(), log_start_)))
@@ -128,7 +128,8 @@ Result<Offset> Log::locally_expired_end(Timestamp now) {
     local.retention_ms = config_.local_retention_ms;
     local.retention_bytes = config_.local_retention_bytes;
     const RetentionScan scan(local, segments_, log_start_, log_end_, scratch_);
-    MOLDAU_TRY(expired, scan.list_expired(now, std::min(active_segment_base(), recovery_point_)));
+    MOLDAU_TRY(expired,
+               scan.list_expired(now, std::min(active_segment_base(), recovery_point_), AgeBy::records_or_file));
     return segments_[std::min(expired.count, segments_.size() - 1)]->base();
 }
 

@@ -16,7 +16,7 @@ constexpr std::uint64_t least_removed_active_bytes = 1 << 20;
 
 }  // namespace
 
-Result<ExpiredSegments> RetentionScan::list_expired(Timestamp now, Offset limit) const {
+Result<ExpiredSegments> RetentionScan::list_expired(Timestamp now, Offset limit, AgeBy age) const {
     const bool by_policy = config_.cleanup_delete;
     std::uint64_t size = 0;
     for (const auto& segment : segments_) size += segment->size_bytes();
@@ -34,6 +34,9 @@ Result<ExpiredSegments> RetentionScan::list_expired(Timestamp now, Offset limit)
             reason = fmt::format("all records are below the log start offset {}", log_start_);
         } else if (by_policy && excess > 0 && segment.size_bytes() <= excess) {
             reason = fmt::format("the log has {} bytes, more than retention.bytes={}", size, config_.retention_bytes);
+        } else if (by_policy && config_.retention_ms >= 0 && age == AgeBy::records_or_file &&
+                   now - segment.modified_at > config_.retention_ms) {
+            reason = fmt::format("the file was last written at {}", utc(segment.modified_at));
         } else if (by_policy && config_.retention_ms >= 0) {
             MOLDAU_TRY(told, segment.retention_timestamp());
             if (now - told <= config_.retention_ms) break;

@@ -18,6 +18,12 @@ struct ExpiredSegments {
     std::string reason{};   ///< of the last, which holds for those before it, too
 };
 
+/// Where the age of a segment comes from.
+enum class AgeBy : std::uint8_t {
+    records,
+    records_or_file,  ///< the older of both, so that a timestamp in the future delays nothing
+};
+
 class RetentionScan {
  public:
     RetentionScan(const LogConfig& config, std::span<const std::unique_ptr<Segment>> segments, Offset log_start,
@@ -25,7 +31,7 @@ class RetentionScan {
         : config_(config), segments_(segments), log_start_(log_start), log_end_(log_end), scratch_(scratch) {}
 
     /// Returns the expired segments that end at or before `limit`. May read from the disk.
-    Result<ExpiredSegments> list_expired(Timestamp now, Offset limit) const;
+    Result<ExpiredSegments> list_expired(Timestamp now, Offset limit, AgeBy age = AgeBy::records) const;
 
  private:
     const LogConfig& config_;
