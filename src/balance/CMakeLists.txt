@@ -1,6 +1,7 @@
 moldau_module(balance
   SOURCES
     balancer.cpp
+    core/criteria.cpp
     core/disk_relief.cpp
     core/membership.cpp
     core/plans.cpp

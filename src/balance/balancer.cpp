@@ -12,6 +12,7 @@
 #include <moldau/client/net_connector.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metrics/text_format.h>
+#include <moldau/runtime/all.h>
 
 #include "core/policy.h"
 
@@ -23,9 +24,11 @@ using runtime::Task;
 
 constexpr runtime::Duration tick = std::chrono::seconds(1);
 constexpr runtime::Duration request_timeout = std::chrono::seconds(10);
+/// The machine of a fenced broker may be gone.
+constexpr runtime::Duration fenced_broker_timeout = std::chrono::seconds(2);
 constexpr std::size_t max_remembered_actions = 50;
 constexpr std::array state_names{"off", "paused", "waiting", "moving", "blocked", "balanced"};
-constexpr std::array cause_names{"lost_broker", "full_disk", "replicas", "leaders", "traffic"};
+constexpr std::array cause_names{"lost_broker", "full_disk", "racks", "replicas", "leaders", "traffic"};
 
 Settings read_settings(const metadata::ConfigView& config) {
     const auto flag = [&](std::string_view key) {
@@ -69,6 +72,13 @@ Outcome<> first_failure(const Outcome<client::PartitionRefusals>& refusals) {
     return {};
 }
 
+/// Returns whether the broker has responded.
+Task<bool> add_fenced_disks(client::Session& session, NodeId broker, Survey& survey) {
+    auto disks = co_await client::fetch_bootstrap_disks(session);
+    if (disks) survey.fenced_disks[broker] = std::move(*disks);
+    co_return disks.has_value();
+}
+
 class BrokerBalancer final : public Balancer {
  public:
     BrokerBalancer(runtime::Shard& shard, node::Node& node) : shard_(shard), node_(node) {}
@@ -82,7 +92,7 @@ class BrokerBalancer final : public Balancer {
     Task<void> stop() override {
         is_stopped_ = true;
         stopped_.notify_all();
-        if (term_) term_->session.close();
+        if (term_) term_->close();
         co_await tasks_.close();
     }
 
@@ -119,7 +129,13 @@ class BrokerBalancer final : public Balancer {
         Term(runtime::Shard& shard, client::Connector& connector, runtime::Endpoint own)
             : session(shard, connector, {{std::move(own)}, request_timeout}) {}
 
+        void close() {
+            session.close();
+            for (const auto& probe : probes) probe->close();
+        }
+
         client::Session session;
+        std::vector<std::unique_ptr<client::Session>> probes;  ///< to fenced brokers, during a survey
         Policy policy;
         runtime::TimePoint next_survey_at = runtime::TimePoint::min();
         client::Moves throttled;            ///< the last batch
@@ -143,7 +159,10 @@ class BrokerBalancer final : public Balancer {
             if (!is_in_charge() || (!settings_.is_enabled && !(term_ && term_->may_have_throttles))) {
                 term_.reset();
                 enter(State::off, "");
-            } else if (!node_.lacks_lease(shard_)) {
+            } else if (node_.lacks_lease(shard_)) {
+                if (term_) term_->next_survey_at = runtime::TimePoint::min();
+                if (settings_.is_enabled) enter(State::waiting, "this broker has no contact with the controller");
+            } else {
                 co_await take_turn(settings_ != before);
             }
             if (!is_stopped_) co_await stopped_.wait(shard_.now() + std::min(tick, settings_.interval));
@@ -193,14 +212,30 @@ class BrokerBalancer final : public Balancer {
                 survey.traffic[{each.topic.str(), each.partition_index.value()}] = {id, each.written_bytes,
                                                                                     each.read_bytes};
         }
+        if (settings_.is_enabled && !is_stopped_) co_await probe_fenced_brokers(survey);
         co_return Outcome<>();
+    }
+
+    /// Metadata does not list fenced brokers, so each needs a session of its own.
+    Task<void> probe_fenced_brokers(Survey& survey) {
+        std::vector<Task<bool>> calls;
+        for (const auto& [id, broker] : brokers_) {
+            const metadata::Endpoint* endpoint = broker.find_endpoint(node_.options().inter_broker_listener);
+            if (!broker.fenced || endpoint == nullptr) continue;
+            const runtime::Endpoint address{endpoint->host, endpoint->port};
+            term_->probes.push_back(term_->session.another({{address}, fenced_broker_timeout}));
+            calls.push_back(add_fenced_disks(*term_->probes.back(), id, survey));
+        }
+        co_await runtime::all(shard_, std::move(calls));
+        term_->probes.clear();
     }
 
     Task<Outcome<>> carry_out(const Step& step) {
         client::Session& session = term_->session;
         CLI_CO_CHECK(first_failure(co_await change_moves(session, step.cancelled, client::MoveChange::cancel)));
         for (const auto& [name, move] : step.cancelled)
-            note(fmt::format("cancels the move of {}, because it is stuck and a broker is lost", to_text(name)));
+            note(
+                fmt::format("cancels the move of {}, because it is stuck and a broker is lost or full", to_text(name)));
         CLI_CO_CHECK(first_failure(co_await elect_leaders(session, step.elections, client::Election::preferred)));
         if (!step.started.is_empty()) co_return co_await start_moves(step);
         if (!step.is_copying) co_return step.state == State::moving ? Outcome<>() : co_await remove_throttles();

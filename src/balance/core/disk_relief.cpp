@@ -48,6 +48,8 @@ class DiskRelief {
     }
 
     bool move_within(NodeId broker, const Disk& source, const client::TopicPartition& name, std::int64_t size) {
+        const auto owner = layout_.brokers.find(broker);
+        if (owner == layout_.brokers.end() || owner->second.state == client::LayoutBroker::State::stopped) return false;
         const auto room_of = [this](const Disk& disk) {
             return disk.is_cordoned ? -1 : room_up_to(disk, percent_ - 2 * disk_margin_percent);
         };

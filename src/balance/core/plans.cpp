@@ -7,6 +7,8 @@
 
 #include <moldau/client/admin/planner.h>
 
+#include "core/criteria.h"
+
 namespace moldau::balance {
 
 using client::Layout;
@@ -14,8 +16,6 @@ using client::LayoutPartition;
 using BrokerState = client::LayoutBroker::State;
 
 namespace {
-
-constexpr std::int64_t tolerated_spread_percent = 10;
 
 /// Of the numbers of replicas or preferred leaders on the running brokers.
 struct Spread {
@@ -44,19 +44,25 @@ Spread spread_after(const Layout& layout, const client::Moves& moves, Cause coun
         sum += counts[id];
         ++brokers;
     }
-    const std::int64_t gap = spread.most - spread.least;
-    spread.is_tolerated = gap <= 1 || gap * brokers * 100 <= sum * tolerated_spread_percent;
+    spread.is_tolerated = is_tolerated_gap(spread.most - spread.least, sum, brokers);
     return spread;
 }
 
 // Racks or full disks may keep the numbers apart for good. The planner must not follow every change of sizes then.
 Plan even_out(const Layout& layout, Cause counted) {
     const Spread before = spread_after(layout, {}, counted);
-    if (before.is_tolerated) return {};
+    const bool repairs_racks = counted == Cause::replicas && has_crowded_racks(layout);
+    if (before.is_tolerated && !repairs_racks) return {};
     Result<client::Moves> moves = plan_moves(
         layout, {.evens_replicas = counted == Cause::replicas, .evens_leaders = true, .ignores_bytes = true});
     if (!moves) return {.reason = moves.error().message};
-    if (spread_after(layout, *moves, counted).sum_of_squares >= before.sum_of_squares) return {};
+    const auto adds_rack = [&layout](const auto& each) {
+        return count_racks(layout, each.second.to) > count_racks(layout, each.second.from);
+    };
+    // Racks come first, also if they take the numbers further apart.
+    if (repairs_racks && std::ranges::any_of(*moves, adds_rack))
+        return {Cause::racks, "some partitions are in too few racks", std::move(*moves)};
+    if (before.is_tolerated || spread_after(layout, *moves, counted).sum_of_squares >= before.sum_of_squares) return {};
     return {counted,
             fmt::format("brokers have {} to {} {}", before.least, before.most,
                         counted == Cause::replicas ? "replicas" : "leaders"),
@@ -101,12 +107,12 @@ Layout layout_of(const metadata::Image& image, const client::Disks& disks, std::
     }
     for (const auto& [name, topic] : image.topics_by_name) {
         for (const auto& [index, partition] : topic->partitions) {
-            if (std::ranges::find_first_of(cordoned, partition.replicas) != cordoned.end()) continue;
             LayoutPartition& placed = layout.partitions.emplace_back(
                 client::TopicPartition{name, index.value()}, partition.replicas, 0, disks.contains(partition.leader));
             if (!placed.has_leader) continue;
             for (const client::Disk& disk : disks.at(partition.leader))
                 if (disk.replicas.contains(placed.name)) placed.size_bytes = disk.replicas.at(placed.name);
+            placed.has_leader = std::ranges::find_first_of(cordoned, partition.replicas) == cordoned.end();
         }
     }
     return layout;
@@ -117,14 +123,19 @@ Plan replace_lost(Layout layout, const std::set<NodeId>& lost) {
         std::ranges::count(layout.brokers | std::views::values, BrokerState::running, &client::LayoutBroker::state);
     std::set<NodeId> replaced;
     std::string obstacle;
+    const auto is_cordoned = [&layout](NodeId id) {
+        return layout.brokers.contains(id) && layout.brokers.at(id).state == BrokerState::cordoned;
+    };
     std::erase_if(layout.partitions, [&](const LayoutPartition& each) {
         const auto broker = std::ranges::find_first_of(each.replicas, lost);
         if (broker == each.replicas.end()) return false;
         const bool is_movable = each.has_leader && std::ssize(each.replicas) <= targets;
         if (is_movable) replaced.insert(*broker);
-        if (!is_movable && obstacle.empty())
-            obstacle = fmt::format("broker {} is lost, but {} has {}", *broker, to_text(each.name),
-                                   each.has_leader ? "a replica on every other broker" : "no leader to copy from");
+        if (!is_movable && obstacle.empty()) {
+            std::string_view cause = each.has_leader ? "a replica on every other broker" : "no leader to copy from";
+            if (std::ranges::any_of(each.replicas, is_cordoned)) cause = "a replica on a cordoned broker";
+            obstacle = fmt::format("broker {} is lost, but {} has {}", *broker, to_text(each.name), cause);
+        }
         return !is_movable;
     });
     if (replaced.empty()) return {.reason = obstacle};

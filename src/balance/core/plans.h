@@ -9,7 +9,7 @@
 
 namespace moldau::balance {
 
-enum class Cause : std::uint8_t { lost_broker, full_disk, replicas, leaders, traffic };
+enum class Cause : std::uint8_t { lost_broker, full_disk, racks, replicas, leaders, traffic };
 
 struct Plan {
     Cause cause = Cause::replicas;
@@ -33,19 +33,20 @@ const metadata::Partition* find_partition(const metadata::Image& image, const cl
 /// A broker chooses the disk for a new replica itself, so only the room of its fullest disk is certain.
 enum class Room : std::uint8_t { of_fullest_disk, of_all_disks };
 
-/// Brokers have room until their disks are `percent` full. Leaves out the partitions that no move may name, because a
-/// replica is on a cordoned broker. Requires: no partition is moving.
+/// Brokers have room until their disks are `percent` full. A partition with a replica on a cordoned broker counts as
+/// one without a leader, because no move may name it. Requires: no partition is moving.
 client::Layout layout_of(const metadata::Image& image, const client::Disks& disks, std::int64_t percent, Room room);
 
 /// Skips partitions that have no leader, or more replicas than there are brokers.
 Plan replace_lost(client::Layout layout, const std::set<NodeId>& lost);
 
-/// Prefers another disk of the same broker. Leaves `pinned` alone. Requires: the layout has the brokers of all
-/// replicas.
+/// Prefers another disk of the same broker, unless that is fenced. Leaves `pinned` alone. Requires: the layout has the
+/// brokers of all replicas.
 Plan relieve_disks(client::Layout layout, client::Disks disks, std::int64_t percent,
                    const client::TopicPartitionSet& pinned);
 
-/// Both plan only if the numbers differ by more than 10 % of their mean, and the plan improves that.
+/// Both plan only if the numbers differ by more than 10 % of their mean, and the plan improves that. The first also
+/// plans if it can take a partition to more racks.
 Plan even_replicas(client::Layout layout, const client::TopicPartitionSet& pinned);
 Plan even_leaders(const client::Layout& layout);
 

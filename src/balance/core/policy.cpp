@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/criteria.h"
+
 namespace moldau::balance {
 
 using client::TopicPartition;
@@ -84,7 +86,10 @@ Step Policy::next(const metadata::Image& image, const std::optional<Survey>& sur
     lost_ = membership_.lost(settings, now);
     if (survey) {
         traffic_.add(survey->traffic, now, settings.settle_time);
-        has_disk_moves_ = !running_disk_moves(survey->disks).empty();
+        const std::vector<client::DiskMove> disk_moves = running_disk_moves(survey->disks);
+        has_disk_moves_ = !disk_moves.empty();
+        for (const client::DiskMove& move : disk_moves) unloaded_at_[move.broker] = now;
+        note_full_brokers(*survey);
     }
     const Partitions partitions(image, lost_, settings.max_moves);
     if (survey) {
@@ -97,18 +102,32 @@ Step Policy::next(const metadata::Image& image, const std::optional<Survey>& sur
     step.bytes_per_second = settings.bytes_per_second;
     step.is_copying = has_disk_moves_;
     for (const auto& [name, move] : client::with_running(step.started.moves, partitions.running)) {
+        for (const NodeId id : all_but(move.from, move.to)) unloaded_at_[id] = now;
         if (move.added().empty()) continue;
         const auto followers = static_cast<double>(move.from.size() + move.added().size() - 1);
         step.bytes_per_second += static_cast<std::int64_t>(traffic_.of(name).written * followers);
         step.is_copying = true;
     }
+    for (const client::DiskMove& move : step.started.disk_moves) unloaded_at_[move.broker] = now;
     if (step.is_copying) copied_at_ = now;
     return step;
 }
 
+// The first moves make a little room. The relief goes on while the broker stays fenced, or it would soon be full again.
+void Policy::note_full_brokers(const Survey& survey) {
+    std::set<NodeId> full;
+    for (const auto& [id, disks] : survey.disks)
+        if (std::ranges::any_of(disks, &client::Disk::is_full)) full.insert(id);
+    for (const auto& [id, disks] : survey.fenced_disks)
+        if (full_.contains(id) || std::ranges::any_of(disks, &client::Disk::is_full)) full.insert(id);
+    std::erase_if(full, [this](NodeId id) { return lost_.contains(id); });
+    if (!std::ranges::includes(full_, full)) plan_ = {};
+    full_ = std::move(full);
+}
+
 Step Policy::decide(const metadata::Image& image, const Partitions& partitions, const std::optional<Survey>& survey) {
     const std::string unrest = membership_.unrest(settings_, now_);
-    if (!settings_.is_enabled || settings_.is_paused || !unrest.empty()) {
+    if (!settings_.is_enabled || settings_.is_paused || (!unrest.empty() && full_.empty())) {
         plan_ = {};
         if (!settings_.is_enabled) return {State::off};
         return settings_.is_paused ? Step{State::paused} : Step{State::waiting, unrest};
@@ -126,7 +145,7 @@ Step Policy::decide(const metadata::Image& image, const Partitions& partitions, 
                 .elections = partitions.misled};
     if (plan_.is_empty()) {
         if (!survey) return {.state = State::moving, .reason = plan_.reason, .needs_survey = true};
-        Step idle = make_plan(image, partitions, survey->disks);
+        Step idle = make_plan(image, partitions, *survey);
         if (plan_.is_empty()) {
             plan_ = {};
             return idle;
@@ -136,7 +155,7 @@ Step Policy::decide(const metadata::Image& image, const Partitions& partitions, 
         plan_ = {};
         return {State::waiting, partitions.lagging};
     }
-    if (now_ < next_batch_at_) return {State::moving, plan_.reason};
+    if (now_ < next_batch_at_ && full_.empty()) return {State::moving, plan_.reason};
     return {State::moving, plan_.reason, take_batch(image)};
 }
 
@@ -151,23 +170,29 @@ Step Policy::watch_moves(const Partitions& partitions) {
                                             to_text(partitions.running.begin()->first))};
     }
     for (const auto& [name, move] : partitions.running)
-        if (names_any(move.added(), lost_) || (is_stuck && partitions.needs_repair)) step.cancelled[name] = move;
+        if (names_any(move.added(), lost_) || names_any(move.added(), full_) ||
+            (is_stuck && (partitions.needs_repair || !full_.empty())))
+            step.cancelled[name] = move;
     return step;
 }
 
-Step Policy::make_plan(const metadata::Image& image, const Partitions& partitions, const client::Disks& disks) {
+Step Policy::make_plan(const metadata::Image& image, const Partitions& partitions, const Survey& survey) {
+    const client::Disks& disks = survey.disks;
     if (!std::ranges::all_of(planned_brokers_, [&disks](NodeId id) { return disks.contains(id); }))
         return {State::waiting, "not all brokers have reported their disks"};
     rest_arrived_replicas(disks);
     std::string obstacle;
+    if (!full_.empty()) {
+        Step relief = plan_for_full_brokers(image, survey);
+        if (relief.state != State::blocked || !membership_.unrest(settings_, now_).empty()) return relief;
+        obstacle = std::move(relief.reason);
+    }
     const auto adopt = [&](Plan plan) {
         if (obstacle.empty()) obstacle = plan.reason;
         plan_ = std::move(plan);
         return !plan_.is_empty();
     };
-    const std::int64_t percent = settings_.disk_percent;
-    client::Layout layout =
-        layout_of(image, disks, percent == 100 ? percent : percent - 2 * disk_margin_percent, Room::of_fullest_disk);
+    client::Layout layout = layout_of(image, disks, target_percent(), Room::of_fullest_disk);
     if (!lost_.empty()) {
         Plan plan = replace_lost(layout, lost_);
         if (plan.is_empty())
@@ -182,9 +207,46 @@ Step Policy::make_plan(const metadata::Image& image, const Partitions& partition
         if (copied_at_ && now_ - *copied_at_ < settings_.settle_time + settings_.delete_delay) plan_ = {};
         return {State::waiting, "a disk is full, but the last moves may still free space"};
     }
+    if (!full_.empty()) return {State::blocked, obstacle};
     if (adopt(plan_for_replicas(layout, pinned)) || adopt(even_leaders(layout)) || adopt(plan_for_traffic(layout)))
         return {};
-    if (!obstacle.empty()) return {State::blocked, obstacle};
+    return obstacle.empty() ? judge(image, partitions, disks) : Step{State::blocked, obstacle};
+}
+
+// Producers of such a broker have lost a replica or cannot write at all, so it waits for no quiet time and no rest.
+Step Policy::plan_for_full_brokers(const metadata::Image& image, const Survey& survey) {
+    client::Disks full;
+    for (const NodeId id : full_) {
+        const auto unloaded = unloaded_at_.find(id);
+        if (unloaded == unloaded_at_.end() || now_ - unloaded->second >= settings_.delete_delay + settings_.interval)
+            full[id] = (survey.disks.contains(id) ? survey.disks : survey.fenced_disks).at(id);
+    }
+    for (const std::int64_t percent : {target_percent(), settings_.disk_percent}) {
+        client::Layout layout = layout_of(image, survey.disks, percent, Room::of_fullest_disk);
+        const auto is_gone = [&](NodeId id) { return lost_.contains(id) || !layout.brokers.contains(id); };
+        std::erase_if(layout.partitions, [&](const auto& each) { return std::ranges::any_of(each.replicas, is_gone); });
+        plan_ = relieve_disks(std::move(layout), full, settings_.disk_percent, {});
+        if (!plan_.is_empty()) return {};
+    }
+    if (!plan_.reason.empty()) return {State::blocked, plan_.reason};
+    for (const auto& [id, disks] : full)
+        if (const auto disk = std::ranges::find_if(disks, &client::Disk::is_full); disk != disks.end())
+            return {State::blocked,
+                    fmt::format("{} of broker {} is full, but moldau.balance.disk.percent={} allows that", disk->path,
+                                id, settings_.disk_percent)};
+    return {State::waiting, fmt::format("broker {} was full, and is getting room again", *full_.begin())};
+}
+
+std::int64_t Policy::target_percent() const {
+    return settings_.disk_percent == 100 ? 100 : settings_.disk_percent - 2 * disk_margin_percent;
+}
+
+Step Policy::judge(const metadata::Image& image, const Partitions& partitions, const client::Disks& disks) {
+    client::TopicPartitionSet resting = pinned_by(resting_replicas_);
+    for (const auto& [replica, time] : departures_) resting.insert(replica.first);
+    const client::Layout layout = layout_of(image, disks, target_percent(), Room::of_fullest_disk);
+    if (const auto found = find_imbalance(layout, disks, lost_, resting, {settings_.disk_percent, target_percent()}))
+        return {found->is_blocked ? State::blocked : State::waiting, found->reason};
     return partitions.lagging.empty() ? Step{State::balanced} : Step{State::waiting, partitions.lagging};
 }
 
@@ -205,7 +267,10 @@ Plan Policy::plan_for_replicas(const client::Layout& layout, client::TopicPartit
 Plan Policy::plan_for_traffic(const client::Layout& layout) {
     uneven_since_ = traffic_.is_uneven(layout) ? std::optional(uneven_since_.value_or(now_)) : std::nullopt;
     if (!uneven_since_ || now_ - *uneven_since_ < 3 * settings_.settle_time) return {};
-    client::Moves moves = traffic_.spread_leaders(layout, pinned_by(resting_leaders_));
+    client::TopicPartitionSet pinned = pinned_by(resting_leaders_);
+    for (const client::LayoutPartition& partition : layout.partitions)
+        if (!partition.has_leader) pinned.insert(partition.name);
+    client::Moves moves = traffic_.spread_leaders(layout, pinned);
     if (moves.empty()) return {};
     return {Cause::traffic, "the leaders of one broker have much more traffic than the mean", std::move(moves)};
 }
@@ -230,7 +295,7 @@ Plan Policy::take_batch(const metadata::Image& image) {
         if (plan_.cause == Cause::traffic) resting_leaders_[move.key()] = now_;
         if (plan_.cause == Cause::full_disk)
             for (const NodeId broker : move.mapped().added()) reliefs_.push_back({move.key(), broker, "", ""});
-        if (plan_.cause == Cause::replicas)
+        if (plan_.cause == Cause::racks || plan_.cause == Cause::replicas)
             for (const NodeId broker : all_but(move.mapped().from, move.mapped().to))
                 departures_[{move.key(), broker}] = now_;
         batch.moves.insert(std::move(move));

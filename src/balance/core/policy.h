@@ -7,7 +7,7 @@
 //   waiting   brokers come and go, or replicas are not in sync
 //   moving    moves run, its own or an operator's
 //   blocked   something should move and cannot
-//   balanced  nothing is to be done
+//   balanced  the criteria of criteria.h hold
 
 #include <optional>
 
@@ -22,13 +22,14 @@ enum class State : std::uint8_t { off, paused, waiting, moving, blocked, balance
 struct Survey {
     client::Disks disks;
     TrafficCounts traffic;
+    client::Disks fenced_disks{};  ///< of the fenced brokers that respond; a full disk fences its broker
 };
 
 struct Step {
     State state = State::off;
     std::string reason{};
     Plan started{};
-    client::Moves cancelled{};              ///< they wait for a lost broker, or hold up its replacement
+    client::Moves cancelled{};              ///< they wait for a lost or full broker, or hold up its relief
     client::TopicPartitionSet elections{};  ///< of preferred leaders
     std::int64_t bytes_per_second = 0;      ///< the throttle for the started and running moves
     bool is_copying = false;                ///< moves run or start, so throttles must stay
@@ -55,8 +56,13 @@ class Policy {
 
     Step decide(const metadata::Image& image, const Partitions& partitions, const std::optional<Survey>& survey);
     Step watch_moves(const Partitions& partitions);
-    /// Returns the state for an empty plan.
-    Step make_plan(const metadata::Image& image, const Partitions& partitions, const client::Disks& disks);
+    void note_full_brokers(const Survey& survey);
+    /// Both return the state for an empty plan.
+    Step make_plan(const metadata::Image& image, const Partitions& partitions, const Survey& survey);
+    Step plan_for_full_brokers(const metadata::Image& image, const Survey& survey);
+    Step judge(const metadata::Image& image, const Partitions& partitions, const client::Disks& disks);
+    /// Returns how full a move may make a disk.
+    std::int64_t target_percent() const;
     Plan plan_for_replicas(const client::Layout& layout, client::TopicPartitionSet pinned);
     Plan plan_for_traffic(const client::Layout& layout);
     void rest_arrived_replicas(const client::Disks& disks);
@@ -67,6 +73,7 @@ class Policy {
     runtime::TimePoint now_{};
     Membership membership_;
     std::set<NodeId> lost_;
+    std::set<NodeId> full_;  ///< a disk takes no records, or the broker is still fenced for that. None is lost
     std::set<NodeId> planned_brokers_;
     Traffic traffic_;
     Plan plan_;
@@ -79,6 +86,7 @@ class Policy {
     RestingSince resting_leaders_;
     std::map<std::pair<client::TopicPartition, NodeId>, runtime::TimePoint> departures_;  ///< within rest_time
     std::optional<runtime::TimePoint> copied_at_;                                         ///< when moves last ran
+    std::map<NodeId, runtime::TimePoint> unloaded_at_;  ///< when a replica last left a disk of the broker
     std::optional<runtime::TimePoint> uneven_since_;
 };
 

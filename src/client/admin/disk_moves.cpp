@@ -8,23 +8,41 @@ namespace moldau::client {
 using protocol::ErrorCode;
 using runtime::Task;
 
+namespace {
+
+std::vector<Disk> usable_disks_of(const protocol::DescribeLogDirsResponse& response) {
+    std::vector<Disk> disks;
+    for (const auto& result : response.results) {
+        if (result.error_code != ErrorCode::none) continue;
+        Disk& disk =
+            disks.emplace_back(result.log_dir.str(), result.total_bytes, result.usable_bytes, result.is_cordoned);
+        for (const auto& topic : result.topics)
+            for (const auto& each : topic.partitions)
+                (each.is_future_key ? disk.arriving : disk.replicas)[{topic.name.str(), each.partition_index.value()}] =
+                    each.partition_size;
+    }
+    return disks;
+}
+
+}  // namespace
+
 Task<Outcome<Disks>> fetch_disks(Session& session) {
     Disks disks;
     for (const auto& [id, broker] : session.cluster().brokers) disks[id];
     for (auto& [id, own] : disks) {
         CLI_CO_TRY(answer, co_await describe_log_directories(session, id, nullptr));
-        for (const auto& result : answer->results) {
-            if (result.error_code != ErrorCode::none) continue;
-            Disk& disk =
-                own.emplace_back(result.log_dir.str(), result.total_bytes, result.usable_bytes, result.is_cordoned);
-            for (const auto& topic : result.topics)
-                for (const auto& each : topic.partitions)
-                    (each.is_future_key ? disk.arriving
-                                        : disk.replicas)[{topic.name.str(), each.partition_index.value()}] =
-                        each.partition_size;
-        }
+        own = usable_disks_of(answer.message);
     }
     co_return disks;
+}
+
+Task<Outcome<std::vector<Disk>>> fetch_bootstrap_disks(Session& session) {
+    protocol::DescribeLogDirsRequest request;
+    request.topics.reset();
+    CLI_CO_TRY(answer, co_await session.call(request));
+    if (answer->error_code != ErrorCode::none)
+        co_return std::unexpected(failure_of(answer->error_code, "the log directories"));
+    co_return usable_disks_of(answer.message);
 }
 
 Task<Outcome<>> move_to_disk(Session& session, NodeId broker, TopicPartitionSet names, std::string directory) {

@@ -1,13 +1,10 @@
-#include <algorithm>
-
+#include <moldau/client/admin/disk_layout.h>
 #include <moldau/client/admin/disks.h>
 #include <moldau/protocol/messages/describe_log_dirs.h>
-#include <moldau/storage/log_directory.h>
 
 namespace moldau::client {
 
 using protocol::ErrorCode;
-using storage::LogDirectory;
 
 runtime::Task<Outcome<std::vector<UnusableDisk>>> fetch_unusable_disks(Session& session, NodeId broker) {
     const protocol::DescribeLogDirsRequest request;  // names no partitions
@@ -18,11 +15,9 @@ runtime::Task<Outcome<std::vector<UnusableDisk>>> fetch_unusable_disks(Session& 
     for (const auto& directory : answer->results) {
         if (directory.error_code == ErrorCode::kafka_storage_error)
             disks.push_back({directory.log_dir.str(), 0, broker, true});
-        if (directory.error_code != ErrorCode::none || directory.total_bytes < 0) continue;  // older brokers tell none
-        const std::int64_t reserve = std::min<std::int64_t>(
-            LogDirectory::max_reserve_bytes, directory.total_bytes / std::int64_t{LogDirectory::reserve_share});
-        if (directory.usable_bytes <= reserve)
-            disks.push_back({directory.log_dir.str(), directory.usable_bytes, broker});
+        if (directory.error_code != ErrorCode::none) continue;
+        const Disk disk{directory.log_dir.str(), directory.total_bytes, directory.usable_bytes};
+        if (disk.is_full()) disks.push_back({disk.path, disk.free_bytes, broker});
     }
     co_return disks;
 }

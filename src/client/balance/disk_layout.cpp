@@ -1,8 +1,16 @@
 #include <algorithm>
 
 #include <moldau/client/admin/disk_layout.h>
+#include <moldau/storage/log_directory.h>
 
 namespace moldau::client {
+
+bool Disk::is_full() const {
+    using storage::LogDirectory;
+    const std::int64_t reserve_bytes = std::min<std::int64_t>(LogDirectory::max_reserve_bytes,
+                                                              total_bytes / std::int64_t{LogDirectory::reserve_share});
+    return total_bytes > 0 && free_bytes <= reserve_bytes;
+}
 
 std::vector<DiskMove> running_disk_moves(const Disks& disks) {
     std::vector<DiskMove> moves;

@@ -164,6 +164,115 @@ TEST(Balance, FullBrokerKeepsFewerReplicas) {
     EXPECT_EQ(world.last.state, State::blocked);
 }
 
+TEST(Balance, BrokerWithOneFullDiskGetsNoReplicas) {
+    World world(2);
+    world.cluster.create_topic("t", 12);
+    world.start(3);
+    world.disk_sizes[NodeId(3)] = {10 * gigabyte, 10'000 * gigabyte};
+    world.foreign_percent[NodeId(3)] = 75;
+    world.run(1h);
+    EXPECT_EQ(world.replicas(), (Counts{6, 6, 0}));
+    EXPECT_EQ(world.last.state, State::blocked);
+    EXPECT_TRUE(world.last.reason.contains("a disk of broker 3 has no room")) << world.last.reason;
+}
+
+TEST(Balance, LaterPlanDoesNotUndoAnEarlierOne) {
+    World world(2);
+    for (const char* topic : {"a", "b", "c", "d"}) world.cluster.create_topic_on(topic, {{1}});
+    world.run(1h);
+    ASSERT_EQ(world.cluster.partition("a", 0).replicas, controller::nodes({2}));
+    for (const char* topic : {"w", "x", "y", "z"}) world.cluster.create_topic_on(topic, {{2}});
+    world.run(1h);
+    EXPECT_EQ(world.cluster.partition("a", 0).replicas, controller::nodes({2}));
+    EXPECT_EQ(world.replicas(), Counts(2, 4));
+}
+
+TEST(Balance, ReturnedRackGetsAReplicaOfEachPartition) {
+    World world(0);
+    for (const std::int32_t id : {1, 2, 3, 4, 5, 6}) world.start(id, id <= 3 ? "a" : "b");
+    world.start(7, "c");
+    world.cluster.create_topic("t", 24, 3);
+    world.cluster.fence(7);
+    world.run(2h);
+    ASSERT_EQ(world.replicas(), Counts(6, 12));
+    world.start(7, "c");
+    world.forget_moves();
+    world.run(2h);
+    EXPECT_EQ(world.replicas(), (Counts{8, 8, 8, 8, 8, 8, 24}));
+    EXPECT_EQ(world.last.state, State::balanced) << world.last.reason;
+}
+
+TEST(Balance, RacksStartNoMoveUntilAllBrokersHaveOne) {
+    World world(0);
+    for (const std::int32_t id : {1, 2}) world.start(id, "a");
+    for (const std::int32_t id : {3, 4}) world.start(id, std::nullopt);
+    world.cluster.create_topic_on("t", {{1, 2}, {3, 4}});
+    world.run(1h);
+    EXPECT_EQ(world.moves, 0);
+    EXPECT_EQ(world.last.state, State::balanced);
+}
+
+TEST(Balance, LostBrokerBesideACordonedOneBlocks) {
+    World world(4);
+    world.cluster.create_topic_on("t", {{1, 2}});
+    world.cordoned = {NodeId(1)};
+    world.cluster.fence(2);
+    world.run(1h);
+    EXPECT_EQ(world.last.state, State::blocked);
+    EXPECT_TRUE(world.last.reason.contains("cordoned")) << world.last.reason;
+}
+
+/// Lets broker 1 fence itself, with 10 of its 20 GiB in replicas and the rest in other files.
+void fill_first_broker(World& world) {
+    world.disk_sizes[NodeId(1)] = {20 * gigabyte};
+    world.foreign_percent[NodeId(1)] = 55;
+    world.responding = {NodeId(1)};
+    world.cluster.fence(1);
+}
+
+TEST(Balance, BrokerThatAFullDiskHasFencedIsRelievedAtOnce) {
+    World world(3);
+    world.cluster.create_topic_on("t", std::vector(10, std::vector{1, 2}));
+    fill_first_broker(world);
+    world.run(world.settings.interval);
+    EXPECT_EQ(world.last.started.cause, Cause::full_disk);
+    world.run(10min);
+    EXPECT_EQ(world.replicas(), (Counts{4, 10, 6}));
+    EXPECT_EQ(world.last.state, State::waiting);
+}
+
+TEST(Balance, FullBrokerThatCannotBeRelievedBlocks) {
+    for (const std::int64_t percent : {80, 100}) {
+        World world(2);
+        world.settings.disk_percent = percent;
+        world.cluster.create_topic("t", 10, 2);
+        fill_first_broker(world);
+        world.run(world.settings.interval);
+        EXPECT_EQ(world.last.state, State::blocked);
+        EXPECT_TRUE(world.last.reason.starts_with("0 of broker 1 is")) << world.last.reason;
+    }
+}
+
+TEST(Balance, RestartingBrokerAboveTheLimitStartsNoMove) {
+    World world(3);
+    world.cluster.create_topic_on("t", std::vector(10, std::vector{1, 2}));
+    fill_first_broker(world);
+    world.foreign_percent[NodeId(1)] = 40;
+    world.run(20min);
+    EXPECT_EQ(world.moves, 0);
+}
+
+TEST(Balance, MoveToABrokerThatFillsIsCancelled) {
+    World world(3);
+    world.cluster.create_topic_on("t", {{2}});
+    world.do_replicas_catch_up = false;
+    world.reassign({"t", 0}, controller::nodes({1}));
+    fill_first_broker(world);
+    world.foreign_percent[NodeId(1)] = 100;
+    world.run(world.settings.interval);
+    EXPECT_EQ(world.cluster.partition("t", 0).replicas, controller::nodes({2}));
+}
+
 TEST(Balance, LastingTrafficSpreadsLeadersAndABurstDoesNot) {
     World world(3);
     world.cluster.create_topic("t", 18, 3);
@@ -221,15 +330,6 @@ void run_history(std::uint64_t seed) {
         world.replace_balancer();
         world.run(40min);
     }
-}
-
-TEST(Balance, BrokerWithOneFullDiskGetsNoReplicas) {
-    run_history(1119349076);
-}
-
-TEST(Balance, LaterPlanDoesNotUndoAnEarlierOne) {
-    run_history(3535181516);
-    run_history(569144085);
 }
 
 TEST(Balance, RandomHistoriesComeToRest) {

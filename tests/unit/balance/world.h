@@ -30,16 +30,19 @@ class World {
         return least + static_cast<std::int32_t>(random_() % static_cast<std::uint64_t>(most - least + 1));
     }
 
-    void start(std::int32_t id) {
+    void start(std::int32_t id) { start(id, std::to_string(id % racks_)); }
+
+    void start(std::int32_t id, std::optional<std::string> rack) {
         cluster.now_ms += 60'000;  // ends its former session
-        cluster.start_broker(id, random_(), std::to_string(id % racks_));
+        cluster.start_broker(id, random_(), std::move(rack));
         disk_sizes.try_emplace(NodeId(id), std::vector{10'000 * gigabyte});
     }
 
     void run(runtime::Duration time) {
         for (const runtime::TimePoint end = now_ + time; now_ < end; now_ += settings.interval) {
             if (do_replicas_catch_up) catch_up();
-            last = policy.next(cluster.image(), survey(), settings, now_);
+            last_survey = survey();
+            last = policy.next(cluster.image(), last_survey, settings, now_);
             carry_out(last);
         }
     }
@@ -96,6 +99,10 @@ class World {
     std::map<TopicPartition, Load> loads;
     std::map<NodeId, std::vector<std::int64_t>> disk_sizes;
     std::map<Replica, std::size_t> disk_of;
+    std::map<NodeId, std::int64_t> foreign_percent;  ///< of a broker's first disk, filled by other programs
+    std::set<NodeId> cordoned;
+    std::set<NodeId> responding;  ///< these report their disks while they are fenced
+    Survey last_survey;
     bool do_replicas_catch_up = true;
     Step last;
     std::size_t moves = 0;
@@ -113,17 +120,23 @@ class World {
 
     Survey survey() {
         Survey result;
-        for (const auto& [id, sizes] : disk_sizes)
-            for (std::size_t i = 0; i < sizes.size() && cluster.image().find_broker(id)->active(); ++i)
-                result.disks[id].push_back({std::to_string(i), sizes[i], sizes[i]});
+        for (const auto& [id, sizes] : disk_sizes) {
+            const bool is_active = cluster.image().find_broker(id)->active();
+            if (!is_active && !responding.contains(id)) continue;
+            std::vector<client::Disk>& disks = (is_active ? result.disks : result.fenced_disks)[id];
+            for (const std::int64_t size : sizes)
+                disks.push_back({std::to_string(disks.size()), size, size, cordoned.contains(id)});
+            disks.front().free_bytes -= sizes.front() / 100 * foreign_percent[id];
+        }
         for_each([&](const TopicPartition& name, const metadata::Partition& partition) {
             Load& load = loads[name];
             load.written_bytes += load.bytes_per_second * (settings.interval / 1s) * draw(50, 150) / 100;
             result.traffic[name] = {partition.leader, load.written_bytes, 0};
             const std::int64_t size = load.size_bytes * draw(96, 100) / 100;
-            for (const NodeId id : partition.isr) {
-                if (!result.disks.contains(id)) continue;
-                client::Disk& disk = result.disks[id].at(disk_of[{name, id}]);
+            for (const NodeId id : partition.replicas) {
+                client::Disks& disks = std::ranges::count(partition.isr, id) > 0 ? result.disks : result.fenced_disks;
+                if (!disks.contains(id)) continue;
+                client::Disk& disk = disks[id].at(disk_of[{name, id}]);
                 disk.free_bytes -= disk.replicas[name] = size;
             }
         });

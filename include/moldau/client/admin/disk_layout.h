@@ -12,6 +12,9 @@ struct Disk {
     bool is_cordoned = false;
     std::map<TopicPartition, std::int64_t> replicas{};  ///< with their sizes
     std::map<TopicPartition, std::int64_t> arriving{};  ///< from another disk, with the bytes copied so far
+
+    /// Returns true if only the reserve is left, so that the disk takes no records of clients.
+    bool is_full() const;
 };
 
 /// Without those that have failed.

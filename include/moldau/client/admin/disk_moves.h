@@ -10,6 +10,8 @@ inline constexpr std::string_view disk_move_rate_key = "replica.alter.log.dirs.i
 
 /// Asks all running brokers. Requires: the session knows them.
 runtime::Task<Outcome<Disks>> fetch_disks(Session& session);
+/// Asks the bootstrap broker, which may be fenced.
+runtime::Task<Outcome<std::vector<Disk>>> fetch_bootstrap_disks(Session& session);
 
 /// Starts moves. For a replica that is in `directory` already, it cancels the move away from there.
 runtime::Task<Outcome<>> move_to_disk(Session& session, NodeId broker, TopicPartitionSet names, std::string directory);
