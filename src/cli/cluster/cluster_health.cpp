@@ -36,6 +36,8 @@ std::string summary_of(const ClusterState& state) {
 
 std::string text_of(const ClusterState& state, const std::vector<Problem>& problems) {
     std::string text = summary_of(state) + "\n";
+    for (const Problem& notice : find_notices(state))
+        text += fmt::format("Note: {}\n      {}\n\n", notice.message, notice.remedy);
     if (problems.empty()) return text + "No problems found.\n";
     for (std::size_t i = 0; i < problems.size(); ++i) {
         const Problem& problem = problems[i];
@@ -46,13 +48,8 @@ std::string text_of(const ClusterState& state, const std::vector<Problem>& probl
     return text;
 }
 
-std::string json_of(const ClusterState& state, const std::vector<Problem>& problems) {
-    Json json;
-    json.begin_object()
-        .field("cluster_id", state.brokers.cluster_id)
-        .field("healthy", problems.empty())
-        .key("problems")
-        .begin_array();
+void write_problems(Json& json, const std::vector<Problem>& problems) {
+    json.begin_array();
     for (const Problem& problem : problems) {
         json.begin_object()
             .field("kind", problem.kind)
@@ -66,7 +63,15 @@ std::string json_of(const ClusterState& state, const std::vector<Problem>& probl
             json.begin_object().field("topic", each.topic).field("partition", each.partition).end_object();
         json.end_array().end_object();
     }
-    return json.end_array().end_object().take() + "\n";
+    json.end_array();
+}
+
+std::string json_of(const ClusterState& state, const std::vector<Problem>& problems) {
+    Json json;
+    json.begin_object().field("cluster_id", state.brokers.cluster_id).field("healthy", problems.empty());
+    write_problems(json.key("problems"), problems);
+    write_problems(json.key("notices"), find_notices(state));
+    return json.end_object().take() + "\n";
 }
 
 }  // namespace

@@ -67,6 +67,7 @@ class Search {
         check_internal_topic("__transaction_state", "transactions-unreplicated", "the state of transactions",
                              "transactions");
         check_moves();
+        check_balancer();
         check_transactions();
         report_failed_checks();
         return std::move(problems_);
@@ -300,6 +301,14 @@ class Search {
         }
     }
 
+    void check_balancer() {
+        if (!state_.balancer || !*state_.balancer || (*state_.balancer)->state != "blocked") return;
+        problems_.push_back({.kind = "balancer-blocked",
+                             .message = fmt::format("The balancer is blocked: {}.", (*state_.balancer)->reason),
+                             .remedy = "Remove the cause, for example by adding brokers or space; the balancer then "
+                                       "goes on. 'moldau balancer pause' accepts the present state."});
+    }
+
     void check_transactions() {
         if (state_.hanging_transactions.empty()) return;
         Affected hanging;
@@ -378,6 +387,34 @@ class Search {
 
 std::vector<Problem> find_problems(const ClusterState& state) {
     return Search(state).run();
+}
+
+std::vector<Problem> find_notices(const ClusterState& state) {
+    std::vector<Problem> notices;
+    const auto add_unknown = [&notices](std::string_view subject, const Failure& failure) {
+        notices.push_back({.kind = "unknown",
+                           .message = fmt::format("Could not check {}: {}", subject, failure.message),
+                           .remedy = "Run the command again, with Describe and DescribeConfigs on the cluster."});
+    };
+    if (!state.drained) {
+        add_unknown("whether brokers are drained", state.drained.error());
+    } else if (!state.drained->empty()) {
+        notices.push_back(
+            {.kind = "broker-drained",
+             .message = fmt::format("Drained: {}. A drained broker leads only where no other replica can.",
+                                    named("broker", *state.drained)),
+             .remedy =
+                 fmt::format("After the maintenance, run 'moldau cluster drain {} --undo'.", *state.drained->begin()),
+             .nodes = list_of(*state.drained)});
+    }
+    if (state.balancer && !*state.balancer) {
+        add_unknown("the balancer", state.balancer->error());
+    } else if (state.balancer && (*state.balancer)->state == "paused") {
+        notices.push_back({.kind = "balancer-paused",
+                           .message = "The balancer is paused, so it replaces no lost broker and relieves no disk.",
+                           .remedy = "'moldau balancer resume' lets it go on."});
+    }
+    return notices;
 }
 
 }  // namespace moldau::client

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <moldau/base/number.h>
 #include <moldau/client/admin/certificates.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/mirror_problems.h>
@@ -7,8 +8,11 @@
 #include <moldau/client/admin/saved_tails.h>
 #include <moldau/client/admin/survey.h>
 #include <moldau/client/features.h>
+#include <moldau/config/config_def.h>
 #include <moldau/config/quorum_settings.h>
 #include <moldau/config/resource_type.h>
+#include <moldau/metadata/enforced_settings.h>
+#include <moldau/protocol/messages/describe_balance.h>
 #include <moldau/protocol/messages/describe_mirrors.h>
 #include <moldau/runtime/all.h>
 
@@ -181,6 +185,23 @@ Task<void> survey_mirrors(const Session& origin, ClusterState& state) {
     }
 }
 
+Task<Outcome<std::set<NodeId>>> fetch_drained_brokers(Session& session) {
+    const ConfigEntity all_brokers{ConfigEntity::Kind::broker, ""};
+    const std::vector<std::string> keys{std::string(metadata::drained_brokers_key)};
+    CLI_CO_TRY(entries, co_await fetch_configs(session, all_brokers, keys));
+    std::set<NodeId> brokers;
+    for (const ConfigEntry& entry : entries)
+        for (const std::string& each : metadata::parse_list(entry.value.value_or("")))
+            if (const auto id = parse_number<std::int32_t>(each)) brokers.emplace(*id);
+    co_return brokers;
+}
+
+Task<void> survey_balancer(const Session& origin, ClusterState& state) {
+    const auto session = probe_session(origin, active_endpoints(state.brokers));
+    if (!co_await session->open() || !session->offers(protocol::DescribeBalanceRequest::api_key)) co_return;
+    state.balancer = co_await fetch_balancer_status(*session);
+}
+
 Task<Outcome<>> survey_topics(Session& session, ClusterState& state) {
     CLI_CO_CHECK(co_await session.refresh(std::nullopt));
     state.metadata = session.cluster();
@@ -210,12 +231,15 @@ Task<Outcome<ClusterState>> survey_cluster(const Session& origin) {
     }
     state.has_topics = !session->is_at_controller();
     if (state.has_topics) CLI_CO_CHECK(co_await survey_topics(*session, state));
+    if (state.has_topics && session->offers(protocol::DescribeBalanceRequest::api_key))
+        state.drained = co_await fetch_drained_brokers(*session);
     if (!began_at_controller) state.quorum = co_await fetch_quorum(*session);
     co_await compare_quorums(*session, origin.bootstrap(), state);
     const bool all_respond = co_await probe_brokers(*session, state);
     if (all_respond && state.quorum && !state.metadata.brokers.empty())
         co_await survey_moves_and_transactions(origin, state);
     if (all_respond && state.has_topics) co_await survey_mirrors(origin, state);
+    if (all_respond && state.has_topics) co_await survey_balancer(origin, state);
     co_return state;
 }
 

@@ -171,7 +171,7 @@ TEST_F(ClusterCommandsTest, HealthyClusterHasNoProblems) {
               "Cluster:     a-cluster\nBrokers:     3 of 3 active\nController:  2\nPartitions:  2\n\n"
               "No problems found.\n");
     EXPECT_EQ(output_of(ClusterHealth{}, OutputFormat::json),
-              "{\"cluster_id\":\"a-cluster\",\"healthy\":true,\"problems\":[]}\n");
+              "{\"cluster_id\":\"a-cluster\",\"healthy\":true,\"problems\":[],\"notices\":[]}\n");
 }
 
 TEST_F(ClusterCommandsTest, HealthFailsWithWhatIsWrong) {

@@ -2,10 +2,13 @@
 // What is wrong with a cluster, and what an operator can do about it. Pure.
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include <moldau/client/admin/balancer.h>
 #include <moldau/client/admin/brokers.h>
 #include <moldau/client/admin/disks.h>
 #include <moldau/client/admin/hanging.h>
@@ -42,9 +45,15 @@ struct ClusterState {
     std::vector<Problem> certificate_problems{};
     std::vector<Problem> mirror_problems{};
     std::vector<Problem> remote_problems{};
+    Outcome<std::set<NodeId>> drained{};
+    std::optional<Outcome<BalancerStatus>> balancer{};  ///< absent if the cluster has none, or was not asked
 };
 
 /// Returns causes before their effects: disks, controllers, brokers, partitions.
 std::vector<Problem> find_problems(const ClusterState& state);
+
+/// Returns the states that an operator has chosen and must not forget, such as a drain. The cluster is healthy with
+/// them, because a restart of a drained broker waits for the health.
+std::vector<Problem> find_notices(const ClusterState& state);
 
 }  // namespace moldau::client
