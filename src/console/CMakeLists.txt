@@ -29,6 +29,7 @@ moldau_module(console
     api/security.cpp
     api/single_record.cpp
     api/throughput.cpp
+    api/topic_health.cpp
     api/topics.cpp
     assets.cpp
     call.cpp

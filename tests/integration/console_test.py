@@ -14,6 +14,7 @@ import console_api
 import moldau_broker
 import processes
 import secured
+from mirrors import ANY_LOOPBACK_PORT, Site
 
 SCHEMA = '{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}'
 
@@ -245,6 +246,36 @@ class ConsoleTest(unittest.TestCase):
                 console.post("topic/create", name="orders")
             self.assertEqual(console.get("topics")["topics"], [])
             broker.stop()
+
+
+class MirrorPagesTest(unittest.TestCase):
+    def test_mirrored_topic_is_read_only_and_not_healthy_without_its_source(self):
+        source = self.enterContext(integration.broker())
+        settings = {"moldau.console.listener": console_api.ANY_PORT, **ANY_LOOPBACK_PORT}
+        node = self.enterContext(integration.broker(**settings))
+        site, console = Site(node.address), console_api.Console(console_api.url_of(node.server))
+        Site(source.address).run("topic", "create", "t")
+        site.run("topic", "create", "own")
+        site.run("mirror", "create", "dr", "--source", source.address, "--topics", "t", "--execute")
+
+        def lag():
+            return console.get("mirrors")["topics"][0]["lag_records"]
+
+        def state(name):
+            topic = console.get("topic", name=name, with_bytes="true")
+            return topic["is_read_only"], {each["kind"] for each in topic["problems"]}
+
+        def health():
+            report = json.loads(site.attempt("cluster", "health", "-o", "json").stdout)
+            return {each["kind"] for each in report["problems"]}
+
+        processes.wait_until(lambda: lag() == 0, "a known lag")
+        source.kill()
+        processes.wait_until(lambda: lag() is None, "an unknown lag", 20)
+        processes.wait_until(lambda: state("t")[1] and state("t") == (True, health()), lambda: (state("t"), health()))
+        self.assertEqual(state("own"), (False, set()))
+        site.run("mirror", "failover", "dr", "--execute")
+        self.assertFalse(state("t")[0])
 
 
 if __name__ == "__main__":

@@ -20,6 +20,7 @@ from console_access import AccessPages
 from console_groups import GroupPages
 from console_records import RecordPages
 from console_shop import Shop, order_line
+from mirrors import ANY_LOOPBACK_PORT, Site
 
 SCREENSHOTS = moldau_broker.ROOT / "build" / "interop" / "console"
 
@@ -61,6 +62,31 @@ class ConsoleTest(AccessPages, GroupPages, RecordPages, unittest.TestCase):
 
     def open_first_record(self):
         self.page.driver.find_element("css selector", ".record button").click()
+
+    def test_mirrored_topic_offers_no_writes_and_shows_a_lost_source(self):
+        page = self.page
+        source = self.enterContext(moldau_broker.MoldauBroker())
+        settings = {"moldau.console.listener": console_api.ANY_PORT, **ANY_LOOPBACK_PORT}
+        node = self.enterContext(moldau_broker.MoldauBroker(overrides=settings))
+        site, page.url = Site(node.address), console_api.url_of(node.server)
+        Site(source.address).run("topic", "create", "t")
+        Site(source.address).write("t", ["first"])
+        site.run("mirror", "create", "dr", "--source", source.address, "--topics", "t", "--execute")
+        site.wait_for("dr", "t", high_watermark=1)
+        page.open("topics/t")
+        page.see("Healthy", "This topic is read-only")
+        self.assertFalse(page.has_control("Produce a record"))
+        source.kill()
+        page.see("Mirror problem")
+        page.inspect("topic-mirrored")
+        page.click("Mirrors")
+        page.see_row("t", "unknown")
+        site.run("mirror", "failover", "dr", "--execute")
+        page.open("topics/t")
+        page.wait(lambda: page.has_control("Produce a record"), "the button")
+        site.attempt("cluster", "drain", 1)
+        page.open()
+        page.see("Drained: broker 1")
 
     def test_cluster_shows_traffic_and_a_stopped_node(self):
         page, cluster = self.page, self.shop.cluster

@@ -66,6 +66,14 @@ Task<Outcome<ReplicationTargets>> fetch_replication_targets(Session& session, st
     co_return targets;
 }
 
+Task<ReplicationTargets> fetch_move_targets(Session& session) {
+    std::vector<std::string> topics;
+    for (const auto& [name, topic] : session.cluster().topics) topics.push_back(name);
+    ReplicationTargets targets;
+    if (lacks_replicas(session, topics)) co_await fetch_adding_replicas(session, targets);
+    co_return targets;
+}
+
 std::string_view ReplicationState::name() const {
     if (is_unavailable) return "offline";
     // A topic with fewer replicas than min.insync.replicas accepts records while all of them are in sync.

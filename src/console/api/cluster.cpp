@@ -24,7 +24,8 @@ struct TopicCounts {
 };
 
 /// Writes the counts of the whole cluster, and returns those of each broker.
-std::map<NodeId, ReplicaCounts> write_partition_counts(Json& json, const client::ClusterInfo& cluster) {
+std::map<NodeId, ReplicaCounts> write_partition_counts(Json& json, const client::ClusterInfo& cluster,
+                                                       const client::ReplicationTargets& targets) {
     std::map<NodeId, ReplicaCounts> counts;
     TopicCounts own;
     TopicCounts internal;
@@ -35,7 +36,7 @@ std::map<NodeId, ReplicaCounts> write_partition_counts(Json& json, const client:
         ++kind.topics;
         kind.partitions += topic.partitions.size();
         for (const auto& [index, partition] : topic.partitions) {
-            const client::ReplicationState state = client::replication_state(cluster, {}, {name, index}, partition);
+            const auto state = client::replication_state(cluster, targets, {name, index}, partition);
             offline += state.is_unavailable ? 1 : 0;
             under_replicated += state.is_under_replicated && !state.is_unavailable ? 1 : 0;
             ++counts[partition.leader].leaders;
@@ -66,6 +67,15 @@ void write_directories(Json& json, const protocol::DescribeLogDirsResponse& resp
     json.end_array();
 }
 
+void write_finding(Json& json, const client::Problem& problem, bool is_notice) {
+    json.begin_object().field("kind", problem.kind).field("is_notice", is_notice).field("message", problem.message);
+    json.field("remedy", problem.remedy).field("partition_count", problem.partitions.size());
+    write_nodes(json, "nodes", problem.nodes).key("partitions").begin_array();
+    for (std::size_t i = 0; i < std::min(problem.partitions.size(), max_problem_partitions); ++i)
+        write_partition(json.begin_object(), problem.partitions[i]).end_object();
+    json.end_array().end_object();
+}
+
 }  // namespace
 
 Reply get_cluster(Call& call) {
@@ -76,7 +86,9 @@ Reply get_cluster(Call& call) {
     CLI_CO_CHECK(co_await session.refresh(std::nullopt));
     Json json;
     json.begin_object().field("id", brokers.cluster_id);
-    auto counts = write_partition_counts(json, session.cluster());
+    client::ReplicationTargets targets;
+    if (may_describe) targets = co_await client::fetch_move_targets(session);
+    auto counts = write_partition_counts(json, session.cluster(), targets);
     if (may_describe) {
         const client::Outcome<client::Quorum> quorum = co_await client::fetch_quorum(session);
         may_describe = quorum || quorum.error().code != client::FailureKind::denied;
@@ -108,14 +120,8 @@ Reply get_health(Call& call) {
     CLI_CO_TRY(state, co_await client::survey_cluster(call.session));
     Json json;
     json.begin_array();
-    for (const client::Problem& problem : client::find_problems(state)) {
-        json.begin_object().field("kind", problem.kind).field("message", problem.message);
-        json.field("remedy", problem.remedy).field("partition_count", problem.partitions.size());
-        write_nodes(json, "nodes", problem.nodes).key("partitions").begin_array();
-        for (std::size_t i = 0; i < std::min(problem.partitions.size(), max_problem_partitions); ++i)
-            write_partition(json.begin_object(), problem.partitions[i]).end_object();
-        json.end_array().end_object();
-    }
+    for (const client::Problem& problem : client::find_problems(state)) write_finding(json, problem, false);
+    for (const client::Problem& notice : client::find_notices(state)) write_finding(json, notice, true);
     co_return json_response(json.end_array());
 }
 

@@ -8,6 +8,7 @@
 
 #include "api/log_figures.h"
 #include "api/routes.h"
+#include "api/topic_health.h"
 #include "responses.h"
 
 namespace moldau::console {
@@ -20,6 +21,8 @@ struct LogFigures {
     client::PartitionOffsets ends;
     std::optional<PartitionSizes> sizes;
     client::RemoteOverview remote;
+    client::ReplicationTargets targets;
+    std::optional<TopicHealth> health;  ///< absent if the user may not check it, or the check has failed
 
     std::optional<std::int64_t> records_of(const client::TopicPartition& partition) const {
         const auto start = value_at(starts, partition);
@@ -46,6 +49,9 @@ runtime::Task<client::Outcome<LogFigures>> read_logs(Call& call, std::optional<s
     if (wants_bytes)
         logs.remote =
             co_await client::fetch_remote_logs(call.session, topic ? std::optional(std::vector{*topic}) : std::nullopt);
+    if (!logs.sizes) co_return logs;
+    logs.targets = co_await client::fetch_move_targets(call.session);
+    if (const auto mirrors = co_await client::fetch_mirrors(call.session)) logs.health.emplace(*mirrors, logs.remote);
     co_return logs;
 }
 
@@ -64,8 +70,11 @@ void write_topic_summary(Json& json, const client::ClusterInfo& cluster, const s
     std::optional<double> remote_bytes;
     for (const auto& [index, info] : topic.partitions) {
         const client::TopicPartition partition{name, index};
-        const client::ReplicationState state = client::replication_state(cluster, {}, partition, info);
-        replicas = replicas == 0 ? info.replicas.size() : std::min(replicas, info.replicas.size());
+        const client::ReplicationState state = client::replication_state(cluster, logs.targets, partition, info);
+        // The moves and the metadata are of different moments.
+        const std::size_t added = value_at(logs.targets.adding_replicas, partition).value_or(0);
+        const std::size_t factor = info.replicas.size() - (added < info.replicas.size() ? added : 0);
+        replicas = replicas == 0 ? factor : std::min(replicas, factor);
         offline += state.is_unavailable ? 1 : 0;
         under_replicated += state.is_under_replicated && !state.is_unavailable ? 1 : 0;
         add_to(records, logs.records_of(partition));
@@ -76,6 +85,17 @@ void write_topic_summary(Json& json, const client::ClusterInfo& cluster, const s
         .field("is_internal", is_internal(cluster, name))
         .field("partition_count", topic.partitions.size());
     json.field("replicas", replicas).field("offline", offline).field("under_replicated", under_replicated);
+    json.field("is_checked", logs.health.has_value());
+    json.field("is_read_only", logs.health && logs.health->is_read_only(name));
+    json.key("problems").begin_array();
+    if (logs.health)
+        for (const client::Problem* problem : logs.health->problems_of(name))
+            json.begin_object()
+                .field("kind", problem->kind)
+                .field("message", problem->message)
+                .field("remedy", problem->remedy)
+                .end_object();
+    json.end_array();
     json.key("records").json(records ? fmt::to_string(*records) : "null");
     json.key("bytes").json(bytes ? fmt::to_string(*bytes) : "null");
     if (remote_bytes) json.key("remote_bytes").json(fmt::to_string(*remote_bytes));
@@ -117,7 +137,8 @@ Reply get_topic(Call& call) {
         const client::TopicPartition partition{name, index};
         json.begin_object().field("partition", index).field("leader", info.leader.value());
         write_nodes(write_nodes(json, "replicas", info.replicas), "in_sync", info.isr)
-            .field("state", client::replication_state(cluster, {}, partition, info).name())
+            .field("state", client::replication_state(cluster, logs.targets, partition, info).name())
+            .field("problem", logs.health ? logs.health->kind_of(partition) : std::nullopt)
             .field("start", offset_text(value_at(logs.starts, partition)))
             .field("end", offset_text(value_at(logs.ends, partition)))
             .field("records", logs.records_of(partition))

@@ -38,13 +38,14 @@ interface Cluster {
   quorum_error?: string;
   brokers: Broker[];
 }
-interface Problem { kind: string; message: string; remedy: string; partition_count: number; partitions: PartitionName[] }
+interface Finding { kind: string; message: string; remedy: string }
+interface Problem extends Finding { is_notice: boolean; partition_count: number; partitions: PartitionName[] }
 interface Setting { name: string; value: string | null; source: string; is_read_only: boolean; is_sensitive: boolean; help: string }
 interface Totals { time: number; partitions: number; records: string; bytes?: number; sized_partitions?: number }
 interface RateHistory { step_ms: number; steps: { time: number; records: number }[] }
 
 interface MirroredTopic {
-  name: string; mirror: string; state: string; partitions: number; stopped: number; lag_records: number; lag_ms: number | null;
+  name: string; mirror: string; state: string; partitions: number; stopped: number; lag_records: number | null; lag_ms: number | null;
 }
 interface Mirrors { problems: { message: string; remedy: string }[]; topics: MirroredTopic[] }
 
@@ -66,6 +67,9 @@ interface TopicSummary extends Sized {
   replicas: number;
   offline: number;
   under_replicated: number;
+  is_checked: boolean;
+  is_read_only: boolean;
+  problems: Finding[];
   records: number | null;
 }
 interface Partition extends Sized {
@@ -74,6 +78,7 @@ interface Partition extends Sized {
   replicas: number[];
   in_sync: number[];
   state: string;
+  problem: string | null;
   start: string | null;
   end: string | null;
   records: number | null;

@@ -21,6 +21,10 @@ struct ReplicationTargets {
 /// Asks for the targets of the topics. On the command's shard.
 runtime::Task<Outcome<ReplicationTargets>> fetch_replication_targets(Session& session, std::vector<std::string> topics);
 
+/// Returns targets with only the adding replicas, for all topics that the session knows. It asks only if one of these
+/// has a replica that is not in sync, which needs Describe on the cluster.
+runtime::Task<ReplicationTargets> fetch_move_targets(Session& session);
+
 struct ReplicationState {
     bool is_unavailable = false;  ///< has no leader, or one that is not active or cannot use its files
     bool is_under_replicated = false;

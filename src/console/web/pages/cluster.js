@@ -41,9 +41,9 @@ function worstDisk({ directories = [] }) {
 }
 
 /** @param {Problem} problem */
-function problemNotice({ kind, message, remedy, partitions, partition_count: total }) {
+function problemNotice({ kind, is_notice: isNotice, message, remedy, partitions, partition_count: total }) {
   const isOutage = /offline|failed|full|no-|min-isr|unreachable/.test(kind) && kind !== 'check-failed';
-  return notice(isOutage ? 'bad' : 'warn', [
+  return notice(isNotice ? 'info' : isOutage ? 'bad' : 'warn', [
     h('p', {}, h('strong', {}, message)),
     h('p', { class: 'detail' }, remedy),
     total > 0 && h('p', { class: 'row small' },
@@ -57,9 +57,10 @@ function health(signal) {
   return live(signal, {
     everyMs: 30_000,
     load: () => get('health', {}, signal),
-    show: (/** @type {Problem[]} */ problems) => h('div', { class: 'problems' }, problems.length
-      ? problems.map(problemNotice)
-      : notice('good', [h('strong', {}, 'The cluster is healthy.'), ' Controllers, brokers, disks, partitions and transactions have no problems.'])),
+    show: (/** @type {Problem[]} */ problems) => h('div', { class: 'problems' },
+      problems.every((each) => each.is_notice)
+        && notice('good', [h('strong', {}, 'The cluster is healthy.'), ' Controllers, brokers, disks, partitions and transactions have no problems.']),
+      problems.map(problemNotice)),
   });
 }
 

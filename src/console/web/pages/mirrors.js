@@ -10,10 +10,16 @@ import { badge, card, emptyState, link, notice, page } from '../lib/widgets.js';
 /** @import { View } from '../lib/location.js' */
 
 /** @param {MirroredTopic} topic */
-function stateCell({ state, stopped }) {
+function stateCell({ state, stopped, lag_records: lag }) {
   const text = state.charAt(0).toUpperCase() + state.slice(1);
-  const tone = state === 'mirroring' ? 'good' : state === 'promoted' ? '' : 'warn';
+  const tone = state === 'mirroring' && lag !== null ? 'good' : state === 'promoted' ? '' : 'warn';
   return [badge(text, tone), stopped > 0 && [' ', badge(`${plural(stopped, 'partition')} stopped`, 'bad')]];
+}
+
+/** @param {MirroredTopic} topic */
+function lagCell({ state, lag_records: lag }) {
+  if (state === 'promoted' || state === 'frozen') return none;
+  return lag === null ? 'unknown' : count(lag);
 }
 
 /** @param {View} view */
@@ -27,7 +33,7 @@ export function mirrorsPage({ signal }) {
       textColumn('Mirror', ({ mirror }) => mirror),
       textColumn('State', ({ state }) => state, stateCell),
       numberColumn('Partitions', (topic) => topic.partitions),
-      { ...numberColumn('Records behind', (topic) => topic.lag_records), cell: (topic) => (topic.lag_ms === null ? none : count(topic.lag_records)) },
+      { ...numberColumn('Records behind', (topic) => topic.lag_records), cell: lagCell },
       { ...numberColumn('Time behind', (topic) => topic.lag_ms ?? 0), cell: (topic) => (topic.lag_ms === null ? none : duration(topic.lag_ms)) },
     ],
   });

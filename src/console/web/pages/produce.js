@@ -5,6 +5,12 @@ import { openDialog, parsePairs, toast } from '../lib/dialogs.js';
 import { h } from '../lib/dom.js';
 import { field, input, notice, reveal, select } from '../lib/widgets.js';
 
+/**
+ * The topics that a mirror keeps from being written, as of their last load.
+ * @type {Set<string>}
+ */
+export const readOnlyTopics = new Set();
+
 /** @param {PartitionName & { offset: string }} place */
 function announce({ topic, partition, offset }) {
   toast(`Wrote offset ${offset} of ${topic}-${partition}.`);
@@ -79,7 +85,7 @@ export function openProducer(topic, original) {
 
 /** @param {PartitionName & { offset: string }} place */
 export function openResend(place) {
-  const topic = input('topic', { required: true, value: place.topic });
+  const topic = input('topic', { required: true, value: readOnlyTopics.has(place.topic) ? '' : place.topic });
   const partition = partitionInput();
   openDialog({
     title: `Resend offset ${place.offset} of ${place.topic}-${place.partition}`,

@@ -7,7 +7,7 @@ import { bytes, count, dateTime, sentence } from '../lib/format.js';
 import { codeBlock } from '../lib/json.js';
 import { href } from '../lib/location.js';
 import { action, badge, button } from '../lib/widgets.js';
-import { openProducer, openResend } from './produce.js';
+import { openProducer, openResend, readOnlyTopics } from './produce.js';
 
 /** @typedef {{ topic: string, key_decoder: string, value_decoder: string }} Source */
 
@@ -70,7 +70,7 @@ function showDetails(cell, record, source, isReloaded = false) {
     h('div', { class: 'row' },
       isCut(record) && !isReloaded && button('Show the whole record', loadWhole),
       action('Resend', () => openResend(place), { symbol: 'send' }),
-      !isCut(record) && action('Edit and send', () => openProducer(source.topic, record), { symbol: 'edit' }),
+      !isCut(record) && !readOnlyTopics.has(source.topic) && action('Edit and send', () => openProducer(source.topic, record), { symbol: 'edit' }),
       h('a', { class: 'button', href: permalink }, 'Read on from here'))));
 }
 

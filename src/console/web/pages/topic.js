@@ -7,15 +7,15 @@ import { count, none } from '../lib/format.js';
 import { live } from '../lib/live.js';
 import { go, reload } from '../lib/location.js';
 import { numberColumn, Table, textColumn } from '../lib/table.js';
-import { action, badge, card, emptyState, field, input, link, page, stats, tabs } from '../lib/widgets.js';
+import { action, badge, card, emptyState, field, input, link, notice, page, stats, tabs } from '../lib/widgets.js';
 import { aclCard } from './acls.js';
 import { groupTable } from './groups.js';
 import { openPlan } from './move-plan.js';
-import { openProducer } from './produce.js';
+import { openProducer, readOnlyTopics } from './produce.js';
 import { recordBrowser } from './records.js';
 import { settingsCard } from './settings.js';
 import { throughputCharts } from './throughput.js';
-import { sizeColumn, tieredSize, topicState } from './topics.js';
+import { inSyncState, sizeColumn, tieredSize, topicState } from './topics.js';
 
 /** @import { View } from '../lib/location.js' */
 /** @typedef {(signal: AbortSignal, name: string) => HTMLElement} Tab */
@@ -25,8 +25,30 @@ import { sizeColumn, tieredSize, topicState } from './topics.js';
  * @param {string} name
  * @returns {Promise<Topic>}
  */
-function loadTopic(signal, name) {
-  return getWithSizes('topic', { name }, signal);
+async function loadTopic(signal, name) {
+  /** @type {Topic} */
+  const topic = await getWithSizes('topic', { name }, signal);
+  if (topic.is_read_only) readOnlyTopics.add(name);
+  else readOnlyTopics.delete(name);
+  dispatchEvent(new Event('topic-loaded'));
+  return topic;
+}
+
+/**
+ * Returns the button, which stays hidden until the topic is known to take records.
+ * @param {AbortSignal} signal
+ * @param {string} name
+ */
+function produceAction(signal, name) {
+  const produce = action('Produce a record', () => openProducer(name), { symbol: 'send', style: 'primary' });
+  if (!produce) return null;
+  produce.hidden = true;
+  const adjust = () => {
+    produce.hidden = readOnlyTopics.has(name);
+  };
+  addEventListener('topic-loaded', adjust, { signal });
+  loadTopic(signal, name).catch(adjust);
+  return produce;
 }
 
 /** @type {Tab} */
@@ -47,6 +69,9 @@ function overview(signal, name) {
   const show = (topic) => [
     stats(['State', topicState(topic)], ['Partitions', count(topic.partition_count)], ['Replicas', count(topic.replicas)],
       ['Records', count(topic.records)], ['Size', tieredSize(topic)]),
+    h('div', { class: 'problems', hidden: !topic.is_read_only && !topic.problems.length },
+      topic.problems.map(({ message, remedy }) => notice('warn', [message, h('div', { class: 'muted' }, remedy)])),
+      topic.is_read_only && notice('info', 'This topic is read-only, because of a mirror or a restore.')),
     rest ??= [throughputCharts(signal, name), readers(signal, name)],
   ];
   return live(signal, { load: () => loadTopic(signal, name), show, everyMs: 5000 }).element;
@@ -98,10 +123,15 @@ function partitions(signal, name) {
   /** @type {Topic} */
   let topic;
   /** @param {Partition} partition */
-  const replicaCell = ({ replicas, in_sync: inSync }) =>
-    h('div', { class: 'row tight' }, replicas.map((id) => (inSync.includes(id) ? badge(String(id)) : badge(`${id} behind`, 'warn'))));
+  const replicaCell = ({ replicas, in_sync: inSync, state }) => h('div', { class: 'row tight' }, replicas.map((id) => {
+    if (inSync.includes(id)) return badge(String(id));
+    return state === 'ok' ? badge(`${id} copying`, 'info') : badge(`${id} behind`, 'warn');
+  }));
   /** @param {Partition} partition */
-  const stateCell = ({ state }) => (state === 'ok' ? badge('Healthy', 'good') : state === 'offline' ? badge('Offline', 'bad') : badge('Under-replicated', 'warn'));
+  const stateCell = ({ state, problem }) => {
+    if (state === 'ok') return inSyncState(problem, topic.is_checked);
+    return state === 'offline' ? badge('Offline', 'bad') : badge('Under-replicated', 'warn');
+  };
   /** @type {Table<Partition>} */
   const table = new Table({
     columns: [
@@ -166,7 +196,7 @@ export function topicPage({ parts: [name = '', tab = ''], signal }) {
   const actions = [
     action('Empty', empty, { style: 'danger' }),
     action('Delete', remove, { symbol: 'trash', style: 'danger' }),
-    action('Produce a record', () => openProducer(name), { symbol: 'send', style: 'primary' }),
+    produceAction(signal, name),
   ];
   const [part, , content] = topicTabs.find(([each]) => each === tab) ?? ['', '', overview];
   return page({ title: name, parent: ['Topics', 'topics'], actions },

@@ -22,10 +22,20 @@ export function sizeColumn() {
   return { ...numberColumn('Size', (/** @type {Sized} */ log) => log.bytes), cell: tieredSize };
 }
 
+/**
+ * Returns the state of a topic or partition whose replicas are in sync.
+ * @param {string | null | undefined} problem the kind of its first problem
+ * @param {boolean} isChecked whether mirrors and remote storage were checked
+ */
+export function inSyncState(problem, isChecked) {
+  if (problem) return badge(problem.startsWith('mirror') ? 'Mirror problem' : 'Remote storage problem', 'warn');
+  return isChecked ? badge('Healthy', 'good') : badge('In sync');
+}
+
 /** @param {TopicSummary} topic */
-export function topicState({ offline, under_replicated: underReplicated }) {
+export function topicState({ offline, under_replicated: underReplicated, problems, is_checked: isChecked }) {
   if (offline) return badge(`${count(offline)} offline`, 'bad');
-  return underReplicated ? badge(`${count(underReplicated)} under-replicated`, 'warn') : badge('Healthy', 'good');
+  return underReplicated ? badge(`${count(underReplicated)} under-replicated`, 'warn') : inSyncState(problems[0]?.kind, isChecked);
 }
 
 function createTopic() {
@@ -67,8 +77,8 @@ export function topicsPage({ signal }) {
     tools: checkbox('Show internal topics', withInternal),
     empty: emptyState('topics', 'No topics', 'There are none yet, or you may not see them.', action('Create a topic', createTopic)),
     columns: [
-      textColumn('Topic', ({ name }) => name, (topic) => [link(['topics', topic.name]), ' ', topic.is_internal && badge('Internal')]),
-      { title: 'State', cell: topicState, order: (topic) => -(topic.offline * 1e6 + topic.under_replicated) },
+      textColumn('Topic', ({ name }) => name, (topic) => [link(['topics', topic.name]), ' ', topic.is_internal && badge('Internal'), topic.is_read_only && badge('Read-only')]),
+      { title: 'State', cell: topicState, order: (topic) => -(topic.offline * 1e6 + topic.under_replicated + topic.problems.length / 100) },
       numberColumn('Partitions', (topic) => topic.partition_count),
       numberColumn('Replicas', (topic) => topic.replicas),
       numberColumn('Records', (topic) => topic.records),
