@@ -7,11 +7,13 @@ import rig
 
 # isort: split
 import cluster_state
+import console_api
 import moldau_broker
 import processes
 import prometheus
 import wire
 from cluster import Cluster
+from mirrors import Site
 
 CONTROLLER = "kafka_controller_kafkacontroller"
 RAFT, CHANNEL = "kafka_server_raftmetrics", "kafka_server_raftchannelmetrics"
@@ -111,6 +113,52 @@ class MetricsTest(unittest.TestCase):
         with cluster_state.connect(self.controller.controller_address) as connection:
             leader, epoch = cluster_state.ask_quorum(connection)
         self.expect(self.first, {"moldau_quorum_leader": leader, "moldau_quorum_epoch": epoch, "kafka_brokers": 2})
+
+
+class RunningMoveTest(unittest.TestCase):
+    def setUp(self):
+        self.cluster = Cluster(["broker,controller", "broker", "broker"])
+        self.address = f"127.0.0.1:{processes.free_ports(1)[0]}"
+        self.cluster.node(1).own_settings = {
+            "moldau.http.listener": self.address,
+            "moldau.metrics.kafka.names": "true",
+            "moldau.console.listener": console_api.ANY_PORT,
+        }
+        self.enterContext(self.cluster)
+        self.site = Site(self.cluster.bootstrap)
+        self.site.run("topic", "create", "t", "--replica-assignment", "1:2")
+        self.site.write("t", ["x" * 9999] * 1200)
+        self.site.run("partition", "move", "t", "--replicas", "3,2", "--throttle", "1KiB", "--execute", "--no-wait")
+        processes.wait_until(lambda: prometheus.scrape(self.address)["moldau_moving_partitions"], "the move")
+
+    def under_replicated(self):
+        """Returns the number of such partitions by each of the ways to ask."""
+        metrics = prometheus.scrape(self.address)
+        console = console_api.Console(console_api.url_of(self.cluster.node(1).server))
+        health = self.site.attempt("cluster", "health", "--timeout", "1s", "-o", "json").stdout
+        return {
+            "metric": metrics["moldau_under_replicated_partitions"],
+            "Kafka's metric": metrics["kafka_server_replicamanager_underreplicatedpartitions"],
+            "partition's metric": metrics['kafka_cluster_partition_underreplicated{topic="t",partition="0"}'],
+            "cluster page": console.get("cluster")["under_replicated"],
+            "topic page": console.get("topic", name="t", with_bytes="true")["under_replicated"],
+            "describe": len(self.site.json("topic", "describe", "--under-replicated-partitions")),
+            "health": health.count('"partition-under-'),
+        }
+
+    def test_only_a_missing_original_replica_is_under_replicated(self):
+        found = self.under_replicated()
+        self.assertEqual(found, dict.fromkeys(found, 0))
+        self.cluster.node(2).stop()
+        processes.wait_until(lambda: set(self.under_replicated().values()) == {1}, self.under_replicated)
+
+    def test_cancel_keeps_the_preferred_leader(self):
+        def replicas():
+            return self.site.json("topic", "describe", "t")[0]["partitions"][0]["replicas"]
+
+        self.site.run("partition", "cancel", "t")
+        processes.wait_until(lambda: len(replicas()) == 2, "the end of the move")
+        self.assertEqual(replicas(), [1, 2])
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@ import integration
 from integration import processes
 
 # isort: split
+import console_api
 import moldau_broker
 import secured
 import tiers
@@ -174,6 +175,27 @@ class DeletionTest(OneNode):
         self.site.run("topic", "delete", "t")
         processes.wait_until(lambda: not self.objects(), "the sweep")
 
+    def test_expired_segments_are_copied_for_the_delay_while_the_store_works(self):
+        self.start(**{"moldau.remote.delete.delay.ms": 3_600_000, "log.retention.check.interval.ms": 100})
+        self.fill(retention_bytes=1)
+        stored = b"".join(path.read_bytes() for path in self.objects(".log"))
+        closed = tiers.segment_bases(self.node.data / "t-0")[0]
+        self.assertEqual([each for each in RECORDS[:closed:50] if each.encode() not in stored], [])
+
+    def test_timestamp_in_the_future_keeps_no_segment_local(self):
+        self.start()
+        times = {"local_retention_ms": 300, "remote_copy_lag_ms": 100}
+        tiers.create(self.site, "t", **times, **{"local.retention.bytes": -2})
+        future = int(time.time() * 1000) + 1_800_000
+        with wire.Connection(self.node.port) as connection:
+            connection.produce("t", wire.record_batch([b"first"], future))
+            self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+            last = connection.produce("t", wire.record_batch([b"last"], future))
+            replica = self.node.data / "t-0"
+            processes.wait_until(lambda: tiers.segment_bases(replica) == [last + 1], "the release of all records", 20)
+            self.assertEqual(connection.offset_of_time("t", 0, future), (future, 0))
+        self.assertEqual(self.site.read("t", *NO_RESET), ["first", *RECORDS, "last"])
+
     def test_tiering_is_frozen_ended_and_begun_again(self):
         self.start()
         self.fill()
@@ -323,6 +345,22 @@ class FailureTest(OneNode):
         tiers.wait_until_released(self.node.data / "t-0")
         self.assertEqual(self.metric("moldau_remote_backlog_bytes"), 0)
 
+    def test_expired_segments_are_deleted_while_the_store_is_down(self):
+        s3 = self.enterContext(StrictS3())
+        quick = {"log.retention.check.interval.ms": 100, "log.initial.task.delay.ms": 0}
+        self.start(s3_settings(s3.url), **quick)
+        self.fill(retention_bytes=600_000)
+        s3.is_down = True
+        self.site.write("t", RECORDS * 2, *tiers.SMALL_BATCHES)
+        replica = self.node.data / "t-0"
+        processes.wait_until(lambda: tiers.segment_bases(replica)[0] > 2500, "the deletion of local segments", 40)
+        s3.is_down = False
+        tiers.wait_until_released(replica)
+        left = self.site.read("t")
+        self.assertEqual(left, (RECORDS * 2)[-len(left) :])
+        self.assertTrue(2700 < len(left) < 3300, len(left))
+        self.assertEqual(self.metric("moldau_remote_gaps"), 0)
+
     def test_slow_download_outlasts_fetches_and_delays_no_local_partition(self):
         s3 = self.enterContext(StrictS3())
         self.start(s3_settings(s3.url))
@@ -400,7 +438,7 @@ class FailureTest(OneNode):
         self.assertEqual(self.site.read("t", *NO_RESET), RECORDS[:300])
 
     def test_lost_segment_without_a_copy_is_reported(self):
-        self.start()
+        self.start(**{"moldau.console.listener": console_api.ANY_PORT})
         self.fill()
         self.site.run(
             "config",
@@ -419,6 +457,9 @@ class FailureTest(OneNode):
         self.node.start()
         integration.wait_for_log(self.node, f"offset {int(first.stem)} of t-0 is neither on this broker")
         self.assertIn("neither local nor", self.site.attempt("cluster", "health").stdout)
+        topic = console_api.Console(console_api.url_of(self.node.server)).get("topic", name="t", with_bytes="true")
+        self.assertEqual([each["kind"] for each in topic["problems"]], ["remote-gap"])
+        self.assertEqual(topic["partitions"][0]["problem"], "remote-gap")
 
     def test_full_disk_is_freed_when_the_store_returns(self):
         mount = self.directory / "disk"
