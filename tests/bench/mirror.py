@@ -227,7 +227,7 @@ def verify(stack, rounds):
     processes.wait_until(lambda: b.attempt("mirror", "verify", "dr").returncode == 0, "the copy")
     for _ in range(rounds):
         figures = {}
-        for name, flags in (("verify of 3,000 partitions, s", ()), ("the same with 200 MB of records, s", ["--records"])):
+        for name, flags in (("verify of 3,000 partitions, s", ()), ("with 200 MB of records, s", ["--records"])):
             begun = time.monotonic()
             b.run("mirror", "verify", "dr", *flags)
             figures[name] = time.monotonic() - begun

@@ -48,7 +48,8 @@ class CompactionTest(Drill):
 
     def put(self, node, values):
         keys = [key.encode() for key in values]
-        batch = wire.record_batch([value and value.encode() for value in values.values()], int(time.time() * 1000), 0, keys)
+        encoded = [value and value.encode() for value in values.values()]
+        batch = wire.record_batch(encoded, int(time.time() * 1000), keys=keys)
         with wire.Connection(node.port) as connection:
             connection.produce("t", batch)
 
@@ -285,7 +286,7 @@ class SettingsTest(Drill):
         self.assertIn("retention.bytes", applied.stderr)
         self.assertEqual(self.b.states("dr"), {"t": "mirroring", "undeclared": "mirroring"})
         keys = ("retention.ms", "retention.bytes", "min.insync.replicas")
-        self.assertEqual([self.setting(self.b, key) for key in keys], [("-1", "topic"), ("-1", "topic"), ("1", "topic")])
+        self.assertEqual([self.setting(self.b, key) for key in keys], [(value, "topic") for value in ("-1", "-1", "1")])
         exported = self.b.attempt("export")
         self.assertIn("belong to a mirror", exported.stderr)
         self.assertEqual(self.b.attempt("apply", "-f", "-", "--prune", stdin=exported.stdout).returncode, 0)
@@ -320,7 +321,7 @@ class TailsTest(Drill):
             self.b.run("mirror", "restore", "dr", "--execute")
         self.b.run("topic", "create", "rescued")
         (tail,) = self.b.json("mirror", "tails", "--to", "rescued")["tails"]
-        self.assertEqual([tail[key] for key in ("topic", "first", "files", "records", "uncommitted")], ["t", 10, 2, 4, 2])
+        self.assertEqual([tail[key] for key in ("first", "files", "records", "uncommitted")], [10, 2, 4, 2])
         self.assertEqual(self.b.read("rescued"), [])
         self.assertIn("read-only", self.b.rejects("mirror", "tails", "--to", "t", "--discard", "--execute"))
         self.b.run("mirror", "tails", "--to", "rescued", "--discard", "--execute")

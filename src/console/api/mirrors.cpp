@@ -6,18 +6,6 @@
 #include "responses.h"
 
 namespace moldau::console {
-namespace {
-
-/// Returns `nullopt` unless each partition is in contact with the source.
-std::optional<std::int64_t> known_lag_records(const client::MirroredTopic& topic) {
-    const auto is_known = [](const std::optional<client::MirrorPartition>& each) {
-        return each && each->source_end != no_offset && each->phase == protocol::MirrorPhase::copying;
-    };
-    if (!std::ranges::all_of(topic.partitions, is_known)) return std::nullopt;
-    return topic.lag_records();
-}
-
-}  // namespace
 
 Reply get_mirrors(Call& call) {
     CLI_CO_TRY(overview, co_await client::fetch_mirrors(call.session));
@@ -32,7 +20,7 @@ Reply get_mirrors(Call& call) {
             std::ranges::count_if(topic.partitions, [](const auto& each) { return each && each->needs_operator(); });
         json.begin_object().field("name", name).field("mirror", topic.mirror).field("state", name_of(topic.state));
         json.field("partitions", topic.partitions.size()).field("stopped", stopped);
-        json.field("lag_records", known_lag_records(topic)).field("lag_ms", topic.lag_ms()).end_object();
+        json.field("lag_records", topic.lag_records()).field("lag_ms", topic.lag_ms()).end_object();
     }
     co_return json_response(json.end_array().end_object());
 }
