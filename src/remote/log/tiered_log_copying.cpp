@@ -80,7 +80,9 @@ Task<Result<>> TieredLog::copy(const storage::SegmentExport& local, SegmentPtr r
         if (Result<> verified = co_await tools_.bucket.verify(tools_.shard, local); !verified) co_return verified;
     if (!is_current()) co_return obsolete();
     const Result<SegmentPtr> started = co_await start_copy(local);
-    if (!is_current()) co_return obsolete();
+    // A handover ends the leadership, but its error must still report the damage.
+    const bool has_handed_over = !started && tools_.shard.now() < next_handover_at_;
+    if (!is_current() && !has_handed_over) co_return obsolete();
     if (!started) co_return std::unexpected(started.error());
     const SegmentPtr& segment = *started;
     const Result<> uploaded = co_await tools_.bucket.upload(tools_.shard, *segment, local);
