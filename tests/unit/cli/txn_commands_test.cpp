@@ -38,8 +38,8 @@ struct TxnCommandsTest : CommandsTest {
                     partition.partition_index = index;
                     partition.error_code = std::exchange(producers_error, ErrorCode::none);
                     if (topic.name != "t" || index != PartitionIndex(0)) continue;
-                    add(partition, 1, now_ms - hour_ms, 10);
-                    add(partition, 2, now_ms - hour_ms, 20);
+                    add(partition, 1, now_ms - hour_ms, is_aborted(1) ? -1 : 10);
+                    add(partition, 2, now_ms - hour_ms, is_aborted(2) ? -1 : 20);
                     add(partition, 3, now_ms, 30);
                     add(partition, 4, now_ms - hour_ms, -1);
                 }
@@ -57,6 +57,10 @@ struct TxnCommandsTest : CommandsTest {
             topic.partitions.emplace_back().error_code = marker_error;
             return response;
         });
+    }
+
+    bool is_aborted(std::int64_t id) const {
+        return !markers.empty() && markers.back().markers.front().producer_id == ProducerId(id);
     }
 
     static void add(protocol::DescribeProducersResponse::PartitionResponse& partition, std::int64_t id,
