@@ -196,7 +196,8 @@ bool is_protected(const Ledger& ledger, const WrittenBackup& backup, const Topic
     return backup.began > ledger.lapsed_before;
 }
 
-std::string check_plan(const Ledger& ledger, const WrittenBackup& backup, const backup::RestorePlan& plan) {
+std::string check_plan(const Ledger& ledger, const WrittenBackup& backup, const backup::RestorePlan& plan,
+                       backup::GapRule rule) {
     for (const auto& [name, topic] : plan.topics) {
         for (const auto& [index, promised] : backup.content.topics.at(topic.source).partitions) {
             const OffsetRange taken =
@@ -210,6 +211,8 @@ std::string check_plan(const Ledger& ledger, const WrittenBackup& backup, const 
                                       const std::string& line) { return line.contains(subject); };
             if (std::ranges::none_of(plan.losses, names_it) && std::ranges::none_of(plan.notes, names_it))
                 return lack + ", and it names no loss";
+            // Records that were deleted before their copy leave a gap after the backup's end.
+            if (rule == backup::GapRule::begin_after_last && taken.start > promised.end()) continue;
             const auto source = ledger.topics.find(topic.source_id);
             if (source != ledger.topics.end() && is_protected(ledger, backup, source->second))
                 return lack + ", and the delay has not passed";

@@ -27,7 +27,8 @@ std::string find_needless_object(const Ledger& ledger, const PlainStore& store, 
 bool is_protected(const Ledger& ledger, const WrittenBackup& backup, const TopicLedger& topic);
 
 /// Checks that a plan takes all that its backup promises, or says so.
-std::string check_plan(const Ledger& ledger, const WrittenBackup& backup, const backup::RestorePlan& plan);
+std::string check_plan(const Ledger& ledger, const WrittenBackup& backup, const backup::RestorePlan& plan,
+                       backup::GapRule rule);
 
 /// Returns the records that a restored partition must have or may have. `is_exact`: no other plan has added any.
 PartitionLedger restored_partition(const WrittenBackup& backup, const TopicLedger& source, std::int32_t index,

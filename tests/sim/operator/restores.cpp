@@ -103,7 +103,7 @@ class Restore {
                   describe_failure());
         if (!attempt_.plan) co_return;
         stage_.ledger.age(stage_.now());
-        stage_.expect(check_plan(stage_.ledger, chosen_backup(), *attempt_.plan));
+        stage_.expect(check_plan(stage_.ledger, chosen_backup(), *attempt_.plan, options_.gap_rule));
         if (!attempt_.is_executed()) co_return;
         plans_.insert(summary_of(*attempt_.plan));
         for (const auto& [name, topic] : attempt_.plan->topics) names_.insert(name);
