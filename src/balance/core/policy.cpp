@@ -30,6 +30,23 @@ bool names_any(const std::vector<NodeId>& brokers, const std::set<NodeId>& ids) 
     return std::ranges::find_first_of(brokers, ids) != brokers.end();
 }
 
+/// Returns whether a cancellation would leave the committed records on one broker, although another of the former
+/// replicas can still get them.
+bool needs_added_replicas(const metadata::Partition& partition, const std::set<NodeId>& lost) {
+    std::size_t kept = 0;
+    std::size_t dropped = 0;
+    bool can_gain = false;
+    for (const NodeId id : partition.replicas) {
+        const bool is_added = names_broker(partition.adding_replicas, id);
+        if (names_broker(partition.isr, id) || names_broker(partition.elr, id)) {
+            ++(is_added ? dropped : kept);
+        } else if (!is_added && !lost.contains(id)) {
+            can_gain = true;
+        }
+    }
+    return kept < 2 && dropped > 0 && can_gain;
+}
+
 CopiedBytes copied_bytes_of(const client::Moves& moves, const client::Disks& disks) {
     CopiedBytes copied;
     for (const auto& [name, move] : moves) {
@@ -47,6 +64,7 @@ CopiedBytes copied_bytes_of(const client::Moves& moves, const client::Disks& dis
 /// The result of one pass over the image.
 struct Policy::Partitions {
     client::Moves running;             ///< without those that have no leader: they can neither end nor be cancelled
+    client::TopicPartitionSet needed;  ///< those of them that must not be cancelled now
     client::TopicPartitionSet misled;  ///< a few whose preferred leader is in sync and does not lead
     std::string lagging;               ///< names a replica that is drained, or neither in sync nor lost
     bool needs_repair = false;
@@ -66,6 +84,7 @@ struct Policy::Partitions {
         if (!partition.adding_replicas.empty() || !partition.removing_replicas.empty())
             running[name] = {all_but(replicas, partition.adding_replicas),
                              all_but(replicas, partition.removing_replicas)};
+        if (!partition.adding_replicas.empty() && needs_added_replicas(partition, lost)) needed.insert(name);
         needs_repair = needs_repair || names_any(replicas, lost);
         if (partition.leader != replicas.front() && names_broker(partition.isr, replicas.front()) &&
             !drained.contains(replicas.front()) && misled.size() < max_misled)
@@ -169,10 +188,11 @@ Step Policy::watch_moves(const Partitions& partitions) {
         step = {State::blocked, fmt::format("the move of {} copies nothing; 'moldau partition cancel --all' ends it",
                                             to_text(partitions.running.begin()->first))};
     }
-    for (const auto& [name, move] : partitions.running)
-        if (names_any(move.added(), lost_) || names_any(move.added(), full_) ||
-            (is_stuck && (partitions.needs_repair || !full_.empty())))
-            step.cancelled[name] = move;
+    for (const auto& [name, move] : partitions.running) {
+        const bool is_in_the_way = names_any(move.added(), lost_) || names_any(move.added(), full_) ||
+                                   (is_stuck && (partitions.needs_repair || !full_.empty()));
+        if (is_in_the_way && !partitions.needed.contains(name)) step.cancelled[name] = move;
+    }
     return step;
 }
 

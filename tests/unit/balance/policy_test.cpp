@@ -131,6 +131,20 @@ TEST(Balance, MovesToALostBrokerAreCancelled) {
     EXPECT_EQ(world.last.state, State::balanced);
 }
 
+TEST(Balance, CancellationDoesNotLeaveRecordsOnOneBroker) {
+    World world(4);
+    world.cluster.create_topic_on("t", {{1, 2}});
+    world.do_replicas_catch_up = false;
+    world.reassign({"t", 0}, controller::nodes({3, 4}));
+    world.cluster.change_isr("t", 0, {1, 3});
+    world.cluster.fence(4);
+    world.run(1h);
+    EXPECT_EQ(world.cluster.partition("t", 0).isr, controller::nodes({1, 3}));
+    world.cluster.change_isr("t", 0, {1, 2, 3});
+    world.run(world.settings.interval);
+    EXPECT_EQ(world.cluster.partition("t", 0).replicas, controller::nodes({1, 2}));
+}
+
 TEST(Balance, ThrottleExceedsTheTrafficOfMovingPartitions) {
     World world(1);
     world.cluster.create_topic("t", 2);
