@@ -249,6 +249,8 @@ Outcome<Response> alter_all(const metadata::Image& image, const metadata::Config
                 error = check_no_mirror_owns(image, resource.resource_name.str(), made);
             if (!error.is_error() && is_topic)
                 error = check_rules_after(rules, image, config, resource.resource_name.str(), made);
+            if (!error.is_error() && is_topic && !is_from_mirror)
+                note_compaction(image, resource.resource_name.str(), made);
             if (!error.is_error()) std::ranges::move(made, std::back_inserter(outcome.records));
         }
         auto& result = outcome.response.responses.emplace_back();

@@ -282,6 +282,22 @@ ApiError check_no_mirror_owns(const metadata::Image& image, const std::string& t
     return {};
 }
 
+void note_compaction(const metadata::Image& image, const std::string& topic, Records& made) {
+    const auto turns_it_on = [](const VersionedRecord& each) {
+        const auto* setting = std::get_if<protocol::ConfigRecord>(&each.record);
+        return setting != nullptr && setting->name.view() == "cleanup.policy" && setting->value &&
+               setting->value->view().contains("compact");
+    };
+    if (std::ranges::none_of(made, turns_it_on)) return;
+    const MirrorTopic mirrored = metadata::mirror_topic_of(image, topic);
+    if (mirrored.state != MirrorState::promoted || mirrored.current_at ||
+        find_node_without(image, metadata::mirror_checks_feature))
+        return;
+    made.push_back(
+        {config_record({metadata::ResourceType::topic, topic}, std::string(mirror_keys::current_at), std::string("0")),
+         0});
+}
+
 bool has_read_only_topic(const metadata::Image& image) {
     return metadata::has_mirrors(image) && std::ranges::any_of(metadata::mirror_topics_of(image), [](const auto& each) {
                return is_read_only(each.second.state);

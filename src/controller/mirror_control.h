@@ -32,6 +32,10 @@ ApiError copy_topic_again(const metadata::Image& image, const metadata::ConfigVi
 /// Rejects a change of a setting that the topic gets from its mirror's source.
 ApiError check_no_mirror_owns(const metadata::Image& image, const std::string& topic, const Records& made);
 
+/// Appends a record by which a promoted topic remembers that it gets compacted. A later comparison then reads its
+/// records, also if the policy has changed back.
+void note_compaction(const metadata::Image& image, const std::string& topic, Records& made);
+
 /// Returns whether a broker that knows nothing of mirrors could let clients write where they must not.
 bool has_read_only_topic(const metadata::Image& image);
 

@@ -103,6 +103,32 @@ class CompactionTest(Drill):
         self.assertEqual(self.setting(self.b, "min.compaction.lag.ms"), ("86400000", "topic"))
         self.assertEqual(self.differences(self.b, "dr", "--records"), "")
 
+    def test_compaction_in_drill_costs_no_record(self):
+        self.start(None, COMPACTS_AT_ONCE)
+        self.a.run("topic", "create", "t")
+        for value in "12":
+            self.put(self.node_a, {"key": value})
+        self.mirror()
+        self.b.wait_for("dr", "t", high_watermark=2)
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.b.run("config", "alter", "--topic", "t", "--add", "cleanup.policy=compact")
+        self.compact_until(self.node_b, lambda: "key=1" not in self.b.read("t", "-f", "%k=%s\n"))
+        self.b.run("config", "alter", "--topic", "t", "--add", "cleanup.policy=delete")
+        self.b.run("mirror", "attach", "dr", "--execute")
+        self.b.run("mirror", "restore", "dr", "--execute")
+        self.assertEqual(self.b.read("t"), ["1", "2"])
+        self.assertEqual(self.differences(self.b, "dr"), "")
+
+    def test_tail_of_compacted_topic_is_produced_after_drill(self):
+        self.start_compacted()
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.put(self.node_b, {"drill": "drilled"})
+        self.b.run("mirror", "attach", "dr", "--execute")
+        self.b.run("mirror", "restore", "dr", "--execute")
+        self.b.run("topic", "create", "rescued")
+        self.b.run("mirror", "tails", "--to", "rescued", "--execute")
+        self.assertEqual(self.b.read("rescued"), ["drilled"])
+
     def test_transaction_whose_marker_is_compacted_away_does_not_stay_open(self):
         self.start_compacted()
         self.mirror_back()
@@ -245,6 +271,37 @@ class LeftBehindTest(Drill):
         self.assertIn("writable again", self.b.rejects("mirror", "switch", "dr", "--wait", "2s", "--execute"))
         self.a.write("t", ["later"])
 
+    def test_failover_ends_freeze_if_other_cluster_is_lost(self):
+        self.start_with_copy()
+        self.mirror_back()
+        self.open_transaction()
+        command = [moldau_broker.binary(), "mirror", "switch", "dr", "--execute", "-b", self.b.bootstrap]
+        with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as switch:
+            processes.wait_until(lambda: self.a.states("back") == {"t": "frozen"}, "the freeze")
+            switch.kill()
+        self.node_b.stop()
+        self.assertIn("mirror failover", self.a.attempt("cluster", "health").stdout)
+        self.a.run("mirror", "failover", "back", "--execute")
+        self.a.write("t", ["later"])
+
+    def test_switch_in_drill_leaves_source_writable(self):
+        self.start_with_copy()
+        self.mirror_back()
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.assertIn("writable in both", self.b.rejects("mirror", "switch", "dr", "--execute"))
+        self.a.write("t", ["later"])
+
+    def test_topic_that_source_has_recreated_in_drill_is_named(self):
+        self.start_with_copy()
+        self.a.run("topic", "create", "other")
+        self.b.run("mirror", "verify", "dr")
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.a.run("topic", "delete", "t")
+        self.a.run("topic", "create", "t")
+        self.assertIn("'t' stays writable", self.b.attempt("mirror", "attach", "dr", "--execute").stderr)
+        self.assertIn("'t'", self.b.rejects("mirror", "restore", "dr", "--execute"))
+        self.assertIn("another topic", self.differences(self.b, "dr"))
+
     def test_pause_shows_lag_and_delete_names_stranded_records(self):
         self.start_with_copy()
         self.b.run("mirror", "pause", "dr", "--execute")
@@ -306,6 +363,47 @@ class SettingsTest(Drill):
 
 
 class TailsTest(Drill):
+    def go_back(self):
+        self.mirror_back()
+        for command in ("attach", "restore", "switch"):
+            self.a.run("mirror", command, "back", "--execute")
+
+    def test_retention_of_other_cluster_waits_for_restore(self):
+        self.start_with_copy()
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.a.write("t", ["stranded"])
+        self.b.run("config", "alter", "--topic", "t", "--add", "retention.ms=3600000")
+        self.mirror_back()
+        self.a.run("mirror", "attach", "back", "--execute")
+        self.a.wait_for("back", "t", phase="diverged")
+        self.assertIn("diverged", self.differences(self.a, "back"))
+        self.assertEqual(self.setting(self.a, "retention.ms")[1], "default")
+        self.a.run("mirror", "restore", "back", "--execute")
+        self.assertEqual(self.setting(self.a, "retention.ms"), ("3600000", "topic"))
+
+    def test_transaction_that_was_open_at_failover_is_produced_whole(self):
+        self.start_with_copy()
+        command = [moldau_broker.binary(), "produce", "t", "--transactional", "-b", self.a.bootstrap]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, bufsize=0) as writer:
+            writer.stdin.write(b"early\n")
+            self.b.wait_for("dr", "t", open_transactions=1)
+            self.b.run("mirror", "failover", "dr", "--execute")
+            writer.stdin.write(b"late\n")
+        self.go_back()
+        self.a.run("mirror", "tails", "--to", "t", "--execute")
+        self.assertEqual(self.a.read("t"), [*numbers(0, 10), "early", "late"])
+
+    def test_tail_that_may_repeat_records_needs_flag(self):
+        self.start_with_copy()
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.a.write("t", ["stranded"])
+        self.b.write("t", numbers(10, 30))
+        self.b.run("topic", "trim", "t", "--before", 20, "--execute")
+        self.go_back()
+        self.assertIn("--accept-repeats", self.a.rejects("mirror", "tails", "--to", "t", "--execute"))
+        self.a.run("mirror", "tails", "--to", "t", "--accept-repeats", "--execute")
+        self.assertEqual(self.a.read("t")[-1], "stranded")
+
     def test_records_of_two_drills_are_produced_once_without_open_transaction(self):
         self.start_with_copy()
         for name in ("first", "second"):

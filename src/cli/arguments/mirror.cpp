@@ -142,6 +142,8 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
             ->type_name("TOPIC");
         command.add_flag("--discard", asked->discards,
                          "Delete the tails on all brokers; with --to, after their records are produced");
+        command.add_flag("--accept-repeats", asked->accepts_repeats,
+                         "Produce a tail into its own topic although the topic may have had its records");
     } else if (is_for_topics && !shows) {
         add_duration(command, "--wait", asked->wait, parse_timeout, "How long to wait for the end (default 10m)");
     }

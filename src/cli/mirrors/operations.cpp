@@ -33,6 +33,8 @@ std::pair<std::vector<MirrorState>, MirrorState> states_for(const MirrorCommand&
             return {{mirroring, paused}, mirroring};
         case Verb::restore:
             return {{mirroring, restoring}, mirroring};
+        case Verb::failover:
+            return {{mirroring, paused, restoring, promoted, frozen}, promoted};
         default:
             return {{mirroring, paused, restoring, promoted},
                     asked.cancels || asked.verb == Verb::attach ? mirroring : promoted};
@@ -119,7 +121,6 @@ class MirrorRun {
     MirrorTask check_nothing_is_left() {
         Outcome<MirrorComparison> comparison = co_await compare_with_source(operation_, RecordScope::none);
         if (!comparison && asked_.accepts_loss) co_return Outcome<>();
-        if (!comparison && asked_.accepts_loss) co_return Outcome<>();
         if (!comparison)
             co_return failed(
                 comparison.error().code,
@@ -143,8 +144,12 @@ class MirrorRun {
         std::vector<std::string> candidates;
         if (asked_.verb == Verb::attach) {
             CLI_CO_TRY(source, co_await check_mirror(context_.session, asked_.name, {}));
-            for (const auto& [name, topic] : source.topics)
+            for (const auto& [name, topic] : source.topics) {
                 if (topic.is_attachable) candidates.push_back(name);
+                if (!topic.is_attachable && asked_.topics.empty() && topic.note == name_of(MirrorState::promoted))
+                    context_.note("moldau: topic '{}' stays writable here, because the source has created it again",
+                                  name);
+            }
         } else {
             for (const auto& [name, topic] : overview_.topics)
                 if (topic.mirror == asked_.name && std::ranges::count(states_for(asked_).first, topic.state) > 0)
@@ -167,12 +172,17 @@ class MirrorRun {
                      {"LAG RECORDS", Align::right},
                      {"LAG", Align::right},
                      {"OPEN TRANSACTIONS", Align::right}});
+        bool has_frozen = false;
         json_.key("topics").begin_array();
         for (const std::string& name : operation_.topics) {
             const auto found = overview_.topics.find(name);
             const MirroredTopic topic = found == overview_.topics.end() ? MirroredTopic{} : found->second;
-            const MirrorState next =
-                asked_.cancels && topic.state == MirrorState::promoted ? topic.state : states_for(asked_).second;
+            MirrorState next = states_for(asked_).second;
+            if (asked_.cancels && topic.state == MirrorState::promoted) next = topic.state;
+            if (asked_.verb == Verb::failover && topic.state == MirrorState::frozen) {
+                has_frozen = true;
+                if (!topic.was_writable) next = MirrorState::none;
+            }
             std::int64_t transactions = 0;
             for (const auto& partition : topic.partitions) transactions += partition ? partition->open_transactions : 0;
             const std::optional<std::int64_t> lag = topic.lag_records();
@@ -194,6 +204,10 @@ class MirrorRun {
         if (asked_.verb == Verb::failover)
             context_.note(
                 "Records that the source took after its last response stay there, and open transactions are aborted.");
+        if (has_frozen)
+            context_.note(
+                "The switch that has frozen topics here may have made them writable in the other cluster. Keep clients "
+                "away from it.");
         if (asked_.verb == Verb::attach)
             context_.note(
                 "These topics become read-only here, in cluster {}, so their producers must use the other "
@@ -361,7 +375,7 @@ class MirrorRun {
         CLI_CO_TRY(name, co_await find_mirror_back(source));
         const MirrorOperation back{source, name, operation_.topics, operation_.deadline, operation_.on_waiting};
         if (asked_.cancels) {
-            context_.note("The source's frozen topics become writable again.");
+            context_.note("The source's frozen topics become writable again, unless they are promoted here.");
             if (asked_.executes) CLI_CO_CHECK(co_await cancel_switch(operation_, back));
             co_return Outcome<>();
         }

@@ -45,6 +45,7 @@ struct MirrorCommand {
     // Of tails.
     std::string target{};  ///< the topic that gets their records
     bool discards = false;
+    bool accepts_repeats = false;
 
     // Of switch.
     bool cancels = false;

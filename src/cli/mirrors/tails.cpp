@@ -64,6 +64,23 @@ void print_tails(const Context& context, const MirrorCommand& asked, const Clust
     table.empty() ? context.note("There are no saved tails.") : context.print(table.text());
 }
 
+/// Where the source had deleted its records up to the divergence, the brokers have saved their whole logs.
+MirrorTask check_repeats(const Context& context, const MirrorCommand& asked, const ClusterTails& tails) {
+    for (const auto& [name, files] : tails.partitions) {
+        const Offset first = std::ranges::min(files, {}, &TailFile::first).first;
+        if (!co_await find_partition_indexes(context.session, name.topic, name.partition)) continue;
+        CLI_CO_TRY(fetched, co_await fetch_once(context.session, {name, first, 1, false, 0}));
+        if (!fetched.partitions.empty()) continue;
+        const std::string doubt = fmt::format(
+            "{} no longer has offset {}, so it is unknown whether its consumers have had the first records of the tail",
+            to_text(name), first);
+        if (asked.executes && !asked.accepts_repeats && asked.target == name.topic)
+            co_return failed(FailureKind::other, doubt + ". Look at them in another topic, or add --accept-repeats");
+        context.note("moldau: {}", doubt);
+    }
+    co_return Outcome<>();
+}
+
 /// Discards the tails of a partition right after their records are produced, so that a second run repeats no other.
 MirrorTask act_on_partition(const Context& context, const MirrorCommand& asked, const TopicPartition& name,
                             const std::vector<TailFile>& files, std::map<TopicPartition, TailCounts>& counts) {
@@ -81,8 +98,10 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
     CLI_CO_TRY(tails, co_await fetch_saved_tails(context.session));
     CLI_CO_CHECK(keep_selected_tails(asked, tails));
     const bool changes = !asked.target.empty() || asked.discards;
-    if (!asked.target.empty())
+    if (!asked.target.empty()) {
         CLI_CO_CHECK(co_await find_partition_indexes(context.session, asked.target, std::nullopt));
+        CLI_CO_CHECK(co_await check_repeats(context, asked, tails));
+    }
     Outcome<> done;
     // That broker's tails would later be produced a second time.
     for (const auto& [broker, reason] : tails.failures)

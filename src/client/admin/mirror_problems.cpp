@@ -77,7 +77,8 @@ std::vector<Problem> find_mirror_problems(const MirrorOverview& overview) {
                 {.kind = "mirror-frozen",
                  .message = fmt::format("A switch has frozen {} topics, such as '{}', so nobody can write to them.",
                                         std::ranges::count_if(overview.topics, is_frozen), frozen->first),
-                 .remedy = "Repeat 'moldau mirror switch' on the other cluster, or cancel it with --cancel."});
+                 .remedy = "Repeat 'moldau mirror switch' on the other cluster, or cancel it with --cancel. If that "
+                           "cluster is lost, run 'moldau mirror failover' here."});
     }
     return problems;
 }

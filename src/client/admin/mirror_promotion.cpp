@@ -24,6 +24,11 @@ NextMirrorState mirror_transition(MirrorState from, MirrorState to, std::vector<
     };
 }
 
+std::optional<MirrorState> unfrozen_state(const MirroredTopic& topic) {
+    if (topic.state != MirrorState::frozen) return topic.state;
+    return topic.was_writable ? MirrorState::promoted : MirrorState::none;
+}
+
 MirrorOperation with_mirror_topics(MirrorOperation operation, const MirrorOverview& overview,
                                    const std::function<bool(MirrorState)>& is_wanted) {
     std::erase_if(operation.topics,
@@ -99,6 +104,22 @@ Task<Outcome<>> check_switch_partners(const MirrorOperation& operation, const Mi
     co_return Outcome<>();
 }
 
+/// A switch that is repeated finds the source of its promoted topics read-only. Otherwise a drill or a failover has
+/// promoted them, and the source's records would count as diverged.
+Task<Outcome<>> check_one_writer(const MirrorOperation& operation, const MirrorOperation& back,
+                                 const MirrorOverview& overview) {
+    CLI_CO_TRY(theirs, co_await fetch_mirrors(back.session));
+    for (const std::string& name : operation.topics)
+        if (mirrored_topic(overview, name).state == MirrorState::promoted &&
+            !is_read_only(mirrored_topic(theirs, name).state))
+            co_return failed(
+                FailureKind::other,
+                fmt::format("topic '{}' is writable in both clusters. Run 'moldau mirror attach' and 'moldau mirror "
+                            "restore' first: here after a drill, or at the source after a real failover",
+                            name));
+    co_return Outcome<>();
+}
+
 MirrorStep await_switch_start(const MirrorOperation& operation, const MirrorOperation& back,
                               const MirrorOverview& overview) {
     const auto copies =
@@ -115,6 +136,8 @@ MirrorStep await_switch_start(const MirrorOperation& operation, const MirrorOper
     });
     if (!reason.empty()) co_return reason;
     CLI_CO_CHECK(co_await check_switch_partners(operation, back, overview));
+    if (copies.topics.size() < operation.topics.size())
+        CLI_CO_CHECK(co_await check_one_writer(operation, back, overview));
     if (copies.topics.empty()) co_return "";
     CLI_CO_TRY(comparison, co_await compare_with_source(copies, RecordScope::doubtful));
     // The source will follow this cluster's log start.
@@ -162,6 +185,7 @@ Task<Outcome<std::vector<std::string>>> promote_copies(MirrorOperation operation
 Task<Outcome<>> fail_over(MirrorOperation operation) {
     co_return co_await reach_mirror_states(operation, [](const MirroredTopic& topic) -> std::optional<MirrorState> {
         if (topic.state == MirrorState::mirroring || topic.state == MirrorState::promoted) return MirrorState::promoted;
+        if (topic.state == MirrorState::frozen || topic.state == MirrorState::none) return unfrozen_state(topic);
         return is_copy(topic.state) ? std::optional(MirrorState::mirroring) : std::nullopt;
     });
 }
@@ -200,10 +224,7 @@ Task<Outcome<>> cancel_switch(MirrorOperation operation, MirrorOperation back) {
         co_return awaited;
     };
     CLI_CO_CHECK(co_await repeat_mirror_step(operation, keep_paused));
-    CLI_CO_CHECK(co_await reach_mirror_states(back, [](const MirroredTopic& topic) {
-        if (topic.state != MirrorState::frozen) return std::optional(topic.state);
-        return std::optional(topic.was_writable ? MirrorState::promoted : MirrorState::none);
-    }));
+    CLI_CO_CHECK(co_await reach_mirror_states(back, unfrozen_state));
     operation.topics = back.topics;
     co_return co_await resume_copies(operation);
 }

@@ -20,6 +20,7 @@ using TailAnswer = Answer<protocol::DescribeMirrorsResponse>;
 
 /// Well below the default of max.message.bytes. A larger record travels alone.
 constexpr std::size_t max_produced_batch_bytes = 256 << 10;
+constexpr std::int32_t fetched_page_bytes = 1 << 20;
 
 Task<Outcome<TailAnswer>> ask_about_tails(Session& session, NodeId broker, protocol::MirrorAction action,
                                           protocol::DescribeMirrorsRequest request = {}) {
@@ -107,6 +108,7 @@ class TailProduction {
         target_ = std::move(target);
         // A shorter tail of the same records comes before the rest of the longer one.
         std::ranges::sort(files, {}, [this](const TailFile& file) { return last_batches_[file.id]; });
+        for (const TailFile& file : files) CLI_CO_CHECK(co_await find_beginnings(file));
         for (const TailFile& file : files) CLI_CO_CHECK(co_await produce(file));
         co_return co_await flush();
     }
@@ -119,6 +121,7 @@ class TailProduction {
 
     Task<Outcome<>> survey(const TailFile& file) {
         std::map<ProducerId, std::vector<BatchName>> open;
+        std::set<ProducerId> ended_once;
         TailReader reader(session_, partition_.topic, file);
         for (bool has_more = true; has_more;) {
             CLI_CO_TRY(batches, co_await reader.next());
@@ -126,6 +129,8 @@ class TailProduction {
             for (const protocol::BatchView& batch : batches) {
                 const BatchName name = last_batches_[file.id] = batch_name_of(batch);
                 if (batch.is_control()) {
+                    if (ended_once.insert(batch.producer_id()).second && commits_transaction(batch))
+                        first_commits_[file.id].insert(batch.producer_id());
                     for (const BatchName& ended : std::exchange(open[batch.producer_id()], {}))
                         batches_[ended].is_committed |= commits_transaction(batch);
                     continue;
@@ -148,7 +153,10 @@ class TailProduction {
         CLI_CO_CHECK(co_await find_partition_indexes(session_, partition_.topic, partition_.partition));
         for (auto next = batches_.begin(); next != batches_.end();) {
             const LeaderEpoch epoch = next->first.first;
-            CLI_CO_TRY(end, co_await ask_end_of(epoch));
+            Outcome<Offset> asked = co_await ask_end_of(epoch);
+            // The leader of a mirrored topic rejects an epoch above its last one.
+            if (!asked && co_await ask_end_of(no_leader_epoch)) asked = no_offset;
+            CLI_CO_TRY(end, std::move(asked));
             batches_.erase(next, batches_.lower_bound({epoch, std::max(end, next->first.second)}));
             next = batches_.lower_bound({epoch + 1, Offset(0)});
         }
@@ -170,22 +178,67 @@ class TailProduction {
         co_return failed(FailureKind::other, to_text(partition_) + " is not served now; end its restore first");
     }
 
+    /// A transaction that a tail commits may have begun before it. The log has that part, and has aborted it.
+    Task<Outcome<>> find_beginnings(const TailFile& file) {
+        if (!first_commits_.contains(file.id)) co_return Outcome<>();
+        const Outcome<Fetched> at_tail = co_await fetch_once(session_, {partition_, file.first, 1, true, 0});
+        if (at_tail ? at_tail->partitions.empty() : at_tail.error().code == FailureKind::not_found)
+            co_return Outcome<>();
+        if (!at_tail) co_return std::unexpected(at_tail.error());
+        const auto& state = at_tail->answer->responses.front().partitions.front();
+        if (state.last_stable_offset <= file.first && state.last_stable_offset < state.high_watermark)
+            co_return failed(FailureKind::other,
+                             to_text(partition_) + " has an open transaction; repeat this after its end");
+        std::map<ProducerId, Offset> firsts;
+        Offset next = file.first;
+        for (const AbortedTransaction& each : at_tail->partitions.front().aborted) {
+            if (each.first_offset >= file.first || !first_commits_.at(file.id).contains(each.producer)) continue;
+            firsts[each.producer] = each.first_offset;
+            next = std::min(next, each.first_offset);
+        }
+        for (next = std::max(next, state.log_start_offset); next < file.first;) {
+            CLI_CO_TRY(page, co_await fetch_once(session_, {partition_, next, fetched_page_bytes, false, 0}));
+            const ByteView records = page.partitions.empty() ? ByteView() : page.partitions.front().records;
+            if (end_of_batches(records, next) <= next)
+                co_return failed(FailureKind::other,
+                                 fmt::format("{} has lost offset {} meanwhile", to_text(partition_), next));
+            next = end_of_batches(records, next);
+            keep_beginnings(file, firsts, records);
+        }
+        co_return Outcome<>();
+    }
+
+    void keep_beginnings(const TailFile& file, const std::map<ProducerId, Offset>& firsts, ByteView records) {
+        protocol::BatchIterator batches(records);
+        for (protocol::BatchView batch; batches.next(batch) && batch.base_offset() < file.first;) {
+            const auto first = firsts.find(batch.producer_id());
+            if (first == firsts.end() || batch.base_offset() < first->second || batch.is_control()) continue;
+            if (batches_.try_emplace(batch_name_of(batch), batch.count(), true).second)
+                beginnings_[file.id].emplace_back(batch.bytes().begin(), batch.bytes().end());
+        }
+    }
+
     Task<Outcome<>> produce(const TailFile& file) {
+        for (const Bytes& batch : beginnings_[file.id])
+            CLI_CO_CHECK(co_await produce(file, protocol::BatchView(ByteView(batch))));
         TailReader reader(session_, partition_.topic, file);
         for (bool has_more = true; has_more && !batches_.empty();) {
             CLI_CO_TRY(batches, co_await reader.next());
             has_more = !batches.empty();
-            for (const protocol::BatchView& batch : batches) {
-                if (batch.is_control() || batches_.erase(batch_name_of(batch)) == 0) continue;
-                const auto take = [this](Offset, Timestamp timestamp, const protocol::RecordView& record) {
-                    add(timestamp, record);
-                    return true;
-                };
-                if (const Result<> read = records_.read(batch.bytes(), Offset(0), {}, take); !read)
-                    co_return failed(FailureKind::other, fmt::format("tail {}: {}", file.id, read.error().message));
-                if (pending_.size() > 1) CLI_CO_CHECK(co_await flush());
-            }
+            for (const protocol::BatchView& batch : batches) CLI_CO_CHECK(co_await produce(file, batch));
         }
+        co_return Outcome<>();
+    }
+
+    Task<Outcome<>> produce(const TailFile& file, protocol::BatchView batch) {
+        if (batch.is_control() || batches_.erase(batch_name_of(batch)) == 0) co_return Outcome<>();
+        const auto take = [this](Offset, Timestamp timestamp, const protocol::RecordView& record) {
+            add(timestamp, record);
+            return true;
+        };
+        if (const Result<> read = records_.read(batch.bytes(), Offset(0), {}, take); !read)
+            co_return failed(FailureKind::other, fmt::format("tail {}: {}", file.id, read.error().message));
+        if (pending_.size() > 1) CLI_CO_CHECK(co_await flush());
         co_return Outcome<>();
     }
 
@@ -216,6 +269,9 @@ class TailProduction {
     std::optional<TopicPartition> target_;
     std::map<BatchName, BatchFacts> batches_;        ///< that are not produced yet
     std::map<std::string, BatchName> last_batches_;  ///< by the id of the tail
+    /// By the id of the tail: the producers whose first marker in it is a commit, and their batches before it.
+    std::map<std::string, std::set<ProducerId>> first_commits_;
+    std::map<std::string, std::vector<Bytes>> beginnings_;
     RecordsReader records_;
     std::vector<protocol::BatchBuilder> pending_;
 };

@@ -76,8 +76,9 @@ void RecordComparison::compare_buffered() {
 }
 
 void RecordComparison::take_single(Side side, const RecordDigest& record) {
-    if (!is_compacted_) {
-        difference_ = {RecordDifference::Kind::records, one_sided_text(side, record.offset)};
+    if (!is_compacted_ && (side == Side::source || !record.key)) {
+        difference_ = {side == Side::source ? RecordDifference::Kind::gaps : RecordDifference::Kind::records,
+                       one_sided_text(side, record.offset)};
         return;
     }
     if (!record.key) return;  // compaction removes such records

@@ -34,6 +34,7 @@ struct RecordDifference {
     enum class Kind : std::uint8_t {
         records,    ///< that compaction cannot explain
         deletions,  ///< a tombstone or the marker of a transaction was removed before it was copied
+        gaps,       ///< the source has records that only a compaction here can have removed
         unknown,
     };
     Kind kind;
@@ -46,6 +47,7 @@ class RecordComparison {
     /// Bounds the memory to about 50 MB.
     static constexpr std::size_t default_max_open_keys = 1'000'000;
 
+    /// Without `is_compacted`, all records of the source must be here. The source may have compacted in the past.
     RecordComparison(Offset start, bool is_compacted, std::size_t max_open_keys = default_max_open_keys);
 
     /// Returns the side whose next page is needed; `nullopt` once the comparison has ended.

@@ -33,6 +33,13 @@ bool Retention::is_full(std::int64_t size_bytes) const {
     return deletes && bytes >= 0 && (size_bytes < 0 || size_bytes >= bytes);
 }
 
+bool Retention::removes_more_than(const Retention& other) const {
+    const auto is_lower = [&](std::int64_t limit, std::int64_t others) {
+        return deletes && limit >= 0 && (!other.deletes || others < 0 || limit < others);
+    };
+    return (compacts && !other.compacts) || is_lower(ms, other.ms) || is_lower(bytes, other.bytes);
+}
+
 Currency judge_currency(std::optional<Timestamp> recorded, Timestamp now, std::int64_t tombstone_ms,
                         std::optional<std::int64_t> lag_ms) {
     if (tombstone_ms < min_watched_tombstone_ms) return {Currency::Kind::unwatched};

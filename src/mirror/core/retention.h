@@ -25,6 +25,8 @@ struct Retention {
     Timestamp kept_from(Timestamp now) const;
     /// Returns whether a log of this size needs no older segment. `size_bytes`: negative if it is unknown.
     bool is_full(std::int64_t size_bytes) const;
+    /// Returns whether it may remove a record that `other` keeps.
+    bool removes_more_than(const Retention& other) const;
 };
 
 /// A tombstone stays at least delete.retention.ms, so a reader that catches up within that time has seen each. The

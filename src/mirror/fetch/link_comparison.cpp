@@ -139,8 +139,8 @@ bool Link::ends_with_first_of(const Copy& copy, ByteView records) {
     if (!slice || !slice->file || slice->file->read_at(header, slice->position) != header.size()) return true;
     const protocol::BatchView ours{ByteView(header)};
     if (ours.base_offset() != theirs.base_offset() || ours.last_offset() != theirs.last_offset()) return false;
-    const bool may_be_rewritten =
-        log.config().cleanup_compact || ours.count() != theirs.count() || theirs.has_delete_horizon();
+    const bool may_be_rewritten = log.config().cleanup_compact || ours.count() != theirs.count() ||
+                                  ours.has_delete_horizon() || theirs.has_delete_horizon();
     return may_be_rewritten || ours.crc() == theirs.crc();
 }
 

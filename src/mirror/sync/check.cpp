@@ -43,10 +43,11 @@ Task<Outcome<>> check_right_to_read(client::Session& source, const std::vector<s
 }
 
 std::string note_about(const metadata::Image& image, const std::string& mirror, const std::string& name,
-                       const SourceSettings& settings) {
+                       const SourceSettings& settings, bool is_attachable) {
     const metadata::MirrorTopic own = metadata::mirror_topic_of(image, name);
     if (is_copy(mirror_topic_in(settings).state)) return "skipped: it is a copy at the source";
     if (own.mirror == mirror && own.state != metadata::MirrorState::none) return std::string(name_of(own.state));
+    if (is_attachable) return "this cluster has it too; see 'moldau mirror attach'";
     if (image.find_topic(std::string_view(name))) return "skipped: this cluster has a topic of that name";
     const auto tiering = settings.find("remote.storage.enable");
     if (tiering != settings.end() && tiering->second.value == "true") return "tiered: its whole history is copied";
@@ -96,8 +97,9 @@ Task<Outcome<>> check_source(Sessions& sessions, std::shared_ptr<const metadata:
         if (!of_topic)
             co_return client::failed(of_topic.error().code,
                                      fmt::format("topic '{}': {}", name, of_topic.error().message));
-        response.source_topics.push_back({name, ends[name], note_about(*image, mirror, name, *of_topic),
-                                          is_attachable(*image, name, source->topic(name)->id, *of_topic)});
+        const bool is_related = is_attachable(*image, name, source->topic(name)->id, *of_topic);
+        response.source_topics.push_back(
+            {name, ends[name], note_about(*image, mirror, name, *of_topic, is_related), is_related});
     }
     if (selection->principals.empty()) co_return Outcome<>();
     const auto acls = co_await client::fetch_acls(*source, std::vector<metadata::AclFilter>(1));

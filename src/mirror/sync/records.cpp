@@ -41,6 +41,9 @@ client::RoundProblem problem_of(const client::TopicPartition& name, const Record
         case RecordDifference::Kind::deletions:
             return {std::string(round_problems::deletions), name.topic,
                     fmt::format("it has missed deletions: {}; 'moldau mirror restore' copies the topic again", text)};
+        case RecordDifference::Kind::gaps:
+            return {std::string(round_problems::deletions), name.topic,
+                    fmt::format("it lacks records: {}; 'moldau mirror restore' copies the topic again", text)};
         case RecordDifference::Kind::unknown:
             return {std::string(round_problems::undecided), name.topic,
                     fmt::format("its records cannot be compared: {}; repeat this after the next compaction", text)};
@@ -75,10 +78,12 @@ Task<Outcome<>> RecordCheck::begin(std::shared_ptr<const metadata::Image> image,
             co_return client::failed(
                 client::FailureKind::invalid,
                 fmt::format("topic '{}': {}", name, obstacle.empty() ? "it is no copy" : obstacle));
-        for (const Outcome<SourceSettings>* settings : {&their_settings.at(name), &own_settings.at(name)}) {
-            CLI_CO_CHECK(*settings);
-            if (retention_in(**settings).compacts) compacted.insert(name);
-        }
+        CLI_CO_CHECK(their_settings.at(name));
+        CLI_CO_CHECK(own_settings.at(name));
+        const bool has_own_policy = !metadata::settings_owned_by_mirror(*image, name).contains("cleanup.policy");
+        if (retention_in(*their_settings.at(name)).compacts ||
+            (has_own_policy && retention_in(*own_settings.at(name)).compacts))
+            compacted.insert(name);
         const metadata::TopicPtr own = image->find_topic(std::string_view(name));
         topics_[name] = own->id;
         for (const auto& [index, partition] : own->partitions) partitions.push_back({name, index.value()});

@@ -157,7 +157,10 @@ Task<Outcome<>> Synchronizer::run_steps(Round& round) {
     CLI_CO_TRY(overview, co_await client::fetch_mirrors(round.local));
     round.overview = std::move(overview);
     const Outcome<> topics = co_await synchronize_topics(round);
-    for (const std::string& topic : round.attached_topics) memory_.on_attachment(topic);
+    for (const std::string& topic : round.attached_topics) {
+        memory_.on_attachment(topic);
+        verdicts_.equal_at.erase(round.image->find_topic(std::string_view(topic))->id);
+    }
     CLI_CO_CHECK(topics);
     report_verdicts(round);
     CLI_CO_CHECK(co_await watch_idle_topics(round));

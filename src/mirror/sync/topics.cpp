@@ -100,10 +100,11 @@ class TopicRound {
         if (!is_ours(pair) || pair.mirror.state == MirrorState::none) return round_.selection.has_topic(pair.name);
         if (pair.mirror.state == MirrorState::frozen) return false;
         if (is_copy(pair.mirror.state) && !pair.mirror.source_epoch) return true;
+        if (pair.mirror.state == MirrorState::promoted)
+            return round_.selection.has_topic(pair.name) || obstacle_at_source(&pair.source, pair.mirror).empty();
         if (!obstacle_at_source(&pair.source, pair.mirror).empty() || pair.mirror.state == MirrorState::paused)
             return false;
-        return round_.kind.is_full || pair.mirror.state == MirrorState::promoted || needs_raise(pair) ||
-               pair.source.partitions.size() > pair.own->partitions.size();
+        return round_.kind.is_full || needs_raise(pair) || pair.source.partitions.size() > pair.own->partitions.size();
     }
 
     static bool needs_raise(const Pair& pair) { return last_epoch_of(pair.source) >= epoch_range_of(*pair.own).first; }
@@ -121,14 +122,15 @@ class TopicRound {
                           "it is not copied, because all other topics are promoted; 'moldau mirror alter' copies it");
         } else if (!pair.own) {
             plan_creation(pair, settings);
-        } else if (is_ours(pair) && pair.mirror.state == MirrorState::promoted) {
+        } else if (is_ours(pair) && pair.mirror.state == MirrorState::promoted &&
+                   (obstacle_at_source(&pair.source, pair.mirror).empty() || theirs.source_id == pair.own->id)) {
             round_.promoted_topics.insert(pair.name);
         } else {
-            round_.report(
-                round_problems::conflict, pair.name,
-                theirs.source_id == pair.own->id
-                    ? "the source has promoted its copy of this topic; 'moldau mirror attach' follows it"
-                    : "this cluster has another topic of that name; delete it, or exclude it from the mirror");
+            round_.report(round_problems::conflict, pair.name,
+                          theirs.source_id == pair.own->id
+                              ? "the source has promoted its copy of this topic; 'moldau mirror attach' follows it"
+                              : "this cluster has another topic of that name. Exclude it from the mirror, or delete it "
+                                "here if nobody needs its records");
         }
     }
 
@@ -165,10 +167,14 @@ class TopicRound {
         const metadata::ConfigMap& own = round_.image->configs_of({metadata::ResourceType::topic, pair.name});
         SettingChanges changes = changes_of_settings(settings, own, round_.selection);
         const Retention retention = round_.source_retentions[pair.name] = retention_in(settings);
+        if (is_attached || may_have_own_records(pair)) postpone_deletions(pair, retention, changes);
         SettingChanges checks = plan_inheritance(pair, changes, own);
         if (is_attached) checks[std::string(mirror_keys::resets_groups)] = "true";
-        if (const auto time = retention.compacts ? watch_tombstones(pair, theirs, retention) : std::nullopt)
+        if (!retention.compacts) {
+            checks.merge(watch_former_compaction(pair, theirs));
+        } else if (const auto time = watch_tombstones(pair, theirs, retention)) {
             checks[std::string(mirror_keys::current_at)] = fmt::to_string(*time);
+        }
         if (may_store_checks_) changes.merge(checks);
         if (is_attached) {
             changes[std::string(mirror_keys::source_id)] = pair.source.id.to_string();
@@ -180,6 +186,28 @@ class TopicRound {
             changes_.push_back({pair.name, pair.mirror.state, std::move(changes), pair.own->partitions.size()});
         if (pair.source.partitions.size() > pair.own->partitions.size())
             growths_.emplace_back(pair.name, static_cast<std::int32_t>(pair.source.partitions.size()));
+    }
+
+    /// Returns whether some records here may exist nowhere else.
+    bool may_have_own_records(const Pair& pair) const {
+        const auto topic = round_.overview.topics.find(pair.name);
+        const auto agrees = [](const auto& each) { return each && each->phase == protocol::MirrorPhase::copying; };
+        return topic == round_.overview.topics.end() || !std::ranges::all_of(topic->second.partitions, agrees);
+    }
+
+    /// The source's retention or compaction would remove diverged records before a restore has saved them.
+    void postpone_deletions(const Pair& pair, const Retention& theirs, SettingChanges& changes) {
+        // A topic that has been compacted must be so at its truncation, which then copies the older values again.
+        if (pair.mirror.current_at > Timestamp(0) && !theirs.deletes) return;
+        const auto value_of = [&](std::string_view key) { return round_.config.topic_value(pair.name, key); };
+        if (!theirs.removes_more_than(Retention::of(value_of))) return;
+        const std::size_t postponed = std::erase_if(changes, [&](const auto& change) {
+            const auto& [key, value] = change;
+            return (key == "cleanup.policy" || key.starts_with("retention.")) && value != value_of(key);
+        });
+        if (postponed > 0)
+            round_.report(round_problems::incomplete, pair.name,
+                          "it takes the source's retention and compaction once all partitions are being copied");
     }
 
     SettingChanges plan_inheritance(const Pair& pair, const SettingChanges& changes,
@@ -223,6 +251,20 @@ class TopicRound {
                 "'moldau mirror verify' compares its records");
         if (currency.new_time) return currency.new_time;
         return known == pair.mirror.current_at ? std::nullopt : known;
+    }
+
+    /// Reports a topic that one side has compacted although the source no longer does, until its records are compared.
+    SettingChanges watch_former_compaction(const Pair& pair, const metadata::MirrorTopic& theirs) {
+        const std::string key(mirror_keys::current_at);
+        const bool is_attached = !pair.mirror.source_epoch;
+        if (!pair.mirror.current_at && !(is_attached && theirs.current_at)) return {};
+        const auto equal = round_.verdicts.equal_at.find(pair.own->id);
+        if (!is_attached && equal != round_.verdicts.equal_at.end() && equal->second >= pair.mirror.current_at)
+            return {{key, std::nullopt}};
+        if (!round_.verdicts.differences.contains(pair.own->id))
+            round_.report(round_problems::unverified, pair.name,
+                          "one cluster has compacted it for a while; 'moldau mirror verify' compares its records");
+        return is_attached ? SettingChanges{{key, "0"}} : SettingChanges();
     }
 
     void note_replicas(const std::string& name, std::size_t here) {

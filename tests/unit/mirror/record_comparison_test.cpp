@@ -91,10 +91,11 @@ TEST(RecordComparison, FindsDifferenceExactlyIfConsumersWouldKeepOtherValues) {
     EXPECT_GT(differences, 100);
 }
 
-TEST(RecordComparison, WithoutCompactionEveryRecordCounts) {
+TEST(RecordComparison, WithoutCompactionEveryRecordOfSourceCounts) {
     const DigestLog source{{{Offset(0), 1, 10}, {Offset(1), 1, 11}}, Offset(2)};
     EXPECT_EQ(compare_digests({Offset(0), false}, source, source), std::nullopt);
-    EXPECT_EQ(compare_digests({Offset(0), false}, {{{Offset(1), 1, 11}}, Offset(2)}, source), DifferenceKind::records);
+    EXPECT_EQ(compare_digests({Offset(0), false}, {{{Offset(1), 1, 11}}, Offset(2)}, source), DifferenceKind::gaps);
+    EXPECT_EQ(compare_digests({Offset(0), false}, source, {{{Offset(1), 1, 11}}, Offset(2)}), std::nullopt);
     EXPECT_EQ(compare_digests({Offset(0), true}, {{{Offset(1), 1, 12}}, Offset(2)}, source), DifferenceKind::records);
 }
 

@@ -35,6 +35,16 @@ TEST(MirrorCurrency, ShortLivedTombstonesAreNotWatched) {
     EXPECT_EQ(judge_currency(caught_up_at, caught_up_at, 1000, 0), Currency{Currency::Kind::unwatched});
 }
 
+TEST(MirrorRetention, RemovesMoreByLowerLimitOrByCompaction) {
+    const Retention hour{.ms = hour_ms};
+    EXPECT_FALSE(hour.removes_more_than(hour));
+    EXPECT_FALSE(Retention().removes_more_than(hour));
+    EXPECT_TRUE(hour.removes_more_than({.ms = 2 * hour_ms}));
+    EXPECT_TRUE(hour.removes_more_than({.deletes = false, .compacts = true, .ms = 1}));
+    for (const Retention& other : {Retention{.bytes = 10}, Retention{.deletes = false, .compacts = true}})
+        EXPECT_TRUE(other.removes_more_than(hour));
+}
+
 TEST(MirrorRetention, OnlyPolicyDeleteExplainsMissingRecords) {
     const Retention compacted{.deletes = false, .compacts = true, .ms = hour_ms, .bytes = 10};
     EXPECT_EQ(compacted.kept_from(caught_up_at), Timestamp(0));
