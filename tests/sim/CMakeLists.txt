@@ -44,8 +44,10 @@ target_link_libraries(moldau_sim_broker PUBLIC moldau_sim_scenarios moldau::api 
   moldau::balance moldau::remote)
 moldau_precompiled(moldau_sim_broker ASIO node)
 
-add_library(moldau_sim_mirror STATIC mirror/clients.cpp mirror/history.cpp mirror/operator.cpp mirror/scenario.cpp)
-target_link_libraries(moldau_sim_mirror PUBLIC moldau_sim_scenarios moldau::client)
+add_library(moldau_sim_mirror STATIC
+  mirror/clients.cpp mirror/drill_ledger.cpp mirror/drill_operator.cpp mirror/history.cpp mirror/operator.cpp
+  mirror/scenario.cpp)
+target_link_libraries(moldau_sim_mirror PUBLIC moldau_sim_scenarios moldau::client moldau::declared)
 moldau_precompiled(moldau_sim_mirror ASIO)
 moldau_cold(moldau_sim_mirror)
 
@@ -112,10 +114,12 @@ else()
   run_brokers(probes_stay_below_the_connection_limit --brokers 3 --tiered --seed 1798593668000082)
   run_brokers(operator --operator --seeds 1..12)
   run_brokers(restored_compacted_topic_is_tiered --operator --seeds 18..19)
+  run_brokers(after_gaps_passes_the_backup --operator --seed 2702)
   run_brokers(no_backup_during_the_whole_delay --operator --seed 200083)
   run_brokers(restore_is_resumed_with_later_epochs --operator --seed 300103)
   run_brokers(balanced --brokers 5 --balanced --seeds 1..6)
   run_brokers(mirrors --mirrors --seeds 1..12)
+  run_brokers(drills --drills --seeds 1..6)
   foreach(seed IN ITEMS 1407 10634 20601 30254 40972 41262 44590 53345 80176)
     run_brokers(mirrors_seed_${seed} --mirrors --seed ${seed})
   endforeach()

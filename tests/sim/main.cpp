@@ -30,6 +30,7 @@ struct Options {
     std::vector<std::string> with;
     std::vector<std::string> without;
     bool mirrors = false;
+    bool drills = false;
     bool has_operator = false;
     bool tiered = false;
     bool balanced = false;
@@ -96,6 +97,7 @@ std::string arguments_of(const Options& options, std::uint64_t seed) {
     if (options.shards != "draw") arguments += " --shards " + options.shards;
     if (options.brokers != 1) arguments += fmt::format(" --brokers {}", options.brokers);
     if (options.mirrors) arguments += " --mirrors";
+    if (options.drills) arguments += " --drills";
     if (options.has_operator) arguments += " --operator";
     if (options.tiered) arguments += " --tiered";
     if (options.balanced) arguments += " --balanced";
@@ -128,7 +130,9 @@ bool run_seed(sim::Scenario& scenario, const Options& options, std::uint64_t see
 }
 
 int run(const Options& options) {
-    const auto scenario = options.mirrors        ? sim::mirror_scenario(program_of(options))
+    const auto play = options.drills ? sim::MirrorPlay::drills : sim::MirrorPlay::load;
+    const bool has_sites = options.mirrors || options.drills;
+    const auto scenario = has_sites              ? sim::mirror_scenario(program_of(options), play)
                           : options.has_operator ? sim::operator_scenario(program_of(options))
                           : options.brokers == 1 ? sim::single_broker_scenario(program_of(options))
                                                  : sim::cluster_scenario(program_of(options), options.brokers);
@@ -160,6 +164,7 @@ int main(int argc, char** argv) {
     app.add_option("--brokers", options.brokers, "Brokers of a cluster: 3 to 5; 1: a single one")
         ->check(CLI::IsMember({1, 3, 4, 5}));
     app.add_flag("--mirrors", options.mirrors, "Two clusters of three brokers that mirror a topic");
+    app.add_flag("--drills", options.drills, "Two mirrored clusters under an operator who makes mistakes");
     app.add_flag("--operator", options.has_operator, "An operator changes, deletes and restores topics with backups");
     app.add_flag("--tiered", options.tiered, "The topics of a cluster are tiered")->needs("--brokers");
     app.add_flag("--balanced", options.balanced, "A cluster balances itself")->needs("--brokers");

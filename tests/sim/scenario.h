@@ -115,8 +115,12 @@ std::unique_ptr<Scenario> single_broker_scenario(BrokerProgram program);
 /// `brokers` of them in one cluster, with the features and faults of cluster_features.h.
 std::unique_ptr<Scenario> cluster_scenario(BrokerProgram program, unsigned brokers);
 
-/// Two clusters of three brokers that mirror a topic, under an operator who switches, fails over and restores.
-std::unique_ptr<Scenario> mirror_scenario(BrokerProgram program);
+enum class MirrorPlay : std::uint8_t {
+    load,    ///< clients go on during the commands
+    drills,  ///< the operator makes mistakes, and checks both clusters after each command
+};
+/// Two clusters of three brokers that mirror topics, under an operator who switches, fails over and restores.
+std::unique_ptr<Scenario> mirror_scenario(BrokerProgram program, MirrorPlay play);
 
 /// Three brokers with a store and backups, under an operator who makes mistakes and restores.
 std::unique_ptr<Scenario> operator_scenario(BrokerProgram program);

@@ -82,5 +82,7 @@ runtime::Task<> watch_copied_offsets(MirrorWorld& mirror, runtime::World world);
 /// Sets the mirrors up and runs random operations until the faults end. Then lets the copy catch up, and waits for
 /// `may_promote` before it promotes the copy and reads both sites.
 runtime::Task<> operate_mirrors(MirrorWorld& mirror, runtime::World world, const bool& may_promote);
+/// Is the only client. Writes, runs drills and handovers until the faults end, and checks both sites after each.
+runtime::Task<> run_drills(MirrorWorld& mirror, runtime::World world);
 
 }  // namespace moldau::sim

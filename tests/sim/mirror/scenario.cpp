@@ -21,7 +21,9 @@ namespace {
 using namespace std::chrono_literals;
 
 /// Mirrors need more connections, and these runs replace no volumes and move no replicas.
-ForcedFeatures features_of_mirrors(ForcedFeatures forced) {
+ForcedFeatures features_of_mirrors(ForcedFeatures forced, MirrorPlay play) {
+    // A mistake of a drill must not arrive after the next switch.
+    if (play == MirrorPlay::drills) forced[Feature::late_requests] = false;
     for (const Feature feature :
          {Feature::connection_limit, Feature::lost_volume, Feature::restored_volume, Feature::undeclared_copy,
           Feature::metadata_backlog, Feature::second_disk, Feature::share_group})
@@ -39,12 +41,13 @@ std::string concatenated_files(SimDisk& disk, std::string_view part, std::string
 
 class MirrorRun {
  public:
-    MirrorRun(const BrokerProgram& program, const RunOptions& options)
+    MirrorRun(const BrokerProgram& program, const RunOptions& options, MirrorPlay play)
         : options_(options),
+          play_(play),
           simulation_(options.seed),
           random_(simulation_.split("configuration")),
           network_(simulation_, {}),
-          features_(simulation_, features_of_mirrors(options.forced)),
+          features_(simulation_, features_of_mirrors(options.forced, play)),
           sites_{{Site(*this, program, "a-"), Site(*this, program, "b-")}},
           world_{
               simulation_, model_, {sites_[0].deployment.client_endpoints(), sites_[1].deployment.client_endpoints()}} {
@@ -63,9 +66,14 @@ class MirrorRun {
         for (Site& site : sites_) site.faults.begin();
         if (random_.coin()) part_sites_later();
         simulation_.run_until([this] { return !model_.violation().empty(); },
-                              simulation_.now() + random_.duration(20s, 90s), most_events_of_cluster);
+                              simulation_.now() + (has_drills() ? 3 : 1) * random_.duration(20s, 90s),
+                              most_events_of_cluster);
         world_.are_faults_over = true;
         for (Site& site : sites_) site.faults.heal();
+        if (has_drills()) {
+            until("the last drill ends", [this] { return world_.is_done; });
+            return report();
+        }
         until("the copy has all records", [this] { return world_.has_converged; });
         await_equal_replicas();
         may_promote_ = true;
@@ -91,6 +99,8 @@ class MirrorRun {
         ClusterFaults faults;
     };
 
+    bool has_drills() const { return play_ == MirrorPlay::drills; }
+
     void start() {
         const Duration distance = random_.coin() ? Duration(0) : random_.duration(1ms, 50ms);
         for_pairs([&](const std::string& one, const std::string& other) {
@@ -99,8 +109,10 @@ class MirrorRun {
         for (Site& site : sites_) {
             site.deployment.set("default.replication.factor", 3);
             site.deployment.set_text("moldau.mirror.allowed.hosts", "*-broker*");
+            if (has_drills()) site.deployment.set_text("auto.create.topics.enable", "false");
             for (SimNode* node : site.deployment.nodes()) site.deployment.start(*node);
         }
+        if (has_drills()) return add_client([this](const runtime::World& world) { return run_drills(world_, world); });
         add_client([this](const runtime::World& world) { return operate_mirrors(world_, world, may_promote_); });
         add_client([this](const runtime::World& world) { return write_to_copy(world_, world); });
         add_client([this](const runtime::World& world) { return read_as_group(world_, world); });
@@ -230,6 +242,7 @@ class MirrorRun {
     }
 
     const RunOptions& options_;
+    const MirrorPlay play_;
     Simulation simulation_;
     SimRandom random_;
     Network network_;
@@ -243,18 +256,19 @@ class MirrorRun {
 
 class MirrorScenario final : public Scenario {
  public:
-    explicit MirrorScenario(BrokerProgram program) : program_(std::move(program)) {}
+    MirrorScenario(BrokerProgram program, MirrorPlay play) : program_(std::move(program)), play_(play) {}
     std::string_view name() const override { return "mirror"; }
-    Report run(const RunOptions& options) override { return MirrorRun(program_, options).run(); }
+    Report run(const RunOptions& options) override { return MirrorRun(program_, options, play_).run(); }
 
  private:
     BrokerProgram program_;
+    MirrorPlay play_;
 };
 
 }  // namespace
 
-std::unique_ptr<Scenario> mirror_scenario(BrokerProgram program) {
-    return std::make_unique<MirrorScenario>(std::move(program));
+std::unique_ptr<Scenario> mirror_scenario(BrokerProgram program, MirrorPlay play) {
+    return std::make_unique<MirrorScenario>(std::move(program), play);
 }
 
 }  // namespace moldau::sim
