@@ -195,7 +195,9 @@ Outcome<std::vector<ExtentQueue>> list_queues(const RestorePlan& plan, const cli
                 progress.done_bytes += queue.rest.front().size_bytes;
                 queue.rest = queue.rest.subspan(1);
             }
-            if (!queue.rest.empty() || partition.segments.empty()) queues.push_back(std::move(queue));
+            // An earlier run may have taken older segments, which a gap separates from these.
+            const bool begins_earlier = log == nullptr || log->log_start < partition.offsets.start;
+            if (!queue.rest.empty() || partition.segments.empty() || begins_earlier) queues.push_back(std::move(queue));
         }
     }
     return queues;
