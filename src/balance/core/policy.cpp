@@ -185,13 +185,15 @@ Step Policy::watch_moves(const Partitions& partitions) {
         now_ - advanced_at_ > std::max({2 * settings_.settle_time, 2 * settings_.interval, least_stall});
     if (is_stuck) {
         plan_ = {};
-        step = {State::blocked, fmt::format("the move of {} copies nothing; 'moldau partition cancel --all' ends it",
+        step = {State::blocked, fmt::format("the move of {} copies nothing; the log of its new broker may name the "
+                                            "cause. 'moldau balancer pause' and 'moldau partition cancel --all' end it",
                                             to_text(partitions.running.begin()->first))};
     }
     for (const auto& [name, move] : partitions.running) {
         const bool is_in_the_way = names_any(move.added(), lost_) || names_any(move.added(), full_) ||
                                    (is_stuck && (partitions.needs_repair || !full_.empty()));
         if (is_in_the_way && !partitions.needed.contains(name)) step.cancelled[name] = move;
+        if (is_stuck) stuck_[name] = now_;
     }
     return step;
 }
@@ -245,7 +247,9 @@ Step Policy::plan_for_full_brokers(const metadata::Image& image, const Survey& s
         client::Layout layout = layout_of(image, survey.disks, percent, Room::of_fullest_disk);
         const auto is_gone = [&](NodeId id) { return lost_.contains(id) || !layout.brokers.contains(id); };
         std::erase_if(layout.partitions, [&](const auto& each) { return std::ranges::any_of(each.replicas, is_gone); });
-        plan_ = relieve_disks(std::move(layout), full, settings_.disk_percent, {});
+        plan_ = relieve_disks(layout, full, settings_.disk_percent, pinned_by(stuck_));
+        if (plan_.is_empty() && !stuck_.empty())
+            plan_ = relieve_disks(std::move(layout), full, settings_.disk_percent, {});
         if (!plan_.is_empty()) return {};
     }
     if (!plan_.reason.empty()) return {State::blocked, plan_.reason};
@@ -308,6 +312,10 @@ Plan Policy::take_batch(const metadata::Image& image) {
         reliefs_.push_back(batch.disk_moves.emplace_back(plan_.disk_moves.back()));
         has_disk_moves_ = true;
     }
+    // The next plan has them again.
+    const client::TopicPartitionSet stuck = pinned_by(stuck_);
+    const auto was_stuck = [&stuck](const auto& move) { return stuck.contains(move.first); };
+    if (!std::ranges::all_of(plan_.moves, was_stuck)) std::erase_if(plan_.moves, was_stuck);
     while (!plan_.moves.empty() && batch.moves.size() + batch.disk_moves.size() < settings_.max_moves) {
         auto move = plan_.moves.extract(plan_.moves.begin());
         const metadata::Partition* partition = find_partition(image, move.key());

@@ -84,6 +84,7 @@ class Policy {
     std::vector<client::DiskMove> reliefs_;  ///< started since the last plan; an empty `to` is any disk of the broker
     RestingSince resting_replicas_;
     RestingSince resting_leaders_;
+    RestingSince stuck_;  ///< their moves have copied nothing, as for want of remote storage, so they come last
     std::map<std::pair<client::TopicPartition, NodeId>, runtime::TimePoint> departures_;  ///< within rest_time
     std::optional<runtime::TimePoint> copied_at_;                                         ///< when moves last ran
     std::map<NodeId, runtime::TimePoint> unloaded_at_;  ///< when a replica last left a disk of the broker

@@ -255,6 +255,21 @@ TEST(Balance, BrokerThatAFullDiskHasFencedIsRelievedAtOnce) {
     EXPECT_EQ(world.last.state, State::waiting);
 }
 
+TEST(Balance, StuckMoveDoesNotHoldUpTheReliefAgain) {
+    World world(3);
+    world.settings.max_moves = 1;
+    world.cluster.create_topic_on("t", std::vector(10, std::vector{1, 2}));
+    world.do_replicas_catch_up = false;
+    fill_first_broker(world);
+    std::vector<TopicPartition> started;
+    for (int round = 0; round < 200 && started.size() < 2; ++round) {
+        world.run(world.settings.interval);
+        for (const auto& [name, move] : world.last.started.moves) started.push_back(name);
+    }
+    ASSERT_EQ(started.size(), 2U);
+    EXPECT_NE(started.front(), started.back());
+}
+
 TEST(Balance, FullBrokerThatCannotBeRelievedBlocks) {
     for (const std::int64_t percent : {80, 100}) {
         World world(2);
