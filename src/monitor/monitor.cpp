@@ -44,7 +44,7 @@ std::string unready_reason(const node::Node& node, const runtime::Shard& shard, 
     if (node.count_cut_off() > 0) return "the broker is cut off: it reaches neither the controller nor its followers";
     const metadata::Image& image = *node.view(shard).image;
     if (node.options().is_broker && !node::is_alive(image, node.options().id))
-        return "the broker is fenced: the controller does not hear from it";
+        return "the broker is fenced: the controller does not hear from it, or its disk is full";
     return {};
 }
 

@@ -52,6 +52,18 @@ void add_copy_problems(const MirrorOverview& overview, const std::string& mirror
            fmt::format("They catch up by themselves. If the source is lost, run 'moldau mirror failover {}'.", mirror));
 }
 
+std::string remedy_for_rounds(const MirrorOverview& overview, const std::string& mirror) {
+    const bool has_copy = std::ranges::any_of(overview.topics, [&mirror](const auto& each) {
+        return each.second.mirror == mirror && is_copy(each.second.state);
+    });
+    return fmt::format(
+        "'moldau mirror describe {0}' lists them. {1}, keep the mirror and go back later (docs/MIRRORING.md). After a "
+        "move, run 'moldau mirror delete {0}'.",
+        mirror,
+        has_copy ? fmt::format("If the source is lost, run 'moldau mirror failover {}'", mirror)
+                 : "This cluster has no read-only topic of the mirror. After a failover");
+}
+
 }  // namespace
 
 std::vector<Problem> find_mirror_problems(const MirrorOverview& overview) {
@@ -65,10 +77,7 @@ std::vector<Problem> find_mirror_problems(const MirrorOverview& overview) {
                  .message = fmt::format("Mirror '{}': {}{}.", name,
                                         std::ranges::find_if(mirror.problems, &RoundProblem::needs_operator)->to_text(),
                                         count > 1 ? fmt::format("; {} more problems", count - 1) : ""),
-                 .remedy = fmt::format("'moldau mirror describe {0}' lists them. If the source is lost, run 'moldau "
-                                       "mirror failover {0}', keep the mirror and go back later (docs/MIRRORING.md). "
-                                       "After a move, run 'moldau mirror delete {0}'.",
-                                       name)});
+                 .remedy = remedy_for_rounds(overview, name)});
         const auto is_frozen = [&name](const auto& each) {
             return each.second.mirror == name && each.second.state == metadata::MirrorState::frozen;
         };

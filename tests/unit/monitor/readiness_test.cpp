@@ -15,7 +15,8 @@ TEST(Readiness, NeedsAnUnfencedNodeWithOpenListeners) {
     runtime::MemoryDisk disk;
     node::NodeMachine machine(disk);
     EXPECT_EQ(reason(machine, Phase::starting), "the broker is starting: its listeners are not open yet");
-    EXPECT_EQ(reason(machine, Phase::serving), "the broker is fenced: the controller does not hear from it");
+    EXPECT_EQ(reason(machine, Phase::serving),
+              "the broker is fenced: the controller does not hear from it, or its disk is full");
     ASSERT_TRUE(machine.start());
     EXPECT_EQ(reason(machine, Phase::starting), "the broker is starting: its listeners are not open yet");
     EXPECT_EQ(reason(machine, Phase::serving), "");
