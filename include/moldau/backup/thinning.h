@@ -17,7 +17,8 @@ namespace moldau::backup {
 /// The remote segments of a topic that await their removal, or their deletion after that of the topic.
 struct DeletedSegments {
     std::string topic;
-    std::set<Timestamp> times{};  ///< of the deletions so far
+    std::set<Timestamp> times{};              ///< of the deletions so far
+    std::map<std::int32_t, Offset> starts{};  ///< of the first segment, by partition
 };
 using DeletedSegmentsByTopic = std::map<TopicId, DeletedSegments>;
 
@@ -77,6 +78,8 @@ class BackupSeries {
     Timestamp last_with(TopicId topic) const;
     /// Returns true if that backup names remote segments of the topic.
     bool had_segments(TopicId topic) const;
+    /// Returns true if the first of them are no longer among `left`.
+    bool lacks_segments(TopicId topic, const DeletedSegments& left) const;
     /// Returns the oldest backup whose successor is younger than the delay, or the newest one.
     Entries::const_iterator first_recent(Timestamp now, std::int64_t delay_ms) const;
     /// Returns the times of the protected backups, as far as they are known, the newest first.

@@ -149,6 +149,15 @@ bool BackupSeries::had_segments(TopicId topic) const {
                                                          [](const auto& each) { return each.second.has_segments; });
 }
 
+bool BackupSeries::lacks_segments(TopicId topic, const DeletedSegments& left) const {
+    const auto last = entries_.find(last_with(topic));
+    return last != entries_.end() &&
+           std::ranges::any_of(last->second->topics.at(topic).partitions, [&left](const auto& each) {
+               const auto& [index, span] = each;
+               return span.has_segments && (!left.starts.contains(index) || left.starts.at(index) > span.start);
+           });
+}
+
 std::map<TopicId, Deletion> BackupSeries::name_deletions(const Backup& next,
                                                          const std::optional<DeletedSegmentsByTopic>& segments,
                                                          const std::map<TopicId, Deletion>& earlier, Timestamp now,
@@ -184,6 +193,10 @@ std::map<TopicId, Deletion> BackupSeries::name_deletions(const Backup& next,
         const Timestamp time = first != deleted.times.end() ? *first : *deleted.times.rbegin();
         add(id, {deleted.topic, after_delay(time)});
     }
+    for (auto& [id, deletion] : deletions)
+        if (is_gone(id, deletion.topic) && after_delay(last_with(id)) <= now && segments->contains(id) &&
+            lacks_segments(id, segments->at(id)))
+            deletion.until = std::min(deletion.until, after_delay(last_with(id)));
     // The rest of a deleted topic is no longer all of it.
     for (const auto& [id, deletion] : earlier)
         if (deletion.until <= now && deletions.contains(id) && is_gone(id, deletion.topic) && last_with(id) != newest())

@@ -156,9 +156,17 @@ std::optional<backup::DeletedSegmentsByTopic> Backups::deleted_segments() const 
         for (const auto& [id, each] : part->topics())
             segments.try_emplace(id, each.topic)
                 .first->second.times.insert(each.deleted_at.begin(), each.deleted_at.end());
+    const metadata::Image& image = *node_.view(shard_).image;
+    const auto note_start = [&segments](const tiering::SegmentName& name) {
+        Offset& start = segments[name.topic_id].starts.try_emplace(name.partition.value(), name.start).first->second;
+        start = std::min(start, name.start);
+    };
+    for (const tiering::Deletions* part : feed_.deletions(false))
+        for (const tiering::SegmentPtr& segment : part->segments())
+            if (segment->was_finished) note_start(segment->name);
     for (const TopicId id : feed_.recorded_topics())
-        if (!node_.view(shard_).image->find_topic(id) && !feed_.segments_of(id, false).empty())
-            segments.try_emplace(id);
+        if (!image.find_topic(id))
+            for (const tiering::SegmentPtr& segment : feed_.segments_of(id, false)) note_start(segment->name);
     return segments;
 }
 

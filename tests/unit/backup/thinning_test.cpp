@@ -142,7 +142,10 @@ TEST_F(ThinningTest, DeletedTopicIsNotRestorableOnceItsSegmentsAreRemoved) {
     EXPECT_LT(name_with(DeletedSegmentsByTopic()).at(thinned_topic).until, now);
     EXPECT_TRUE(name_with(std::nullopt).empty());
 
-    const DeletedSegmentsByTopic not_deleted_yet{{thinned_topic, {"t"}}};
+    const DeletedSegmentsByTopic of_other_partition{{thinned_topic, {"t", {now}, {{1, Offset(0)}}}}};
+    EXPECT_LT(name_with(of_other_partition).at(thinned_topic).until, now);
+
+    const DeletedSegmentsByTopic not_deleted_yet{{thinned_topic, {"t", {}, {{0, Offset(0)}}}}};
     EXPECT_EQ(name_with(not_deleted_yet).at(thinned_topic).until, now + day_ms);
 }
 

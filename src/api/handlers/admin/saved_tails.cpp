@@ -29,7 +29,7 @@ Result<> act_on_saved_tails(runtime::Disk& disk, const std::string& directory,
         if (action != protocol::MirrorAction::read_tail) continue;
         const auto position = static_cast<std::uint64_t>(request.position);
         MOLDAU_TRY(piece, storage::read_saved_tail(disk, directory, tail, position, tail_piece_bytes));
-        response.tail_bytes = std::move(piece);
+        response.tail_bytes = piece;
     }
     return {};
 }
