@@ -29,6 +29,7 @@ moldau_module(client
     admin/remote_logs.cpp
     admin/replication.cpp
     admin/reset.cpp
+    admin/resumed_production.cpp
     admin/retry.cpp
     admin/rules.cpp
     admin/saved_tails.cpp

@@ -81,12 +81,13 @@ MirrorTask check_repeats(const Context& context, const MirrorCommand& asked, con
     co_return Outcome<>();
 }
 
-/// Discards the tails of a partition right after their records are produced, so that a second run repeats no other.
 MirrorTask act_on_partition(const Context& context, const MirrorCommand& asked, const TopicPartition& name,
-                            const std::vector<TailFile>& files, std::map<TopicPartition, TailCounts>& counts) {
+                            std::vector<TailFile> files, std::map<TopicPartition, TailCounts>& counts) {
     if (!asked.target.empty())
         CLI_CO_CHECK(
             co_await produce_tails(context.session, name, files, asked.executes ? asked.target : "", counts[name]));
+    // After a failure the longest tail remains, so that the next run recognizes the produced records.
+    std::ranges::sort(files, {}, &TailFile::end);
     for (const TailFile& file : files)
         if (asked.discards && asked.executes) CLI_CO_CHECK(co_await discard_tail(context.session, name.topic, file));
     co_return Outcome<>();
@@ -110,16 +111,18 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
     for (const auto& [name, files] : tails.partitions)
         if (done) done = co_await act_on_partition(context, asked, name, files, counts);
     print_tails(context, asked, tails, counts);
+    for (const auto& [name, count] : counts)
+        if (count.present > 0)
+            context.note("An earlier run has produced {} records of {}; they were not repeated.", count.present,
+                         to_text(name));
     if (!done && asked.executes && !counts.empty())
-        done.error().message += "\nThe column RECORDS shows how many were produced.";
+        done.error().message += "\nThe column RECORDS shows how many were produced. The next run goes on after them.";
     CLI_CO_CHECK(done);
     if (!changes || tails.partitions.empty()) co_return Outcome<>();
     if (!asked.executes) {
         context.note("Nothing was changed; --execute does it.");
     } else {
-        context.note("{}", asked.discards ? "Done."
-                                          : "Done. The tails remain, and a second run would produce their records "
-                                            "again; --discard removes them.");
+        context.note("{}", asked.discards ? "Done." : "Done. The tails remain; --discard removes them.");
     }
     co_return Outcome<>();
 }

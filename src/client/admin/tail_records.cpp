@@ -10,6 +10,8 @@
 #include <moldau/protocol/messages/offset_for_leader_epoch.h>
 #include <moldau/protocol/mirror_codes.h>
 
+#include "resumed_production.h"
+
 namespace moldau::client {
 
 using runtime::Task;
@@ -105,10 +107,17 @@ class TailProduction {
         for (const auto& [name, batch] : batches_)
             if (!batch.is_committed) counts_.uncommitted += batch.records;
         std::erase_if(batches_, [](const auto& each) { return !each.second.is_committed; });
-        target_ = std::move(target);
         // A shorter tail of the same records comes before the rest of the longer one.
         std::ranges::sort(files, {}, [this](const TailFile& file) { return last_batches_[file.id]; });
         for (const TailFile& file : files) CLI_CO_CHECK(co_await find_beginnings(file));
+        if (batches_.empty()) co_return Outcome<>();
+        name_producers();
+        if (target) {
+            // A target with LogAppendTime has replaced the timestamps by later ones than this.
+            Timestamp oldest = std::ranges::min(files, {}, &TailFile::saved_at).saved_at;
+            for (const auto& [name, batch] : batches_) oldest = std::min(oldest, batch.oldest);
+            CLI_CO_CHECK(co_await target_.emplace(session_, std::move(*target)).find_earlier_batches(oldest));
+        }
         for (const TailFile& file : files) CLI_CO_CHECK(co_await produce(file));
         co_return co_await flush();
     }
@@ -117,7 +126,28 @@ class TailProduction {
     struct BatchFacts {
         std::int32_t records = 0;
         bool is_committed = false;
+        std::uint32_t crc = 0;
+        Timestamp oldest{0};
     };
+
+    static BatchFacts facts_of(const protocol::BatchView& batch, bool is_committed) {
+        return {batch.count(), is_committed, batch.crc(), std::min(batch.base_timestamp(), batch.max_timestamp())};
+    }
+
+    /// Gives the batches of each epoch a producer whose id follows from them, so that the tails of a later drill do not
+    /// change it. The digest is FNV-1a; another one would repeat the records that older releases have produced.
+    void name_producers() {
+        std::map<LeaderEpoch, std::uint64_t> digests;
+        for (const auto& [name, batch] : batches_) {
+            std::uint64_t& digest = digests.try_emplace(name.first, 0xcbf29ce484222325U).first->second;
+            for (const char each : fmt::format("{} {} {} {} {};", partition_.topic, partition_.partition, name.first,
+                                               name.second, batch.crc))
+                digest = (digest ^ static_cast<unsigned char>(each)) * 0x100000001b3U;
+        }
+        for (const auto& [epoch, digest] : digests)
+            producers_[epoch] = {
+                .producer_id = producer_id_of_digest(digest), .producer_epoch = ProducerEpoch(0), .base_sequence = 0};
+    }
 
     Task<Outcome<>> survey(const TailFile& file) {
         std::map<ProducerId, std::vector<BatchName>> open;
@@ -135,7 +165,7 @@ class TailProduction {
                         batches_[ended].is_committed |= commits_transaction(batch);
                     continue;
                 }
-                batches_.try_emplace(name, batch.count(), !batch.is_transactional());
+                batches_.try_emplace(name, facts_of(batch, !batch.is_transactional()));
                 if (batch.is_transactional()) open[batch.producer_id()].push_back(name);
             }
         }
@@ -213,7 +243,7 @@ class TailProduction {
         for (protocol::BatchView batch; batches.next(batch) && batch.base_offset() < file.first;) {
             const auto first = firsts.find(batch.producer_id());
             if (first == firsts.end() || batch.base_offset() < first->second || batch.is_control()) continue;
-            if (batches_.try_emplace(batch_name_of(batch), batch.count(), true).second)
+            if (batches_.try_emplace(batch_name_of(batch), facts_of(batch, true)).second)
                 beginnings_[file.id].emplace_back(batch.bytes().begin(), batch.bytes().end());
         }
     }
@@ -232,6 +262,8 @@ class TailProduction {
 
     Task<Outcome<>> produce(const TailFile& file, protocol::BatchView batch) {
         if (batch.is_control() || batches_.erase(batch_name_of(batch)) == 0) co_return Outcome<>();
+        if (batch.partition_leader_epoch() != pending_epoch_) CLI_CO_CHECK(co_await flush());
+        pending_epoch_ = batch.partition_leader_epoch();
         const auto take = [this](Offset, Timestamp timestamp, const protocol::RecordView& record) {
             add(timestamp, record);
             return true;
@@ -247,17 +279,22 @@ class TailProduction {
         protocol::HeaderIterator iterator = record.headers();
         for (protocol::HeaderView header; iterator.next(header);) headers.push_back(header);
         const protocol::RecordToWrite written{timestamp, record.key, record.value, headers};
+        protocol::BatchOptions& producer = producers_.at(pending_epoch_);
         if (pending_.empty() || pending_.back().size_bytes() + protocol::BatchBuilder::record_size_bound(written) >
                                     max_produced_batch_bytes)
-            pending_.emplace_back(protocol::BatchOptions());
+            pending_.emplace_back(producer);
         pending_.back().append(written);
+        ++producer.base_sequence;
     }
 
     Task<Outcome<>> flush() {
         for (protocol::BatchBuilder& builder : std::exchange(pending_, {})) {
             const std::int32_t count = builder.count();
             const Bytes batch = builder.finish();
-            if (target_) CLI_CO_CHECK(co_await produce_batch(session_, *target_, batch));
+            if (target_) {
+                CLI_CO_TRY(is_new, co_await target_->append(protocol::BatchView(ByteView(batch))));
+                if (!is_new) counts_.present += count;
+            }
             counts_.records += count;
         }
         co_return Outcome<>();
@@ -266,7 +303,7 @@ class TailProduction {
     Session& session_;
     const TopicPartition partition_;
     TailCounts& counts_;
-    std::optional<TopicPartition> target_;
+    std::optional<ResumedProduction> target_;
     std::map<BatchName, BatchFacts> batches_;        ///< that are not produced yet
     std::map<std::string, BatchName> last_batches_;  ///< by the id of the tail
     /// By the id of the tail: the producers whose first marker in it is a commit, and their batches before it.
@@ -274,6 +311,8 @@ class TailProduction {
     std::map<std::string, std::vector<Bytes>> beginnings_;
     RecordsReader records_;
     std::vector<protocol::BatchBuilder> pending_;
+    LeaderEpoch pending_epoch_ = no_leader_epoch;
+    std::map<LeaderEpoch, protocol::BatchOptions> producers_;  ///< each with its next sequence
 };
 
 }  // namespace

@@ -30,10 +30,12 @@ runtime::Task<Outcome<ClusterTails>> fetch_saved_tails(Session& session);
 struct TailCounts {
     std::int64_t records = 0;      ///< committed ones
     std::int64_t uncommitted = 0;  ///< of transactions that were aborted, or still open
+    std::int64_t present = 0;      ///< those among `records` that an earlier run has produced
 };
 
 /// Reads the tails of one partition, and takes each committed record once. With a `target`, it produces them into that
-/// topic: into the partition with the same number, modulo its partitions. `counts` is also right after a failure.
+/// topic: into the partition with the same number, modulo its partitions. It omits the records that an earlier run has
+/// produced there. `counts` is also right after a failure.
 runtime::Task<Outcome<>> produce_tails(Session& session, TopicPartition partition, std::vector<TailFile> files,
                                        std::string target, TailCounts& counts);
 
