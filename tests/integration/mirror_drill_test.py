@@ -170,6 +170,20 @@ class OlderRecordsTest(Drill):
         self.assertEqual((self.a.read("t"), self.b.read("t")), (numbers(0, 1000), numbers(0, 1000)))
         self.assertEqual(self.committed(self.node_b, "readers"), 400)
 
+    def test_restore_prints_offsets_that_can_be_set_again(self):
+        self.start_with_copy(1000)
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.b.run("topic", "trim", "t:0", "--before", 900, "--execute")
+        self.b.run("mirror", "attach", "dr", "--execute")
+        self.commit(self.node_b, "only, here", 950)
+        printed = self.b.attempt("mirror", "restore", "dr", "--execute").stderr
+        self.assertEqual(self.committed(self.node_b, "only, here"), 950)
+        rows = self.node_b.data.parent / "offsets.csv"
+        rows.write_text("".join(line for line in printed.splitlines(keepends=True) if ",t,0," in line))
+        self.b.run("group", "delete", "only, here")
+        self.b.run("group", "reset-offsets", "only, here", "--from-file", rows, "--execute")
+        self.assertEqual(self.committed(self.node_b, "only, here"), 950)
+
     def test_own_retention_is_no_difference_but_switch_does_not_pass_it_on(self):
         self.start(of_b={"log.retention.check.interval.ms": 100})
         self.a.run("topic", "create", "t")
@@ -403,6 +417,40 @@ class TailsTest(Drill):
         self.assertIn("--accept-repeats", self.a.rejects("mirror", "tails", "--to", "t", "--execute"))
         self.a.run("mirror", "tails", "--to", "t", "--accept-repeats", "--execute")
         self.assertEqual(self.a.read("t")[-1], "stranded")
+
+    def save_tail(self, values):
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.b.write("t", values)
+        self.b.run("mirror", "attach", "dr", "--execute")
+        self.b.run("mirror", "restore", "dr", "--execute")
+
+    def test_run_after_failed_one_repeats_no_record(self):
+        self.start(of_b=FORGETS_PRODUCERS)
+        self.a.run("topic", "create", "t")
+        self.mirror()
+        self.b.wait_for("dr", "t", phase="copying")
+        values = [*["same" * 250] * 1000, "large" * 100_000, "last"]
+        self.save_tail(values)
+        self.b.run("topic", "create", "rescued", "--config", "max.message.bytes=400000")
+        produce = ("mirror", "tails", "--to", "rescued", "--execute")
+        self.assertIn("The next run goes on", self.b.rejects(*produce))
+        self.assertEqual(len(self.b.read("rescued")), 1000)
+        self.b.write("rescued", ["foreign"])
+        self.b.run("config", "alter", "--topic", "rescued", "--delete", "max.message.bytes")
+        self.save_tail(["second drill"])
+        self.assertIn("has produced 1000 records", self.b.attempt(*produce).stderr)
+        self.b.run(*produce, "--discard")
+        self.assertTrue(self.b.read("rescued") == [*values[:1000], "foreign", *values[1000:], "second drill"])
+
+    def test_tail_stays_if_target_has_deleted_its_records(self):
+        self.start_with_copy()
+        self.save_tail(["drilled"])
+        self.b.run("topic", "create", "rescued")
+        produce = ("mirror", "tails", "--to", "rescued", "--execute")
+        self.b.run(*produce)
+        self.b.run("topic", "trim", "rescued", "--before", 1, "--execute")
+        self.assertIn("choose another topic", self.b.rejects(*produce, "--discard"))
+        self.assertEqual(len(self.b.json("mirror", "tails")["tails"]), 1)
 
     def test_records_of_two_drills_are_produced_once_without_open_transaction(self):
         self.start_with_copy()

@@ -8,6 +8,7 @@
 #include <moldau/client/net_connector.h>
 #include <moldau/config/quorum_settings.h>
 
+#include "../groups/offset_file.h"
 #include "../output/table.h"
 #include "../security/commands.h"
 #include "../topics/selection.h"
@@ -263,6 +264,17 @@ class MirrorRun {
         co_return Outcome<>();
     }
 
+    void show_offsets(const std::vector<OffsetInTail>& saved) const {
+        std::string rows;
+        for (const OffsetInTail& each : saved)
+            for (const auto& [name, offset] : each.present) rows += offset_row(each.group, name, offset);
+        context_.note(
+            "{}These offsets are removed with their topics, and then set again. If this command does not end with "
+            "'Done', save these rows as offsets.csv and repeat it. Then, for each group that the mirror does not copy: "
+            "moldau group reset-offsets GROUP --from-file offsets.csv --execute",
+            rows);
+    }
+
     MirrorTask execute() {
         if (!asked_.executes) co_return Outcome<>();
         switch (asked_.verb) {
@@ -275,7 +287,7 @@ class MirrorRun {
             case Verb::attach:
                 co_return co_await attach_topics(operation_);
             case Verb::restore:
-                co_return co_await restore_copies(operation_);
+                co_return co_await restore_copies(operation_, [this](const auto& saved) { show_offsets(saved); });
             default:
                 break;
         }

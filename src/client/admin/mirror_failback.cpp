@@ -89,7 +89,8 @@ Outcome<> check_restorable(const MirrorOperation& operation, const MirrorCompari
 /// One run of restore_copies().
 class MirrorRestore {
  public:
-    explicit MirrorRestore(const MirrorOperation& operation) : operation_(operation) {}
+    MirrorRestore(const MirrorOperation& operation, SavedOffsetsHandler on_saved)
+        : operation_(operation), on_saved_(std::move(on_saved)) {}
 
     MirrorStep step(const MirrorOverview& overview) {
         if (!is_checked_) {
@@ -146,15 +147,9 @@ class MirrorRestore {
         MirrorOperation renewal = operation_;
         renewal.topics = std::move(topics);
         renewal.deadline = std::max(renewal.deadline, operation_.session.shard().now() + renewal_timeout);
-        Outcome<> done = co_await repeat_mirror_step(
-            renewal, [&](const MirrorOverview& overview) { return renew_once(renewal, before, overview, saved); });
-        if (!done) {
-            for (const OffsetInTail& group : saved)
-                for (const auto& [name, offset] : group.present)
-                    done.error().message +=
-                        fmt::format("\n  group '{}' was at offset {} of {}", group.group, offset, to_text(name));
-            co_return std::unexpected(done.error());
-        }
+        if (on_saved_ && !saved.empty()) on_saved_(saved);
+        CLI_CO_CHECK(co_await repeat_mirror_step(
+            renewal, [&](const MirrorOverview& overview) { return renew_once(renewal, before, overview, saved); }));
         copied_again_.insert(renewal.topics.begin(), renewal.topics.end());
         co_return fmt::format("{} topics are being copied again, such as '{}'", renewal.topics.size(),
                               renewal.topics.front());
@@ -191,6 +186,7 @@ class MirrorRestore {
     static constexpr std::size_t settings_of_a_topic = 50;
 
     const MirrorOperation& operation_;
+    const SavedOffsetsHandler on_saved_;
     bool is_checked_ = false;
     std::set<std::string> copied_again_;
 };
@@ -212,8 +208,8 @@ Task<Outcome<DivergedTails>> find_diverged_tails(MirrorOperation operation) {
     co_return tails;
 }
 
-Task<Outcome<>> restore_copies(MirrorOperation operation) {
-    MirrorRestore restore(operation);
+Task<Outcome<>> restore_copies(MirrorOperation operation, SavedOffsetsHandler on_saved) {
+    MirrorRestore restore(operation, std::move(on_saved));
     co_return co_await repeat_mirror_step(
         operation, [&restore](const MirrorOverview& overview) { return restore.step(overview); });
 }

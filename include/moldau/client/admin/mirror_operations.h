@@ -55,9 +55,11 @@ struct OffsetInTail {
 };
 /// Returns the groups that would skip records if the tails were replaced by the source's records.
 runtime::Task<Outcome<std::vector<OffsetInTail>>> find_groups_in_tails(Session& session, DivergedTails tails);
+using SavedOffsetsHandler = std::function<void(const std::vector<OffsetInTail>&)>;
 /// Lowers the offsets of these groups, lets the brokers save and remove the tails, and goes on copying. Then waits
-/// for the reset of the groups, and copies topics again that lack older records or deletions.
-runtime::Task<Outcome<>> restore_copies(MirrorOperation operation);
+/// for the reset of the groups, and copies topics again that lack older records or deletions. Before it replaces these,
+/// `on_saved` gets the offsets that exist only in this process until it has returned them.
+runtime::Task<Outcome<>> restore_copies(MirrorOperation operation, SavedOffsetsHandler on_saved = {});
 
 /// Exchanges the roles of two Moldau clusters without losing a record. `back`: the same topics in the source's mirror
 /// of this cluster.
