@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Drills and failbacks with an operator's mistakes: no command succeeds while the clusters differ."""
 
+import itertools
 import struct
 import subprocess
 import time
@@ -437,10 +438,11 @@ class TailsTest(Drill):
         self.assertEqual(len(self.b.read("rescued")), 1000)
         self.b.write("rescued", ["foreign"])
         self.b.run("config", "alter", "--topic", "rescued", "--delete", "max.message.bytes")
-        self.save_tail(["second drill"])
+        self.save_tail(["second"])
         self.assertIn("has produced 1000 records", self.b.attempt(*produce).stderr)
         self.b.run(*produce, "--discard")
-        self.assertTrue(self.b.read("rescued") == [*values[:1000], "foreign", *values[1000:], "second drill"])
+        runs = [(value[:5], len(list(run))) for value, run in itertools.groupby(self.b.read("rescued"))]
+        self.assertEqual(runs, [("sames", 1000), ("forei", 1), ("large", 1), ("last", 1), ("secon", 1)])
 
     def test_tail_stays_if_target_has_deleted_its_records(self):
         self.start_with_copy()

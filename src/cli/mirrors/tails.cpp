@@ -81,15 +81,9 @@ MirrorTask check_repeats(const Context& context, const MirrorCommand& asked, con
     co_return Outcome<>();
 }
 
-MirrorTask act_on_partition(const Context& context, const MirrorCommand& asked, const TopicPartition& name,
-                            std::vector<TailFile> files, std::map<TopicPartition, TailCounts>& counts) {
-    if (!asked.target.empty())
-        CLI_CO_CHECK(
-            co_await produce_tails(context.session, name, files, asked.executes ? asked.target : "", counts[name]));
-    // After a failure the longest tail remains, so that the next run recognizes the produced records.
-    std::ranges::sort(files, {}, &TailFile::end);
-    for (const TailFile& file : files)
-        if (asked.discards && asked.executes) CLI_CO_CHECK(co_await discard_tail(context.session, name.topic, file));
+MirrorTask discard_tails(const Context& context, const ClusterTails& tails) {
+    for (const auto& [name, files] : tails.partitions)
+        for (const TailFile& file : files) CLI_CO_CHECK(co_await discard_tail(context.session, name.topic, file));
     co_return Outcome<>();
 }
 
@@ -109,7 +103,9 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
         done = failed(FailureKind::other, fmt::format("the tails of broker {} are unknown: {}", broker, reason));
     std::map<TopicPartition, TailCounts> counts;
     for (const auto& [name, files] : tails.partitions)
-        if (done) done = co_await act_on_partition(context, asked, name, files, counts);
+        if (done && !asked.target.empty())
+            done =
+                co_await produce_tails(context.session, name, files, asked.executes ? asked.target : "", counts[name]);
     print_tails(context, asked, tails, counts);
     for (const auto& [name, count] : counts)
         if (count.present > 0)
@@ -118,6 +114,12 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
     if (!done && asked.executes && !counts.empty())
         done.error().message += "\nThe column RECORDS shows how many were produced. The next run goes on after them.";
     CLI_CO_CHECK(done);
+    if (asked.discards && asked.executes) {
+        // Produced records are recognized only as long as all tails of their partition exist.
+        if (!counts.empty())
+            context.note("All records are produced. If the rest fails, repeat the command without --to.");
+        CLI_CO_CHECK(co_await discard_tails(context, tails));
+    }
     if (!changes || tails.partitions.empty()) co_return Outcome<>();
     if (!asked.executes) {
         context.note("Nothing was changed; --execute does it.");
