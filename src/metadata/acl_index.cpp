@@ -93,12 +93,15 @@ void AclIndex::consider(const ByPrincipal* entries, const Access& access, AclVer
     };
     consider_principal(access.principal);
     consider_principal(every_principal);
+    const auto consider_denials = [&](const std::vector<Entry>& own) {
+        for (const Entry& entry : own)
+            if (entry.acl.permission != AclPermission::allow && entry.applies_to(access)) verdict.acl = &entry.acl;
+    };
     const auto consider_denials_of_groups = [&] {
         for (auto each = entries->lower_bound(group_principal_prefix); each != entries->end(); ++each) {
             const auto& [principal, own] = *each;
             if (!principal.starts_with(group_principal_prefix)) return;
-            for (const Entry& entry : own)
-                if (entry.acl.permission != AclPermission::allow && entry.applies_to(access)) verdict.acl = &entry.acl;
+            consider_denials(own);
         }
     };
     for (const std::string& group : access.groups) {
@@ -106,6 +109,9 @@ void AclIndex::consider(const ByPrincipal* entries, const Access& access, AclVer
             consider_denials_of_groups();
         } else {
             consider_principal(group);
+            // A token names only the subgroup. Grants are not inherited, because teams may manage their own subgroups.
+            for (std::size_t slash = group.find('/'); slash != std::string::npos; slash = group.find('/', slash + 1))
+                if (const auto* own = entries->find(std::string_view(group).substr(0, slash))) consider_denials(*own);
         }
     }
 }

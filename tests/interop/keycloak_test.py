@@ -18,7 +18,8 @@ import secured
 from mirrors import Site
 
 KEYCLOAK = apache_kafka.INTEROP / "keycloak"
-GROUPS_OF = {"root": ["admins"], "alice": ["shop"], "ian": ["shop", "interns"]}
+GROUPS_OF = {"root": ["/admins"], "alice": ["/shop", "/sandbox/admins"], "ian": ["/shop", "/interns/2026"]}
+SUBGROUPS = {"admins": [], "shop": [], "interns": ["2026"], "sandbox": ["admins"]}
 PASSWORD, SECRET = "user-secret", "client-secret"
 
 
@@ -35,7 +36,7 @@ def realm(name, console_url):
             "directAccessGrantsEnabled": True,
             "attributes": {"pkce.code.challenge.method": "S256"},
             "protocolMappers": [
-                mapper("group-membership", {"claim.name": "groups", "full.path": "false"}),
+                mapper("group-membership", {"claim.name": "groups", "full.path": "true"}),
                 mapper("audience", {"included.custom.audience": audience}),
             ],
         }
@@ -47,7 +48,7 @@ def realm(name, console_url):
     return {
         "realm": name,
         "enabled": True,
-        "groups": [{"name": group} for group in ("admins", "shop", "interns")],
+        "groups": [{"name": top, "subGroups": [{"name": each} for each in SUBGROUPS[top]]} for top in SUBGROUPS],
         "users": [user(*each) for each in GROUPS_OF.items()],
         "clients": [client("console", "kafka"), client("wiki", "wiki")],
     }
@@ -80,6 +81,7 @@ class KeycloakTest(unittest.TestCase):
         cls.addClassCleanup(keycloak.stop)
         processes.wait_until(cls.grants_tokens, "Keycloak", apache_kafka.START_TIMEOUT_S, poll_s=1, server=keycloak)
         settings = secured.RIGHTS_BY_GROUP | {
+            "super.users": "User:node;User:ANONYMOUS;Group:/admins",
             "sasl.oauthbearer.jwks.endpoint.url": f"{cls.realms}/firm/protocol/openid-connect/certs",
             "sasl.oauthbearer.expected.issuer": f"{cls.realms}/firm",
             "sasl.oauthbearer.expected.audience": "kafka",
@@ -94,8 +96,8 @@ class KeycloakTest(unittest.TestCase):
         cls.admin = Site(cls.node.address, "--command-config", cls.client_file("root"))
         for topic in ("shop-orders", "salaries"):
             cls.admin.run("topic", "create", topic)
-        cls.admin.run("acl", "grant", "Group:shop", "--operation", "All", "--topic", "shop-*")
-        cls.admin.run("acl", "deny", "Group:interns", "--operation", "Write", "--topic", "*")
+        cls.admin.run("acl", "grant", "Group:/shop", "--operation", "All", "--topic", "shop-*")
+        cls.admin.run("acl", "deny", "Group:/interns", "--operation", "Write", "--topic", "*")
         cls.page = browser.Browser(url)
         cls.addClassCleanup(cls.page.close)
 
