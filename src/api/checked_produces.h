@@ -21,12 +21,14 @@ class CheckedProduces {
     bool decide_now(const net::Peer& peer, std::span<CheckedBatch> batches) {
         return !lines_.contains(peer.id) && (batches.empty() || checker_.decide_now(batches));
     }
-    /// Calls `resume` once that is so. It must keep the batches alive.
-    void wait(const net::Peer& peer, std::span<CheckedBatch> batches, std::function<void()> resume);
+    /// Calls `resume` once that is so. It must keep the batches and the request alive.
+    void wait(const net::Peer& peer, std::span<CheckedBatch> batches, CheckedRequest& request,
+              std::function<void()> resume);
 
  private:
     struct Waiting {
         std::span<CheckedBatch> batches;
+        CheckedRequest& request;
         std::function<void()> resume;
     };
 

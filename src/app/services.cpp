@@ -70,7 +70,9 @@ Services::Services(const BrokerOptions& options, NodeSecurity& security, api::Ap
         schemas_thread_.emplace(service_thread).start();
         return (*schemas_thread_)[0];
     };
-    content_workers_ = posix::make_workers("check", static_cast<unsigned>(shards.size()));
+    // A user occupies at most one for each shard, so the system shares the processors among so many users.
+    constexpr unsigned concurrent_users = 4;
+    content_workers_ = posix::make_workers("check", concurrent_users * static_cast<unsigned>(shards.size()));
     validation_ =
         validation::make_validation(shards, {start_thread, *transport_, own_brokers(), content_workers_.get()});
     for (const runtime::Shard* shard : shards)

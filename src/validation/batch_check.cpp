@@ -17,24 +17,46 @@ class FieldCheck {
           strategy_(is_key ? batch.checks.key : batch.checks.value),
           topic_(batch.topic),
           context_(batch.checks.context),
+          checks_contents_(batch.checks.checks_contents),
           known_(known),
           findings_(findings) {}
 
-    Result<> check(const protocol::RecordView& record, bool checks_content) {
+    Result<> check(const protocol::RecordView& record, bool may_read_content) {
         const std::optional<ByteView>& bytes = is_key_ ? record.key : record.value;
         if (!strategy_ || !bytes) return {};
-        const std::optional<schema::Framed> framed = schema::read_prefix(*bytes, find_id_header(record));
+        detail_.clear();
+        const std::optional<ByteView> header = find_id_header(record);
+        const std::optional<schema::Framed> framed = schema::read_prefix(*bytes, header);
         if (!framed) return reject("has no schema id; write it with a serializer for the schema registry");
         if (framed->id != accepted_id_) MOLDAU_CHECK(check_subject(*framed));
-        if (!checks_content) return {};
-        if (schema_ == nullptr) return reject_unparsed(framed->id);
-        const Result<> fits = schema_->check(*framed);
-        if (fits) return {};
-        return reject(
-            fmt::format("does not fit schema {}: {:.300}", schema::id_text(framed->id), fits.error().message));
+        // A consumer that ignores headers takes the first bytes for an id. They may also be the start of the content.
+        const std::optional<schema::Framed> prefix = header ? schema::read_prefix(*bytes, std::nullopt) : std::nullopt;
+        if (!checks_contents_ && !prefix) return {};
+        if (!may_read_content) return reject("needs a check of its content");
+        Result<> fits = check_content(*framed);
+        if (fits || checks_contents_) return fits;
+        return check_prefix(*prefix);
     }
 
+    /// Of the last rejection.
+    ErrorDetail detail() const { return {listed_, detail_}; }
+
  private:
+    Result<> check_content(const schema::Framed& framed) {
+        if (listed_->schema == nullptr) return reject_unparsed(framed.id);
+        const Result<> fits = listed_->schema->check(framed);
+        if (fits) return {};
+        detail_ = fmt::format(": {:.300}", fits.error().message);
+        return reject(fmt::format("does not fit schema {}", schema::id_text(framed.id)));
+    }
+
+    Result<> check_prefix(const schema::Framed& prefix) {
+        detail_.clear();
+        Result<> is_own = check_subject(prefix);
+        const bool is_unregistered = findings_.ids.contains(prefix.id) && !known_.contains(prefix.id);
+        return is_unregistered ? Result<>() : std::move(is_own);
+    }
+
     std::string_view name() const { return is_key_ ? "key" : "value"; }
 
     std::unexpected<Error> reject(std::string_view reason) const {
@@ -68,17 +90,21 @@ class FieldCheck {
         if (found == known_.end() || found->second->subjects.empty())
             return doubt(framed.id,
                          context_.empty() ? "is not registered" : "is not registered in context " + context_);
-        schema_ = found->second->schema.get();
+        listed_ = found->second;
+        const schema::Schema* parsed = listed_->schema.get();
         const bool is_by_record = strategy_ != SubjectStrategy::topic;
-        if (is_by_record && schema_ == nullptr) return reject_unparsed(framed.id);
+        if (is_by_record && parsed == nullptr) return reject_unparsed(framed.id);
         // The records of one Protobuf schema may have different messages.
-        const bool is_by_message = is_by_record && schema_->format() == schema::Format::protobuf;
-        std::string subject = is_by_message  ? schema_->message_of(framed)
-                              : is_by_record ? schema_->name()
+        const bool is_by_message = is_by_record && parsed->format() == schema::Format::protobuf;
+        std::string subject = is_by_message  ? parsed->message_of(framed)
+                              : is_by_record ? parsed->name()
                                              : std::string(name());
         if (strategy_ != SubjectStrategy::record) subject = topic_ + "-" + subject;
-        if (!found->second->subjects.contains(subject))
-            return doubt(framed.id, fmt::format("is not in subject '{}'", subject));
+        if (!listed_->subjects.contains(subject)) {
+            if (!is_by_record) return doubt(framed.id, fmt::format("is not in subject '{}'", subject));
+            detail_ = fmt::format(", '{}'", subject);
+            return doubt(framed.id, "is not in the subject for its record's name");
+        }
         if (!is_by_message) accepted_id_ = framed.id;
         return {};
     }
@@ -87,10 +113,12 @@ class FieldCheck {
     const std::optional<SubjectStrategy> strategy_;
     const std::string& topic_;
     const std::string& context_;
+    const bool checks_contents_;
     const KnownSchemas& known_;
     Findings& findings_;
-    std::optional<schema::SchemaId> accepted_id_;  ///< of the last record
-    const schema::Schema* schema_ = nullptr;       ///< of the last record
+    std::optional<schema::SchemaId> accepted_id_;           ///< of the last record
+    std::shared_ptr<const registry::ListedSchema> listed_;  ///< of the last record
+    std::string detail_;
 };
 
 Findings batch_error(ErrorCode error, std::string message) {
@@ -103,43 +131,44 @@ Findings check_records(const api::CheckedBatch& batch, protocol::RecordIterator 
     FieldCheck keys(true, batch, known, findings);
     FieldCheck values(false, batch, known, findings);
     std::vector<protocol::RecordError>& errors = findings.outcome.record_errors;
-    const bool checks_contents = has_time != nullptr;
+    const bool is_thorough = has_time != nullptr;
     for (protocol::RecordView record; records.next(record); ++findings.records) {
-        if (checks_contents && !has_time())
+        if (is_thorough && !has_time())
             return batch_error(ErrorCode::invalid_record,
                                "the check of the batch's contents takes too long; send smaller batches");
         if (!record.value) continue;
         // Both run, and the walk goes on, so that one look-up covers all ids.
-        const Result<> key = keys.check(record, checks_contents);
-        const Result<> value = values.check(record, checks_contents);
-        if ((!key || !value) && errors.size() < max_record_errors)
-            errors.push_back({static_cast<std::int32_t>(findings.records), (key ? value : key).error().message});
+        const Result<> key = keys.check(record, is_thorough);
+        const Result<> value = values.check(record, is_thorough);
+        if ((key && value) || errors.size() == max_record_errors) continue;
+        errors.push_back({static_cast<std::int32_t>(findings.records), (key ? value : key).error().message});
+        findings.details.push_back((key ? values : keys).detail());
+        if (!is_thorough) break;
     }
     if (!records.damage().empty())
         return batch_error(ErrorCode::invalid_record,
                            fmt::format("record {} of the batch is invalid: {}", findings.records, records.damage()));
-    if (errors.empty()) return findings;
-    findings.outcome.error = ErrorCode::invalid_record;
-    findings.outcome.message =
-        fmt::format("record {} of the batch: {}", errors.front().batch_index, errors.front().message);
+    if (!errors.empty()) findings.outcome.error = ErrorCode::invalid_record;
     return findings;
 }
 
 }  // namespace
 
 Findings check_batch(const api::CheckedBatch& batch, const KnownSchemas& known, protocol::Decompressor& decompressor,
-                     const std::function<bool()>& has_time) {
+                     std::size_t max_bytes, const std::function<bool()>& has_time) {
     const protocol::ParsedBatch parsed = protocol::parse_batch(batch.records);
     if (parsed.status != protocol::BatchStatus::whole || !parsed.batch.codec()) return {};
     const protocol::BatchView view = parsed.batch;
-    const Result<ByteView> section = decompressor.decompress(*view.codec(), view.records(), max_checked_batch_bytes);
-    const bool is_too_large = std::max(decompressor.output_bytes(), view.records().size()) >= max_checked_batch_bytes;
-    Findings findings = section ? check_records(batch, {*section, view.count()}, known, has_time)
-                                : batch_error(is_too_large ? ErrorCode::message_too_large : ErrorCode::invalid_record,
-                                              section.error().message);
+    const Result<ByteView> section = decompressor.decompress(*view.codec(), view.records(), max_bytes);
+    const std::size_t bytes = std::max(decompressor.output_bytes(), view.records().size());
+    Findings findings = section
+                            ? check_records(batch, {*section, view.count()}, known, has_time)
+                            : batch_error(bytes >= max_bytes ? ErrorCode::message_too_large : ErrorCode::invalid_record,
+                                          section.error().message);
+    findings.bytes = bytes;
     decompressor.release_excess();
     // Producers retry a batch that was damaged on its way.
-    if (findings.outcome.error != ErrorCode::none && view.computed_crc() != view.crc()) return {};
+    if (findings.outcome.error != ErrorCode::none && view.computed_crc() != view.crc()) return {.bytes = bytes};
     return findings;
 }
 

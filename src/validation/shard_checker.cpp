@@ -1,5 +1,7 @@
 #include "shard_checker.h"
 
+#include <algorithm>
+
 #include <moldau/base/log.h>
 
 namespace moldau::validation {
@@ -13,6 +15,8 @@ namespace {
 constexpr runtime::Duration longest_check_in_turn = std::chrono::milliseconds(10);
 constexpr runtime::Duration longest_content_check = std::chrono::seconds(10);
 constexpr runtime::Duration rejection_log_interval = std::chrono::seconds(10);
+/// Of records after decompression, for one turn of a shard.
+constexpr std::size_t max_bytes_in_turn = 4 << 20;
 constexpr std::size_t max_cached_schemas = 10'000;
 constexpr std::size_t max_counted_topics = 10'000;
 
@@ -23,65 +27,139 @@ Findings deferral(std::string_view reason) {
     return {.outcome = {.error = try_again, .message = fmt::format("the schemas cannot be checked now: {}", reason)}};
 }
 
+/// Without logins, the client id is all that tells users apart.
+std::string user_of(const net::Request& request) {
+    const std::string& principal = request.peer->principal;
+    return principal == "User:ANONYMOUS" ? request.client_id.substr(0, 100).insert(0, ":") : principal;
+}
+
+/// Adds the details that the user may see, and takes the errors from the request's allowance.
+void finish_errors(Findings& findings, const api::CheckedRequest& request, std::size_t& errors_left) {
+    std::vector<protocol::RecordError>& errors = findings.outcome.record_errors;
+    if (errors.empty()) return;
+    std::map<const registry::ListedSchema*, bool> readable;
+    for (std::size_t i = 0; i < errors.size(); ++i) {
+        const ErrorDetail& detail = findings.details.at(i);
+        if (detail.text.empty()) continue;
+        const auto [entry, is_new] = readable.try_emplace(detail.schema.get());
+        if (is_new)
+            entry->second = std::ranges::any_of(
+                detail.schema->subjects, [&request](const auto& subject) { return request.may_read_subject(subject); });
+        if (entry->second) errors[i].message += detail.text;
+    }
+    findings.outcome.message =
+        fmt::format("record {} of the batch: {}", errors.front().batch_index, errors.front().message);
+    errors.resize(std::min(errors.size(), errors_left));
+    errors.shrink_to_fit();
+    errors_left -= errors.size();
+}
+
 }  // namespace
 
-KnownSchemas& ShardChecker::cache_of(const std::string& context, std::uint64_t revision) {
+ShardChecker::SharedSchemas& ShardChecker::cache_of(const std::string& context, std::uint64_t revision) {
     if (std::exchange(revision_, revision) != revision) cache_.clear();
-    return cache_[context];
+    SharedSchemas& cached = cache_[context];
+    if (!cached) cached = std::make_shared<const KnownSchemas>();
+    return cached;
+}
+
+std::optional<Findings> ShardChecker::accept_quickly(const api::CheckedBatch& batch, std::size_t max_bytes) {
+    if (batch.checks.checks_contents) return std::nullopt;
+    Findings findings = check_batch(batch, *cache_of(batch.checks.context, source_.revision()), decompressor_,
+                                    std::min(max_bytes, max_bytes_in_turn));
+    if (findings.outcome.error != ErrorCode::none) return std::nullopt;
+    return findings;
 }
 
 bool ShardChecker::decide_now(std::span<api::CheckedBatch> batches) {
     const runtime::TimePoint deadline = shard_.now() + longest_check_in_turn;
     for (api::CheckedBatch& batch : batches) {
-        if (batch.checks.checks_contents || shard_.now() > deadline) return false;
-        Findings findings = check_batch(batch, cache_of(batch.checks.context, source_.revision()), decompressor_);
-        if (findings.outcome.error != ErrorCode::none) return false;
-        conclude(batch, std::move(findings));
+        if (shard_.now() > deadline) return false;
+        std::optional<Findings> findings = accept_quickly(batch, max_bytes_in_turn);
+        if (!findings) return false;
+        conclude(batch, std::move(*findings));
     }
     return true;
 }
 
-Task<void> ShardChecker::decide(std::span<api::CheckedBatch> batches) {
+Task<void> ShardChecker::decide(std::span<api::CheckedBatch> batches, api::CheckedRequest& request) {
     const runtime::Gate::Hold hold = calls_.enter();
-    // After one timeout, the other batches of the request do not wait again.
-    std::optional<Findings> failure = hold ? std::nullopt : std::optional(deferral("the broker stops"));
-    std::size_t errors_left = protocol::RequestAllowance().record_errors;
+    protocol::RequestAllowance left;
+    for (const api::CheckedBatch& batch : batches)
+        left.decompressed_bytes += protocol::RequestAllowance::usual_compression * batch.records.size();
+    std::optional<std::string> outage;
+    std::size_t decided_bytes = 0;
     for (api::CheckedBatch& batch : batches) {
         if (batch.is_decided) continue;
-        if (failure) {
-            if (!decide_now({&batch, 1})) conclude(batch, *failure);
-        } else {
-            Findings findings = co_await examine(batch);
-            if (findings.outcome.error == try_again) failure = findings;
-            auto& errors = findings.outcome.record_errors;
-            errors.resize(std::min(errors.size(), errors_left));
-            errors.shrink_to_fit();
-            errors_left -= errors.size();
-            conclude(batch, std::move(findings));
+        const std::size_t max_bytes = std::min(left.decompressed_bytes, max_checked_batch_bytes);
+        const runtime::TimePoint begin = shard_.now();
+        std::optional<Findings> findings = accept_quickly(batch, max_bytes);
+        request.charge(shard_.now() - begin);
+        if (!findings) findings = co_await examine(batch, max_bytes, request, outage);
+        if (findings->outcome.error == ErrorCode::message_too_large && max_bytes < max_checked_batch_bytes)
+            findings->outcome.message = "the batches of the request decompress to too much together; send less at once";
+        left.decompressed_bytes -= std::min(left.decompressed_bytes, findings->bytes);
+        decided_bytes += findings->bytes;
+        finish_errors(*findings, request, left.record_errors);
+        conclude(batch, std::move(*findings));
+        if (decided_bytes > max_bytes_in_turn) {
+            decided_bytes = 0;
+            request.append_decided();
         }
         if (&batch != &batches.back()) co_await runtime::yield(shard_);
     }
 }
 
-Task<Findings> ShardChecker::examine(const api::CheckedBatch& batch) {
-    const KnownSchemas& cached = cache_of(batch.checks.context, source_.revision());
-    Findings findings = check_batch(batch, cached, decompressor_);
-    KnownSchemas used;
-    if (!findings.is_doubtful)
-        for (const schema::SchemaId& id : findings.ids) used[id] = cached.at(id);
-    for (const bool needs_proof : {false, true}) {
-        if (!findings.is_doubtful) break;
-        Result<KnownSchemas> found = co_await look_up(batch.checks.context, findings.ids, needs_proof);
-        if (!found) co_return deferral(found.error().message);
-        used = std::move(*found);
-        findings = check_batch(batch, used, decompressor_);
+Task<Findings> ShardChecker::examine(const api::CheckedBatch& batch, std::size_t max_bytes,
+                                     api::CheckedRequest& request, std::optional<std::string>& outage) {
+    const SharedSchemas cached = cache_of(batch.checks.context, source_.revision());
+    Findings findings = co_await check_in_turn(batch, *cached, max_bytes, request);
+    std::set<schema::SchemaId> proven;
+    // The id in a prefix shows only once the schema in the header is known, so a second proof may be needed.
+    for (const bool needs_proof : {false, true, true}) {
+        if (!findings.is_doubtful || std::ranges::includes(proven, findings.ids)) break;
+        Result<KnownSchemas> found = fail(Errc::closed, outage.value_or(""));
+        if (!outage) found = co_await look_up(batch.checks.context, findings.ids, needs_proof);
+        if (!found) {
+            outage = found.error().message;
+            co_return Findings{.outcome = deferral(*outage).outcome, .bytes = findings.bytes};
+        }
+        if (needs_proof) proven = findings.ids;
+        findings = co_await check_in_turn(batch, *found, max_bytes, request);
     }
-    if (findings.outcome.error != ErrorCode::none || !batch.checks.checks_contents) co_return findings;
-    co_return co_await runtime::run_on_worker(workers_, shard_, [&] {
+    co_return findings;
+}
+
+Task<Findings> ShardChecker::check_in_turn(const api::CheckedBatch& batch, const KnownSchemas& known,
+                                           std::size_t max_bytes, api::CheckedRequest& request) {
+    if (is_stopping_) co_return deferral("the broker stops");
+    const auto user = turns_.try_emplace(user_of(*batch.request)).first;
+    std::list<runtime::Signal>& line = user->second;
+    runtime::Signal& turn = line.emplace_back(shard_);
+    if (line.size() > 1) co_await turn.wait();
+    runtime::Duration time{};
+    Findings findings = co_await runtime::run_on_worker(workers_, shard_, [&] {
         protocol::Decompressor decompressor;
-        const runtime::TimePoint deadline = shard_.now() + longest_content_check;
-        return check_batch(batch, used, decompressor, [&] { return shard_.now() < deadline; });
+        const runtime::TimePoint begin = shard_.now();
+        Findings result = check_batch(batch, known, decompressor, max_bytes,
+                                      [&] { return !is_stopping_ && shard_.now() - begin < longest_content_check; });
+        time = shard_.now() - begin;
+        return result;
     });
+    line.pop_front();
+    if (line.empty()) {
+        turns_.erase(user);
+    } else {
+        line.front().notify_all();
+    }
+    request.charge(time);
+    if (is_stopping_) co_return deferral("the broker stops");
+    co_return findings;
+}
+
+Task<void> ShardChecker::stop() {
+    is_stopping_ = true;
+    co_await calls_.close();
 }
 
 Task<Result<KnownSchemas>> ShardChecker::look_up(const std::string& context, std::set<schema::SchemaId> ids,
@@ -91,9 +169,12 @@ Task<Result<KnownSchemas>> ShardChecker::look_up(const std::string& context, std
     KnownSchemas found;
     for (auto& [id, listed] : listing->schemas)
         if (!listed.subjects.empty()) found[id] = std::make_shared<const registry::ListedSchema>(std::move(listed));
-    KnownSchemas& cached = cache_of(context, listing->revision);
-    if (cached.size() > max_cached_schemas) cached.clear();
-    cached.insert(found.begin(), found.end());
+    SharedSchemas& cached = cache_of(context, listing->revision);
+    if (std::ranges::any_of(found, [&cached](const auto& each) { return !cached->contains(each.first); })) {
+        KnownSchemas grown = cached->size() > max_cached_schemas ? KnownSchemas() : *cached;
+        grown.insert(found.begin(), found.end());
+        cached = std::make_shared<const KnownSchemas>(std::move(grown));
+    }
     co_return found;
 }
 

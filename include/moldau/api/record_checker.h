@@ -16,7 +16,20 @@ struct CheckedBatch {
     ByteView records;                     ///< as the client has sent them
     replication::AppendOutcome* outcome;  ///< gets an error unless the batch may be appended
     const net::Request* request;
+    std::size_t part = 0;  ///< its place in the request
     bool is_decided = false;
+};
+
+/// The request whose batches wait for their check. Called on its shard.
+class CheckedRequest {
+ public:
+    virtual ~CheckedRequest() = default;
+    /// Returns whether the registry would show the subject to the request's user.
+    virtual bool may_read_subject(std::string_view subject) const = 0;
+    /// Counts a worker's time towards the user's quota.
+    virtual void charge(runtime::Duration time) = 0;
+    /// Appends the batches that are decided. Large ones would otherwise hold a shard for all of them at once.
+    virtual void append_decided() = 0;
 };
 
 class RecordChecker {
@@ -25,7 +38,7 @@ class RecordChecker {
     /// Decides as far as it can without waiting. Returns whether that was all.
     virtual bool decide_now(std::span<CheckedBatch> batches) = 0;
     /// Decides on the remaining batches.
-    virtual runtime::Task<void> decide(std::span<CheckedBatch> batches) = 0;
+    virtual runtime::Task<void> decide(std::span<CheckedBatch> batches, CheckedRequest& request) = 0;
 };
 
 }  // namespace moldau::api

@@ -46,6 +46,9 @@ struct ValidatorConfig {
 
 /// What all the batches of one request may take together, however many they are.
 struct RequestAllowance {
+    /// Each byte of records adds so many, so that a large request of usual records is never rejected.
+    static constexpr std::size_t usual_compression = 16;
+
     std::size_t decompressed_bytes = 1UL << 30;
     std::size_t record_errors = 1000;
 };

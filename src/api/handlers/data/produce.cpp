@@ -7,12 +7,14 @@
 #include <unordered_set>
 #include <utility>
 
+#include <moldau/api/security.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/conditional_append.h>
 #include <moldau/protocol/messages/produce.h>
 #include <moldau/protocol/reader.h>
 #include <moldau/replication/partition.h>
 
+#include "../../security/quotas.h"
 #include "checked_produces.h"
 #include "handlers.h"
 #include "leader_hints.h"
@@ -40,9 +42,6 @@ constexpr std::chrono::milliseconds least_wait = std::chrono::seconds(30);
 constexpr std::chrono::milliseconds gap_followers_timeout{500};
 constexpr std::chrono::milliseconds gap_confirmation_timeout{2000};
 
-/// What a producer's records may well hold of its frame's size, so that a large frame of it is never refused.
-constexpr std::size_t usual_compression = 16;
-
 /// A partition of a Produce takes several times in memory what its element of the decoded request does.
 constexpr std::size_t max_array_bytes = max_request_array_bytes / 8;
 
@@ -64,12 +63,16 @@ bool counts_as_failed_produce(ErrorCode error) {
 
 /// One Produce on its way: lives on the connection's shard; other shards reach it only to append their parts while it
 /// waits for them.
-class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
+class ProduceOperation final : public std::enable_shared_from_this<ProduceOperation>, public CheckedRequest {
  public:
     ProduceOperation(Shell& shell, net::Request request, runtime::Handler<net::Response> done)
         : shell_(shell), raw_(std::move(request)), done_(std::move(done)) {}
 
     void start();
+
+    bool may_read_subject(std::string_view subject) const override;
+    void charge(runtime::Duration time) override;
+    void append_decided() override;
 
  private:
     struct Part {
@@ -100,7 +103,8 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     /// Looks for transactional batches among the parts.
     AppendOutcome check_transaction(const ProduceRequest& request);
     void drop_replaced();
-    void send_out();
+    /// Begins the appends of the parts before `end` that have not begun.
+    void send_out(std::size_t end);
     void append_here(const std::vector<Order>& orders, replication::VerificationGuard guard = replication::no_guard);
     void append_there(runtime::Shard& there, std::vector<Order> orders);
     void append_in_transaction(runtime::Shard& there, std::vector<Order> orders);
@@ -127,9 +131,12 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     std::vector<CheckedBatch> checked_;        ///< they point into `parts_`
     net::RequestBudget::Charge parts_charge_;  ///< until the answer
     std::optional<Producer> producer_;         ///< of transactional batches
+    /// By shard, if the parts are sent out in several steps.
+    std::vector<protocol::RequestAllowance> allowances_;
     std::string transactional_id_;
     std::int16_t acks_ = 0;
     std::int32_t timeout_ms_ = 0;
+    std::size_t sent_ = 0;                           ///< parts that send_out() has passed
     std::size_t unappended_ = 0;                     ///< parts whose append has not come back
     std::size_t open_ = 0;                           ///< parts whose outcome is not final
     std::optional<runtime::TimePoint> waits_since_;  ///< when the first part began to wait for its commit
@@ -159,25 +166,51 @@ void ProduceOperation::start() {
         for (Part& part : parts_) part.outcome = refused;
         return answer();
     }
+    open_ = unappended_ = parts_.size();
     CheckedProduces* checks = shell_.checked_produces.get();
-    if (checks == nullptr || checks->decide_now(*raw_.peer, checked_)) return send_out();
-    checks->wait(*raw_.peer, checked_, [keep = shared_from_this()] { keep->send_out(); });
+    if (checks == nullptr || checks->decide_now(*raw_.peer, checked_)) return send_out(parts_.size());
+    checks->wait(*raw_.peer, checked_, *this, [keep = shared_from_this()] { keep->send_out(keep->parts_.size()); });
 }
 
-void ProduceOperation::send_out() {
+bool ProduceOperation::may_read_subject(std::string_view subject) const {
+    subject.remove_suffix(subject.ends_with("-value") ? 6 : subject.ends_with("-key") ? 4 : 0);
+    return shell_.authorizer.allows_quietly(*raw_.peer, Operation::describe, ResourceType::topic, subject);
+}
+
+void ProduceOperation::charge(runtime::Duration time) {
+    const metadata::Image& image = *shell_.node.view(home()).image;
+    if (image.client_quotas.empty()) return;
+    Quotas& quotas = *shell_.security->quotas;
+    const runtime::TimePoint now = home().now();
+    if (const auto meter = quotas.find(image, raw_, QuotaKind::request_time, now))
+        throttle(raw_, std::min(meter->charge(std::chrono::duration<double>(time).count(), now), quotas.window()), now);
+}
+
+// The undecided part stays open, so neither the response nor the release of the frame can follow from this.
+void ProduceOperation::append_decided() {
+    const auto undecided = std::ranges::find(checked_, false, &CheckedBatch::is_decided);
+    if (undecided == checked_.end()) return;
+    if (allowances_.empty()) allowances_.resize(shell_.shard_count());
+    send_out(undecided->part);
+}
+
+void ProduceOperation::send_out(std::size_t end) {
     std::map<unsigned, std::vector<Order>> by_shard;
-    for (std::size_t i = 0; i < parts_.size(); ++i) {
-        Part& part = parts_[i];
+    for (; sent_ < end; ++sent_) {
+        Part& part = parts_[sent_];
         std::shared_ptr<Partition> where = std::move(part.where);
-        if (part.is_replaced) continue;
-        if (part.outcome.error == ErrorCode::none || part.is_checked) {
+        // The partition may have a rejected batch already. It would decompress too large a one again to find out.
+        const bool may_be_stored = part.is_checked && part.outcome.error != ErrorCode::message_too_large;
+        if (!part.is_replaced && (part.outcome.error == ErrorCode::none || may_be_stored)) {
             const unsigned shard = where->shard().index();
-            by_shard[shard].push_back({i, std::move(where)});
-            ++unappended_;
+            by_shard[shard].push_back({sent_, std::move(where)});
+        } else {
+            --unappended_;
+            --open_;
         }
     }
-    open_ = unappended_;
-    if (open_ == 0) return answer();
+    if (by_shard.empty()) return appended({});
+    if (waits_since_) waits_since_ = home().now();  // the time of a check is no wait for followers
     const auto keep = shared_from_this();
     for (auto& [index, orders] : by_shard) {
         runtime::Shard& there = orders.front().where->shard();
@@ -229,7 +262,8 @@ void ProduceOperation::add_parts(const ProduceRequest::TopicProduceData& topic) 
             part.outcome.message = fmt::format("'{}' is the broker's own: clients do not write to it", known->name);
         }
         part.is_checked = checks.is_on() && part.outcome.error == ErrorCode::none;
-        if (part.is_checked) checked_.push_back({known->name, checks, part.records, &part.outcome, &raw_});
+        if (part.is_checked)
+            checked_.push_back({known->name, checks, part.records, &part.outcome, &raw_, parts_.size() - 1});
     }
 }
 
@@ -269,9 +303,12 @@ AppendOutcome ProduceOperation::check_transaction(const ProduceRequest& request)
 }
 
 void ProduceOperation::append_here(const std::vector<Order>& orders, replication::VerificationGuard guard) {
-    protocol::RequestAllowance allowance;
+    protocol::RequestAllowance own;
+    protocol::RequestAllowance& allowance =
+        allowances_.empty() ? own : allowances_[orders.front().where->shard().index()];
     for (const Order& order : orders)
-        allowance.decompressed_bytes += usual_compression * parts_[order.part].records.size();
+        allowance.decompressed_bytes +=
+            protocol::RequestAllowance::usual_compression * parts_[order.part].records.size();
     replication::AppendRequest how{
         .acks_all = acks_ == acks_of_all, .produce_version = raw_.api_version, .allowance = &allowance, .guard = guard};
     for (const Order& order : orders) {
