@@ -36,6 +36,23 @@ bool may_alter(const Call& call, std::int8_t resource_type, std::string_view nam
                        ResourceType::cluster, cluster_resource);
 }
 
+/// Returns the dead-letter topic that the request gives a group, if its user may not write there. The broker would
+/// otherwise write for that user.
+std::optional<std::string> forbidden_dead_letter_topic(const Call& call, const auto& resource) {
+    constexpr std::string_view key = "errors.deadletterqueue.topic.name";
+    if (static_cast<metadata::ResourceType>(resource.resource_type) != metadata::ResourceType::group)
+        return std::nullopt;
+    const std::string* present =
+        call.image().find_config({metadata::ResourceType::group, resource.resource_name.str()}, key);
+    for (const auto& config : resource.configs) {
+        if (config.name.view() != key || !config.value || (present != nullptr && *present == config.value->view()))
+            continue;
+        const std::string_view topic = metadata::trimmed(config.value->view());
+        if (!topic.empty() && !call.allows(Operation::write, ResourceType::topic, topic)) return std::string(topic);
+    }
+    return std::nullopt;
+}
+
 ErrorCode refusal_of(metadata::ResourceType type) {
     if (type == metadata::ResourceType::topic) return ErrorCode::topic_authorization_failed;
     if (type == metadata::ResourceType::group) return ErrorCode::group_authorization_failed;
@@ -89,6 +106,11 @@ Answer<typename Request::Response> alter(Call& call, Request& request) {
         if (may_alter(call, resource.resource_type, resource.resource_name)) {
             if (!may_set_mirror_keys(call, resource.configs)) {
                 refuse(resource, ErrorCode::cluster_authorization_failed, mirrors_need_alter);
+                return true;
+            }
+            if (const auto topic = forbidden_dead_letter_topic(call, resource)) {
+                refuse(resource, ErrorCode::topic_authorization_failed,
+                       fmt::format("Choosing the dead-letter topic '{:.249}' needs Write on it.", *topic));
                 return true;
             }
             if constexpr (std::is_same_v<Request, protocol::IncrementalAlterConfigsRequest>) {
