@@ -6,6 +6,7 @@ moldau_module(config
     config_values.cpp
     coordinator_configs.cpp
     directory_path.cpp
+    hints.cpp
     listeners.cpp
     log_configs.cpp
     quorum_settings.cpp

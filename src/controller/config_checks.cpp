@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/number.h>
+#include <moldau/config/hints.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/record_checks.h>
@@ -26,10 +27,7 @@ using Settings = std::map<std::string, std::string>;
 
 /// With the key that may have been meant.
 std::string unknown_key(std::string_view what, std::span<const ConfigDef> table, std::string_view key) {
-    std::string message = fmt::format("Unknown {}: {}", what, key);
-    if (const auto nearest = metadata::nearest_config(table, key))
-        message += fmt::format("; did you mean {}?", *nearest);
-    return message;
+    return fmt::format("Unknown {}: {}{}", what, key, metadata::unknown_config_hint(table, key));
 }
 
 ApiError check_record_checks(const std::string& topic, const Settings& settings) {

@@ -4,6 +4,7 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/config/character_doubts.h>
+#include <moldau/config/hints.h>
 #include <moldau/metadata/configs.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/setting_warnings.h>
@@ -400,9 +401,8 @@ PropertiesReview review_properties(const Properties& file) {
         if (name == "config.providers" || name.starts_with("config.providers.")) continue;
         if (def == nullptr && is_remote_storage_setting(file, name)) continue;
         if (def == nullptr) {
-            const auto nearest = nearest_config(broker_configs(), name);
-            review.warnings.push_back(nearest ? fmt::format("Unknown setting {}; did you mean {}?", name, *nearest)
-                                              : fmt::format("Unknown setting {}", name));
+            review.warnings.push_back(
+                fmt::format("Unknown setting {}{}", name, unknown_config_hint(broker_configs(), name)));
             continue;
         }
         if (is_cluster_state(name))
