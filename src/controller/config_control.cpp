@@ -218,8 +218,10 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
         }
     }
     for (const auto& [key, value] : before) {
-        if (!after.contains(key) && !metadata::is_mirror_key(key))
-            made.push_back({config_record(resource, key, std::nullopt), 0});
+        // The tools that send this request know nothing of mirrors, rules and the balancer.
+        const bool stays =
+            metadata::is_mirror_key(key) || metadata::is_cluster_state(key) || key.starts_with("moldau.balance.");
+        if (!after.contains(key) && !stays) made.push_back({config_record(resource, key, std::nullopt), 0});
     }
     if (auto error = check_change(image, config, resource, after, after, made, false); error.is_error()) return error;
     std::ranges::move(made, std::back_inserter(records));

@@ -68,6 +68,23 @@ class RulesTest(unittest.TestCase):
         other.run("rule", "delete", "all")
         self.assertEqual(other.json("rule", "list"), [])
 
+    def test_legacy_request_for_the_cluster_keeps_rules_and_balancer(self):
+        self.site.run("config", "alter", "--brokers", "--add", "moldau.balance.paused=true,log.retention.ms=123456")
+        settings = wire.array([wire.text("min.insync.replicas") + wire.text("1")])
+        with wire.Connection(self.node.port) as connection:
+            response = connection.call(ALTER_CONFIGS, 0, wire.array([b"\4" + wire.text("") + settings]) + b"\0")
+        self.assertEqual(struct.unpack_from(">h", response, 8)[0], 0)
+        described = self.site.run("config", "describe", "--brokers")
+        self.assertNotIn("123456", described)
+        self.assertRegex(described, "moldau.balance.paused.*true")
+        self.assertEqual([rule["name"] for rule in self.site.json("rule", "list")], ["all"])
+
+    def test_rule_for_segment_size_covers_the_internal_setting(self):
+        self.site.run("config", "alter", "--topic", "old", "--add", "internal.segment.bytes=200")
+        self.site.run("rule", "set", "all", "-c", "segment.bytes=10000000..")
+        self.assertIn("not 200", self.site.attempt("rule", "check").stdout)
+        self.assertIn("not 100", self.site.rejects("topic", "create", "t", "-c", "internal.segment.bytes=100"))
+
     def test_invalid_rules_are_rejected(self):
         alter = ("config", "alter", "--add")
         self.assertIn("is empty", self.site.rejects(*alter, "moldau.rule.r.replicas=3..1", "--brokers"))

@@ -7,6 +7,7 @@
 #include <re2/re2.h>
 
 #include <moldau/base/number.h>
+#include <moldau/config/hints.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/metadata/topic_rules.h>
 
@@ -19,6 +20,8 @@ constexpr std::size_t max_rule_name_bytes = 100;
 constexpr std::size_t max_rule_value_bytes = 2000;
 constexpr double unlimited = std::numeric_limits<double>::infinity();
 constexpr std::string_view local_prefix = "local.";
+constexpr std::string_view segment_bytes_key = "segment.bytes";
+constexpr std::string_view internal_segment_bytes_key = "internal.segment.bytes";
 
 std::vector<std::string_view> alternatives_in(std::string_view text) {
     std::vector<std::string_view> alternatives;
@@ -97,18 +100,18 @@ Result<ValueTest> parse_limit(std::string_view part, std::string_view text) {
                     "after a rule's name, which has no dot, comes prefix, pattern, partitions, replicas or config.KEY");
     const std::string_view key = part.substr(rule_part::config.size());
     const ConfigDef* def = find_config(topic_configs(), key);
-    if (def == nullptr) {
-        const auto nearest = nearest_config(topic_configs(), key);
-        return fail(Errc::invalid, fmt::format("topics have no setting {}{}", key,
-                                               nearest ? fmt::format("; did you mean {}?", *nearest) : ""));
-    }
+    if (def == nullptr)
+        return fail(Errc::invalid,
+                    fmt::format("topics have no setting {}{}", key, unknown_config_hint(topic_configs(), key)));
     const bool is_number =
         def->type == ConfigType::integer || def->type == ConfigType::long_integer || def->type == ConfigType::real;
     return is_number ? parse_ranges(text, is_retention(key)) : parse_choices(*def, text);
 }
 
-/// A local retention of -2 stands for the whole retention.
+/// A local retention of -2 stands for the whole retention, and internal.segment.bytes overrides segment.bytes.
 std::optional<std::string> resolved_setting(const decltype(TopicFacts::setting)& find, std::string_view key) {
+    if (find && key == segment_bytes_key)
+        if (auto internal = find(internal_segment_bytes_key); internal && !internal->empty()) return internal;
     std::optional<std::string> value = find ? find(key) : std::nullopt;
     const bool is_inherited = value && key.starts_with(local_prefix) && parse_integer(*value) == -2;
     return is_inherited ? find(key.substr(local_prefix.size())) : value;
@@ -198,6 +201,7 @@ std::set<std::string> TopicRules::setting_keys() const {
         if (!part.starts_with(rule_part::config)) continue;
         const std::string& key = *keys.insert(part.substr(rule_part::config.size())).first;
         if (key.starts_with(local_prefix)) keys.insert(key.substr(local_prefix.size()));
+        if (key == segment_bytes_key) keys.emplace(internal_segment_bytes_key);
     }
     return keys;
 }
