@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 103> security_config_table{{
+const std::array<ConfigDef, 104> security_config_table{{
     {"allow.everyone.if.no.acl.found", boolean, "false", any, medium, read_only, works,
      "Whether a resource without any ACL is open to everybody.", internal},
     {"authorizer.class.name", string, "", any, low, read_only, works,
@@ -28,6 +28,8 @@ const std::array<ConfigDef, 103> security_config_table{{
      "The console's client secret. None: it is a public client."},
     {"moldau.console.oidc.issuer", string, "", any, medium, read_only, works,
      "URL of the OpenID Connect provider for the console's single sign-on. Empty: none."},
+    {"moldau.console.oidc.parameters", string, "", any, low, read_only, works,
+     "Further parameters of the request for a login, as in a URL: access_type=offline&prompt=consent."},
     {"moldau.console.oidc.redirect.url", string, "", any, medium, read_only, works,
      "The console's URL as browsers reach it, and as the identity provider has it as a redirect URI."},
     {"moldau.console.oidc.scope", string, "openid profile", any, low, read_only, works,

@@ -90,7 +90,8 @@ Task<http::Response> SingleSignOn::finish(const http::Request& request, Input in
     if (!login) co_return reject(request, {Errc::io, login.error().message});
     if (!*login)
         co_return reject(request,
-                         {Errc::invalid, "the brokers reject the provider's token; the node's log has the reason"});
+                         {Errc::invalid,
+                          "the brokers reject the provider's token; the node's log has the reason. " + grant->summary});
     take_grant(std::move(*grant), renewals_.emplace_back(*login, request.caller.address, token), **login);
     ++successes_;
     http::Response response = logins_.admit(request, *login, is_behind_tls());
@@ -120,6 +121,11 @@ Task<Result<>> SingleSignOn::renew(Renewal& renewal, Login& login) {
     Result<OpenIdGrant> grant =
         co_await runtime::run_on_worker(&workers_, host_.shard, [&] { return provider_.renew(renewal.refresh_token); });
     if (!grant) co_return std::unexpected(grant.error());
+    if (grant->token.empty()) {
+        renewal.refresh_token.clear();
+        co_return fail(Errc::unsupported,
+                       "the provider sends no new ID token, so it lasts until the first one expires");
+    }
     const auto user =
         co_await host_.users.log_in({.address = renewal.browser, .authorization = "Bearer " + grant->token});
     if (!user || user->name != login.principal)
@@ -145,7 +151,7 @@ Task<void> SingleSignOn::run_renewals([[maybe_unused]] runtime::Gate::Hold hold)
             if (renewed) continue;
             if (renewed.error().code == Errc::invalid) login->end();
             log::info("console: the login of {} {}: {}", client::visible(login->principal),
-                      login->is_ended() ? "ends" : "is not renewed yet", renewed.error().message);
+                      login->is_ended() ? "ends" : "is not renewed", renewed.error().message);
         }
     }
 }

@@ -5,6 +5,7 @@
 #include <moldau/security/openid.h>
 #include <moldau/security/stores.h>
 
+#include "fields.h"
 #include "jwt.h"
 #include "oauth_url.h"
 #include "scope.h"
@@ -17,6 +18,38 @@ constexpr std::int64_t id_token_skew_ms = 30'000;
 
 bool is_web_url(std::string_view url) {
     return (url.starts_with("https://") || url.starts_with("http://")) && !url.contains('#') && !url.contains(' ');
+}
+
+Result<std::string> read_authorization_parameters(std::string_view text) {
+    constexpr std::string_view reserved =
+        " response_type response_mode client_id redirect_uri scope state nonce code_challenge code_challenge_method ";
+    std::string parameters;
+    for (const std::string_view each : split_fields(text, '&', text.size() + 1)) {
+        if (each.empty()) continue;
+        const std::string_view name = each.substr(0, each.find('='));
+        const bool is_encoded =
+            std::ranges::all_of(each, [](unsigned char c) { return c > ' ' && c < 0x7F && c != '#'; });
+        if (name.empty() || std::ranges::count(each, '=') != 1 || !is_encoded)
+            return fail(Errc::invalid, fmt::format("moldau.console.oidc.parameters has '{}'; write them as in a URL, "
+                                                   "such as access_type=offline&prompt=consent",
+                                                   each));
+        if (reserved.contains(fmt::format(" {} ", name)))
+            return fail(Errc::invalid, fmt::format("moldau.console.oidc.parameters: the console sets {} itself", name));
+        parameters += fmt::format("&{}", each);
+    }
+    return parameters;
+}
+
+/// The default access token of many providers is for their own services.
+std::string summary_of(const Jwt& token, bool is_id_token) {
+    const std::string audience = token.text("aud");
+    return fmt::format("The {} token has the issuer '{:.200}'{}{}", is_id_token ? "ID" : "access", token.text("iss"),
+                       !token.has_claim("aud") ? " and no audience"
+                       : audience.empty()      ? ""
+                                               : fmt::format(" and the audience '{:.200}'", audience),
+                       is_id_token ? ""
+                                   : ". If it is not meant for the brokers, set moldau.console.oidc.token=id, or see "
+                                     "the provider's recipe in docs/TEAMS.md");
 }
 
 }  // namespace
@@ -42,6 +75,8 @@ Result<std::optional<OpenIdSettings>> read_openid_settings(const Properties& fil
     std::ranges::replace(settings.scope, ',', ' ');
     if (!fmt::format(" {} ", settings.scope).contains(" openid "))
         return fail(Errc::invalid, "moldau.console.oidc.scope must include openid");
+    MOLDAU_TRY(parameters, read_authorization_parameters(scope.get("moldau.console.oidc.parameters")));
+    settings.parameters = std::move(parameters);
     if (const std::string path = scope.get("moldau.console.oidc.ca.file"); !path.empty()) {
         auto store = and_then(host.read_file(path), [](const std::string& pem) { return read_trust_store(pem, {}); });
         if (!store) return std::unexpected(std::move(store).error().within("moldau.console.oidc.ca.file"));
@@ -87,10 +122,10 @@ Result<std::string> OpenIdClient::authorization_url(const OpenIdAttempt& attempt
     MOLDAU_TRY(endpoints, discover());
     return fmt::format(
         "{}{}response_type=code&client_id={}&redirect_uri={}&scope={}&state={}&nonce={}&code_challenge={}"
-        "&code_challenge_method=S256",
+        "&code_challenge_method=S256{}",
         endpoints.authorization, endpoints.authorization.contains('?') ? '&' : '?', form_encoded(settings_.client_id),
         form_encoded(settings_.redirect_url), form_encoded(settings_.scope), attempt.state, attempt.nonce,
-        url_base64(hash(Digest::sha256, attempt.verifier)));
+        url_base64(hash(Digest::sha256, attempt.verifier)), settings_.parameters);
 }
 
 Result<OpenIdClient::Tokens> OpenIdClient::request_tokens(std::string form) {
@@ -136,7 +171,8 @@ Result<OpenIdGrant> OpenIdClient::grant_of(Tokens tokens) const {
     if (!token)
         return fail(Errc::invalid,
                     "brokers cannot check the access token, which is not a JWT; set moldau.console.oidc.token=id");
-    return OpenIdGrant{std::move(text), Timestamp(token->time_ms("exp").value_or(0)), std::move(tokens.refresh)};
+    return OpenIdGrant{std::move(text), Timestamp(token->time_ms("exp").value_or(0)), std::move(tokens.refresh),
+                       summary_of(*token, settings_.passes_id_token)};
 }
 
 Result<OpenIdGrant> OpenIdClient::redeem(const OpenIdAttempt& attempt, std::string_view code) {
@@ -153,6 +189,7 @@ Result<OpenIdGrant> OpenIdClient::redeem(const OpenIdAttempt& attempt, std::stri
 Result<OpenIdGrant> OpenIdClient::renew(const std::string& refresh_token) {
     MOLDAU_TRY(tokens, request_tokens("grant_type=refresh_token&refresh_token=" + form_encoded(refresh_token)));
     if (tokens.refresh.empty()) tokens.refresh = refresh_token;
+    if (settings_.passes_id_token && tokens.id.empty()) return OpenIdGrant{"", Timestamp(0), std::move(tokens.refresh)};
     return grant_of(std::move(tokens));
 }
 

@@ -24,10 +24,11 @@ using BrowserHosts = std::optional<std::vector<std::string>>;
 bool is_loopback(std::string_view address);
 
 struct ServerOptions {
-    std::shared_ptr<runtime::Tls> tls{};     ///< null: plain HTTP
-    std::size_t max_connections = 32;        ///< one more closes the one that has been idle longest, or is rejected
-    std::size_t max_head_bytes = 16 * 1024;  ///< request line and headers; more gets 431
-    std::size_t max_body_bytes = 0;          ///< more gets 413. 0: bodies are ignored
+    std::shared_ptr<runtime::Tls> tls{};  ///< null: plain HTTP
+    std::size_t max_connections = 32;     ///< one more closes the one that has been idle longest, or is rejected
+    /// Request line and headers; more gets 431. An OAuth token with many groups may have 64 KiB.
+    std::size_t max_head_bytes = 80 * 1024;
+    std::size_t max_body_bytes = 0;                     ///< more gets 413. 0: bodies are ignored
     std::size_t max_buffered_bytes = 64 * 1024 * 1024;  ///< of the bodies of all connections; more gets 503
     /// For a request's head, for its body, and for a write to progress.
     runtime::Duration request_timeout = std::chrono::seconds(10);

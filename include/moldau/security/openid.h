@@ -18,6 +18,7 @@ struct OpenIdSettings {
     std::string client_secret{};  ///< empty for a public client
     std::string redirect_url{};
     std::string scope = "openid";
+    std::string parameters{};  ///< of the authorization request; encoded, each after an ampersand
     std::string trusted_pem{};
     bool passes_id_token = false;  ///< to the brokers, instead of the access token
 };
@@ -39,6 +40,7 @@ struct OpenIdGrant {
     std::string token;  ///< for the brokers
     Timestamp expires_at;
     std::string refresh_token;  ///< may be empty
+    std::string summary{};      ///< the claims of `token` that the brokers compare with their settings
 };
 
 class OpenIdClient {
@@ -50,7 +52,8 @@ class OpenIdClient {
     Result<std::string> authorization_url(const OpenIdAttempt& attempt);
     /// Exchanges the code for tokens, and verifies the ID token.
     Result<OpenIdGrant> redeem(const OpenIdAttempt& attempt, std::string_view code);
-    /// The caller checks that the new token is valid and names the same user.
+    /// The caller checks that the new token is valid and names the same user. It is empty if the provider has renewed
+    /// the login without an ID token, which OpenID Connect allows.
     Result<OpenIdGrant> renew(const std::string& refresh_token);
 
  private:
