@@ -56,6 +56,7 @@ moldau_module(cli
     container/setup.cpp
     declared/commands.cpp
     declared/files.cpp
+    declared/new_passwords.cpp
     groups/group_delete.cpp
     groups/group_delete_offsets.cpp
     groups/group_describe.cpp

@@ -5,6 +5,7 @@ moldau_module(declared
     difference.cpp
     entries.cpp
     exported_state.cpp
+    foreign_formats.cpp
     present_state.cpp
     report.cpp
     schema_difference.cpp

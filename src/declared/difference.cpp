@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/config/config_def.h>
+#include <moldau/config/hints.h>
 #include <moldau/declared/difference.h>
 #include <moldau/metadata/topic_name.h>
 
@@ -69,11 +70,10 @@ class BrokerComparison {
     /// Brokers accept any name in the settings of the cluster, and their own message suggests no other.
     void check_known(metadata::ResourceType type, const std::string& name, const SettingState& setting) {
         if (find_config(type, name) != nullptr) return;
-        const auto nearest = nearest_config(config_table(type), name);
-        // The brokers of other vendors have further settings for topics.
-        if (!nearest && type != metadata::ResourceType::broker) return;
-        report_.problem(setting.place, fmt::format("there is no setting '{}'{}", name,
-                                                   nearest ? fmt::format("; did you mean {}?", *nearest) : ""));
+        const std::string hint = unknown_config_hint(config_table(type), name);
+        // The brokers of other vendors and of Kafka 3 have further settings for topics.
+        if ((hint.empty() || metadata::is_removed_config(name)) && type != metadata::ResourceType::broker) return;
+        report_.problem(setting.place, fmt::format("there is no setting '{}'{}", name, hint));
     }
 
     void compare_settings(SettingsChange change, const SettingStates& declared, const SettingStates& present) {
@@ -195,10 +195,12 @@ class BrokerComparison {
         const bool exists = !present.mechanisms.empty();
         if (!declared.password) {
             if (!exists)
-                report_.problem(declared.place,
-                                fmt::format("user {} does not exist and needs a password: passwordFile, "
-                                            "passwordEnv, or for a KafkaUser its Secret in the files",
-                                            name));
+                report_.problem(
+                    declared.place,
+                    fmt::format("user {} does not exist and needs a password: passwordFile, "
+                                "passwordEnv, or for a KafkaUser its Secret in the files{}",
+                                name,
+                                declared.has_generated_password ? ". --new-passwords FILE generates that Secret" : ""));
             return;
         }
         const bool is_super_user = super_users_.contains(name);
@@ -244,7 +246,10 @@ class BrokerComparison {
             changes_.new_acls.push_back(acl);
         }
         for (const auto& [acl, place] : present) {
-            const bool is_kept = acl.principal.starts_with("User:") && kept_.has_user(acl.principal.substr(5));
+            const bool is_user = acl.principal.starts_with("User:");
+            const bool is_shared = !is_user || acl.principal == "User:*" || acl.principal == "User:ANONYMOUS";
+            const bool is_kept =
+                (is_shared && kept_.shared_acls) || (is_user && kept_.has_user(acl.principal.substr(5)));
             if (!declared.contains(acl) && !is_kept && report_.prune("acl", acl.to_string()))
                 changes_.deleted_acls.push_back(acl);
         }
@@ -278,6 +283,7 @@ class BrokerComparison {
         for (const auto& [entity, quota] : declared) compare_quota(entity, quota, state_or_empty(present, entity));
         for (const auto& [entity, quota] : present) {
             const std::optional<std::string>& user = state_or_empty(entity, std::string("user"));
+            if (kept_.shared_quotas && (!user || entity.size() > 1)) continue;
             if (!declared.contains(entity) && !(user && kept_.has_user(*user))) compare_quota(entity, {}, quota);
         }
     }

@@ -1,10 +1,12 @@
 #include "entries.h"
 
+#include <cmath>
 #include <limits>
 #include <ranges>
 
 #include <fmt/ranges.h>
 
+#include <moldau/base/number.h>
 #include <moldau/client/admin/acl_patterns.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/topic_name.h>
@@ -14,13 +16,31 @@ namespace moldau::declared {
 
 using namespace client;
 
+namespace {
+
+/// Helm prints 604800000 as 6.048e+08, which Kubernetes reads as a whole number again.
+std::string without_exponent(const std::string& key, std::string value) {
+    constexpr double largest_exact = 0x1p53;
+    const auto number = value.contains("e+") ? parse_number<double>(value) : std::nullopt;
+    if (!number || std::abs(*number) > largest_exact || std::trunc(*number) != *number) return value;
+    using metadata::ConfigType;
+    using metadata::ResourceType;
+    for (const ResourceType type : {ResourceType::topic, ResourceType::broker, ResourceType::group})
+        if (const metadata::ConfigDef* def = metadata::find_config(type, key);
+            def != nullptr && (def->type == ConfigType::integer || def->type == ConfigType::long_integer))
+            return std::to_string(static_cast<std::int64_t>(*number));
+    return value;
+}
+
+}  // namespace
+
 SettingStates read_settings(const YamlValue& config) {
     SettingStates settings;
     for (const YamlValue& entry : config.entries()) {
         std::string value = entry.is_list() ? fmt::to_string(fmt::join(entry.names(), ",")) : entry.text();
         if (std::max(entry.key().size(), value.size()) > protocol::max_text_bytes)
             entry.reject(fmt::format("a setting is longer than {} bytes", protocol::max_text_bytes));
-        settings[entry.key()] = {std::move(value), entry.place()};
+        settings[entry.key()] = {without_exponent(entry.key(), std::move(value)), entry.place()};
     }
     return settings;
 }

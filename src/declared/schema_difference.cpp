@@ -237,8 +237,16 @@ Outcome<> SchemaDifference::compare() {
     for (auto& [name, subject] : subjects_)
         for (Version& version : subject.declared) MOLDAU_CHECK(look_up(version));
     // Versions before the newest registered one are left out, because they would become the latest.
-    for (auto& [name, subject] : subjects_)
-        if (!subject.declared.empty()) plan(subject.declared.back());
+    for (auto& [name, subject] : subjects_) {
+        if (subject.declared.empty()) continue;
+        Version& last = subject.declared.back();
+        plan(last);
+        if (last.number && *last.number < subject.registered.rbegin()->first)
+            report_.warn(at_place(
+                last.place,
+                fmt::format("this is version {} of subject {}, but the registry's newer version {} stays the latest",
+                            *last.number, name, subject.registered.rbegin()->first)));
+    }
     find_undeclared_subjects();
     return {};
 }

@@ -218,6 +218,8 @@ void read_state_document(const YamlValue& document, const DocumentSources& sourc
     }
     for (const YamlValue& entry : section_entries(document["schemas"], state.schemas.subjects))
         read_subject(entry, sources, state.schemas);
+    if (document["acls"].is_set()) declaration.kept.shared_acls = false;
+    if (document["quotas"].is_set()) declaration.kept.shared_quotas = false;
     read_kept_names(document["keep"], declaration.kept);
 }
 

@@ -148,4 +148,9 @@ std::string write_state(const ClusterState& state) {
     return StateWriter().write(state);
 }
 
+std::string write_secret(std::string_view user, std::string_view password) {
+    return fmt::format("---\napiVersion: v1\nkind: Secret\nmetadata:\n  name: {}\nstringData:\n  password: {}\n",
+                       yaml_text(user), yaml_text(password));
+}
+
 }  // namespace moldau::declared

@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <array>
 
+#include <fmt/ranges.h>
+
 #include <moldau/base/base64.h>
 
 #include "entries.h"
+#include "foreign_formats.h"
 
 namespace moldau::declared {
 namespace {
@@ -22,17 +25,18 @@ bool is_paused_resource(const YamlValue& metadata) {
 }  // namespace
 
 void StrimziReader::read(const YamlValue& resource) {
+    reject_foreign_format(resource);
     const std::string kind = resource["kind"].name();
     const YamlValue metadata = resource["metadata"];
     if (kind.ends_with("List") && resource["items"].is_named()) {
         for (const YamlValue& item : resource["items"].items()) read(item);
     } else if (kind == "KafkaTopic" || kind == "KafkaUser") {
         resource.allow_keys({"apiVersion", "kind", "metadata", "spec", "status"});
-        check_cluster_label(metadata);
+        if (!belongs_to_cluster(metadata)) return;
         if (kind == "KafkaTopic") read_topic(metadata, resource["spec"]);
         if (kind == "KafkaUser") read_user(metadata, resource["spec"]);
     } else if (kind == "Secret") {
-        read_secret(resource);
+        if (chosen_cluster_.empty() || belongs_to_cluster(metadata)) read_secret(resource);
     } else {
         // A misspelt kind must not pass, because --prune would delete its topic.
         constexpr std::array<std::string_view, 7> other_kinds{
@@ -46,13 +50,15 @@ void StrimziReader::read(const YamlValue& resource) {
     }
 }
 
-void StrimziReader::check_cluster_label(const YamlValue& metadata) {
+bool StrimziReader::belongs_to_cluster(const YamlValue& metadata) {
     const YamlValue label = metadata["labels"]["strimzi.io/cluster"];
-    if (!label.is_set()) return;
-    if (cluster_ && *cluster_ != label.text())
-        label.reject(fmt::format("the resources belong to the clusters '{}' and '{}'; pass those of one", *cluster_,
-                                 label.text()));
-    cluster_ = label.text();
+    if (!label.is_set()) return true;
+    clusters_.insert(label.text());
+    if (chosen_cluster_.empty() && clusters_.size() > 1)
+        label.reject(
+            fmt::format("the resources belong to the clusters '{}' and '{}'; choose one with --strimzi-cluster",
+                        *clusters_.begin(), *clusters_.rbegin()));
+    return chosen_cluster_.empty() || label.text() == chosen_cluster_;
 }
 
 void StrimziReader::read_topic(const YamlValue& metadata, const YamlValue& spec) {
@@ -85,7 +91,9 @@ void StrimziReader::read_user(const YamlValue& metadata, const YamlValue& spec) 
             password_keys_[user] = login["password"].is_set() ? SecretKey(source["name"].name(), source["key"].name())
                                                               : SecretKey(user, "password");
             declare_once(state.users, user,
-                         UserState{.mechanisms = {security::ScramMechanism::sha512}, .is_kafka_user = true},
+                         UserState{.mechanisms = {security::ScramMechanism::sha512},
+                                   .is_kafka_user = true,
+                                   .has_generated_password = !login["password"].is_set()},
                          metadata["name"], "user " + user);
         } else {
             user = "CN=" + user;
@@ -148,6 +156,9 @@ void StrimziReader::read_secret(const YamlValue& resource) {
 }
 
 Result<> StrimziReader::finish() {
+    if (!chosen_cluster_.empty() && !clusters_.contains(chosen_cluster_))
+        return fail(Errc::invalid, fmt::format("no resource has the label strimzi.io/cluster: {}; the files have [{}]",
+                                               chosen_cluster_, fmt::join(clusters_, ", ")));
     for (const auto& [user, key] : password_keys_) {
         const auto found = secrets_.find(key);
         if (found == secrets_.end()) continue;

@@ -10,7 +10,8 @@ namespace moldau::declared {
 class StrimziReader {
  public:
     /// Requires: `declaration` outlives the reader.
-    explicit StrimziReader(Declaration& declaration) : declaration_(declaration) {}
+    StrimziReader(Declaration& declaration, std::string chosen_cluster)
+        : declaration_(declaration), chosen_cluster_(std::move(chosen_cluster)) {}
 
     /// Returns whether the document is an object of Kubernetes.
     static bool is_resource(const YamlValue& document) {
@@ -32,7 +33,7 @@ class StrimziReader {
         bool is_ambiguous = false;  // Secrets of several namespaces have this name
     };
 
-    void check_cluster_label(const YamlValue& metadata);
+    bool belongs_to_cluster(const YamlValue& metadata);
     void read_topic(const YamlValue& metadata, const YamlValue& spec);
     void read_user(const YamlValue& metadata, const YamlValue& spec);
     void read_rule(const YamlValue& rule, const std::string& user);
@@ -40,7 +41,8 @@ class StrimziReader {
     void read_secret(const YamlValue& resource);
 
     Declaration& declaration_;
-    std::optional<std::string> cluster_;
+    const std::string chosen_cluster_;                // may be empty
+    std::set<std::string> clusters_;                  // of all labels so far
     std::map<std::string, SecretKey> password_keys_;  // by user
     std::map<SecretKey, SecretValue> secrets_;
 };

@@ -1,10 +1,10 @@
 #include "yaml_tree.h"
 
 #include <algorithm>
+#include <istream>
 #include <map>
 #include <optional>
 #include <set>
-#include <sstream>
 #include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/exceptions.h>
 #include <yaml-cpp/parser.h>
@@ -25,11 +25,41 @@ std::size_t max_expanded_bytes_of(std::string_view text) {
     return std::max<std::size_t>(256 << 20, expanded_bytes_per_node * text.size());
 }
 
+/// A value takes about 150 bytes of memory, however short it is.
+constexpr std::size_t max_yaml_values = 3'000'000;
+/// Above the size of a schema, because those in a quoted text count too.
+constexpr std::size_t max_buffered_separators = 1'200'000;
+
+/// Gives the parser a text. yaml-cpp buffers all of a value in brackets before it reports the first part, so this ends
+/// the text if too many separators come between two reports.
+class YamlInput final : public std::streambuf {
+ public:
+    explicit YamlInput(std::string text) : text_(std::move(text)) { setg(text_.data(), text_.data(), text_.data()); }
+
+    bool is_cut() const { return separators_ > max_buffered_separators; }
+    void on_value() { separators_ = 0; }
+
+ protected:
+    int_type underflow() override {
+        const std::string_view piece =
+            std::string_view(text_).substr(static_cast<std::size_t>(egptr() - eback()), 4096);
+        separators_ += static_cast<std::size_t>(
+            std::ranges::count_if(piece, [](char c) { return c == ',' || c == ':' || c == '[' || c == '{'; }));
+        if (piece.empty() || is_cut()) return traits_type::eof();
+        setg(eback(), egptr(), egptr() + piece.size());
+        return traits_type::to_int_type(piece.front());
+    }
+
+ private:
+    std::string text_;
+    std::size_t separators_ = 0;
+};
+
 /// Throws YAML::ParserException, which is the only way to stop the parser.
 class TreeBuilder final : public YAML::EventHandler {
  public:
-    TreeBuilder(bool allows_any_bytes, std::size_t max_expanded_bytes)
-        : allows_any_bytes_(allows_any_bytes), max_expanded_bytes_(max_expanded_bytes) {}
+    TreeBuilder(YamlInput& input, bool allows_any_bytes, std::size_t max_expanded_bytes)
+        : input_(input), allows_any_bytes_(allows_any_bytes), max_expanded_bytes_(max_expanded_bytes) {}
 
     std::vector<YamlPtr> documents;
 
@@ -143,6 +173,11 @@ class TreeBuilder final : public YAML::EventHandler {
 
     void attach(const YamlPtr& node, const YAML::Mark& mark) {
         last_line_ = std::max(last_line_, mark.line + 1);
+        ++values_;
+        if (input_.is_cut() || values_ > max_yaml_values)
+            throw YAML::ParserException(
+                mark, fmt::format("the file has more than {} keys and values; split it", max_yaml_values));
+        input_.on_value();
         total_bytes_ += node->expanded_bytes;
         if (total_bytes_ > max_expanded_bytes_)
             throw YAML::ParserException(
@@ -157,6 +192,8 @@ class TreeBuilder final : public YAML::EventHandler {
         (is_key ? parent.keys : parent.values).push_back(node);
     }
 
+    YamlInput& input_;
+    std::size_t values_ = 0;
     bool allows_any_bytes_;
     std::size_t max_expanded_bytes_;
     std::vector<Unfinished> unfinished_;
@@ -223,14 +260,19 @@ Result<std::vector<YamlPtr>> parse_yaml(const std::string& name, std::string_vie
     const std::string text = with_line_feeds(bytes);
     if (const auto mistake = find_control_character(text)) return wrong(*mistake);
     // Without the marker, an open quote would swallow the rest of the file, and --prune would delete that rest.
-    std::istringstream stream(text + "...\n");
-    TreeBuilder builder(options.allows_any_bytes, max_expanded_bytes_of(text));
+    YamlInput input(text + "...\n");
+    std::istream stream(&input);
+    TreeBuilder builder(input, options.allows_any_bytes, max_expanded_bytes_of(text));
     try {
         YAML::Parser parser(stream);
         while (parser.HandleNextDocument(builder)) continue;
     } catch (const YAML::Exception& error) {
-        return wrong(explain(error, text, builder.last_line()));
+        if (!input.is_cut()) return wrong(explain(error, text, builder.last_line()));
     }
+    if (input.is_cut())
+        return wrong(
+            {builder.last_line(), fmt::format("a value has more than {} commas, colons and brackets; split the file",
+                                              max_buffered_separators)});
     return std::move(builder.documents);
 }
 

@@ -32,6 +32,7 @@ class YamlValue {
     bool is_named() const { return node_ != nullptr; }
     bool is_set() const { return is_named() && node_->kind != YamlNode::Kind::null; }
     bool is_list() const { return is_named() && node_->kind == YamlNode::Kind::list; }
+    bool is_map() const { return is_named() && node_->kind == YamlNode::Kind::map; }
     /// Returns whether the value is written as {exact: name}.
     bool is_marked_exact() const;
     /// Returns whether a name is meant as it stands, so that no check for a likely mistake and no shorthand applies.

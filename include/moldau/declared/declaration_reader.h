@@ -26,7 +26,8 @@ class StrimziReader;
 /// Its failures are FailureKind::invalid, and name the file and line of the first mistake.
 class DeclarationReader {
  public:
-    DeclarationReader();
+    /// With `strimzi_cluster`, it skips the resources that have the label of another cluster.
+    explicit DeclarationReader(std::string strimzi_cluster = {});
     DeclarationReader(const DeclarationReader&) = delete;
     DeclarationReader& operator=(const DeclarationReader&) = delete;
     ~DeclarationReader();

@@ -47,7 +47,8 @@ struct GroupState {
 struct UserState {
     std::optional<std::string> password{};  ///< `nullopt`: the user must exist, and keeps the password
     std::set<security::ScramMechanism> mechanisms{};
-    bool is_kafka_user = false;  ///< a resource of Strimzi, which lists all rights of the user
+    bool is_kafka_user = false;           ///< a resource of Strimzi, which lists all rights of the user
+    bool has_generated_password = false;  ///< such a resource that names no Secret
     Place place{};
 };
 
@@ -97,6 +98,9 @@ struct KeptNames {
     NamePatterns users{};  ///< with their ACLs and quotas
     NamePatterns subjects{};
     std::set<std::string> privileged_users{};  ///< like `users`, but a star is no wildcard
+    /// Those that no KafkaUser can declare. Only a section in Moldau's own format prunes them.
+    bool shared_acls = true;
+    bool shared_quotas = true;
 
     bool has_user(const std::string& name) const { return privileged_users.contains(name) || matches_any(users, name); }
 };

@@ -9,4 +9,7 @@ namespace moldau::declared {
 /// and hidden values are left out, because a cluster does not reveal secrets.
 std::string write_state(const ClusterState& state);
 
+/// Returns a document with the Secret that Strimzi has for the password of a KafkaUser.
+std::string write_secret(std::string_view user, std::string_view password);
+
 }  // namespace moldau::declared

@@ -20,6 +20,16 @@ void define_declared(CLI::App& root, Plan& plan) {
     apply.add_flag("--prune", asked->prunes,
                    "Also delete undeclared objects and settings, in the sections that the files have. Deleted topics "
                    "lose their records, and so may those whose retention.ms or cleanup.policy is reset");
+    apply
+        .add_option("--strimzi-cluster", asked->strimzi_cluster,
+                    "Skip resources whose label strimzi.io/cluster names another")
+        ->transform(without_carriage_return)
+        ->type_name("NAME");
+    apply
+        .add_option("--new-passwords", asked->password_file,
+                    "Generate the Secret of each new KafkaUser that lacks one, and add it to this file")
+        ->transform(without_carriage_return)
+        ->type_name("FILE");
     add_connect_options(apply, plan);
     add_registry_option(apply, plan);
     apply.footer(

@@ -8,6 +8,7 @@
 #include <moldau/declared/state_writer.h>
 
 #include "declared/files.h"
+#include "declared/new_passwords.h"
 #include "schemas/connection.h"
 #include "security/commands.h"
 
@@ -93,7 +94,7 @@ runtime::Task<std::vector<Failure>> make_changes(Session& session, const declare
 }  // namespace
 
 Outcome<> read_files_to_apply(Environment& environment, Apply& asked) {
-    MOLDAU_TRY(declaration, read_declaration(environment, asked.paths));
+    MOLDAU_TRY(declaration, read_declaration(environment, asked));
     asked.declaration = std::make_shared<const declared::Declaration>(std::move(declaration));
     return {};
 }
@@ -105,6 +106,7 @@ CommandTask apply_declaration(const Context& context, const Apply& asked) {
     const auto present = co_await declared::fetch_declared_sections(context.session, declaration.state, has_password);
     if (!present) co_return context.report(present.error());
     co_await keep_privileged_users(context, declaration);
+    const std::string secrets = asked.password_file.empty() ? "" : generate_passwords(declaration.state, *present);
     declared::DifferenceReport report(asked.prunes);
     const declared::BrokerChanges changes = declared::find_broker_changes(declaration, *present, report);
 
@@ -125,6 +127,11 @@ CommandTask apply_declaration(const Context& context, const Apply& asked) {
 
     for (const std::string& warning : pattern_warnings(changes.new_acls)) context.note("moldau: warning: {}", warning);
     for (const std::string& warning : report.warnings()) context.note("moldau: warning: {}", warning);
+    if (asked.executes && !secrets.empty()) {
+        if (const Outcome<> saved = save_secrets(context.world.disk, asked.password_file, secrets); !saved)
+            co_return report_refusals(context, {saved.error()}, "nothing was changed");
+        context.note("moldau: the passwords of the new users are in {}", asked.password_file);
+    }
     if (!context.json()) context.print(report.text());
     if (asked.executes) refusals = co_await make_changes(context.session, changes, schemas ? &*schemas : nullptr);
     if (!refusals.empty()) {

@@ -87,11 +87,19 @@ Outcome<> read_declaring_file(Environment& environment, const std::string& file,
 
 }  // namespace
 
-Outcome<declared::Declaration> read_declaration(Environment& environment, const std::vector<std::string>& paths) {
-    declared::DeclarationReader reader;
-    for (const std::string& path : paths) {
+Outcome<declared::Declaration> read_declaration(Environment& environment, const Apply& asked) {
+    declared::DeclarationReader reader(asked.strimzi_cluster);
+    for (const std::string& path : asked.paths) {
         MOLDAU_TRY(files, files_at(path));
         for (const std::string& file : files) MOLDAU_CHECK(read_declaring_file(environment, file, reader));
+    }
+    // A run that has failed after it saved a password must give the user that one.
+    std::error_code error;
+    if (!asked.password_file.empty() && std::filesystem::exists(asked.password_file, error)) {
+        if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(asked.password_file, error)))
+            return failed(FailureKind::invalid, "--new-passwords needs a regular file, not " + asked.password_file);
+        if (std::filesystem::file_size(asked.password_file, error) > 0)
+            MOLDAU_CHECK(read_declaring_file(environment, asked.password_file, reader));
     }
     return reader.finish();
 }
