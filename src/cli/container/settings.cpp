@@ -8,6 +8,7 @@
 
 #include <moldau/base/number.h>
 #include <moldau/config/config_def.h>
+#include <moldau/config/hints.h>
 #include <moldau/config/listeners.h>
 #include <moldau/config/supported.h>
 
@@ -69,7 +70,9 @@ class SettingsReader {
         MOLDAU_CHECK(read_stores());
         MOLDAU_TRY(users, container::take_bitnami_users(input_));
         read_client_auth();
+        report_topics();
         read_variables();
+        read_old_address();
         MOLDAU_CHECK(leave_zookeeper());
         replace_zookeeper_authorizer();
         add_defaults();
@@ -118,6 +121,44 @@ class SettingsReader {
         }
     }
 
+    /// The node explains a removed setting. It gives those with a prefix of remote storage to the store.
+    bool is_setting(const std::string& key) const {
+        const auto has_prefix = [&](const std::string& variable, std::string_view otherwise) {
+            const auto found = input_.variables.find("KAFKA_" + variable);
+            const std::string prefix = found == input_.variables.end() ? setting(setting_of(variable)) : found->second;
+            return key.starts_with(prefix.empty() ? otherwise : metadata::trimmed(prefix));
+        };
+        return metadata::find_broker_config(key) != nullptr || metadata::is_removed_config(key) ||
+               key == "advertised.host.name" || key == "advertised.port" || key == "port" ||
+               key.starts_with("config.providers.") || key.starts_with("zookeeper.") ||
+               has_prefix("REMOTE_LOG_STORAGE_MANAGER_IMPL_PREFIX", "rsm.config.") ||
+               has_prefix("REMOTE_LOG_METADATA_MANAGER_IMPL_PREFIX", "rlmm.config.");
+    }
+
+    /// The image wurstmeister/kafka creates topics from NAME:PARTITIONS:REPLICAS:POLICY.
+    void report_topics() {
+        for (std::string topic : metadata::parse_list(take_variable("KAFKA_CREATE_TOPICS"))) {
+            for (const char* flag : {" --partitions ", " --replication-factor ", " --config cleanup.policy="})
+                if (const std::size_t colon = topic.find(':'); colon != std::string::npos)
+                    topic.replace(colon, 1, flag);
+            result_.warnings.push_back("KAFKA_CREATE_TOPICS is ignored; after the start, run: moldau topic create " +
+                                       topic);
+        }
+    }
+
+    /// Kafka 2 had these three settings for a broker without advertised.listeners.
+    void read_old_address() {
+        const std::string host = setting("advertised.host.name");
+        if (host.empty() || !setting("advertised.listeners").empty()) return;
+        set_default("listeners", "PLAINTEXT://:" + (setting("port").empty() ? "9092" : setting("port")));
+        const std::vector<ListenerText> bound = split_listeners(setting("listeners"));
+        if (bound.size() != 1) return;
+        set_default("advertised.port", bound[0].port);
+        properties_["advertised.listeners"] =
+            fmt::format("{}://{}:{}", bound[0].name, host, setting("advertised.port"));
+        for (const char* key : {"advertised.host.name", "advertised.port", "port"}) properties_.erase(key);
+    }
+
     void read_variables() {
         std::vector<std::string> unknown;
         Properties of_bitnami;
@@ -126,8 +167,7 @@ class SettingsReader {
                 of_bitnami[setting_of(std::string_view(name).substr(10))] = value;
             } else if (name.starts_with("KAFKA_") && !value.starts_with("tcp://")) {
                 const std::string key = setting_of(std::string_view(name).substr(6));
-                if (metadata::find_broker_config(key) != nullptr || key.starts_with("config.providers.") ||
-                    key.starts_with("zookeeper.")) {
+                if (is_setting(key)) {
                     properties_[key] = value;
                 } else if (!is_irrelevant(name, value)) {
                     unknown.push_back(name);
@@ -142,24 +182,46 @@ class SettingsReader {
 
     // Several brokers would each become a cluster of their own, so only a broker that seems to be alone goes on.
     Result<> leave_zookeeper() {
-        const bool had_zookeeper = !setting("zookeeper.connect").empty() && setting("process.roles").empty();
+        had_zookeeper_ = !setting("zookeeper.connect").empty();
         std::erase_if(properties_, [](const auto& each) { return each.first.starts_with("zookeeper."); });
-        if (!had_zookeeper) return {};
+        if (!had_zookeeper_ || !setting("process.roles").empty()) return {};
         for (const char* key : {"broker.id", "offsets.topic.replication.factor", "default.replication.factor"})
             if (parse_number<std::int32_t>(setting(key)).value_or(1) > 1)
-                return fail(Errc::invalid,
-                            fmt::format("the settings are for ZooKeeper, and {}={} suggests several brokers. Moldau "
-                                        "needs KAFKA_PROCESS_ROLES, KAFKA_NODE_ID and KAFKA_CONTROLLER_QUORUM_VOTERS "
-                                        "for a cluster",
-                                        key, setting(key)));
+                return fail(
+                    Errc::invalid,
+                    fmt::format("the settings are for ZooKeeper, and {}={} suggests several brokers. Add the same two "
+                                "variables to all brokers, and start them on empty volumes:\n"
+                                "  KAFKA_PROCESS_ROLES: broker,controller\n"
+                                "  KAFKA_CONTROLLER_QUORUM_VOTERS: {}\n"
+                                "That list needs the id and the service's name of each broker; correct it where this "
+                                "guess is wrong",
+                                key, setting(key), guess_voters()));
         result_.warnings.emplace_back("ZooKeeper is not used: this node forms a cluster of its own");
         return {};
+    }
+
+    /// Assumes three brokers whose names differ by their ids.
+    std::string guess_voters() const {
+        const std::string own_id = setting("broker.id");
+        std::string stem = "kafka";
+        for (const ListenerText& each : split_listeners(setting("advertised.listeners")))
+            if (!own_id.empty() && each.host.ends_with(own_id) && !each.host.contains('.'))
+                stem = each.host.substr(0, each.host.size() - own_id.size());
+        return fmt::format("1@{0}1:9190,2@{0}2:9190,3@{0}3:9190", stem);
+    }
+
+    /// Returns the port at which the other voters expect this one.
+    std::optional<int> own_voter_port() const {
+        const std::string id = setting(setting("node.id").empty() ? "broker.id" : "node.id");
+        for (const std::string& voter : metadata::parse_list(setting("controller.quorum.voters")))
+            if (voter.starts_with(id + "@")) return parse_number<int>(voter.substr(voter.rfind(':') + 1));
+        return std::nullopt;
     }
 
     // Kafka's authorizer for KRaft has the same rules, but keeps its ACLs elsewhere.
     void replace_zookeeper_authorizer() {
         const std::string name = setting("authorizer.class.name");
-        if (!setting("process.roles").empty() ||
+        if ((!had_zookeeper_ && !setting("process.roles").empty()) ||
             (name != "kafka.security.authorizer.AclAuthorizer" && name != "kafka.security.auth.SimpleAclAuthorizer"))
             return;
         properties_["authorizer.class.name"] = metadata::standard_authorizer;
@@ -209,9 +271,11 @@ class SettingsReader {
         if (names.empty() || std::ranges::count(bound, names.front(), &ListenerText::name) > 0) return;
         int port = 9093;
         while (std::ranges::count(bound, std::to_string(port), &ListenerText::port) > 0) ++port;
+        if (had_zookeeper_ && !is_single) port = own_voter_port().value_or(port);
         properties_["listeners"] +=
             fmt::format("{}{}://{}:{}", bound.empty() ? "" : ",", names.front(), is_single ? "127.0.0.1" : "", port);
-        if (is_single) choose_controller_protocol(names.front());
+        // Several nodes cannot share a random login, so the owner of a secured cluster must choose the protocol.
+        if (is_single || (had_zookeeper_ && !needs_controller_login())) choose_controller_protocol(names.front());
     }
 
     // A controller without a login would be a way around the other listeners' security. And under ACLs the node would
@@ -219,13 +283,15 @@ class SettingsReader {
     void choose_controller_protocol(const std::string& name) {
         const std::string protocols = setting("listener.security.protocol.map");
         if (metadata::upper_case(protocols).contains(metadata::upper_case(name) + ":")) return;
-        const bool needs_login = !setting("authorizer.class.name").empty() || has_secured_listener();
+        const bool needs_login = needs_controller_login();
         if (needs_login) container::require_controller_login(name, input_.own_login, properties_);
         if (needs_login || !protocols.empty())
             properties_["listener.security.protocol.map"] =
                 fmt::format("{}{}{}:{}", protocols, protocols.empty() ? "" : ",", name,
                             needs_login ? "SASL_PLAINTEXT" : "PLAINTEXT");
     }
+
+    bool needs_controller_login() const { return !setting("authorizer.class.name").empty() || has_secured_listener(); }
 
     bool has_secured_listener() const {
         const auto listeners = metadata::parse_listeners(properties_);
@@ -257,6 +323,7 @@ class SettingsReader {
     ContainerInput input_;
     Properties properties_;
     ContainerSettings result_;
+    bool had_zookeeper_ = false;
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <moldau/config/config_def.h>
 #include <moldau/security/jaas.h>
 
 #include "container/settings.h"
@@ -82,6 +83,53 @@ TEST(ContainerSettingsTest, SingleZooKeeperBrokerBecomesItsOwnControllerAndSever
     EXPECT_TRUE(settings.format.standalone);
     variables["KAFKA_BROKER_ID"] = "2";
     EXPECT_TRUE(settings_of(variables).error().message.contains("broker.id=2 suggests several brokers"));
+}
+
+std::string variable_for(std::string variable, std::string_view key) {
+    for (const char c : key)
+        variable += c == '.'   ? "_"
+                    : c == '_' ? "__"
+                    : c == '-' ? "___"
+                               : std::string(1, static_cast<char>(std::toupper(c)));
+    return variable;
+}
+
+TEST(ContainerSettingsTest, EverySettingHasAVariableInEachImagesSpelling) {
+    std::vector<std::string> keys{"rsm.config.storage.s3.bucket.name",
+                                  "rlmm.config.remote.log.metadata.topic.num.partitions"};
+    for (const metadata::ConfigDef& def : metadata::broker_configs())
+        if (!def.name.starts_with("zookeeper.")) keys.emplace_back(def.name);
+    for (const std::string& key : keys)
+        for (const char* prefix : {"KAFKA_", "KAFKA_CFG_"})
+            EXPECT_TRUE(settings_of({{variable_for(prefix, key), "77"}}).value().properties[key].starts_with("77"))
+                << prefix << key;
+}
+
+TEST(ContainerSettingsTest, HostAndPortOfKafka2AreAdvertised) {
+    const auto settings = settings_of({{"KAFKA_ADVERTISED_HOST_NAME", "queue"},
+                                       {"KAFKA_ADVERTISED_PORT", "19092"},
+                                       {"KAFKA_CREATE_TOPICS", "prices:3:1:compact"}})
+                              .value();
+    EXPECT_EQ(settings.properties.at("advertised.listeners"), "PLAINTEXT://queue:19092");
+    EXPECT_TRUE(settings.properties.at("listeners").starts_with("PLAINTEXT://:9092,"));
+    ASSERT_EQ(settings.warnings.size(), 1U);
+    EXPECT_TRUE(
+        settings.warnings[0].ends_with("prices --partitions 3 --replication-factor 1 --config cleanup.policy=compact"));
+}
+
+TEST(ContainerSettingsTest, AdvisedVariablesMakeZooKeeperBrokerAVoter) {
+    std::map<std::string, std::string> variables{{"KAFKA_ZOOKEEPER_CONNECT", "zookeeper:2181"},
+                                                 {"KAFKA_BROKER_ID", "2"},
+                                                 {"KAFKA_ADVERTISED_LISTENERS", "A://broker-2:9092"},
+                                                 {"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "A:PLAINTEXT"}};
+    const std::string voters = "1@broker-1:9190,2@broker-2:9190,3@broker-3:9190";
+    EXPECT_TRUE(settings_of(variables).error().message.contains(voters));
+    variables.insert({{"KAFKA_PROCESS_ROLES", "broker,controller"}, {"KAFKA_CONTROLLER_QUORUM_VOTERS", voters}});
+    const Properties file = settings_of(variables).value().properties;
+    EXPECT_EQ(file.at("listeners"), "A://:9092,CONTROLLER://:9190");
+    EXPECT_EQ(file.at("listener.security.protocol.map"), "A:PLAINTEXT,CONTROLLER:PLAINTEXT");
+    variables["KAFKA_LISTENER_SECURITY_PROTOCOL_MAP"] = "A:SSL";
+    EXPECT_EQ(settings_of(variables).value().properties.at("listener.security.protocol.map"), "A:SSL");
 }
 
 TEST(ContainerSettingsTest, ControllerBeginsQuorumOnlyIfItNamesNoOther) {
