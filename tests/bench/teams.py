@@ -3,8 +3,10 @@
 
 import json
 import pathlib
+import select
 import statistics
 import sys
+import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
@@ -13,8 +15,10 @@ import rig  # It makes the modules of tests/lib known.
 
 # isort: split
 import processes
+import secured
 import self_balancing
 import wire
+from costly_batches import costly_schema, produce_request, repeated
 from mirrors import Site
 from moldau_broker import MoldauBroker
 from rows import run_rows
@@ -69,6 +73,49 @@ def checks(stack, rounds):
             yield topic, {"produce, MB/s": rates[topic], "share of unchecked": rates[topic] / rates["unchecked"]}
 
 
+def latencies_beside(busy, request, quiet, batch):
+    """Keeps one request on each busy connection. A record is due every 10 ms, and its latency counts from then."""
+    for connection in busy:
+        connection.socket.sendall(request)
+    begun = time.monotonic()
+    for due in (begun + number / 100 for number in range(1200)):
+        time.sleep(max(0, due - time.monotonic()))
+        quiet.socket.sendall(produce_request("quiet", batch))
+        wire.produced(quiet.answer(1))
+        yield 1000 * (time.monotonic() - due)
+        for connection in busy:
+            if select.select([connection.socket], [], [], 0)[0]:
+                connection.answer(1)
+                connection.socket.sendall(request)
+
+
+def neighbour(stack, rounds):
+    """One user sends costly requests on four connections. Another writes single records whose contents are checked."""
+    provider = secured.Provider(stack.enter_context(tempfile.TemporaryDirectory()))
+    stack.callback(provider.close)
+    cases = {
+        "one record of 60 MiB in each of 18 batches": ('"bytes"', "AVRO", (IDS,), bytes(60 << 20), 1, 18),
+        "5 million records in each of 8 batches": ('"null"', "AVRO", (IDS,), b"", 5_000_000, 8),
+        "a costly JSON Schema": (costly_schema(), "JSON", (IDS, CONTENTS), b"1", 100_000, 3),
+    }
+    for name, (schema, kind, flags, value, count, partitions) in list(cases.items()) * rounds:
+        tokens = {user: provider.token(sub=user, groups=["admins"]) for user in ("alice", "bob")}
+        registry = Registry(processes.free_ports(1)[0], headers={"Authorization": f"Bearer {tokens['bob']}"})
+        settings = secured.RIGHTS_BY_GROUP | provider.broker_settings() | {"moldau.registry.listener": registry.address}
+        with MoldauBroker(overrides=settings) as node:
+            site = Site(node.address, "--command-config", provider.client_file("root", groups=["admins"]))
+            site.run("topic", "create", "busy", "--partitions", partitions, *flags)
+            site.run("topic", "create", "quiet", "--partitions", 1, IDS, CONTENTS)
+            costly = repeated(framed(registry.register("busy-value", schema, schemaType=kind), value), count)
+            batch = wire.record_batch([framed(registry.register("quiet-value", '"int"'), b"\2")])
+            quiet, *busy = (stack.enter_context(wire.Connection(node.port)) for _ in range(5))
+            for connection in (quiet, *busy):
+                secured.log_in_by_token(connection, tokens["bob" if connection is quiet else "alice"])
+            quiet.produce("quiet", batch)
+            latencies = list(latencies_beside(busy, produce_request("busy", costly, partitions), quiet, batch))
+        yield name, {"p99 of the other user, ms": statistics.quantiles(latencies, n=100)[-1]}
+
+
 def processor_ticks():
     """Returns the time that the host has withheld from this virtual machine, and all time."""
     ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text().split()[1:9]]
@@ -105,4 +152,4 @@ def balance(_, rounds):
 
 
 if __name__ == "__main__":
-    run_rows(__doc__, checks, balance)
+    run_rows(__doc__, checks, neighbour, balance)

@@ -26,12 +26,12 @@ class Rejected(Exception):
 
 
 class Registry:
-    def __init__(self, port, host="127.0.0.1", tls=None, login=None, timeout_s=processes.DEADLINE_S):
+    def __init__(self, port, host="127.0.0.1", tls=None, login=None, timeout_s=processes.DEADLINE_S, headers=None):
         """`tls`: an SSLContext; `login`: user and password."""
         self.host, self.port, self._tls, self._timeout_s = host, port, tls, timeout_s
         self.address = f"{host}:{port}"
         self.url = f"http{'s' if tls else ''}://{self.address}"
-        self._headers = {"Content-Type": "application/vnd.schemaregistry.v1+json"}
+        self._headers = {"Content-Type": "application/vnd.schemaregistry.v1+json"} | (headers or {})
         if login:
             self._headers["Authorization"] = "Basic " + base64.b64encode(":".join(login).encode()).decode()
 
