@@ -26,6 +26,15 @@ Result<TruncationPoint> Log::find_truncation_point(Offset offset) {
     MOLDAU_TRY(batch, segments_[last]->find(offset, scratch_));
     TruncationPoint point{.end = batch ? std::min(offset, batch->base_offset) : offset,
                           .removed_bytes = batch ? segments_[last]->size_bytes() - batch->position : 0};
+    // A log must not end in a gap that compaction has left, because its next start would miss those offsets.
+    Offset lowest = segments_[last]->base();
+    for (Offset probe = point.end - 1; lowest < point.end; probe = lowest + (point.end - lowest) / 2) {
+        MOLDAU_TRY(next, segments_[last]->find(probe, scratch_));
+        if (next && next->base_offset < point.end)
+            lowest = probe + 1;
+        else
+            point.end = probe;
+    }
     for (std::size_t i = last + 1; i < segments_.size(); ++i) point.removed_bytes += segments_[i]->size_bytes();
     return point;
 }

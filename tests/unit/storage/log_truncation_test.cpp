@@ -32,6 +32,22 @@ TEST_F(LogTest, TruncationInsideABatchRemovesIt) {
     EXPECT_EQ(log->log_end(), Offset(10));
 }
 
+TEST_F(LogTest, TruncationInAGapEndsAfterTheLastBatchAndReopens) {
+    config = {};
+    open();
+    for (std::int64_t cut = 0; cut <= 20; ++cut) {
+        const Bytes first = make_batch(Offset(3), 2);
+        const Bytes second = make_batch(Offset(20));
+        const ByteView parts[] = {first, second};
+        ASSERT_TRUE(log->append(parts, wall_now));
+        const Offset end(cut < 5 ? 0 : 5);
+        EXPECT_EQ(log->truncate_to(Offset(cut), wall_now), end) << cut;
+        ASSERT_NO_FATAL_FAILURE(close_and_reopen());
+        EXPECT_EQ(log->log_end(), end);
+        ASSERT_TRUE(log->truncate_fully_and_start_at(Offset(0), wall_now));
+    }
+}
+
 TEST_F(LogTest, TruncatedContentDoesNotComeBackAfterAPowerFailure) {
     open();
     fill_to(40);
