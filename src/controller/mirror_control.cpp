@@ -245,6 +245,8 @@ ApiError copy_topic_again(const metadata::Image& image, const metadata::ConfigVi
         return broken_mirror_rule("Only a topic that copies its source can be copied again.");
     settings.erase(std::string(mirror_keys::first_own_epoch));
     settings.erase(std::string(mirror_keys::current_at));
+    // A round that still sees the former topic may raise a group to its log start.
+    settings.set(std::string(mirror_keys::resets_groups), "true");
 
     protocol::RemoveTopicRecord removal;
     removal.topic_id = topic->id;

@@ -104,7 +104,6 @@ class MirrorRestore {
         if (!unrestored.empty()) co_return unrestored;
         CLI_CO_TRY(comparison, co_await compare_with_source(operation_, RecordScope::doubtful));
         CLI_CO_CHECK(check_restorable(operation_, comparison));
-        // The offsets that are saved for a new copy must be the source's.
         if (std::string reason = reason_not_reset(comparison.differences); !reason.empty()) co_return reason;
         std::set<std::string> incomplete;
         for (const MirrorDifference& each : comparison.differences) {
@@ -176,7 +175,9 @@ class MirrorRestore {
             co_return reason;
         CLI_CO_TRY(last_round, co_await synchronize_mirror(renewal.session, renewal.mirror));
         for (const RoundProblem& problem : last_round.problems)
-            if (problem.kind == round_problems::round) co_return problem.to_text();
+            if (problem.kind == round_problems::round ||
+                (problem.kind == round_problems::resetting && std::ranges::count(renewal.topics, problem.subject) > 0))
+                co_return problem.to_text();
         CLI_CO_CHECK(co_await return_group_offsets(renewal.session, overview, saved));
         co_return "";
     }

@@ -311,6 +311,11 @@ class OffsetRound {
             if (copy == nullptr || copy->high_watermark < std::min(offset, copy->source_end))
                 incomplete_.insert(name.topic);
             if (copy == nullptr) continue;
+            if (copy->high_watermark < copy->log_start) {  // no offset is valid yet
+                after.is_settled = false;
+                unreset_.insert(name.topic);
+                continue;
+            }
             std::optional<Offset> former = find_offset(after.offsets, name);
             // A drill may have moved the group here. It counts as a move of the source's offset.
             if (!former && attached_.contains(name.topic)) {
