@@ -34,11 +34,18 @@ class DiskRelief {
     }
 
  private:
+    bool is_fenced(NodeId broker) const {
+        const auto found = layout_.brokers.find(broker);
+        return found == layout_.brokers.end() || found->second.state == client::LayoutBroker::State::stopped;
+    }
+
     /// Takes the smallest replica that suffices, or else the largest.
     void relieve(NodeId broker, const Disk& disk) {
         std::multimap<std::int64_t, client::TopicPartition> by_size;
+        // All replicas of a fenced broker are out of sync, however small.
+        const std::int64_t useless_bytes = is_fenced(broker) ? -1 : disk.total_bytes / least_useful_share;
         for (const auto& [name, size] : disk.replicas)
-            if (size > disk.total_bytes / least_useful_share && !pinned_.contains(name)) by_size.emplace(size, name);
+            if (size > useless_bytes && !pinned_.contains(name)) by_size.emplace(size, name);
         for (std::int64_t excess = -room_up_to(disk, percent_ - disk_margin_percent); excess > 0 && !by_size.empty();) {
             const auto enough = by_size.lower_bound(excess);
             const auto replica = by_size.extract(enough == by_size.end() ? std::prev(enough) : enough);
@@ -48,8 +55,7 @@ class DiskRelief {
     }
 
     bool move_within(NodeId broker, const Disk& source, const client::TopicPartition& name, std::int64_t size) {
-        const auto owner = layout_.brokers.find(broker);
-        if (owner == layout_.brokers.end() || owner->second.state == client::LayoutBroker::State::stopped) return false;
+        if (is_fenced(broker)) return false;
         const auto room_of = [this](const Disk& disk) {
             return disk.is_cordoned ? -1 : room_up_to(disk, percent_ - 2 * disk_margin_percent);
         };

@@ -255,6 +255,16 @@ TEST(Balance, BrokerThatAFullDiskHasFencedIsRelievedAtOnce) {
     EXPECT_EQ(world.last.state, State::waiting);
 }
 
+TEST(Balance, FencedBrokerAlsoGivesUpReplicasThatAreTinyForItsDisk) {
+    World world(3);
+    world.cluster.create_topic_on("t", std::vector(10, std::vector{1, 2}));
+    fill_first_broker(world);
+    world.disk_sizes[NodeId(1)] = {20'000 * gigabyte};
+    world.foreign_percent[NodeId(1)] = 100;
+    world.run(10min);
+    EXPECT_EQ(world.replicas(), (Counts{0, 10, 10}));
+}
+
 TEST(Balance, StuckMoveDoesNotHoldUpTheReliefAgain) {
     World world(3);
     world.settings.max_moves = 1;
