@@ -80,6 +80,16 @@ class ContainerTest(unittest.TestCase):
             "KAFKA_AUTHORIZER_CLASS_NAME": "kafka.security.authorizer.AclAuthorizer",
         }
 
+    def test_former_single_node_does_not_become_a_voter_beside_new_volumes(self):
+        self.environment |= self.zookeeper_variables() | {"KAFKA_AUTHORIZER_CLASS_NAME": ""}
+        configure = "moldau storage configure --config $MOLDAU_CONFIG --default-log-dir $KAFKA_LOG_DIRS"
+        self.shell(configure)
+        self.environment["KAFKA_PROCESS_ROLES"] = "broker,controller"
+        self.environment["KAFKA_CONTROLLER_QUORUM_VOTERS"] = "1@127.0.0.1:9190,2@127.0.0.2:9190"
+        self.assertIn("start as a single node", self.shell(configure, 2))
+        self.environment["KAFKA_LOG_DIRS"] += "-new"
+        self.shell(f"{configure} && {configure}")
+
     def test_kafka_phrases_come_once_the_broker_serves(self):
         [port] = processes.free_ports(1)
         common = self.variables("KAFKA_") | {"KAFKA_CONTROLLER_QUORUM_VOTERS": f"2@127.0.0.1:{self.controller_port}"}

@@ -184,6 +184,9 @@ class SettingsReader {
     Result<> leave_zookeeper() {
         had_zookeeper_ = !setting("zookeeper.connect").empty();
         std::erase_if(properties_, [](const auto& each) { return each.first.starts_with("zookeeper."); });
+        if (had_zookeeper_ && setting("controller.quorum.voters").contains(',') && setting("node.id").empty() &&
+            parse_number<std::int32_t>(setting("broker.id")).value_or(-1) < 0)
+            return fail(Errc::invalid, "set KAFKA_BROKER_ID to this broker's id in KAFKA_CONTROLLER_QUORUM_VOTERS");
         if (!had_zookeeper_ || !setting("process.roles").empty()) return {};
         for (const char* key : {"broker.id", "offsets.topic.replication.factor", "default.replication.factor"})
             if (parse_number<std::int32_t>(setting(key)).value_or(1) > 1)
@@ -194,9 +197,11 @@ class SettingsReader {
                                 "  KAFKA_PROCESS_ROLES: broker,controller\n"
                                 "  KAFKA_CONTROLLER_QUORUM_VOTERS: {}\n"
                                 "That list needs the id and the service's name of each broker; correct it where this "
-                                "guess is wrong",
+                                "guess is wrong. A single broker lists only itself",
                                 key, setting(key), guess_voters()));
-        result_.warnings.emplace_back("ZooKeeper is not used: this node forms a cluster of its own");
+        result_.warnings.emplace_back(
+            "ZooKeeper is not used: this node forms a cluster of its own. Several brokers need "
+            "KAFKA_CONTROLLER_QUORUM_VOTERS (docs/CONTAINERS.md)");
         return {};
     }
 
@@ -271,6 +276,7 @@ class SettingsReader {
         if (names.empty() || std::ranges::count(bound, names.front(), &ListenerText::name) > 0) return;
         int port = 9093;
         while (std::ranges::count(bound, std::to_string(port), &ListenerText::port) > 0) ++port;
+        result_.replaces_zookeeper = had_zookeeper_ && setting("controller.quorum.voters").contains(',');
         if (had_zookeeper_ && !is_single) port = own_voter_port().value_or(port);
         properties_["listeners"] +=
             fmt::format("{}{}://{}:{}", bound.empty() ? "" : ",", names.front(), is_single ? "127.0.0.1" : "", port);

@@ -32,6 +32,7 @@ struct ContainerSettings {
     StorageFormat format;  ///< without `config`; `cluster_id` is empty if no variable names one
     std::map<std::string, std::vector<Login>> scram_users;  ///< by mechanism; stored when the directory is formatted
     std::vector<std::string> warnings;
+    bool replaces_zookeeper = false;  ///< together with other voters
 };
 
 /// Errc::invalid names the variable and the remedy.

@@ -63,6 +63,19 @@ Outcome<std::vector<std::string>> scram_arguments(const ContainerSettings& setti
     return arguments;
 }
 
+/// Before the voters were named, the first of several brokers may have started as a cluster of its own. It would stay
+/// one.
+Outcome<> check_was_not_alone(const std::vector<LogDirectory>& directories) {
+    for (const LogDirectory& each : directories)
+        if (each.meta && each.meta->contains("cluster.id") && each.meta->at("cluster.id") != shared_cluster_id)
+            return failed(FailureKind::invalid,
+                          fmt::format("{} belongs to another cluster than new volumes would, probably from a start as "
+                                      "a single node. Give this broker an empty volume, and keep the old one if it has "
+                                      "records. If all brokers have the id {}, set CLUSTER_ID to it",
+                                      each.path, each.meta->at("cluster.id")));
+    return {};
+}
+
 Outcome<ExitCode> set_up(Environment& environment, const ContainerSetup& asked) {
     Result<ContainerSettings> settings = load_container_settings(environment, asked);
     if (!settings) return std::unexpected(failure_of(settings.error()));
@@ -90,6 +103,7 @@ Outcome<ExitCode> set_up(Environment& environment, const ContainerSetup& asked) 
             "moldau: warning: variables set SCRAM users only on an empty volume. A changed or removed password stays "
             "valid for SCRAM until 'moldau user alter' or 'moldau user delete'\n");
     if (format.cluster_id.empty()) {
+        if (settings->replaces_zookeeper) MOLDAU_CHECK(check_was_not_alone(directories));
         if (is_formatted) return ExitCode::ok;
         // A new disk gets the id of the others.
         for (const LogDirectory& each : directories)
