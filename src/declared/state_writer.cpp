@@ -148,9 +148,10 @@ std::string write_state(const ClusterState& state) {
     return StateWriter().write(state);
 }
 
-std::string write_secret(std::string_view user, std::string_view password) {
-    return fmt::format("---\napiVersion: v1\nkind: Secret\nmetadata:\n  name: {}\nstringData:\n  password: {}\n",
-                       yaml_text(user), yaml_text(password));
+std::string write_secret(std::string_view name, const UserState& user) {
+    const std::string space = user.secret_namespace.empty() ? "" : "\n  namespace: " + yaml_text(user.secret_namespace);
+    return fmt::format("---\napiVersion: v1\nkind: Secret\nmetadata:\n  name: {}{}\nstringData:\n  password: {}\n",
+                       yaml_text(name), space, yaml_text(user.password.value_or("")));
 }
 
 }  // namespace moldau::declared

@@ -22,6 +22,19 @@ bool is_paused_resource(const YamlValue& metadata) {
     return has_annotation(metadata, "strimzi.io/pause-reconciliation", "true");
 }
 
+YamlValue topic_name_of(const YamlValue& metadata, const YamlValue& spec) {
+    return spec["topicName"].is_set() ? spec["topicName"] : metadata["name"];
+}
+
+std::string principal_of(const YamlValue& metadata, const YamlValue& spec) {
+    const YamlValue type = spec["authentication"]["type"];
+    return (type.is_set() && type.text().starts_with("tls") ? "CN=" : "") + metadata["name"].name();
+}
+
+std::string namespace_of(const YamlValue& metadata) {
+    return metadata["namespace"].is_set() ? metadata["namespace"].text() : "";
+}
+
 }  // namespace
 
 void StrimziReader::read(const YamlValue& resource) {
@@ -32,7 +45,12 @@ void StrimziReader::read(const YamlValue& resource) {
         for (const YamlValue& item : resource["items"].items()) read(item);
     } else if (kind == "KafkaTopic" || kind == "KafkaUser") {
         resource.allow_keys({"apiVersion", "kind", "metadata", "spec", "status"});
-        if (!belongs_to_cluster(metadata)) return;
+        if (!belongs_to_cluster(metadata)) {
+            // Its label may be misspelt, and --prune would then delete it.
+            keep(kind, metadata, resource["spec"]);
+            ++skipped_resources_;
+            return;
+        }
         if (kind == "KafkaTopic") read_topic(metadata, resource["spec"]);
         if (kind == "KafkaUser") read_user(metadata, resource["spec"]);
     } else if (kind == "Secret") {
@@ -61,9 +79,17 @@ bool StrimziReader::belongs_to_cluster(const YamlValue& metadata) {
     return chosen_cluster_.empty() || label.text() == chosen_cluster_;
 }
 
+void StrimziReader::keep(std::string_view kind, const YamlValue& metadata, const YamlValue& spec) {
+    if (kind == "KafkaTopic") {
+        declaration_.kept.topics.push_back(topic_name_of(metadata, spec).name());
+    } else {
+        foreign_users_.insert(principal_of(metadata, spec));
+    }
+}
+
 void StrimziReader::read_topic(const YamlValue& metadata, const YamlValue& spec) {
     spec.allow_keys({"topicName", "partitions", "replicas", "config"});
-    const YamlValue name = spec["topicName"].is_set() ? spec["topicName"] : metadata["name"];
+    const YamlValue name = topic_name_of(metadata, spec);
     if (has_annotation(metadata, "strimzi.io/managed", "false") || is_paused_resource(metadata))
         declaration_.kept.topics.push_back(name.name());
     else
@@ -74,10 +100,10 @@ void StrimziReader::read_user(const YamlValue& metadata, const YamlValue& spec) 
     spec.allow_keys({"authentication", "authorization", "quotas", "template"});
     std::string user = metadata["name"].name();
     if (is_paused_resource(metadata)) {
-        const YamlValue type = spec["authentication"]["type"];
-        declaration_.kept.users.push_back(type.is_set() && type.text().starts_with("tls") ? "CN=" + user : user);
+        declaration_.kept.users.push_back(principal_of(metadata, spec));
         return;
     }
+    own_users_.insert(principal_of(metadata, spec));
     ClusterState& state = declaration_.state;
     // A right that was removed from the last user who had one must still be pruned.
     declare_section(state.users);
@@ -93,7 +119,8 @@ void StrimziReader::read_user(const YamlValue& metadata, const YamlValue& spec) 
             declare_once(state.users, user,
                          UserState{.mechanisms = {security::ScramMechanism::sha512},
                                    .is_kafka_user = true,
-                                   .has_generated_password = !login["password"].is_set()},
+                                   .has_generated_password = !login["password"].is_set(),
+                                   .secret_namespace = namespace_of(metadata)},
                          metadata["name"], "user " + user);
         } else {
             user = "CN=" + user;
@@ -149,9 +176,9 @@ void StrimziReader::read_secret(const YamlValue& resource) {
         if (entry.is_set()) values[entry.key()] = {decode_base64(entry.text()), entry.place()};
     for (const YamlValue& entry : resource["stringData"].entries())
         if (entry.is_set()) values[entry.key()] = {entry.text(), entry.place()};
-    for (const auto& [key, value] : values) {
-        SecretValue& known = secrets_.emplace(SecretKey(name, key), value).first->second;
-        if (known.text != value.text) known.is_ambiguous = true;
+    for (auto& [key, value] : values) {
+        value.secret_namespace = namespace_of(resource["metadata"]);
+        secrets_[{name, key}].push_back(std::move(value));
     }
 }
 
@@ -159,17 +186,28 @@ Result<> StrimziReader::finish() {
     if (!chosen_cluster_.empty() && !clusters_.contains(chosen_cluster_))
         return fail(Errc::invalid, fmt::format("no resource has the label strimzi.io/cluster: {}; the files have [{}]",
                                                chosen_cluster_, fmt::join(clusters_, ", ")));
-    for (const auto& [user, key] : password_keys_) {
-        const auto found = secrets_.find(key);
-        if (found == secrets_.end()) continue;
-        const auto& [text, place, is_ambiguous] = found->second;
-        const char* mistake = is_ambiguous    ? "differs in another Secret of this name"
-                              : !text         ? "is not base64"
-                              : text->empty() ? "is empty"
-                                              : nullptr;
-        if (mistake != nullptr)
-            return fail(Errc::invalid, at_place(place, fmt::format("the password of user {} {}", user, mistake)));
-        declaration_.state.users->at(user).password = text;
+    if (skipped_resources_ > 0)
+        declaration_.notes.push_back(
+            fmt::format("the labels name the clusters [{}]; {} resources of the others are neither applied nor pruned",
+                        fmt::join(clusters_, ", "), skipped_resources_));
+    std::ranges::set_difference(foreign_users_, own_users_, std::back_inserter(declaration_.kept.users));
+    for (const auto& [name, key] : password_keys_) {
+        UserState& user = declaration_.state.users->at(name);
+        Place first;
+        for (const auto& [text, place, secret_namespace] : secrets_[key]) {
+            if (!secret_namespace.empty() && !user.secret_namespace.empty() &&
+                secret_namespace != user.secret_namespace)
+                continue;
+            const std::string mistake = user.password && user.password != text
+                                            ? "differs in another Secret of this name, at " + place
+                                        : !text         ? "is not base64"
+                                        : text->empty() ? "is empty"
+                                                        : "";
+            if (first.empty()) first = place;
+            if (!mistake.empty())
+                return fail(Errc::invalid, at_place(first, fmt::format("the password of user {} {}", name, mistake)));
+            user.password = text;
+        }
     }
     return {};
 }

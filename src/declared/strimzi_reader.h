@@ -30,10 +30,11 @@ class StrimziReader {
     struct SecretValue {
         std::optional<std::string> text;  // `nullopt` if it is not base64
         Place place;
-        bool is_ambiguous = false;  // Secrets of several namespaces have this name
+        std::string secret_namespace{};  // empty: any
     };
 
     bool belongs_to_cluster(const YamlValue& metadata);
+    void keep(std::string_view kind, const YamlValue& metadata, const YamlValue& spec);
     void read_topic(const YamlValue& metadata, const YamlValue& spec);
     void read_user(const YamlValue& metadata, const YamlValue& spec);
     void read_rule(const YamlValue& rule, const std::string& user);
@@ -44,7 +45,10 @@ class StrimziReader {
     const std::string chosen_cluster_;                // may be empty
     std::set<std::string> clusters_;                  // of all labels so far
     std::map<std::string, SecretKey> password_keys_;  // by user
-    std::map<SecretKey, SecretValue> secrets_;
+    std::map<SecretKey, std::vector<SecretValue>> secrets_;
+    std::set<std::string> own_users_;
+    std::set<std::string> foreign_users_;  // of other clusters
+    std::size_t skipped_resources_ = 0;
 };
 
 }  // namespace moldau::declared

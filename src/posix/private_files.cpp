@@ -47,6 +47,17 @@ Result<> append_private(const std::string& path, ByteView content) {
     return {};
 }
 
+Result<> append_secret(const std::string& path, ByteView content) {
+    const StdioFile file = open_stdio(path, O_WRONLY | O_CREAT | O_APPEND, S_IRUSR | S_IWUSR, "a");
+    if (!file) return system_failure(errno, "open", path);
+    const int descriptor = ::fileno(file.get());
+    if (::fchmod(descriptor, S_IRUSR | S_IWUSR) != 0) return system_failure(errno, "chmod", path);
+    const ssize_t written = ::write(descriptor, content.data(), content.size());
+    if (written != std::ssize(content)) return system_failure(written < 0 ? errno : ENOSPC, "write to", path);
+    if (::fsync(descriptor) != 0) return system_failure(errno, "sync", path);
+    return {};
+}
+
 Result<std::string> read_small_file(const std::string& path, std::size_t max_bytes) {
     const StdioFile file = open_stdio(path, O_RDONLY, 0, "r");
     if (!file) return system_failure(errno, "open", path);

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`moldau apply` with the files that users of Strimzi, Helm, Kustomize and other tools have."""
 
+import concurrent.futures
 import json
 import re
 import stat
@@ -45,6 +46,22 @@ class ForeignFilesTest(unittest.TestCase):
         self.assertIn("[one, two]", self.node.apply(both, "--strimzi-cluster", "too", status=USAGE))
         self.node.apply(both, "--strimzi-cluster", "two", "--execute")
         self.assertEqual(self.node.topics(), {"b"})
+        self.node.apply(both, "--strimzi-cluster", "one", "--execute", "--prune")
+        self.assertEqual(self.node.topics(), {"a", "b"})
+
+    def test_parallel_runs_keep_all_passwords(self):
+        path, names = self.node.broker.directory / "secrets.yaml", [f"u{number}" for number in range(16)]
+        with concurrent.futures.ThreadPoolExecutor(8) as threads:
+            list(threads.map(lambda it: self.node.apply(scram_user(it), "--new-passwords", path, "--execute"), names))
+        self.assertCountEqual(re.findall(r"name: (\w+)", path.read_text()), names)
+        path.write_text("topics: []")
+        self.assertIn("needs a new file", self.node.apply(scram_user("a"), "--new-passwords", path, status=USAGE))
+
+    def test_secret_of_another_namespace_is_not_used(self):
+        user = scram_user("app, namespace: prod")
+        secret = "---\n{kind: Secret, metadata: {name: app, namespace: dev}, stringData: {password: of-dev}}\n"
+        self.assertIn("needs a password", self.node.apply(user + secret, status=USAGE))
+        self.assertIn("+ user app", self.node.apply(user + secret + secret.replace("dev", "prod")))
 
     def test_kafka_user_prunes_nothing_that_it_cannot_declare(self):
         principals = ("User:*", "Group:interns", "User:gone")

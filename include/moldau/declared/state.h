@@ -49,6 +49,7 @@ struct UserState {
     std::set<security::ScramMechanism> mechanisms{};
     bool is_kafka_user = false;           ///< a resource of Strimzi, which lists all rights of the user
     bool has_generated_password = false;  ///< such a resource that names no Secret
+    std::string secret_namespace{};       ///< of such a resource; empty: any
     Place place{};
 };
 

@@ -10,6 +10,6 @@ namespace moldau::declared {
 std::string write_state(const ClusterState& state);
 
 /// Returns a document with the Secret that Strimzi has for the password of a KafkaUser.
-std::string write_secret(std::string_view user, std::string_view password);
+std::string write_secret(std::string_view name, const UserState& user);
 
 }  // namespace moldau::declared

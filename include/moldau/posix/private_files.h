@@ -17,6 +17,9 @@ Result<> write_private(runtime::Disk& disk, const std::string& path, ByteView co
 /// Appends to a file, which is created for its owner and its group. Opens it each time, so that it can be rotated.
 Result<> append_private(const std::string& path, ByteView content);
 
+/// Appends by one write, and syncs it. Only the owner can read the file afterwards.
+Result<> append_secret(const std::string& path, ByteView content);
+
 /// Reads a file, or a pipe such as /dev/stdin, to its end. Errc::invalid if it is larger than `max_bytes`.
 Result<std::string> read_small_file(const std::string& path, std::size_t max_bytes);
 

@@ -128,7 +128,7 @@ CommandTask apply_declaration(const Context& context, const Apply& asked) {
     for (const std::string& warning : pattern_warnings(changes.new_acls)) context.note("moldau: warning: {}", warning);
     for (const std::string& warning : report.warnings()) context.note("moldau: warning: {}", warning);
     if (asked.executes && !secrets.empty()) {
-        if (const Outcome<> saved = save_secrets(context.world.disk, asked.password_file, secrets); !saved)
+        if (const Outcome<> saved = save_secrets(asked.password_file, secrets); !saved)
             co_return report_refusals(context, {saved.error()}, "nothing was changed");
         context.note("moldau: the passwords of the new users are in {}", asked.password_file);
     }

@@ -85,6 +85,23 @@ Outcome<> read_declaring_file(Environment& environment, const std::string& file,
     return reader.read(name, *text, sources_beside(file, environment));
 }
 
+/// Accepts no other file, which may be in version control.
+Outcome<> read_generated_secrets(Environment& environment, const std::string& file,
+                                 declared::DeclarationReader& reader) {
+    const auto wrong =
+        failed(FailureKind::invalid,
+               fmt::format("--new-passwords needs a new file, or one that it has written; not '{}'", file));
+    std::error_code error;
+    if (file.starts_with('-')) return wrong;
+    if (!std::filesystem::exists(file, error)) return {};
+    if (!std::filesystem::is_regular_file(file, error)) return wrong;
+    const Result<std::string> text = posix::read_small_file(file, declared::max_yaml_bytes);
+    if (!text) return std::unexpected(failure_of(text.error()));
+    if (text->empty()) return {};
+    if (!text->contains("kind: Secret") || text->contains("kind: Kafka")) return wrong;
+    return reader.read(file, *text, sources_beside(file, environment));
+}
+
 }  // namespace
 
 Outcome<declared::Declaration> read_declaration(Environment& environment, const Apply& asked) {
@@ -94,13 +111,7 @@ Outcome<declared::Declaration> read_declaration(Environment& environment, const 
         for (const std::string& file : files) MOLDAU_CHECK(read_declaring_file(environment, file, reader));
     }
     // A run that has failed after it saved a password must give the user that one.
-    std::error_code error;
-    if (!asked.password_file.empty() && std::filesystem::exists(asked.password_file, error)) {
-        if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(asked.password_file, error)))
-            return failed(FailureKind::invalid, "--new-passwords needs a regular file, not " + asked.password_file);
-        if (std::filesystem::file_size(asked.password_file, error) > 0)
-            MOLDAU_CHECK(read_declaring_file(environment, asked.password_file, reader));
-    }
+    if (!asked.password_file.empty()) MOLDAU_CHECK(read_generated_secrets(environment, asked.password_file, reader));
     return reader.finish();
 }
 

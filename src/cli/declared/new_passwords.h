@@ -3,7 +3,6 @@
 
 #include <moldau/client/failure.h>
 #include <moldau/declared/state.h>
-#include <moldau/runtime/disk.h>
 
 namespace moldau::cli {
 
@@ -11,6 +10,6 @@ namespace moldau::cli {
 std::string generate_passwords(declared::ClusterState& wanted, const declared::ClusterState& present);
 
 /// Adds the Secrets to a file that only its owner can read.
-client::Outcome<> save_secrets(runtime::Disk& disk, const std::string& path, const std::string& secrets);
+client::Outcome<> save_secrets(const std::string& path, const std::string& secrets);
 
 }  // namespace moldau::cli
