@@ -51,6 +51,7 @@ void RecordComparison::skip_to(Offset start) {
         reader.next = std::max(reader.next, start);
     }
     open_keys_.clear();
+    common_keys_.clear();
 }
 
 void RecordComparison::compare_buffered() {
@@ -69,9 +70,18 @@ void RecordComparison::compare_buffered() {
         if (record.key != theirs.front().key || record.content != theirs.front().content)
             difference_ = {RecordDifference::Kind::records,
                            fmt::format("the records at offset {} differ", record.offset)};
-        if (record.key) open_keys_.erase(*record.key);
+        if (record.key) take_common(*record.key, record.is_tombstone);
         own.pop_front();
         theirs.pop_front();
+    }
+}
+
+void RecordComparison::take_common(std::uint64_t key, bool is_tombstone) {
+    open_keys_.erase(key);
+    if (is_tombstone) {
+        common_keys_.erase(key);
+    } else if (is_compacted_ && common_keys_.size() < max_open_keys_) {
+        common_keys_.insert(key);
     }
 }
 
@@ -82,11 +92,14 @@ void RecordComparison::take_single(Side side, const RecordDigest& record) {
         return;
     }
     if (!record.key) return;  // compaction removes such records
-    if (record.is_tombstone) {
+    bool other_has_value = common_keys_.erase(*record.key) > 0;
+    if (const auto open = open_keys_.find(*record.key); open != open_keys_.end())
+        other_has_value = open->second.side == side ? open->second.other_has_value : open->second.has_value;
+    if (record.is_tombstone && !other_has_value) {
         open_keys_.erase(*record.key);
         return;
     }
-    open_keys_.insert_or_assign(*record.key, OpenKey{record.offset, side});
+    open_keys_.insert_or_assign(*record.key, OpenKey{record.offset, side, !record.is_tombstone, other_has_value});
     // Compaction stays below the stable end.
     end_ = std::max(end_, of(side == Side::own ? Side::source : Side::own).last.stable_end);
     if (open_keys_.size() > max_open_keys_)

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include <moldau/base/ids.h>
@@ -44,7 +45,7 @@ struct RecordDifference {
 class RecordComparison {
  public:
     enum class Side : std::uint8_t { own, source };
-    /// Bounds the memory to about 50 MB.
+    /// Bounds the memory to about 100 MB.
     static constexpr std::size_t default_max_open_keys = 1'000'000;
 
     /// Without `is_compacted`, all records of the source must be here. The source may have compacted in the past.
@@ -72,11 +73,14 @@ class RecordComparison {
     struct OpenKey {
         Offset offset;
         Side side;
+        bool has_value = true;  ///< on that side
+        bool other_has_value = false;
     };
 
     const Reader& of(Side side) const { return readers_.at(static_cast<std::size_t>(side)); }
     Reader& of(Side side) { return readers_.at(static_cast<std::size_t>(side)); }
     void compare_buffered();
+    void take_common(std::uint64_t key, bool is_tombstone);
     void take_single(Side side, const RecordDigest& record);
     void check_transactions();
     bool is_at_end() const;
@@ -87,6 +91,9 @@ class RecordComparison {
     std::optional<Offset> first_end_;                       ///< the source's stable end when the comparison began
     Offset end_ = no_offset;                                ///< the records that may supersede open keys are before it
     std::unordered_map<std::uint64_t, OpenKey> open_keys_;  ///< their last record is on one side only
+    /// Keys whose last record is a value on both sides; at most `max_open_keys_`. Replicas of the source compact at
+    /// different times, so its leader may have a tombstone that was gone where the mirror read.
+    std::unordered_set<std::uint64_t> common_keys_;
     std::optional<RecordDifference> difference_;
 };
 

@@ -67,7 +67,7 @@ DigestLog random_digests(std::mt19937_64& random, std::int64_t count) {
     return log;
 }
 
-// The copy has read the source up to a point, and the rest after the source's compaction.
+// The copy has read the source up to a point, and the rest after the compaction of a replica. Another one may lead now.
 TEST(RecordComparison, FindsDifferenceExactlyIfConsumersWouldKeepOtherValues) {
     int differences = 0;
     for (std::uint64_t seed = 0; seed < 2000; ++seed) {
@@ -76,10 +76,13 @@ TEST(RecordComparison, FindsDifferenceExactlyIfConsumersWouldKeepOtherValues) {
         DigestLog source = random_digests(random, 40);
         DigestLog own = source;
         const Offset read_early = any_offset();
+        DigestLog former_leader = source;
+        former_leader.compact(any_offset());
         source.compact(any_offset());
+        if (seed % 2 == 0) former_leader = source;
         std::erase_if(own.records, [&](const RecordDigest& each) {
             return each.offset >= read_early &&
-                   std::ranges::count(source.records, each.offset, &RecordDigest::offset) == 0;
+                   std::ranges::count(former_leader.records, each.offset, &RecordDigest::offset) == 0;
         });
         own.compact(any_offset());
         const auto found =
