@@ -454,6 +454,28 @@ class TailsTest(Drill):
         self.assertIn("choose another topic", self.b.rejects(*produce, "--discard"))
         self.assertEqual(len(self.b.json("mirror", "tails")["tails"]), 1)
 
+    def test_tail_stays_if_retention_of_target_has_passed(self):
+        self.start_with_copy()
+        self.save_tail(["drilled"])
+        self.b.run("topic", "create", "short", "--config", "retention.ms=1")
+        self.assertIn("tails are kept", self.b.rejects("mirror", "tails", "--to", "short", "--discard", "--execute"))
+
+    def test_tails_of_recreated_topic_are_not_taken_for_replicas(self):
+        self.start_with_copy()
+        self.save_tail(["first"])
+        for site in (self.a, self.b):
+            site.run("topic", "delete", "t")
+        self.a.run("topic", "create", "t")
+        self.a.write("t", numbers(0, 10))
+        self.b.wait_for("dr", "t", high_watermark=10)
+        self.save_tail(["second"])
+        self.b.run("topic", "create", "rescued")
+        produce = ("mirror", "tails", "--to", "rescued", "--discard", "--execute")
+        self.assertIn("was recreated", self.b.rejects(*produce))
+        self.b.run(*produce, "--since", self.b.json("mirror", "tails")["tails"][0]["saved_at"])
+        self.b.run(*produce)
+        self.assertEqual(self.b.read("rescued"), ["second", "first"])
+
     def test_records_of_two_drills_are_produced_once_without_open_transaction(self):
         self.start_with_copy()
         for name in ("first", "second"):
@@ -471,7 +493,9 @@ class TailsTest(Drill):
         (tail,) = self.b.json("mirror", "tails", "--to", "rescued")["tails"]
         self.assertEqual([tail[key] for key in ("first", "files", "records", "uncommitted")], [10, 2, 4, 2])
         self.assertEqual(self.b.read("rescued"), [])
-        self.assertIn("read-only", self.b.rejects("mirror", "tails", "--to", "t", "--discard", "--execute"))
+        into_itself = ("mirror", "tails", "--to", "t", "--discard", "--execute")
+        self.assertIn("records of a drill", self.b.rejects(*into_itself))
+        self.assertIn("read-only", self.b.rejects(*into_itself, "--since", "1h"))
         self.b.run("mirror", "tails", "--to", "rescued", "--discard", "--execute")
         self.assertEqual(self.b.read("rescued"), ["first-plain", "first-committed", "second-plain", "second-committed"])
         self.assertEqual(self.b.json("mirror", "tails")["tails"], [])

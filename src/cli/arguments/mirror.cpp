@@ -5,6 +5,7 @@
 #include <moldau/runtime/endpoint_text.h>
 
 #include "arguments/definitions.h"
+#include "arguments/times.h"
 #include "topics/topic_pattern.h"
 
 namespace moldau::cli {
@@ -142,6 +143,9 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
             ->type_name("TOPIC");
         command.add_flag("--discard", asked->discards,
                          "Delete the tails on all brokers; with --to, after their records are produced");
+        add_parsed<Moment>(command, "--since", asked->since, parse_moment,
+                           "Only tails saved from this time on (UTC unless it names a zone), or so long ago")
+            ->type_name("TIME");
         command.add_flag("--accept-repeats", asked->accepts_repeats,
                          "Produce a tail into its own topic although the topic may have had its records");
     } else if (is_for_topics && !shows) {

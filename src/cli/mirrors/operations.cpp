@@ -270,7 +270,8 @@ class MirrorRun {
             for (const auto& [name, offset] : each.present) rows += offset_row(each.group, name, offset);
         context_.note(
             "{}These offsets are removed with their topics, and then set again. If this command does not end with "
-            "'Done', save these rows as offsets.csv and repeat it. Then, for each group that the mirror does not copy: "
+            "'Done', save these rows as offsets.csv and repeat it. Once 'moldau mirror verify' passes, for each group "
+            "that the mirror does not copy: "
             "moldau group reset-offsets GROUP --from-file offsets.csv --execute",
             rows);
     }

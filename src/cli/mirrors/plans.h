@@ -10,6 +10,8 @@
 
 #include <moldau/runtime/transport.h>
 
+#include "../moment.h"
+
 namespace moldau::cli {
 
 struct ClientSecurity;
@@ -46,6 +48,7 @@ struct MirrorCommand {
     std::string target{};  ///< the topic that gets their records
     bool discards = false;
     bool accepts_repeats = false;
+    std::optional<Moment> since{};  ///< leaves out the tails that were saved before
 
     // Of switch.
     bool cancels = false;

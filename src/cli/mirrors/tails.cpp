@@ -5,11 +5,14 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/base/number.h>
 #include <moldau/base/utc.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/tail_records.h>
 #include <moldau/client/single_partition.h>
 
 #include "../output/table.h"
+#include "../topics/moments.h"
 #include "../topics/selection.h"
 #include "commands.h"
 
@@ -81,6 +84,49 @@ MirrorTask check_repeats(const Context& context, const MirrorCommand& asked, con
     co_return Outcome<>();
 }
 
+/// The records of an old drill must not reach the topic together with those of a real failover.
+Outcome<> check_one_restore(const ClusterTails& tails) {
+    constexpr std::int64_t longest_restore_ms = 600'000;
+    std::set<Timestamp> times;
+    bool has_several = false;
+    for (const auto& [name, files] : tails.partitions)
+        for (const TailFile& file : files) {
+            times.insert(file.saved_at);
+            has_several = has_several || std::ranges::count(files, file.broker, &TailFile::broker) > 1;
+        }
+    if (times.empty() || (!has_several && *times.rbegin() - *times.begin() <= longest_restore_ms)) return {};
+    return failed(FailureKind::other,
+                  fmt::format("the tails were saved between {} and {}, so some may hold the records of a drill. Look "
+                              "at them in another topic, and choose them with --since",
+                              utc(*times.begin()), utc(*times.rbegin())));
+}
+
+/// Returns why a tail may still be the only copy of some records after they are produced.
+runtime::Task<Outcome<std::vector<std::string>>> find_last_copies(const Context& context, const std::string& target,
+                                                                  const std::map<TopicPartition, TailCounts>& counts) {
+    std::vector<std::string> reasons;
+    if (counts.empty()) co_return reasons;
+    CLI_CO_TRY(entries, co_await fetch_configs(context.session, {ConfigEntity::Kind::topic, target}, {}));
+    std::map<std::string, std::string> settings;
+    for (const ConfigEntry& entry : entries) settings[entry.name] = entry.value.value_or("");
+    const std::int64_t retention_ms = parse_number<std::int64_t>(settings["retention.ms"]).value_or(-1);
+    const bool expires = retention_ms >= 0 && settings["cleanup.policy"].contains("delete") &&
+                         settings["message.timestamp.type"] != "LogAppendTime";
+    const Timestamp now = context.session.shard().clock().wall_time();
+    for (const auto& [name, count] : counts) {
+        if (count.common > 0)
+            reasons.push_back(
+                fmt::format("{} records of {} are omitted, because it has had their offsets and epochs. If the topic "
+                            "was recreated since, use 'moldau storage tails export'",
+                            count.common, to_text(name)));
+        if (expires && count.oldest && now - *count.oldest > retention_ms)
+            reasons.push_back(
+                fmt::format("records of {} are older than the retention.ms of '{}', which may delete them at once",
+                            to_text(name), target));
+    }
+    co_return reasons;
+}
+
 MirrorTask discard_tails(const Context& context, const ClusterTails& tails) {
     for (const auto& [name, files] : tails.partitions)
         for (const TailFile& file : files) CLI_CO_CHECK(co_await discard_tail(context.session, name.topic, file));
@@ -91,10 +137,18 @@ MirrorTask discard_tails(const Context& context, const ClusterTails& tails) {
 
 MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked) {
     CLI_CO_TRY(tails, co_await fetch_saved_tails(context.session));
+    if (asked.since) {
+        const Timestamp since = resolve_and_print(context, *asked.since);
+        for (auto& [name, files] : tails.partitions)
+            std::erase_if(files, [since](const TailFile& file) { return file.saved_at < since; });
+        std::erase_if(tails.partitions, [](const auto& each) { return each.second.empty(); });
+    }
     CLI_CO_CHECK(keep_selected_tails(asked, tails));
     const bool changes = !asked.target.empty() || asked.discards;
     if (!asked.target.empty()) {
         CLI_CO_CHECK(co_await find_partition_indexes(context.session, asked.target, std::nullopt));
+        const auto is_target = [&asked](const auto& each) { return each.first.topic == asked.target; };
+        if (!asked.since && std::ranges::any_of(tails.partitions, is_target)) CLI_CO_CHECK(check_one_restore(tails));
         CLI_CO_CHECK(co_await check_repeats(context, asked, tails));
     }
     Outcome<> done;
@@ -114,7 +168,12 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
     if (!done && asked.executes && !counts.empty())
         done.error().message += "\nThe column RECORDS shows how many were produced. The next run goes on after them.";
     CLI_CO_CHECK(done);
+    CLI_CO_TRY(last_copies, co_await find_last_copies(context, asked.target, counts));
+    for (const std::string& reason : last_copies) context.note("moldau: {}", reason);
     if (asked.discards && asked.executes) {
+        if (!last_copies.empty())
+            co_return failed(FailureKind::other,
+                             "the tails are kept for that reason; --discard without --to deletes them");
         // Produced records are recognized only as long as all tails of their partition exist.
         if (!counts.empty())
             context.note("All records are produced. If the rest fails, repeat the command without --to.");

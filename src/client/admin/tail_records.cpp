@@ -112,10 +112,12 @@ class TailProduction {
         for (const TailFile& file : files) CLI_CO_CHECK(co_await find_beginnings(file));
         if (batches_.empty()) co_return Outcome<>();
         name_producers();
+        Timestamp oldest = batches_.begin()->second.oldest;
+        for (const auto& [name, batch] : batches_) oldest = std::min(oldest, batch.oldest);
+        counts_.oldest = oldest;
         if (target) {
             // A target with LogAppendTime has replaced the timestamps by later ones than this.
-            Timestamp oldest = std::ranges::min(files, {}, &TailFile::saved_at).saved_at;
-            for (const auto& [name, batch] : batches_) oldest = std::min(oldest, batch.oldest);
+            oldest = std::min(oldest, std::ranges::min(files, {}, &TailFile::saved_at).saved_at);
             CLI_CO_CHECK(co_await target_.emplace(session_, std::move(*target)).find_earlier_batches(oldest));
         }
         for (const TailFile& file : files) CLI_CO_CHECK(co_await produce(file));
@@ -128,10 +130,19 @@ class TailProduction {
         bool is_committed = false;
         std::uint32_t crc = 0;
         Timestamp oldest{0};
+        Offset last{0};
+        bool is_compacted = false;
+
+        /// Replicas may have compacted one batch differently.
+        bool may_be(const BatchFacts& other) const {
+            return crc == other.crc || (last == other.last && (is_compacted || other.is_compacted));
+        }
     };
 
     static BatchFacts facts_of(const protocol::BatchView& batch, bool is_committed) {
-        return {batch.count(), is_committed, batch.crc(), std::min(batch.base_timestamp(), batch.max_timestamp())};
+        return {batch.count(),       is_committed,
+                batch.crc(),         std::min(batch.base_timestamp(), batch.max_timestamp()),
+                batch.last_offset(), batch.has_delete_horizon() || batch.count() <= batch.last_offset_delta()};
     }
 
     /// Gives the batches of each epoch a producer whose id follows from them, so that the tails of a later drill do not
@@ -165,7 +176,13 @@ class TailProduction {
                         batches_[ended].is_committed |= commits_transaction(batch);
                     continue;
                 }
-                batches_.try_emplace(name, facts_of(batch, !batch.is_transactional()));
+                const BatchFacts facts = facts_of(batch, !batch.is_transactional());
+                if (!batches_.try_emplace(name, facts).first->second.may_be(facts))
+                    co_return failed(
+                        FailureKind::other,
+                        fmt::format("the tails of {} differ at offset {}, so the topic was recreated between them. "
+                                    "Take them one by one with --since and --discard, the newest first",
+                                    to_text(partition_), name.second));
                 if (batch.is_transactional()) open[batch.producer_id()].push_back(name);
             }
         }
@@ -187,7 +204,8 @@ class TailProduction {
             // The leader of a mirrored topic rejects an epoch above its last one.
             if (!asked && co_await ask_end_of(no_leader_epoch)) asked = no_offset;
             CLI_CO_TRY(end, std::move(asked));
-            batches_.erase(next, batches_.lower_bound({epoch, std::max(end, next->first.second)}));
+            for (; next != batches_.end() && next->first < BatchName(epoch, end); next = batches_.erase(next))
+                counts_.common += next->second.records;
             next = batches_.lower_bound({epoch + 1, Offset(0)});
         }
         co_return Outcome<>();

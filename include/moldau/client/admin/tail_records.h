@@ -28,9 +28,11 @@ struct ClusterTails {
 runtime::Task<Outcome<ClusterTails>> fetch_saved_tails(Session& session);
 
 struct TailCounts {
-    std::int64_t records = 0;      ///< committed ones
-    std::int64_t uncommitted = 0;  ///< of transactions that were aborted, or still open
-    std::int64_t present = 0;      ///< those among `records` that an earlier run has produced
+    std::int64_t records = 0;           ///< committed ones
+    std::int64_t uncommitted = 0;       ///< of transactions that were aborted, or still open
+    std::int64_t present = 0;           ///< those among `records` that an earlier run has produced
+    std::int64_t common = 0;            ///< omitted, because the partition has had these offsets in the same epochs
+    std::optional<Timestamp> oldest{};  ///< of `records`
 };
 
 /// Reads the tails of one partition, and takes each committed record once. With a `target`, it produces them into that
