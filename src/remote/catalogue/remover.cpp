@@ -81,10 +81,10 @@ Task<void> Remover::run([[maybe_unused]] runtime::Gate::Hold hold) {
 
 Task<void> Remover::tidy_daily([[maybe_unused]] runtime::Gate::Hold hold) {
     while (!is_closed_) {
-        if (!feed_.leads_first_partition()) {
-            co_await closed_.wait(runtime::after(shard_.now(), interval_));
-            continue;
-        }
+        // The search visits every file of the store, and would slow down the reading of the catalogue at a start.
+        const bool was_loaded = feed_.is_loaded();
+        co_await closed_.wait(runtime::after(shard_.now(), interval_));
+        if (is_closed_ || !was_loaded || !feed_.leads_first_partition()) continue;
         const Timestamp limit = shard_.clock().wall_time() - temporary_lifetime / std::chrono::milliseconds(1);
         const Result<std::size_t> count = co_await bucket_.remove_temporary(shard_, limit);
         if (is_closed_) break;
