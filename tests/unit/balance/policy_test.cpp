@@ -258,11 +258,12 @@ TEST(Balance, BrokerThatAFullDiskHasFencedIsRelievedAtOnce) {
 TEST(Balance, FencedBrokerAlsoGivesUpReplicasThatAreTinyForItsDisk) {
     World world(3);
     world.cluster.create_topic_on("t", std::vector(10, std::vector{1, 2}));
+    world.cluster.create_topic_on("u", std::vector(1, std::vector{3}));
     fill_first_broker(world);
     world.disk_sizes[NodeId(1)] = {20'000 * gigabyte};
     world.foreign_percent[NodeId(1)] = 100;
     world.run(10min);
-    EXPECT_EQ(world.replicas(), (Counts{0, 10, 10}));
+    EXPECT_EQ(world.replicas(), (Counts{10, 11}));
 }
 
 TEST(Balance, StuckMoveDoesNotHoldUpTheReliefAgain) {
