@@ -318,7 +318,7 @@ def backup_rate(stack, rounds):
 
 
 def sample_sizes(store, node):
-    """Returns the bytes of the packs and of the log. Repeats a sample during which the cleaner replaced segments."""
+    """Returns the time, and the bytes of packs and log. Repeats a sample during which the cleaner replaced segments."""
     time.sleep(0.05)
     replica = node.data / "t-0"
     while True:
@@ -326,7 +326,7 @@ def sample_sizes(store, node):
             segments = set(replica.glob("*.log"))
             sizes = backups.pack_bytes(store.root), sum(path.stat().st_size for path in segments)
             if segments == set(replica.glob("*.log")):
-                return sizes
+                return time.monotonic(), *sizes
 
 
 def backup_size(_, rounds):
@@ -348,11 +348,15 @@ def backup_size(_, rounds):
             producer.finish()
             backups.wait_for_end(store.root, "t", producer.blocks * keys)
             sizes += [sample_sizes(store, node) for _ in range(100)]  # five intervals, for the last compaction
-            ratios = [packs / log for packs, log in sizes if log]
-            most_packs, most_log = map(max, zip(*sizes, strict=True))
+            ratios = [packs / log for _, packs, log in sizes if log]
+            # The newest backup is of the log as it was up to two intervals ago, and must stay until the next one.
+            recent_logs = [max(log for then, _, log in sizes if 0 <= now - then <= 2) for now, _, _ in sizes]
+            lagging = [packs / log for (_, packs, _), log in zip(sizes, recent_logs, strict=True) if log]
+            _, most_packs, most_log = map(max, zip(*sizes, strict=True))
             yield (
                 "Moldau",
                 {
+                    "packs / largest log of the last two intervals, worst": max(lagging),
                     "packs / log, worst": max(ratios),
                     "packs / log, at the end": ratios[-1],
                     "share of the time above 3": statistics.mean(ratio > 3 for ratio in ratios),
