@@ -226,7 +226,9 @@ class DeletionTest(OneNode):
         self.node.kill()
         self.node.start()
         processes.wait_until(lambda: not self.objects(), "the deletion of all copies")
-        self.assertEqual(self.site.read("t"), RECORDS[tiers.segment_bases(self.node.data / "t-0")[0] :])
+        # If they were deleted before the kill, the log start rises again once the catalogue is read.
+        read = self.site.read("t", "-X", "auto.offset.reset=earliest")
+        self.assertEqual(read, RECORDS[tiers.segment_bases(self.node.data / "t-0")[0] :])
 
     def test_catalogue_is_kept_from_patterns_retention_and_tiering(self):
         self.start()
