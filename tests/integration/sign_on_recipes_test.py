@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The manual's recipes for single sign-on, each with a mock that behaves as its provider's documentation says."""
+"""The manual's recipes for single sign-on, each with a mock of its provider's tokens."""
 
 import re
 import tempfile

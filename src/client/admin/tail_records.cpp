@@ -181,7 +181,7 @@ class TailProduction {
                     co_return failed(
                         FailureKind::other,
                         fmt::format("the tails of {} differ at offset {}, so the topic was recreated between them. "
-                                    "Take them one by one with --since and --discard, the newest first",
+                                    "Keep --to, and add --since and --discard for each of them, the newest first",
                                     to_text(partition_), name.second));
                 if (batch.is_transactional()) open[batch.producer_id()].push_back(name);
             }
