@@ -17,7 +17,10 @@ std::string one_sided_text(RecordComparison::Side side, Offset offset) {
 }  // namespace
 
 RecordComparison::RecordComparison(Offset start, bool is_compacted, std::size_t max_open_keys)
-    : is_compacted_(is_compacted), max_open_keys_(max_open_keys), readers_{{{.next = start}, {.next = start}}} {}
+    : start_(start),
+      is_compacted_(is_compacted),
+      max_open_keys_(max_open_keys),
+      readers_{{{.next = start}, {.next = start}}} {}
 
 bool RecordComparison::is_at_end() const {
     return first_end_ && position() >= (open_keys_.empty() ? *first_end_ : std::max(*first_end_, end_));
@@ -38,14 +41,27 @@ void RecordComparison::add(Side side, RecordPage page) {
     if (side == Side::source && !first_end_) first_end_ = reader.last.stable_end;
     compare_buffered();
     if (side == Side::own && !difference_) check_transactions();
-    if (difference_ || open_keys_.empty() || !is_at_end()) return;
+    if (difference_ || !is_at_end()) return;
+    if (open_keys_.empty()) {
+        if (!doubtful_keys_.empty() && !is_second_pass_) begin_second_pass();
+        return;
+    }
     const OpenKey& first =
         std::ranges::min_element(open_keys_, {}, [](const auto& each) { return each.second.offset; })->second;
     difference_ = {RecordDifference::Kind::deletions,
                    fmt::format("{} keys differ; {}", open_keys_.size(), one_sided_text(first.side, first.offset))};
 }
 
+void RecordComparison::begin_second_pass() {
+    is_second_pass_ = true;
+    has_omitted_common_keys_ = false;
+    common_keys_.clear();
+    first_end_ = position();
+    readers_ = {{{.next = start_}, {.next = start_}}};
+}
+
 void RecordComparison::skip_to(Offset start) {
+    start_ = std::max(start_, start);
     for (Reader& reader : readers_) {
         std::erase_if(reader.records, [start](const RecordDigest& record) { return record.offset < start; });
         reader.next = std::max(reader.next, start);
@@ -80,9 +96,13 @@ void RecordComparison::take_common(std::uint64_t key, bool is_tombstone) {
     open_keys_.erase(key);
     if (is_tombstone) {
         common_keys_.erase(key);
-    } else if (is_compacted_ && common_keys_.size() < max_open_keys_) {
-        common_keys_.insert(key);
+        return;
     }
+    if (!is_compacted_ || (is_second_pass_ && !doubtful_keys_.contains(key))) return;
+    if (common_keys_.size() < max_open_keys_)
+        common_keys_.insert(key);
+    else if (!common_keys_.contains(key))
+        has_omitted_common_keys_ = true;
 }
 
 void RecordComparison::take_single(Side side, const RecordDigest& record) {
@@ -97,12 +117,13 @@ void RecordComparison::take_single(Side side, const RecordDigest& record) {
         other_has_value = open->second.side == side ? open->second.other_has_value : open->second.has_value;
     if (record.is_tombstone && !other_has_value) {
         open_keys_.erase(*record.key);
-        return;
+        if (has_omitted_common_keys_) doubtful_keys_.insert(*record.key);
+    } else {
+        open_keys_.insert_or_assign(*record.key, OpenKey{record.offset, side, !record.is_tombstone, other_has_value});
+        // Compaction stays below the stable end.
+        end_ = std::max(end_, of(side == Side::own ? Side::source : Side::own).last.stable_end);
     }
-    open_keys_.insert_or_assign(*record.key, OpenKey{record.offset, side, !record.is_tombstone, other_has_value});
-    // Compaction stays below the stable end.
-    end_ = std::max(end_, of(side == Side::own ? Side::source : Side::own).last.stable_end);
-    if (open_keys_.size() > max_open_keys_)
+    if (std::max(open_keys_.size(), doubtful_keys_.size()) > max_open_keys_)
         difference_ = {RecordDifference::Kind::unknown,
                        fmt::format("one side has compacted more than {} keys that the other has not", max_open_keys_)};
 }

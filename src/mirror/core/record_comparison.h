@@ -45,7 +45,7 @@ struct RecordDifference {
 class RecordComparison {
  public:
     enum class Side : std::uint8_t { own, source };
-    /// Bounds the memory to about 100 MB.
+    /// Bounds the memory to about 150 MB.
     static constexpr std::size_t default_max_open_keys = 1'000'000;
 
     /// Without `is_compacted`, all records of the source must be here. The source may have compacted in the past.
@@ -59,7 +59,7 @@ class RecordComparison {
     /// Goes on at `start`, because one side has deleted the records before it.
     void skip_to(Offset start);
 
-    /// Both sides are compared up to there.
+    /// Both sides are compared up to there. It goes back once if the partition has too many keys for one pass.
     Offset position() const { return std::min(next(Side::own), next(Side::source)); }
     /// Returns the first one.
     const std::optional<RecordDifference>& difference() const { return difference_; }
@@ -82,9 +82,11 @@ class RecordComparison {
     void compare_buffered();
     void take_common(std::uint64_t key, bool is_tombstone);
     void take_single(Side side, const RecordDigest& record);
+    void begin_second_pass();
     void check_transactions();
     bool is_at_end() const;
 
+    Offset start_;
     bool is_compacted_;
     std::size_t max_open_keys_;
     std::array<Reader, 2> readers_;
@@ -94,6 +96,10 @@ class RecordComparison {
     /// Keys whose last record is a value on both sides; at most `max_open_keys_`. Replicas of the source compact at
     /// different times, so its leader may have a tombstone that was gone where the mirror read.
     std::unordered_set<std::uint64_t> common_keys_;
+    bool has_omitted_common_keys_ = false;
+    /// Keys with a tombstone on one side that `common_keys_` may have omitted. A second pass remembers only these.
+    std::unordered_set<std::uint64_t> doubtful_keys_;
+    bool is_second_pass_ = false;
     std::optional<RecordDifference> difference_;
 };
 

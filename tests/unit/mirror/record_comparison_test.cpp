@@ -89,6 +89,8 @@ TEST(RecordComparison, FindsDifferenceExactlyIfConsumersWouldKeepOtherValues) {
             compare_digests({Offset(0), true}, own, source, any_offset().value() + 1, any_offset().value() + 1);
         ASSERT_EQ(found, own.table() == source.table() ? std::nullopt : std::optional(DifferenceKind::deletions))
             << seed;
+        const auto with_few_keys = compare_digests({Offset(0), true, 4}, own, source);
+        ASSERT_TRUE(with_few_keys == found || with_few_keys == DifferenceKind::unknown) << seed;
         differences += found ? 1 : 0;
     }
     EXPECT_GT(differences, 100);
@@ -108,6 +110,15 @@ TEST(RecordComparison, TransactionThatIsOpenOnlyHereIsMissedDeletion) {
     own.open_transaction = Offset(1);
     EXPECT_EQ(compare_digests({Offset(0), true}, own, source), DifferenceKind::deletions);
     EXPECT_EQ(compare_digests({Offset(0), true}, own, own), std::nullopt);
+}
+
+TEST(RecordComparison, SecondPassJudgesTombstonesOfOmittedKeys) {
+    const DigestLog own{{{Offset(0), 1, 10}, {Offset(1), 2, 11}}, Offset(3)};
+    DigestLog source = own;
+    source.records.push_back({Offset(2), 2, 0, true});
+    EXPECT_EQ(compare_digests({Offset(0), true, 1}, own, source), DifferenceKind::deletions);
+    source.records.back().key = 3;
+    EXPECT_EQ(compare_digests({Offset(0), true, 1}, own, source), std::nullopt);
 }
 
 TEST(RecordComparison, TooManyOpenKeysLeaveResultUnknown) {
