@@ -224,7 +224,10 @@ class Search {
                 {.kind = "broker-fenced",
                  .message = fmt::format("Fenced: {}. A fenced broker has stopped, or does not reach the controllers.{}",
                                         named("broker", fenced), hint),
-                 .remedy = "Start the node again, or read its log. If it is lost, start a new node with its id, or run "
+                 .remedy =
+                     running == fenced
+                         ? "Read the node's log, and check its disks."
+                         : "Start the node again, or read its log. If it is lost, start a new node with its id, or run "
                            "'moldau cluster decommission'.",
                  .nodes = list_of(fenced)});
         Affected missing;
@@ -353,7 +356,8 @@ class Search {
     }
 
     std::string advice_on_lagging(const Nodes& brokers) const {
-        const Nodes stopped = stopped_of(brokers);
+        Nodes stopped = stopped_of(brokers);
+        std::erase_if(stopped, [this](NodeId id) { return follows_metadata(id); });
         if (!stopped.empty()) return fmt::format("Start {}; the replicas then catch up.", named("broker", stopped));
         return fmt::format("{} should catch up alone. If not, check disk, network and log there.",
                            capitalised(named("broker", brokers)));
