@@ -419,9 +419,9 @@ class TailsTest(Drill):
         self.a.run("mirror", "tails", "--to", "t", "--accept-repeats", "--execute")
         self.assertEqual(self.a.read("t")[-1], "stranded")
 
-    def save_tail(self, values):
+    def save_tail(self, values, *flags):
         self.b.run("mirror", "failover", "dr", "--execute")
-        self.b.write("t", values)
+        self.b.write("t", values, *flags)
         self.b.run("mirror", "attach", "dr", "--execute")
         self.b.run("mirror", "restore", "dr", "--execute")
 
@@ -443,6 +443,22 @@ class TailsTest(Drill):
         self.b.run(*produce, "--discard")
         runs = [(value[:5], len(list(run))) for value, run in itertools.groupby(self.b.read("rescued"))]
         self.assertEqual(runs, [("sames", 1000), ("forei", 1), ("large", 1), ("last", 1), ("secon", 1)])
+
+    def test_run_after_growth_of_target_repeats_no_record(self):
+        self.start()
+        self.a.run("topic", "create", "t", "--partitions", 4)
+        self.mirror()
+        self.b.wait_for("dr", "t", phase="copying")
+        self.save_tail(["small", "large" * 100_000], "--partition", 3)
+        self.b.run("topic", "create", "rescued", "--partitions", 2, "--config", "max.message.bytes=400000")
+        produce = ("mirror", "tails", "--to", "rescued", "--execute")
+        self.b.rejects(*produce)
+        self.assertEqual(self.b.read("rescued"), ["small"])
+        self.b.run("config", "alter", "--topic", "rescued", "--delete", "max.message.bytes")
+        for partitions in (3, 4):
+            self.b.run("topic", "alter", "rescued", "--partitions", partitions)
+            self.b.run(*produce)
+            self.assertEqual(sorted(value[:5] for value in self.b.read("rescued")), ["large", "small"])
 
     def test_tail_stays_if_target_has_deleted_its_records(self):
         self.start_with_copy()

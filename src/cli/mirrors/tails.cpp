@@ -156,10 +156,11 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
     for (const auto& [broker, reason] : tails.failures)
         done = failed(FailureKind::other, fmt::format("the tails of broker {} are unknown: {}", broker, reason));
     std::map<TopicPartition, TailCounts> counts;
+    client::ResumedProduction target(context.session, asked.target);
     for (const auto& [name, files] : tails.partitions)
         if (done && !asked.target.empty())
             done =
-                co_await produce_tails(context.session, name, files, asked.executes ? asked.target : "", counts[name]);
+                co_await produce_tails(context.session, name, files, asked.executes ? &target : nullptr, counts[name]);
     print_tails(context, asked, tails, counts);
     for (const auto& [name, count] : counts)
         if (count.present > 0)

@@ -10,8 +10,6 @@
 #include <moldau/protocol/messages/offset_for_leader_epoch.h>
 #include <moldau/protocol/mirror_codes.h>
 
-#include "resumed_production.h"
-
 namespace moldau::client {
 
 using runtime::Task;
@@ -96,10 +94,10 @@ bool commits_transaction(const protocol::BatchView& marker) {
 /// The records of one partition's tails. It reads them twice, because a marker follows its records.
 class TailProduction {
  public:
-    TailProduction(Session& session, TopicPartition partition, TailCounts& counts)
-        : session_(session), partition_(std::move(partition)), counts_(counts) {}
+    TailProduction(Session& session, TopicPartition partition, ResumedProduction* target, TailCounts& counts)
+        : session_(session), partition_(std::move(partition)), counts_(counts), target_(target) {}
 
-    Task<Outcome<>> run(std::vector<TailFile> files, std::optional<TopicPartition> target) {
+    Task<Outcome<>> run(std::vector<TailFile> files) {
         std::ranges::sort(files, {}, &TailFile::id);
         files.erase(std::ranges::unique(files, {}, &TailFile::id).begin(), files.end());
         for (const TailFile& file : files) CLI_CO_CHECK(co_await survey(file));
@@ -115,10 +113,10 @@ class TailProduction {
         Timestamp oldest = batches_.begin()->second.oldest;
         for (const auto& [name, batch] : batches_) oldest = std::min(oldest, batch.oldest);
         counts_.oldest = oldest;
-        if (target) {
+        if (target_ != nullptr) {
             // A target with LogAppendTime has replaced the timestamps by later ones than this.
             oldest = std::min(oldest, std::ranges::min(files, {}, &TailFile::saved_at).saved_at);
-            CLI_CO_CHECK(co_await target_.emplace(session_, std::move(*target)).find_earlier_batches(oldest));
+            CLI_CO_CHECK(co_await target_->begin_partition(partition_.partition, oldest));
         }
         for (const TailFile& file : files) CLI_CO_CHECK(co_await produce(file));
         co_return co_await flush();
@@ -309,7 +307,7 @@ class TailProduction {
         for (protocol::BatchBuilder& builder : std::exchange(pending_, {})) {
             const std::int32_t count = builder.count();
             const Bytes batch = builder.finish();
-            if (target_) {
+            if (target_ != nullptr) {
                 CLI_CO_TRY(is_new, co_await target_->append(protocol::BatchView(ByteView(batch))));
                 if (!is_new) counts_.present += count;
             }
@@ -321,7 +319,7 @@ class TailProduction {
     Session& session_;
     const TopicPartition partition_;
     TailCounts& counts_;
-    std::optional<ResumedProduction> target_;
+    ResumedProduction* target_;
     std::map<BatchName, BatchFacts> batches_;        ///< that are not produced yet
     std::map<std::string, BatchName> last_batches_;  ///< by the id of the tail
     /// By the id of the tail: the producers whose first marker in it is a commit, and their batches before it.
@@ -357,15 +355,9 @@ Task<Outcome<ClusterTails>> fetch_saved_tails(Session& session) {
 }
 
 Task<Outcome<>> produce_tails(Session& session, TopicPartition partition, std::vector<TailFile> files,
-                              std::string target, TailCounts& counts) {
-    std::optional<TopicPartition> destination;
-    if (!target.empty()) {
-        CLI_CO_TRY(indexes, co_await find_partition_indexes(session, target, std::nullopt));
-        if (indexes.empty()) co_return no_such_partition(target, 0, 0);
-        destination = {target, partition.partition % static_cast<std::int32_t>(indexes.size())};
-    }
-    TailProduction production(session, std::move(partition), counts);
-    co_return co_await production.run(std::move(files), std::move(destination));
+                              ResumedProduction* target, TailCounts& counts) {
+    TailProduction production(session, std::move(partition), target, counts);
+    co_return co_await production.run(std::move(files));
 }
 
 Task<Outcome<>> discard_tail(Session& session, std::string topic, TailFile file) {

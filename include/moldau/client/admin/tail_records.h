@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <moldau/client/admin/resumed_production.h>
 #include <moldau/client/session.h>
 #include <moldau/client/topic_partition.h>
 
@@ -35,11 +36,10 @@ struct TailCounts {
     std::optional<Timestamp> oldest{};  ///< of `records`
 };
 
-/// Reads the tails of one partition, and takes each committed record once. With a `target`, it produces them into that
-/// topic: into the partition with the same number, modulo its partitions. It omits the records that an earlier run has
-/// produced there. `counts` is also right after a failure.
+/// Reads the tails of one partition, and takes each committed record once. It produces them through `target`
+/// unless that is null. `counts` is also right after a failure.
 runtime::Task<Outcome<>> produce_tails(Session& session, TopicPartition partition, std::vector<TailFile> files,
-                                       std::string target, TailCounts& counts);
+                                       ResumedProduction* target, TailCounts& counts);
 
 runtime::Task<Outcome<>> discard_tail(Session& session, std::string topic, TailFile file);
 
