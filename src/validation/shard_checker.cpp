@@ -11,12 +11,11 @@ using runtime::Task;
 
 namespace {
 
-/// A request that takes longer lets other work of the shard go between its batches.
-constexpr runtime::Duration longest_check_in_turn = std::chrono::milliseconds(10);
 constexpr runtime::Duration longest_content_check = std::chrono::seconds(10);
 constexpr runtime::Duration rejection_log_interval = std::chrono::seconds(10);
-/// Of records after decompression, for one turn of a shard.
-constexpr std::size_t max_bytes_in_turn = 4 << 20;
+/// Of records after decompression, for one request on a shard.
+constexpr std::size_t min_bytes_on_shard = 64 << 10;
+constexpr std::size_t max_bytes_on_shard = 1 << 20;
 constexpr std::size_t max_cached_schemas = 10'000;
 constexpr std::size_t max_counted_topics = 10'000;
 
@@ -25,6 +24,17 @@ constexpr ErrorCode try_again = ErrorCode::not_enough_replicas;
 
 Findings deferral(std::string_view reason) {
     return {.outcome = {.error = try_again, .message = fmt::format("the schemas cannot be checked now: {}", reason)}};
+}
+
+std::size_t usual_decompressed_bytes(std::span<const api::CheckedBatch> batches) {
+    std::size_t bytes = 0;
+    for (const api::CheckedBatch& batch : batches) bytes += batch.records.size();
+    return protocol::RequestAllowance::usual_compression * bytes;
+}
+
+/// Grows with the request's size, because a connection may send many small ones at once.
+std::size_t shard_budget_of(std::span<const api::CheckedBatch> batches) {
+    return std::clamp(usual_decompressed_bytes(batches), min_bytes_on_shard, max_bytes_on_shard);
 }
 
 /// Without logins, the client id is all that tells users apart.
@@ -63,19 +73,18 @@ ShardChecker::SharedSchemas& ShardChecker::cache_of(const std::string& context, 
     return cached;
 }
 
-std::optional<Findings> ShardChecker::accept_quickly(const api::CheckedBatch& batch, std::size_t max_bytes) {
-    if (batch.checks.checks_contents) return std::nullopt;
-    Findings findings = check_batch(batch, *cache_of(batch.checks.context, source_.revision()), decompressor_,
-                                    std::min(max_bytes, max_bytes_in_turn));
+std::optional<Findings> ShardChecker::accept_quickly(const api::CheckedBatch& batch, std::size_t& budget) {
+    if (batch.checks.checks_contents || batch.records.size() > budget) return std::nullopt;
+    Findings findings = check_batch(batch, *cache_of(batch.checks.context, source_.revision()), decompressor_, budget);
+    budget -= std::min(budget, findings.bytes);
     if (findings.outcome.error != ErrorCode::none) return std::nullopt;
     return findings;
 }
 
 bool ShardChecker::decide_now(std::span<api::CheckedBatch> batches) {
-    const runtime::TimePoint deadline = shard_.now() + longest_check_in_turn;
+    std::size_t budget = shard_budget_of(batches);
     for (api::CheckedBatch& batch : batches) {
-        if (shard_.now() > deadline) return false;
-        std::optional<Findings> findings = accept_quickly(batch, max_bytes_in_turn);
+        std::optional<Findings> findings = accept_quickly(batch, budget);
         if (!findings) return false;
         conclude(batch, std::move(*findings));
     }
@@ -85,24 +94,29 @@ bool ShardChecker::decide_now(std::span<api::CheckedBatch> batches) {
 Task<void> ShardChecker::decide(std::span<api::CheckedBatch> batches, api::CheckedRequest& request) {
     const runtime::Gate::Hold hold = calls_.enter();
     protocol::RequestAllowance left;
-    for (const api::CheckedBatch& batch : batches)
-        left.decompressed_bytes += protocol::RequestAllowance::usual_compression * batch.records.size();
+    left.decompressed_bytes += usual_decompressed_bytes(batches);
+    std::size_t budget = shard_budget_of(batches);
     std::optional<std::string> outage;
     std::size_t decided_bytes = 0;
     for (api::CheckedBatch& batch : batches) {
         if (batch.is_decided) continue;
         const std::size_t max_bytes = std::min(left.decompressed_bytes, max_checked_batch_bytes);
         const runtime::TimePoint begin = shard_.now();
-        std::optional<Findings> findings = accept_quickly(batch, max_bytes);
+        std::optional<Findings> findings = accept_quickly(batch, budget);
         request.charge(shard_.now() - begin);
-        if (!findings) findings = co_await examine(batch, max_bytes, request, outage);
+        if (!findings) {
+            findings = co_await examine(batch, max_bytes, request, outage);
+            if (findings->bytes > budget && findings->outcome.error != ErrorCode::message_too_large && !is_stopping_)
+                co_await run_in_turn(batch, request, co_await request.validation_of(batch));
+            budget -= std::min(budget, findings->bytes);
+        }
         if (findings->outcome.error == ErrorCode::message_too_large && max_bytes < max_checked_batch_bytes)
             findings->outcome.message = "the batches of the request decompress to too much together; send less at once";
         left.decompressed_bytes -= std::min(left.decompressed_bytes, findings->bytes);
         decided_bytes += findings->bytes;
         finish_errors(*findings, request, left.record_errors);
         conclude(batch, std::move(*findings));
-        if (decided_bytes > max_bytes_in_turn) {
+        if (decided_bytes > max_bytes_on_shard) {
             decided_bytes = 0;
             request.append_decided();
         }
@@ -133,18 +147,27 @@ Task<Findings> ShardChecker::examine(const api::CheckedBatch& batch, std::size_t
 Task<Findings> ShardChecker::check_in_turn(const api::CheckedBatch& batch, const KnownSchemas& known,
                                            std::size_t max_bytes, api::CheckedRequest& request) {
     if (is_stopping_) co_return deferral("the broker stops");
+    Findings findings;
+    co_await run_in_turn(batch, request, [&] {
+        protocol::Decompressor decompressor;
+        const runtime::TimePoint deadline = shard_.now() + longest_content_check;
+        findings = check_batch(batch, known, decompressor, max_bytes,
+                               [&] { return !is_stopping_ && shard_.now() < deadline; });
+    });
+    if (is_stopping_) co_return deferral("the broker stops");
+    co_return findings;
+}
+
+Task<void> ShardChecker::run_in_turn(const api::CheckedBatch& batch, api::CheckedRequest& request,
+                                     std::function<void()> work) {
     const auto user = turns_.try_emplace(user_of(*batch.request)).first;
     std::list<runtime::Signal>& line = user->second;
     runtime::Signal& turn = line.emplace_back(shard_);
     if (line.size() > 1) co_await turn.wait();
-    runtime::Duration time{};
-    Findings findings = co_await runtime::run_on_worker(workers_, shard_, [&] {
-        protocol::Decompressor decompressor;
+    const runtime::Duration time = co_await runtime::run_on_worker(workers_, shard_, [&] {
         const runtime::TimePoint begin = shard_.now();
-        Findings result = check_batch(batch, known, decompressor, max_bytes,
-                                      [&] { return !is_stopping_ && shard_.now() - begin < longest_content_check; });
-        time = shard_.now() - begin;
-        return result;
+        work();
+        return shard_.now() - begin;
     });
     line.pop_front();
     if (line.empty()) {
@@ -153,8 +176,6 @@ Task<Findings> ShardChecker::check_in_turn(const api::CheckedBatch& batch, const
         line.front().notify_all();
     }
     request.charge(time);
-    if (is_stopping_) co_return deferral("the broker stops");
-    co_return findings;
 }
 
 Task<void> ShardChecker::stop() {

@@ -1,7 +1,8 @@
 #pragma once
 // Checks the batches that arrive on one shard. Cached schemas can accept a batch. Only a look-up that is proven to be
 // current can reject an id, because its schema may just have been registered on another node. The shard itself only
-// accepts small batches by their ids. All else runs on workers, one batch of each user at a time.
+// accepts small batches by their ids. All else runs on workers, one batch of each user at a time. That includes
+// the validation of large batches, which the append would do on a shard.
 
 #include <atomic>
 #include <list>
@@ -42,13 +43,16 @@ class ShardChecker final : public api::RecordChecker {
 
     /// Empties the cache first unless it is of `revision`. The result is valid until the task suspends.
     SharedSchemas& cache_of(const std::string& context, std::uint64_t revision);
-    /// Returns `nullopt` unless the batch is accepted.
-    std::optional<Findings> accept_quickly(const api::CheckedBatch& batch, std::size_t max_bytes);
+    /// Returns `nullopt` unless the batch is accepted. Takes the bytes that it decompresses from `budget`.
+    std::optional<Findings> accept_quickly(const api::CheckedBatch& batch, std::size_t& budget);
     /// `outage` is the reason why an earlier look-up has failed; this one then does not wait again.
     runtime::Task<Findings> examine(const api::CheckedBatch& batch, std::size_t max_bytes, api::CheckedRequest& request,
                                     std::optional<std::string>& outage);
     runtime::Task<Findings> check_in_turn(const api::CheckedBatch& batch, const KnownSchemas& known,
                                           std::size_t max_bytes, api::CheckedRequest& request);
+    /// Runs `work` on a worker after the earlier work of the batch's user, and charges its time.
+    runtime::Task<void> run_in_turn(const api::CheckedBatch& batch, api::CheckedRequest& request,
+                                    std::function<void()> work);
     runtime::Task<Result<KnownSchemas>> look_up(const std::string& context, std::set<schema::SchemaId> ids,
                                                 bool needs_proof);
     void conclude(api::CheckedBatch& batch, Findings findings);

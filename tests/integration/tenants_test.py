@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """One tenant's rights and requests end where those of the others begin."""
 
+import json
 import select
 import struct
 import tempfile
@@ -103,6 +104,19 @@ class TenantsTest(unittest.TestCase):
         integration.wait_for_log(self.node, "topic t rejects a batch of User:alice")
         alice, small = self.connect("alice"), wire.record_batch([record[:6]])
         self.assertEqual([alice.produce("t", small, partition=index) for index in range(20)], [1] * 17 + [0] * 3)
+
+    def test_batches_that_a_worker_validates_follow_the_topics_settings(self):
+        self.create(VALUES, "message.timestamp.type=LogAppendTime")
+        record = framed(self.registry.register("t-value", '"bytes"'), b"x" * (2 << 20))
+        alice = self.connect("alice")
+        # A batch of several repeated records is rebuilt, because they have one offset.
+        self.assertEqual([alice.produce("t", repeated(record, count)) for count in (1, 3, 1)], [0, 1, 4])
+        lines = self.admin.run("consume", "t", "--from-beginning", "--exit-at-end", "--json").splitlines()
+        records = [json.loads(line) for line in lines]
+        self.assertEqual([each["offset"] for each in records], list(range(5)))
+        self.assertGreater(min(each["timestamp"] for each in records), 0)
+        self.admin.run("config", "alter", "--topic", "t", "--add", "cleanup.policy=compact")
+        self.assertIn(b"must have a key", self.response_to(repeated(record)))
 
     def test_costly_batches_do_not_delay_another_user(self):
         self.create(VALUES, CONTENTS)

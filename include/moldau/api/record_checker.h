@@ -1,6 +1,7 @@
 #pragma once
 // Checks the records of a Produce against the schema registry, which is a later module. One for each shard.
 
+#include <functional>
 #include <span>
 #include <string>
 
@@ -28,7 +29,9 @@ class CheckedRequest {
     virtual bool may_read_subject(std::string_view subject) const = 0;
     /// Counts a worker's time towards the user's quota.
     virtual void charge(runtime::Duration time) = 0;
-    /// Appends the batches that are decided. Large ones would otherwise hold a shard for all of them at once.
+    /// Returns work for any thread, which validates an undecided batch so that its append need not decompress it.
+    virtual runtime::Task<std::function<void()>> validation_of(const CheckedBatch& batch) = 0;
+    /// Appends the batches that are decided, which frees the memory of rebuilt ones.
     virtual void append_decided() = 0;
 };
 

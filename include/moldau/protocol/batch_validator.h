@@ -90,14 +90,19 @@ class ValidatedBatch {
     Codec codec = Codec::none;
 
     /// The bytes to append: the request's own, changed in place, or rebuilt ones owned by this.
-    BatchView batch() const { return BatchView(rebuilt_.empty() ? in_place_ : ByteView(rebuilt_)); }
+    BatchView batch() const { return BatchView(rebuilt_.empty() ? ByteView(in_place_) : ByteView(rebuilt_)); }
     bool is_rebuilt() const { return !rebuilt_.empty(); }
+
+    /// Gives a batch that was validated ahead of its append the offsets, epoch and time of that append.
+    void place(const AppendContext& context);
 
  private:
     friend class BatchValidator;
-    ByteView in_place_;
+    MutableBytes in_place_;
     Bytes rebuilt_;
 };
+
+using ValidationResult = std::expected<ValidatedBatch, AppendRefused>;
 
 class BatchValidator {
  public:

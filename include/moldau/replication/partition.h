@@ -96,6 +96,8 @@ struct AppendRequest {
     /// The result for a batch that is not stored yet. The retry of a stored one must succeed, or its producer sends
     /// later batches again under new sequences.
     const AppendOutcome* veto = nullptr;
+    /// The result for these records, if a worker has validated them. The append takes it.
+    protocol::ValidationResult* validated = nullptr;
 };
 
 /// Ends a producer's transaction in a partition.
@@ -414,6 +416,7 @@ class Partition {
     /// Its log became durable further, or failed.
     void on_durable();
 
+    const protocol::ValidatorConfig& validator_config() const { return config_.validator; }
     /// The largest batch that may be appended.
     std::size_t max_batch_bytes() const {
         return std::min(config_.validator.max_message_bytes, static_cast<std::size_t>(log_->config().segment_bytes));

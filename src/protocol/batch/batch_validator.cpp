@@ -240,6 +240,19 @@ Bytes rebuild(BatchView batch, ByteView section, const BatchOptions& options, Co
 
 }  // namespace
 
+void ValidatedBatch::place(const AppendContext& context) {
+    const MutableBytes bytes = is_rebuilt() ? MutableBytes(rebuilt_) : in_place_;
+    set_base_offset(bytes, context.next_offset);
+    set_partition_leader_epoch(bytes, context.leader_epoch);
+    if (log_append_time) {
+        log_append_time = max_timestamp = context.now;
+        set_max_timestamp(bytes, TimestampType::log_append_time, max_timestamp);
+    }
+    first_offset = context.next_offset;
+    last_offset = batch().last_offset();
+    if (max_timestamp != no_timestamp) offset_of_max_timestamp = last_offset;
+}
+
 std::expected<ValidatedBatch, AppendRefused> BatchValidator::validate(MutableBytes records,
                                                                       const ValidatorConfig& config,
                                                                       const AppendContext& context) {

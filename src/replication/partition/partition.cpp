@@ -248,13 +248,15 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
                                      "the disk is full; free space, and appends go on by themselves", log_start));
     const Timestamp now = tools_.shard.clock().wall_time();
     const Offset first = log_->log_end();
-    auto validated = tools_.validator.validate(records, config_.validator,
-                                               {.next_offset = first,
-                                                .leader_epoch = stamped_epoch_,
-                                                .now = now,
-                                                .origin = request.origin,
-                                                .produce_version = request.produce_version,
-                                                .allowance = request.allowance});
+    const protocol::AppendContext context{.next_offset = first,
+                                          .leader_epoch = stamped_epoch_,
+                                          .now = now,
+                                          .origin = request.origin,
+                                          .produce_version = request.produce_version,
+                                          .allowance = request.allowance};
+    auto validated = request.validated != nullptr ? std::move(*request.validated)
+                                                  : tools_.validator.validate(records, config_.validator, context);
+    if (validated && request.validated != nullptr) validated->place(context);
     if (!validated) {
         auto& refused = validated.error();
         return {.error = static_cast<ErrorCode>(refused.error),

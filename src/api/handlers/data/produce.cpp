@@ -72,6 +72,7 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
 
     bool may_read_subject(std::string_view subject) const override;
     void charge(runtime::Duration time) override;
+    runtime::Task<std::function<void()>> validation_of(const CheckedBatch& batch) override;
     void append_decided() override;
 
  private:
@@ -82,6 +83,7 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
         MutableBytes records;
         Offset expected_log_end = no_offset;  ///< no_offset: the append has no condition
         AppendOutcome outcome;
+        std::unique_ptr<protocol::ValidationResult> validated;  ///< by a worker; until the append
         bool waits = false;        ///< for its commit, or for the confirmation of its leader
         bool is_replaced = false;  ///< a later part is for the same partition, and alone counts
         bool is_checked = false;   ///< until the append, `outcome` is the verdict on its schemas
@@ -133,6 +135,7 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
     std::optional<Producer> producer_;         ///< of transactional batches
     /// By shard, if the parts are sent out in several steps.
     std::vector<protocol::RequestAllowance> allowances_;
+    protocol::RequestAllowance workers_allowance_;
     std::string transactional_id_;
     std::int16_t acks_ = 0;
     std::int32_t timeout_ms_ = 0;
@@ -186,6 +189,19 @@ void ProduceOperation::charge(runtime::Duration time) {
         throttle(raw_, std::min(meter->charge(std::chrono::duration<double>(time).count(), now), quotas.window()), now);
 }
 
+runtime::Task<std::function<void()>> ProduceOperation::validation_of(const CheckedBatch& batch) {
+    Part& part = parts_[batch.part];
+    const protocol::ValidatorConfig config =
+        co_await runtime::call_on(home(), part.where->shard(), [&part] { return part.where->validator_config(); });
+    workers_allowance_.decompressed_bytes += protocol::RequestAllowance::usual_compression * part.records.size();
+    const protocol::AppendContext context{
+        .now = home().clock().wall_time(), .produce_version = raw_.api_version, .allowance = &workers_allowance_};
+    co_return [&part, config, context] {
+        part.validated = std::make_unique<protocol::ValidationResult>(
+            protocol::BatchValidator().validate(part.records, config, context));
+    };
+}
+
 // The undecided part stays open, so neither the response nor the release of the frame can follow from this.
 void ProduceOperation::append_decided() {
     const auto undecided = std::ranges::find(checked_, false, &CheckedBatch::is_decided);
@@ -205,6 +221,7 @@ void ProduceOperation::send_out(std::size_t end) {
             const unsigned shard = where->shard().index();
             by_shard[shard].push_back({sent_, std::move(where)});
         } else {
+            part.validated.reset();
             --unappended_;
             --open_;
         }
@@ -314,6 +331,8 @@ void ProduceOperation::append_here(const std::vector<Order>& orders, replication
     for (const Order& order : orders) {
         Part& part = parts_[order.part];
         how.veto = part.outcome.error != ErrorCode::none ? &part.outcome : nullptr;
+        const std::unique_ptr<protocol::ValidationResult> validated = std::move(part.validated);
+        how.validated = validated.get();
         // The check and the append are in one turn of the partition's shard, so no other batch comes between them.
         const bool is_allowed =
             part.expected_log_end == no_offset || part.expected_log_end == order.where->log().log_end();
