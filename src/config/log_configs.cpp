@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 121> log_config_table{{
+const std::array<ConfigDef, 122> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -116,6 +116,8 @@ const std::array<ConfigDef, 121> log_config_table{{
      "Largest batch that is accepted, after compression."},
     {"min.insync.replicas", integer, "1", at_least(1), high, cluster_wide, works,
      "Replicas that must be in sync, the leader included, for a partition to accept records with acks=all."},
+    {"moldau.address.cache.ms", integer, "60000", at_least(0), low, read_only, works,
+     "Leadership returns to a broker so long after its name got a new address, because clients cache the old one."},
     {"moldau.console.listener", string, "", any, medium, read_only, works,
      "Address of the web console, as host:port. Empty: none."},
     {"moldau.console.read.only", boolean, "false", any, medium, read_only, works,

@@ -213,9 +213,10 @@ Records Controller::fence_dead_broker(NodeId broker, BrokerEpoch epoch) const {
     return ClusterControl{image(), config(), *sessions_, context}.fence_dead(broker, epoch);
 }
 
-Records Controller::balance_leaders(const Context& context) {
-    return controller::balance_leaders(image(), config(),
-                                       [&](NodeId broker) { return sessions_->is_fresh(broker, context.now_ms); });
+Records Controller::balance_leaders(const Context& context, const std::set<NodeId>& waiting) {
+    return controller::balance_leaders(image(), config(), [&](NodeId broker) {
+        return !waiting.contains(broker) && sessions_->is_fresh(broker, context.now_ms);
+    });
 }
 
 Records Controller::elect_missing_leaders(const Context&) {

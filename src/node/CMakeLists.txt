@@ -3,6 +3,7 @@ moldau_module(node
     broker_links.cpp
     brokers.cpp
     controller/active_controller.cpp
+    controller/broker_addresses.cpp
     controller/broker_watch.cpp
     controller/control.cpp
     controller/controller_driver.cpp

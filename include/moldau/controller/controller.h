@@ -175,8 +175,8 @@ class Controller {
     Records fence_dead_broker(NodeId broker, BrokerEpoch epoch) const;
 
     /// Elects the first replica of partitions that others lead, if it is in sync, as auto.leader.rebalance.enable
-    /// requires. Call it again after the records were replayed, until there are none.
-    Records balance_leaders(const Context& context);
+    /// requires. Call it again after the records were replayed, until there are none. The brokers in `waiting` get none.
+    Records balance_leaders(const Context& context, const std::set<NodeId>& waiting = {});
     /// Elects leaders for partitions that have none. Kafka looks for them every five minutes, because
     /// unclean.leader.election.enable may have been changed. Call it again as balance_leaders().
     Records elect_missing_leaders(const Context& context);

@@ -60,7 +60,8 @@ class ControllerDriver {
     /// Fences the brokers whose session has ended. On the driver's shard.
     void fence_stale_brokers();
     /// Lets the first replicas of some partitions lead them again; false if there are none. On the driver's shard.
-    bool balance_leaders();
+    /// The brokers in `waiting` get none.
+    bool balance_leaders(const std::set<NodeId>& waiting);
     /// Elects leaders of some partitions that have none; false if there are none. On the driver's shard.
     bool elect_missing_leaders();
     /// Fences a broker whose process is gone. On the driver's shard.

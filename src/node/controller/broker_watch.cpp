@@ -84,6 +84,25 @@ void BrokerWatch::on_activation() {
     changed_.notify_all();
 }
 
+std::set<NodeId> BrokerWatch::unsettled_brokers(runtime::Duration cache_time) {
+    using enum BrokerAddresses::State;
+    update();
+    std::set<NodeId> unsettled;
+    for (auto& [id, watched] : watched_) {
+        const BrokerAddresses::State state = addresses_.state_of(id, cache_time, shard_.now());
+        const bool is_serving = is_alive(ports_.image(), id);
+        if (state != settled || !is_serving) unsettled.insert(id);
+        if (!is_serving || state == watched.logged_address_state) continue;
+        watched.logged_address_state = state;
+        if (state == unreached)
+            log::info("leadership returns to broker {} once this controller reaches it at {}:{}", id,
+                      watched.endpoint.host, watched.endpoint.port);
+        if (state == moved)
+            log::info("broker {} has a new address, so leadership returns to it after moldau.address.cache.ms", id);
+    }
+    return unsettled;
+}
+
 void BrokerWatch::close() {
     closing_ = true;
     changed_.notify_all();
@@ -121,6 +140,7 @@ void BrokerWatch::update() {
         Watched& watched = watched_[id];
         if (watched.epoch != broker.epoch) watched = {.epoch = broker.epoch, .examine_at = watched.examine_at};
         watched.endpoint = {endpoint->host, endpoint->port};
+        addresses_.on_registration(id, broker.epoch, watched.endpoint, shard_.now());
         if (watched.state == State::fenced) {
             watched.state = State::exempt;
             log::warn("broker {} lives, though its port refused connections: from now on only its session counts", id);
@@ -128,24 +148,28 @@ void BrokerWatch::update() {
     }
 }
 
-Task<BrokerWatch::Port> BrokerWatch::knock(runtime::Endpoint endpoint) {
-    const auto stream = co_await transport_.connect(shard_, endpoint, runtime::after(shard_.now(), knock_patience));
-    if (stream) co_return Port::open;
-    co_return stream.error().code == Errc::closed ? Port::refuses : Port::silent;
+Task<BrokerWatch::Port> BrokerWatch::knock(NodeId id, Watched watched) {
+    const auto stream =
+        co_await transport_.connect(shard_, watched.endpoint, runtime::after(shard_.now(), knock_patience));
+    if (!stream) co_return stream.error().code == Errc::closed ? Port::refuses : Port::silent;
+    addresses_.on_contact(id, watched.epoch, (*stream)->peer().host, shard_.now());
+    co_return Port::open;
 }
 
 Task<void> BrokerWatch::look_at_new_ports() {
     std::vector<NodeId> unknown;
-    for (const auto& [id, watched] : watched_)
-        if (!watched.endpoint.host.empty() && !watched.has_accepted && watched.state == State::watched)
-            unknown.push_back(id);
+    for (const auto& [id, watched] : watched_) {
+        const bool needs_proof = !watched.has_accepted && watched.state == State::watched;
+        const bool needs_contact = addresses_.needs_contact(id) && is_alive(ports_.image(), id);
+        if (!watched.endpoint.host.empty() && (needs_proof || needs_contact)) unknown.push_back(id);
+    }
     for (const NodeId id : unknown) {
         const auto before = watched_.find(id);
         if (closing_ || before == watched_.end()) continue;
         const BrokerEpoch epoch = before->second.epoch;
-        const Port port = co_await knock(before->second.endpoint);
+        const Port port = co_await knock(id, before->second);
         if (const auto found = watched_.find(id); found != watched_.end() && found->second.epoch == epoch)
-            found->second.has_accepted = port == Port::open;
+            found->second.has_accepted |= port == Port::open;
     }
 }
 
@@ -185,7 +209,7 @@ Task<bool> BrokerWatch::is_gone(NodeId id) {
     int refusals = 0;
     for (int knocks = 0; knocks < needed + needless_knocks && refusals < needed; ++knocks) {
         if (knocks > 0) co_await runtime::sleep_until(shard_, runtime::after(shard_.now(), knock_interval));
-        const Port port = co_await knock(before.endpoint);
+        const Port port = co_await knock(id, before);
         const auto found = watched_.find(id);
         const bool has_returned =
             found == watched_.end() || found->second.epoch != before.epoch || found->second.heard_at != before.heard_at;

@@ -9,11 +9,14 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 
 #include <moldau/metadata/image.h>
 #include <moldau/net/service.h>
 #include <moldau/runtime/transport.h>
+
+#include "broker_addresses.h"
 
 namespace moldau::node {
 
@@ -39,6 +42,10 @@ class BrokerWatch {
     /// This node's controller became active: brokers that do not turn to it soon may have died with the last one.
     void on_activation();
 
+    /// Returns the brokers to which leadership must not return yet, and logs each reason once. `cache_time`: how long
+    /// clients may keep a former address.
+    std::set<NodeId> unsettled_brokers(runtime::Duration cache_time);
+
     /// Runs until close().
     runtime::Task<void> run(runtime::Gate::Hold hold);
     void close();
@@ -61,6 +68,7 @@ class BrokerWatch {
         runtime::TimePoint heard_at{};
         runtime::TimePoint refused_at = runtime::TimePoint::min();
         runtime::TimePoint examine_at = runtime::never;
+        BrokerAddresses::State logged_address_state = BrokerAddresses::State::settled;
     };
 
     void update();
@@ -70,7 +78,7 @@ class BrokerWatch {
     static int needed_refusals(const Watched& watched);
     runtime::Task<bool> is_gone(NodeId id);
     enum class Port : std::uint8_t { open, refuses, silent };
-    runtime::Task<Port> knock(runtime::Endpoint endpoint);
+    runtime::Task<Port> knock(NodeId id, Watched watched);
     bool another_was_refused(NodeId id) const;
     runtime::TimePoint next_look() const;
 
@@ -80,6 +88,7 @@ class BrokerWatch {
     const std::string listener_;
     const Ports ports_;
     std::map<NodeId, Watched> watched_;  ///< brokers that are unfenced, or send heartbeats
+    BrokerAddresses addresses_;
     runtime::TimePoint activated_at_{};
     bool closing_ = false;
     runtime::Signal changed_;

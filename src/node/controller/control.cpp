@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include <moldau/config/config_def.h>
 #include <moldau/metadata/feature_levels.h>
 #include <moldau/metadata/image_difference.h>
 #include <moldau/metadata/image_writer.h>
@@ -358,6 +359,13 @@ runtime::Duration Control::balance_interval() const {
     return std::chrono::seconds(std::max<std::int64_t>(config().leader_imbalance_check_interval_s, 1));
 }
 
+std::set<NodeId> Control::unsettled_brokers() {
+    if (!controller_->is_active()) return {};
+    const metadata::ConfigView settings(builder_.stable_image(), options_.id, options_.file);
+    const std::int64_t cache_ms = metadata::parse_integer(settings.broker_value("moldau.address.cache.ms").value());
+    return watch_.unsettled_brokers(runtime::duration_of_ms(cache_ms));
+}
+
 bool Control::has_new_active_broker(std::set<BrokerEpoch>& known) const {
     std::set<BrokerEpoch> active;
     for (const auto& [id, broker] : builder_.stable_image().brokers)
@@ -390,7 +398,8 @@ Task<void> Control::tend(runtime::Gate::Hold hold) {
         if (now < return_end) next_balance = std::min(next_balance, runtime::after(now, return_interval));
         if (now >= next_balance) {
             // Elections of raft come in between.
-            while (config().leader_rebalance_enabled && controller_->balance_leaders()) co_await runtime::yield(shard_);
+            while (config().leader_rebalance_enabled && controller_->balance_leaders(unsettled_brokers()))
+                co_await runtime::yield(shard_);
             next_balance = runtime::after(now, balance_interval());
         }
         if (now >= next_election) {

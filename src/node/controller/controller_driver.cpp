@@ -77,9 +77,9 @@ void ControllerDriver::fence_stale_brokers() {
     }
 }
 
-bool ControllerDriver::balance_leaders() {
+bool ControllerDriver::balance_leaders(const std::set<NodeId>& waiting) {
     if (!controller_ || raft_.lacks_room()) return false;
-    const controller::Records changes = controller_->balance_leaders(context());
+    const controller::Records changes = controller_->balance_leaders(context(), waiting);
     return !changes.empty() && note_only(changes, false, {.text = "the preferred leader is in sync again"});
 }
 

@@ -1,5 +1,6 @@
 moldau_unit_test(node
   SOURCES
+    broker_addresses_test.cpp
     broker_lifecycle_test.cpp
     brokers_test.cpp
     control_test.cpp
