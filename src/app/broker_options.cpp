@@ -221,7 +221,11 @@ Result<BrokerOptions> options_of(const BrokerArguments& arguments, const std::st
     options.node.static_voters = supported.static_voters;
     options.node.bootstrap_servers = supported.bootstrap_servers;
     set_directories(properties, supported.directories, options);
-    MOLDAU_TRY(listeners, listeners_of(properties, posix::canonical_host_name));
+    // A single voter is often named localhost, also if tools on other machines use its listener.
+    const auto& voters = supported.static_voters;
+    const bool has_voter_name = voters.size() > 1 && voters.contains(options.node.id);
+    MOLDAU_TRY(listeners, listeners_of(properties, posix::canonical_host_name,
+                                       has_voter_name ? &voters.at(options.node.id) : nullptr));
     options.listeners = std::move(listeners);
     for (const ListenerOptions& listener : options.listeners.all)
         (listener.controller ? options.node.controller_endpoints : options.node.advertised)

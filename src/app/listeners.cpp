@@ -43,7 +43,8 @@ std::string doubt_about_port(const ListenerOptions& listener) {
 
 }  // namespace
 
-Result<Listeners> listeners_of(const metadata::Properties& properties, const std::function<std::string()>& host_name) {
+Result<Listeners> listeners_of(const metadata::Properties& properties, const std::function<std::string()>& host_name,
+                               const metadata::Endpoint* voter) {
     MOLDAU_TRY(settings, metadata::parse_listeners(properties));
     Listeners result;
     std::string own_name;
@@ -52,7 +53,8 @@ Result<Listeners> listeners_of(const metadata::Properties& properties, const std
         listener.name = each.name;
         listener.bind = {each.host, each.port};
         listener.controller = settings.is_controller(each.name);
-        const ListenerAddress& told = settings.told(each);
+        ListenerAddress told = settings.told(each);
+        if (voter != nullptr && voter->name == each.name && is_every_address(told.host)) told.host = voter->host;
         if (is_every_address(told.host) && own_name.empty()) own_name = host_name();
         listener.advertised = {each.name, is_every_address(told.host) ? own_name : told.host, told.port, 0};
         for (const std::string& doubt : {doubt_about(listener, told), doubt_about_port(listener)})

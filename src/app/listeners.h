@@ -26,6 +26,8 @@ struct Listeners {
 
 /// From listeners, advertised.listeners, controller.listener.names and listener.security.protocol.map.
 /// `host_name` is asked once, and only where neither says a host. Errors name the key, the value and what to do.
-Result<Listeners> listeners_of(const metadata::Properties& properties, const std::function<std::string()>& host_name);
+/// `voter`: this node's entry in controller.quorum.voters, or null. Its host wins over `host_name` for its listener.
+Result<Listeners> listeners_of(const metadata::Properties& properties, const std::function<std::string()>& host_name,
+                               const metadata::Endpoint* voter);
 
 }  // namespace moldau::app

@@ -173,6 +173,12 @@ TEST(BrokerOptions, StaticVotersIncludeThisController) {
             << others;
 }
 
+TEST(BrokerOptions, ControllerWithoutHostAdvertisesItsNameAmongVoters) {
+    const BrokerOptions voter = options({"node.id=2", "listeners=PLAINTEXT://:9092,CONTROLLER://:9093",
+                                         "controller.quorum.voters=1@first:9093,2@second:9093"});
+    EXPECT_EQ(voter.node.controller_endpoints.front().host, "second");
+}
+
 TEST(BrokerOptions, NamesOfListenersAreTheSameInUpperAndLowerCase) {
     const BrokerOptions told =
         options({"listeners=plaintext://:9092,controller://here:9093", "advertised.listeners=Plaintext://there:19092",
