@@ -75,7 +75,9 @@ moldau_module(cli
     kafka_tools/dispatch.cpp
     kafka_tools/get_offsets.cpp
     kafka_tools/kafka_text.cpp
+    kafka_tools/log_dirs.cpp
     kafka_tools/metadata_quorum.cpp
+    kafka_tools/metadata_shell.cpp
     kafka_tools/reassign.cpp
     kafka_tools/reassign_flags.cpp
     kafka_tools/replica_directories.cpp

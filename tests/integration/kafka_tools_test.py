@@ -42,6 +42,15 @@ class ClusterTest(Case):
         rows = json.loads(moldau_broker.run("acl", "list", "-o", "json", "-b", self.address).stdout)
         return {f"{row['operation']} {row['pattern']} {row['name']}" for row in rows}
 
+    def test_brokers_are_counted_as_in_the_examples_of_testcontainers(self):
+        self.assertEqual(self.tool("log-dirs.sh", "--describe").count('"broker"'), 2)
+        self.assertIn("no broker 7", self.tool("log-dirs", "--describe --broker-list 1,7", status=1))
+        segment = next(self.cluster.node(1).directory.glob("*/__cluster_metadata-0/*.log"))
+        self.assertEqual(self.run_line(f"kafka-metadata-shell --snapshot {segment} ls /brokers"), "1\n2\n")
+        self.assertIn("log dump", self.run_line(f"kafka-metadata-shell --snapshot {segment} ls /topics", status=1))
+        missing = self.run_line(f"kafka-metadata-shell --snapshot /missing{segment} ls /brokers", status=1)
+        self.assertIn("no log directory", missing)
+
     def test_acls_of_roles_are_added_once_and_removed_after_consent(self):
         roles = "--allow-principal User:a --producer --idempotent --consumer --topic t- --group g"
         self.tool("acls", f"--add {roles} --resource-pattern-type prefixed")

@@ -18,6 +18,7 @@ TOOLS = {
     "acls": apache_kafka.ACLS,
     "configs": apache_kafka.CONFIGS,
     "get-offsets": apache_kafka.GET_OFFSETS,
+    "log-dirs": apache_kafka.LOG_DIRS,
     "metadata-quorum": apache_kafka.METADATA_QUORUM,
     "reassign-partitions": apache_kafka.REASSIGN_PARTITIONS,
 }
@@ -236,6 +237,21 @@ class ClusterTest(Comparison):
         for node in self.cluster.nodes:
             change = f"quota set --user barrier --produce {next(self.rates)} -b 127.0.0.1:{node.port}"
             moldau_broker.run(*change.split())
+
+    def test_log_dirs(self):
+        def ordered(text):
+            *lines, described = text.splitlines()
+            described = json.loads(described)
+            for broker in described["brokers"]:
+                broker["logDirs"].sort(key=lambda directory: directory["logDir"])
+            return lines, json.dumps(described)
+
+        self.moldau("topic", "create", "sized", "--replica-assignment", "2:3")
+        self.moldau("produce", "sized", stdin="a\n")
+        for line in ("--topic-list sized,missing", "--topic-list sized --broker-list 3,1"):
+            self.assert_same("log-dirs", f"--describe {line}", ordered)
+        for line in ("", "--describe --broker-list 7"):
+            self.assert_same("log-dirs", line, status=1)
 
     def test_quorum(self):
         def steady(text):

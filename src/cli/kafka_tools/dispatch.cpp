@@ -30,11 +30,13 @@ constexpr ParsedTool parsed_tools[] = {
     {"kafka-get-offsets", parse_offsets_tool,
      "  [--topic PATTERN] [--partitions 0,1] or [--topic-partitions orders:0,logs-.*:2-4]\n"
      "  [--time latest|earliest|max-timestamp|MILLISECONDS] [--exclude-internal-topics]\n"},
+    {"kafka-log-dirs", parse_log_dirs_tool, "  --describe [--topic-list orders,logs] [--broker-list 1,2]\n"},
     {"kafka-metadata-quorum", parse_quorum_tool,
      "  describe --status\n"
      "  describe --replication [--human-readable]\n"
      "  add-controller [--dry-run]    --command-config is the controller's server.properties\n"
      "  remove-controller --controller-id ID [--controller-directory-id ID] [--unregister] [--dry-run]\n"},
+    {"kafka-metadata-shell", parse_metadata_shell, "  --snapshot SEGMENT ls /brokers\n"},
     {"kafka-reassign-partitions", parse_reassign_tool,
      "  --generate --topics-to-move-json-file FILE --broker-list 1,2,3 [--disable-rack-aware]\n"
      "  --execute --reassignment-json-file FILE [--additional] [--disallow-replication-factor-change]\n"
@@ -49,8 +51,9 @@ Finished tool_failure(std::string_view tool, const Error& error) {
 }
 
 Finished tool_help(const ParsedTool& tool) {
-    const std::string_view connection =
-        tool.name == "cub" ? "" : " --bootstrap-server HOST:PORT [--command-config FILE]";
+    const std::string_view connection = tool.name == "cub" || tool.name == "kafka-metadata-shell"
+                                            ? ""
+                                            : " --bootstrap-server HOST:PORT [--command-config FILE]";
     return {ExitCode::ok, fmt::format("Usage: {}{}\n{}", tool.name, connection, tool.usage), {}};
 }
 

@@ -49,6 +49,16 @@ struct OffsetsTool {
     Timestamp time;  ///< as ListOffsets takes it
 };
 
+struct LogDirsTool {
+    std::set<std::string> topics;  ///< none: all
+    std::set<NodeId> brokers;      ///< none: all
+};
+
+/// kafka-metadata-shell ls /brokers.
+struct StoredBrokersTool {
+    std::string log_directory;
+};
+
 struct ReassignGenerate {
     std::set<std::string> topics;
     std::set<NodeId> brokers;
@@ -112,8 +122,8 @@ struct AwaitRegistry {
 /// cub zk-ready.
 struct AwaitZooKeeper {};
 
-using ToolCommand =
-    std::variant<AclsTool, QuorumTool, OffsetsTool, ReassignGenerate, ReassignExecute, ReassignVerify, ReassignCancel,
-                 ReassignList, ClientConfigsDescribe, ClientConfigsAlter, AwaitBrokers, AwaitRegistry, AwaitZooKeeper>;
+using ToolCommand = std::variant<AclsTool, QuorumTool, OffsetsTool, LogDirsTool, StoredBrokersTool, ReassignGenerate,
+                                 ReassignExecute, ReassignVerify, ReassignCancel, ReassignList, ClientConfigsDescribe,
+                                 ClientConfigsAlter, AwaitBrokers, AwaitRegistry, AwaitZooKeeper>;
 
 }  // namespace moldau::cli

@@ -17,6 +17,9 @@ ToolTask run_tool(const Context& context, const QuorumTool& asked);
 Result<Plan> parse_offsets_tool(const Words& arguments);
 ToolTask run_tool(const Context& context, const OffsetsTool& asked);
 
+Result<Plan> parse_log_dirs_tool(const Words& arguments);
+ToolTask run_tool(const Context& context, const LogDirsTool& asked);
+
 Result<Plan> parse_reassign_tool(const Words& arguments);
 ToolTask run_tool(const Context& context, const ReassignGenerate& asked);
 ToolTask run_tool(const Context& context, const ReassignExecute& asked);
@@ -31,6 +34,8 @@ ToolTask run_tool(const Context& context, const ClientConfigsDescribe& asked);
 ToolTask run_tool(const Context& context, const ClientConfigsAlter& asked);
 
 // These need no open session.
+Result<Plan> parse_metadata_shell(const Words& arguments);
+ToolTask run_tool(const Context& context, const StoredBrokersTool& asked);
 Result<Plan> parse_cub(const Words& arguments);
 ToolTask run_tool(const Context& context, const AwaitBrokers& asked);
 ToolTask run_tool(const Context& context, const AwaitRegistry& asked);

@@ -11,7 +11,7 @@ bool is_cub_command(const Command& command) {
     const auto* tool = std::get_if<ToolCommand>(&command);
     return tool != nullptr &&
            (std::holds_alternative<AwaitBrokers>(*tool) || std::holds_alternative<AwaitRegistry>(*tool) ||
-            std::holds_alternative<AwaitZooKeeper>(*tool));
+            std::holds_alternative<AwaitZooKeeper>(*tool) || std::holds_alternative<StoredBrokersTool>(*tool));
 }
 
 /// The command itself reports a topic that is still missing.
