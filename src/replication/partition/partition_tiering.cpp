@@ -128,10 +128,7 @@ Task<Result<bool>> Partition::release_one_segment(Offset end, std::uint64_t trun
     if (!*next || !may_release()) co_return false;
     // Retention has deleted segments since the sync.
     if (log_->first_segment_base() != first) co_return true;
-    const std::uint64_t bytes = log_->size_bytes();
     if (const Result<> begun = log_->begin_release(step); !begun) co_return std::unexpected(begun.error());
-    tools_.shard.metrics().retention_segments.add();
-    tools_.shard.metrics().retention_bytes.add(bytes - log_->size_bytes());
     log::info("{}-{}: the offsets {} to {} are now only in remote storage", log_->name().topic, log_->name().partition,
               first, step.new_start - 1);
     co_return true;
