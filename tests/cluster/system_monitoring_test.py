@@ -10,9 +10,12 @@ import rig
 
 # isort: split
 import moldau_broker
+import object_stores
 import processes
+import tiers
 from cluster import Cluster
 from ext4_disk import Ext4Disk
+from mirrors import ANY_LOOPBACK_PORT, Site
 from prometheus import CONFIG, Prometheus, count_firing
 
 
@@ -92,6 +95,28 @@ class MonitoringTest(rig.FaultTest):
         finally:
             self.disk.thaw()
         self.prometheus.expect(count_firing("Stalled|Down"))
+
+
+class OptionalFeaturesTest(rig.FaultTest):
+    def test_rows_of_mirrors_tiering_and_balancer_have_data(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (directory / "store").mkdir()
+        target = f"127.0.0.1:{processes.free_ports(1)[0]}"
+        settings = ANY_LOOPBACK_PORT | tiers.NODE | object_stores.directory_settings(directory / "store")
+        settings |= {"moldau.http.listener": target, "moldau.balance.enable": "true"}
+        source = Site(self.enterContext(moldau_broker.MoldauBroker()).address)
+        site = Site(self.enterContext(moldau_broker.MoldauBroker(overrides=settings)).address)
+        source.write("mirrored", ["a"])
+        site.run("mirror", "create", "dr", "--source", source.bootstrap, "--topics", ".*", "--execute")
+        tiers.create(site, "tiered")
+        site.write("tiered", tiers.values(0, 1000))
+        prometheus = Prometheus(directory, {target: {}})
+        self.addCleanup(prometheus.server.kill)
+        text = (CONFIG / "grafana-dashboard.json").read_text().replace("$__rate_interval", "10s")
+        rows = {each["title"]: each for each in json.loads(re.sub(r"\$\w+", ".*", text))["panels"]}
+        for title in ("Mirrors", "Tiered storage", "Balancer"):
+            for query in (each["expr"] for panel in rows[title]["panels"] for each in panel["targets"]):
+                prometheus.wait_for(query, bool, "any value")
 
 
 if __name__ == "__main__":
