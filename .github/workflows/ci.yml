@@ -26,23 +26,76 @@ jobs:
           apt-get update -q
           apt-get install -y -q --no-install-recommends ca-certificates git zstd procps default-jdk-headless maven
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # the linters compare with an old commit
           persist-credentials: false
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version-file: examples/go/go.mod
           cache: false
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v6
         with:
           path: /cache
           key: ci-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: ci-
       - run: .ci/run
       # Also after a failed test, because the next run compiles nearly the same.
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v6
         if: ${{ !cancelled() }}
         with:
           path: /cache
           key: ci-${{ github.run_id }}-${{ github.run_attempt }}
+
+  # These two run for each push, so that a tag needs no build that was never tried.
+  packages:
+    if: github.event_name == 'push'
+    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        debian: [12, 13]
+    container: debian:${{ matrix.debian }}
+    steps:
+      - uses: actions/checkout@v7
+      - name: Build the packages
+        shell: bash
+        run: |
+          MOLDAU_COMMIT=${GITHUB_SHA::8} ./dev package
+          mkdir dist
+          cd build/package
+          for file in *.deb *.ddeb; do cp "$file" "../../dist/${file%.*}_debian${{ matrix.debian }}.${file##*.}"; done
+      - uses: actions/upload-artifact@v7
+        with:
+          name: debian${{ matrix.debian }}
+          path: dist
+          retention-days: 3
+
+  image:
+    if: github.event_name == 'push'
+    strategy:
+      matrix:
+        include:
+          - {runner: ubuntu-24.04, suffix: ""}
+          - {runner: ubuntu-24.04-arm, suffix: -arm64}
+    runs-on: ${{ matrix.runner }}
+    steps:
+      - uses: actions/checkout@v7
+      - name: Build and start the image, and package the chart
+        shell: bash
+        env:
+          SUFFIX: ${{ matrix.suffix }}
+        run: |
+          version=$(sed -n 's/^appVersion: "\(.*\)"/\1/p' packaging/helm/moldau/Chart.yaml)
+          docker build -f docker/Dockerfile --build-arg "MOLDAU_COMMIT=${GITHUB_SHA::8}" -t "moldau:$version" .
+          docker run --detach --name broker "moldau:$version"
+          docker exec broker moldau cluster health --wait 1m
+          echo hello | docker exec --interactive broker moldau produce greetings
+          docker exec broker moldau consume greetings --from-beginning --exit-at-end | grep -x hello
+          mkdir dist
+          docker save "moldau:$version" | gzip > "dist/moldau-image-$version$SUFFIX.tar.gz"
+          [ -n "$SUFFIX" ] || helm package packaging/helm/moldau --version "$version" --destination dist
+      - uses: actions/upload-artifact@v7
+        with:
+          name: image${{ matrix.suffix }}
+          path: dist
+          retention-days: 3

@@ -1,0 +1,44 @@
+#!/usr/bin/env python3
+"""The workflows pass actionlint, and a push builds all that a release needs. Needs micromamba and PyYAML."""
+
+import pathlib
+import re
+import subprocess
+import sys
+import unittest
+
+import yaml
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
+
+import containers
+from apache_kafka import Unavailable
+from moldau_broker import ROOT
+
+WORKFLOWS = ROOT / ".github/workflows"
+FIRST_ON_NODE_24 = {"checkout": 5, "setup-go": 6, "cache": 5, "upload-artifact": 6, "download-artifact": 7}
+
+
+class WorkflowsTest(unittest.TestCase):
+    def test_actionlint_accepts_them(self):
+        try:
+            program = containers.conda_programs("actionlint") / "actionlint"
+        except Unavailable as reason:
+            self.skipTest(str(reason))
+        done = subprocess.run([program], cwd=ROOT, capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_no_action_needs_node_20(self):
+        text = "".join(path.read_text() for path in WORKFLOWS.iterdir())
+        used = re.findall(r"uses: actions/([\w-]+)\S*@v(\d+)", text)
+        self.assertEqual(dict(used).keys(), FIRST_ON_NODE_24.keys())
+        self.assertEqual([name for name, version in used if int(version) < FIRST_ON_NODE_24[name]], [])
+
+    def test_push_builds_for_debian_13_and_arm64(self):
+        jobs = yaml.safe_load((WORKFLOWS / "ci.yml").read_text())["jobs"]
+        self.assertIn(13, jobs["packages"]["strategy"]["matrix"]["debian"])
+        self.assertIn("ubuntu-24.04-arm", [each["runner"] for each in jobs["image"]["strategy"]["matrix"]["include"]])
+
+
+if __name__ == "__main__":
+    unittest.main()
