@@ -30,7 +30,8 @@ COPY docker/zookeeper-server-start /usr/local/bin/
 COPY docker/install-aliases /usr/local/sbin/
 # Testcontainers edits Confluent's scripts as the container's user. `moldau version` fails if a library is missing.
 RUN install-aliases / && chown -R moldau /etc/confluent/docker && moldau version
-USER moldau
+# By its number, because Kubernetes cannot tell from a name that it is not root.
+USER 999
 VOLUME /var/lib/moldau
 EXPOSE 9092 9644
 ENTRYPOINT ["moldau-entrypoint"]

@@ -171,6 +171,29 @@ class RenderingTest(unittest.TestCase):
         self.assertEqual(variables["KAFKA_CFG_SUPER_USERS"], "User:a;User:b")
         self.assertEqual(variables["KAFKA_CFG_LOG_DIRS"], config["log.dirs"])
 
+    def test_pods_request_resources_unless_the_values_name_some(self):
+        self.assertEqual(container_of(render())["resources"]["requests"].keys(), {"cpu", "memory"})
+        limited = container_of(render("--set", "resources.limits.memory=256Mi"))
+        self.assertEqual(limited["resources"], {"limits": {"memory": "256Mi"}})
+
+    def test_readiness_and_leaders_wait_for_the_caches_of_addresses(self):
+        for values, delay_s, cache_ms in (
+            ("nodes=3", 65, "60000"),
+            ("addressCacheSeconds=0", 5, "0"),
+            ("nodes=1", None, "60000"),
+        ):
+            container = container_of(render("--set", values))
+            self.assertEqual(container["readinessProbe"].get("initialDelaySeconds"), delay_s)
+            self.assertEqual(variables_of(container)["KAFKA_CFG_MOLDAU_ADDRESS_CACHE_MS"], cache_ms)
+
+    def test_container_has_the_name_that_strimzis_panels_select(self):
+        objects = render("--values", CONFIGURATIONS["monitored"])
+        self.assertEqual({container_of(objects, name)["name"] for name in ("events", "events-controller")}, {"kafka"})
+        (endpoint,) = objects["PodMonitor", "events"]["spec"]["podMetricsEndpoints"]
+        self.assertIn(
+            {"action": "replace", "targetLabel": "container", "replacement": "kafka"}, endpoint["relabelings"]
+        )
+
     def test_digest_pins_the_image(self):
         digest = "sha256:" + "0" * 64
         container = container_of(render("--set", f"image.tag=1,image.digest={digest}"))

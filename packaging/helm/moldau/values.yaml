@@ -18,19 +18,21 @@ separateControllers:
   storage:
     size: 5Gi
     className: ""  # default: storage.className
-  resources: {}
+  resources: {}  # default: requests of 100m and 128Mi
   # Default: the values of the brokers.
   nodeSelector: {}
   tolerations: []
   affinity: {}
 
 clusterDomain: cluster.local
+# How long clients may use the former address of a pod: 30 s in CoreDNS, and 30 s more in Java. A rollout waits so long for each pod.
+addressCacheSeconds: 60
 # Default: derived from the namespace and the name of the release. It cannot change after the installation.
 clusterId: ""
 
 storage:
   size: 20Gi
-  className: ""
+  className: ""  # default: the default storage class, which EKS lacks
   # Further volumes of each broker, such as {name: disk2, size: 100Gi, className: fast}. Size and class default to those above.
   additional: []
 
@@ -51,7 +53,7 @@ apply:
   # `prune` deletes the undeclared objects of the sections that are present, topics too. To remove all users, write `users: []`.
   prune: false
   timeoutSeconds: 240
-  resources: {}
+  resources: {}  # default: requests of 50m and 64Mi
 
 # A listener for clients outside Kubernetes, with one service for each broker and one for the first connection.
 external:
@@ -116,6 +118,7 @@ networkPolicy:
 # provider. After the installation, min.insync.replicas changes only by apply.config.
 config: {}
 
+# Default: requests of 250m and 512Mi, and no limits. docs/operations/sizing.md tells what a load needs.
 resources: {}
 nodeSelector: {}
 tolerations: []
@@ -125,6 +128,8 @@ affinity: {}
 topologySpreadConstraints: []
 priorityClassName: ""
 serviceAccountName: ""
+# Strimzi's panels of processor time and memory need the name kafka.
+containerName: moldau
 podLabels: {}
 podAnnotations: {}
 

@@ -2,10 +2,11 @@ separateControllers:
   enabled: true
   resources: {requests: {memory: 256Mi}}
 monitoring: {podMonitor: true, rules: true, kafkaNames: true, labels: {release: prometheus}}
+containerName: kafka
 networkPolicy:
   enabled: true
   monitoring: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
-resources: {requests: {cpu: 2, memory: 4Gi}, limits: {memory: 4Gi}}
+resources: {requests: {cpu: 1, memory: 4Gi}, limits: {memory: 4Gi}}
 topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway}]
 podLabels: {team: data}
 podAnnotations: {example.com/owner: data}

@@ -38,6 +38,7 @@ brokers:
   labels: {{- include "moldau.labels" . | nindent 4 }}
   replicas: {{ int .Values.nodes }}
   firstId: 0
+  requests: {cpu: 250m, memory: 512Mi}
   {{- pick .Values "resources" "nodeSelector" "tolerations" "affinity" | toYaml | nindent 2 }}
   claims:
     {{- range prepend (.Values.storage.additional | default list) (dict "name" "data") }}
@@ -58,6 +59,7 @@ controllers:
     app.kubernetes.io/instance: {{ .Release.Name | quote }}
   replicas: {{ int .Values.controllers }}
   firstId: 1000
+  requests: {cpu: 100m, memory: 128Mi}
   resources: {{ $own.resources | default dict | toJson }}
   {{- range list "nodeSelector" "tolerations" "affinity" }}
   {{ . }}: {{ get $own . | default (get $.Values .) | toJson }}
@@ -81,6 +83,10 @@ controllers:
 {{/* The security protocol of a listener. Takes the root and `tls`, the name of its secret. */}}
 {{- define "moldau.protocol" -}}
 {{ if (.root.Values.auth).secretName }}SASL_{{ end }}{{ if .tls }}SSL{{ else }}PLAINTEXT{{ end }}
+{{- end }}
+
+{{- define "moldau.addressCacheSeconds" -}}
+{{ hasKey .Values "addressCacheSeconds" | ternary .Values.addressCacheSeconds 60 | int }}
 {{- end }}
 
 {{- define "moldau.externalPort" -}}
@@ -145,7 +151,7 @@ spec:
           {{- include $job.script . | nindent 10 }}
       env:
         {{- include "moldau.clientVariables" . | nindent 8 }}
-      resources: {{ (.Values.apply).resources | default dict | toJson }}
+      resources: {{ (.Values.apply).resources | default (dict "requests" (dict "cpu" "50m" "memory" "64Mi")) | toJson }}
       volumeMounts:
         - {name: run, mountPath: /run/moldau}
         - {name: files, mountPath: /etc/moldau, readOnly: true}

@@ -20,6 +20,7 @@ transaction.state.log.min.isr: {{ max 1 (sub $replicas 1) }}
 share.coordinator.state.topic.min.isr: {{ max 1 (sub $replicas 1) }}
 broker.heartbeat.interval.ms: 500
 broker.session.timeout.ms: 3000
+moldau.address.cache.ms: {{ include "moldau.addressCacheSeconds" .root | mul 1000 }}
 {{- if ($values.monitoring).kafkaNames }}
 moldau.metrics.kafka.names: true
 {{- end }}

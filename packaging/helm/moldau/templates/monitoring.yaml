@@ -20,6 +20,7 @@ spec:
         {{- if $monitoring.kafkaNames }}
         # Strimzi's dashboards select by these. As labels of the pods they would attract Strimzi's operator.
         - {action: replace, targetLabel: kubernetes_pod_name, sourceLabels: [__meta_kubernetes_pod_name]}
+        - {action: replace, targetLabel: container, replacement: kafka}
         - {action: replace, targetLabel: strimzi_io_cluster, replacement: {{ quote .Release.Name }}}
         - {action: replace, targetLabel: strimzi_io_name, replacement: {{ .Release.Name }}-kafka}
         {{- end }}

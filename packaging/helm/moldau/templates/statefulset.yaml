@@ -49,7 +49,7 @@ spec:
         {{- end }}
       {{- end }}
       containers:
-        - name: moldau
+        - name: {{ .Values.containerName | default "moldau" }}
           {{- include "moldau.containerFields" . | nindent 10 }}
           command:
             - sh
@@ -98,6 +98,12 @@ spec:
             {{- if and $pool.isBroker (.Values.console).enabled }}
             - {name: console, containerPort: 8080}
             {{- end }}
+          # A pod with an empty volume may wait long for the first controller, and has no open port meanwhile.
+          startupProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 43200
           livenessProbe:
             httpGet: {path: /healthz, port: http}
             timeoutSeconds: 5
@@ -105,10 +111,14 @@ spec:
           # Rolling updates and the disruption budget then wait until the node's replicas are in sync.
           readinessProbe:
             httpGet: {path: /syncz, port: http}
+            {{- if gt (int $pool.replicas) 1 }}
+            # A new pod has a new address, and the next pod's stop makes it a leader. Publishing the address takes a moment.
+            initialDelaySeconds: {{ include "moldau.addressCacheSeconds" . | add 5 }}
+            {{- end }}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 1
-          resources: {{ $pool.resources | default dict | toJson }}
+          resources: {{ $pool.resources | default (dict "requests" $pool.requests) | toJson }}
           volumeMounts:
             {{- range $pool.claims }}
             - {name: {{ quote .name }}, mountPath: {{ .path }}}
