@@ -29,7 +29,7 @@ CACHE = apache_kafka.CACHE.parent / "containers"
 BUILD_TIMEOUT_S = 3600
 CLONE_NEWNS = 0x00020000
 CLONE_NEWNET = 0x40000000
-# An address of the test's namespace on which nothing listens. Podman replaces a loopback address by public servers.
+# An address of the test's namespace, because podman replaces a loopback address by public servers.
 NAME_SERVER = "10.87.0.1"
 PROGRAMS = (
     "podman",
@@ -115,15 +115,22 @@ def _import_base(builder):
         _run("podman", "import", f"{scratch}/base.tar", BASE, environment=builder)
 
 
-def _build(archive):
-    """Builds the image and saves it as `archive`. Needs this machine's network, for Debian's packages."""
+def build_image(archive, name=IMAGE, sources=moldau_broker.ROOT, program=None):
+    """Builds the image and saves it as `archive`. Needs this machine's network, for Debian's packages.
+
+    `program` is a binary to use instead of the present build. Raises Unavailable.
+    """
+    if os.geteuid() != 0:
+        raise Unavailable("containers need root")
+    if missing := [program for program in PROGRAMS if not shutil.which(program)]:
+        raise Unavailable(f"not installed: {', '.join(missing)}; './dev soak containers' installs them")
     builder = _configure(CACHE / "builder")
     is_debian_12 = platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm"
     with open(CACHE / "lock", "w", encoding="ascii") as lock, tempfile.TemporaryDirectory() as binary:
         fcntl.flock(lock, fcntl.LOCK_EX)
         _import_base(builder)
-        if is_debian_12 and not os.environ.get("MOLDAU_IMAGE_FROM_SOURCES"):
-            _run("strip", "-o", f"{binary}/moldau", moldau_broker.binary())
+        if program or (is_debian_12 and not os.environ.get("MOLDAU_IMAGE_FROM_SOURCES")):
+            _run("strip", "-o", f"{binary}/moldau", program or moldau_broker.binary())
             flags = ["--build-context", f"binary={binary}"]
         else:
             ccache = _run("ccache", "--get-config", "cache_dir").stdout.strip()
@@ -139,18 +146,19 @@ def _build(archive):
             f"BASE={BASE}",
             *flags,
             "--tag",
-            IMAGE,
+            name,
             "--file",
-            moldau_broker.ROOT / "docker/Dockerfile",
-            moldau_broker.ROOT,
+            sources / "docker/Dockerfile",
+            sources,
             environment=builder,
             timeout_s=BUILD_TIMEOUT_S,
         )
-        _run("podman", "save", "--output", archive, IMAGE, environment=builder)
+        _run("podman", "save", "--output", archive, name, environment=builder)
         _run("podman", "image", "prune", "--force", environment=builder)
 
 
-def _enter_namespaces(folder):
+def enter_namespaces(folder):
+    """Moves the calling thread into a network namespace without a way out. Raises Unavailable."""
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET | CLONE_NEWNS) != 0:
         raise Unavailable(f"namespaces for network and mounts: {os.strerror(ctypes.get_errno())}")
     _run("mount", "--make-rprivate", "/")
@@ -196,18 +204,15 @@ class Engine:
     """
 
     def __init__(self):
-        if os.geteuid() != 0:
-            raise Unavailable("containers need root")
-        if missing := [program for program in PROGRAMS if not shutil.which(program)]:
-            raise Unavailable(f"not installed: {', '.join(missing)}; './dev soak containers' installs them")
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="moldau-engine-"))
+        atexit.register(shutil.rmtree, self.folder, ignore_errors=True)
         self.environment = _configure(self.folder)
         self._service = None
-        atexit.register(self._close)
         signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
         archive = self.folder / "image.tar"
-        _build(archive)
-        _enter_namespaces(self.folder)
+        build_image(archive)
+        atexit.register(self._close)
+        enter_namespaces(self.folder)
         self.podman("load", "--input", archive)
         archive.unlink()
 
@@ -240,7 +245,6 @@ class Engine:
         if self._service:
             self._service.kill()
         _run("umount", "--recursive", self.folder / "storage/overlay", check=False)
-        shutil.rmtree(self.folder, ignore_errors=True)
 
 
 def engine_or_skip():

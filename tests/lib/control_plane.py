@@ -1,6 +1,6 @@
 """A real control plane of Kubernetes on loopback: etcd, API server, controller manager and scheduler, from conda-forge.
 
-Its machines are Node objects, one in each zone, and its volumes are directories. kubelet.py runs the pods.
+Its volumes are directories that every machine reaches. kubelet.py adds the machines.
 """
 
 import json
@@ -18,9 +18,10 @@ import secured
 ZONES = ("zone-a", "zone-b", "zone-c")
 ZONE_LABEL = "topology.kubernetes.io/zone"
 MACHINE_SUBNET = "10.87.1"
-VOLUMES = 60
-# Without node-lifecycle, which would evict the pods of machines that send no heartbeats.
-CONTROLLERS = "statefulset,job,endpointslice,disruption,serviceaccount,garbagecollector,persistentvolume-binder"
+VOLUMES = 80
+CONTROLLERS = (
+    "statefulset,job,endpointslice,disruption,serviceaccount,garbagecollector,persistentvolume-binder,pvc-protection"
+)
 
 
 def helm_program():
@@ -30,7 +31,9 @@ def helm_program():
 
 def install():
     """Returns the programs by their names. Raises Unavailable."""
-    folder = containers.conda_programs("kubernetes-server=1.34", "kubernetes-client=1.34", "etcd")
+    folder = containers.conda_programs(
+        "kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34", "etcd"
+    )
     return {"helm": helm_program()} | {program.name: program for program in folder.iterdir()}
 
 
@@ -40,18 +43,20 @@ class ControlPlane:
     def __init__(self, programs, folder):
         self._programs, self.folder, self._servers = programs, folder, []
         self._token = secrets.token_hex()
-        self._config = folder / "kubeconfig"
+        self.config = folder / "kubeconfig"
         # Helm and kubectl see nothing of the user's own clusters.
-        self._environment = {"PATH": os.environ["PATH"], "HOME": str(folder), "KUBECONFIG": str(self._config)}
+        self._environment = {"PATH": os.environ["PATH"], "HOME": str(folder), "KUBECONFIG": str(self.config)}
         self._start_api_server()
-        common = (f"--kubeconfig={self._config}", "--leader-elect=false", "--secure-port=0", "--kube-api-qps=200")
-        self._add_machines()
+        common = (f"--kubeconfig={self.config}", "--leader-elect=false", "--secure-port=0", "--kube-api-qps=200")
         self._add_volumes()
-        self._start("kube-controller-manager", *common, f"--controllers={CONTROLLERS}")
-        self._start("kube-scheduler", *common)
+        self.start("kube-controller-manager", *common, f"--controllers={CONTROLLERS}")
+        self.start("kube-scheduler", *common)
 
-    def _start(self, name, *flags):
-        self._servers.append(processes.Server(name, [self._programs[name], *flags], self.folder / f"{name}.log"))
+    def start(self, program, *flags, prefix=(), name=None):
+        """Starts a server that close() ends."""
+        name = name or program
+        command = [*prefix, self._programs[program], *flags]
+        self._servers.append(processes.Server(name, command, self.folder / f"{name}.log", keeps_lines=False))
         return self._servers[-1]
 
     def _start_api_server(self):
@@ -69,20 +74,21 @@ class ControlPlane:
             "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
             "current-context": "test",
         }
-        self._config.write_text(json.dumps(config))
-        self._config.chmod(0o600)
+        self.config.write_text(json.dumps(config))
+        self.config.chmod(0o600)
         context = ssl.create_default_context(cafile=authority.certificate)
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         handlers = (urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
         self._opener = urllib.request.build_opener(*handlers)
-        self._start(
+        self.start(
             "etcd",
             f"--data-dir={self.folder}/etcd",
             f"--listen-client-urls={store}",
             f"--advertise-client-urls={store}",
             f"--listen-peer-urls={peers}",
+            "--unsafe-no-fsync",
         )
-        server = self._start(
+        server = self.start(
             "kube-apiserver",
             f"--etcd-servers={store}",
             "--bind-address=127.0.0.1",
@@ -91,6 +97,7 @@ class ControlPlane:
             f"--tls-cert-file={identity}",
             f"--tls-private-key-file={identity}",
             f"--token-auth-file={self.folder}/tokens",
+            "--kubelet-preferred-address-types=InternalIP",
             "--authorization-mode=RBAC",
             "--service-account-issuer=https://kubernetes.default.svc",
             f"--service-account-key-file={self.folder}/signing.key",
@@ -107,22 +114,14 @@ class ControlPlane:
         except OSError:
             return False
 
-    def _add_machines(self):
-        capacity = {"cpu": "64", "memory": "256Gi", "pods": "110"}
-        for number, zone in enumerate(ZONES, 1):
-            name = f"machine-{number}"
-            addresses = [{"type": "InternalIP", "address": f"{MACHINE_SUBNET}.{number}"}]
-            metadata = {"name": name, "labels": {"kubernetes.io/hostname": name, ZONE_LABEL: zone}}
-            self.call(
-                "POST",
-                "/api/v1/nodes",
-                {"metadata": metadata, "status": {"capacity": capacity, "addresses": addresses}},
-            )
-
     def _add_volumes(self):
         for number in range(VOLUMES):
             spec = {"capacity": {"storage": "1Ti"}, "accessModes": ["ReadWriteOnce"]}
-            spec["hostPath"] = {"path": f"{self.folder}/volumes/{number}"}
+            directory = self.folder / f"volumes/volume-{number}"
+            directory.mkdir(parents=True)
+            spec["local"] = {"path": str(directory)}
+            anywhere = {"matchExpressions": [{"key": ZONE_LABEL, "operator": "Exists"}]}
+            spec["nodeAffinity"] = {"required": {"nodeSelectorTerms": [anywhere]}}
             self.call("POST", "/api/v1/persistentvolumes", {"metadata": {"name": f"volume-{number}"}, "spec": spec})
 
     def add_namespace(self, name):
@@ -130,13 +129,16 @@ class ControlPlane:
         labels = {"pod-security.kubernetes.io/enforce": "restricted"}
         self.call("POST", "/api/v1/namespaces", {"metadata": {"name": name, "labels": labels}})
 
-    def call(self, method, path, body=None):
-        """Returns the response, or None if there is no such object."""
+    def open(self, method, path, body=None, timeout_s=processes.DEADLINE_S):
         form = "application/merge-patch+json" if method == "PATCH" else "application/json"
         headers = {"Authorization": f"Bearer {self._token}", "Content-Type": form}
         request = urllib.request.Request(self._url + path, body and json.dumps(body).encode(), headers, method=method)
+        return self._opener.open(request, timeout=timeout_s)
+
+    def call(self, method, path, body=None):
+        """Returns the response, or None if there is no such object."""
         try:
-            with self._opener.open(request, timeout=processes.DEADLINE_S) as response:
+            with self.open(method, path, body) as response:
                 return json.load(response) if "json" in response.headers["Content-Type"] else response.read().decode()
         except urllib.error.HTTPError as error:
             if error.code == 404:

@@ -16,7 +16,11 @@ LAST_COMMIT_OF_0_1 = "b2099477"
 
 def former_chart(directory):
     """Writes chart 0.1 into a new directory. Raises Unavailable."""
-    tree = f"{LAST_COMMIT_OF_0_1}:packaging/helm/moldau"
+    return export_commit(f"{LAST_COMMIT_OF_0_1}:packaging/helm/moldau", directory)
+
+
+def export_commit(tree, directory):
+    """Writes the files of a commit, or of COMMIT:FOLDER, into a new directory. Raises Unavailable."""
     archive = subprocess.run(["git", "-C", ROOT, "archive", tree], capture_output=True)
     if archive.returncode != 0:
         raise Unavailable(f"the history of this checkout lacks {tree}")
