@@ -3,6 +3,7 @@
 #include <moldau/base/log.h>
 #include <moldau/base/utc.h>
 #include <moldau/cli/security_host.h>
+#include <moldau/http/server.h>
 #include <moldau/posix/private_files.h>
 #include <moldau/posix/workers.h>
 
@@ -40,6 +41,23 @@ security::TlsSettings without_certificate(security::TlsSettings settings) {
     return settings;
 }
 
+/// `with_login`: the names of the listeners that require one.
+void warn_of_open_node_listeners(BrokerOptions& options, const security::AclSettings& acls,
+                                 const std::set<std::string>& with_login) {
+    const bool admits_anonymous =
+        !acls.is_enforced || acls.allows_unprotected || acls.super_users.contains("User:ANONYMOUS");
+    if (with_login.empty() || !admits_anonymous) return;
+    for (const ListenerOptions& listener : options.listeners.all) {
+        const bool is_for_nodes = listener.controller || listener.name == options.node.inter_broker_listener;
+        if (!is_for_nodes || with_login.contains(listener.name) || http::is_loopback(listener.bind.host)) continue;
+        options.warnings.push_back(
+            fmt::format("listener {} needs no login, although {} does: anybody who reaches port {} can change or "
+                        "delete topics. Give it "
+                        "SASL or ssl.client.auth=required (docs/SECURITY.md), or let only nodes reach that port",
+                        listener.name, *with_login.begin(), listener.bind.port));
+    }
+}
+
 }  // namespace
 
 Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options) {
@@ -49,13 +67,18 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
     self->provided_stores_ = std::move(options.provided_stores);
     MOLDAU_TRY(settings,
                security::read_node_settings(node.file, node.inter_broker_listener, node.controller_listener, host));
+    std::set<std::string> with_login;
     for (const auto& [name, listener] : settings.listeners) {
+        if (has_sasl(listener.protocol)) with_login.insert(name);
         if (has_sasl(listener.protocol) && !self->workers_)
             self->workers_ = posix::make_workers("login", login_threads);
         if (!has_tls(listener.protocol)) continue;
-        auto context =
-            security::and_then(security::read_listener_tls(node.file, name, listener),
-                               [&host](const security::TlsSettings& tls) { return tls::Context::open(tls, host); });
+        auto context = security::and_then(security::read_listener_tls(node.file, name, listener),
+                                          [&](const security::TlsSettings& tls) {
+                                              if (tls.client_auth == security::ClientAuth::required)
+                                                  with_login.insert(name);
+                                              return tls::Context::open(tls, host);
+                                          });
         if (!context) return std::unexpected(std::move(context).error().within("listener " + name));
         self->warn_of_expiry(name, self->listeners_[name] = {std::move(*context)});
     }
@@ -67,6 +90,7 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
     if (!settings.acls.is_enforced && node.file.contains("super.users"))
         options.warnings.emplace_back(
             "super.users is set, but authorizer.class.name is not: everybody is allowed everything");
+    warn_of_open_node_listeners(options, settings.acls, with_login);
 
     for (auto* endpoints : {&node.advertised, &node.controller_endpoints})
         for (metadata::Endpoint& endpoint : *endpoints)

@@ -86,7 +86,7 @@ Result<SecurityProtocol> protocol_of(const Properties& properties, const Listene
     });
     if (listeners.is_controller(name) && !is_any_secured) return SecurityProtocol::plaintext;
     return fail(Errc::invalid, fmt::format("listeners: {0} is no security protocol; map it to one with "
-                                           "listener.security.protocol.map={0}:{1}",
+                                           "listener.security.protocol.map={0}:{1}, beside the entries that it has",
                                            name, is_any_secured ? "SASL_SSL" : "PLAINTEXT"));
 }
 

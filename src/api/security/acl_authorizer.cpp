@@ -112,7 +112,12 @@ void AclAuthorizer::log_denial(const net::Peer& peer, const metadata::Access& ac
     if (!access.groups.empty())
         line += fmt::format("; it is in {:.300}", fmt::to_string(fmt::join(access.groups, ", ")));
     if (access.operation == Operation::cluster_action)
-        line += fmt::format("; if that is a node, add {} to super.users on all nodes", peer.principal);
+        line += peer.principal == "User:ANONYMOUS"
+                    ? fmt::format(
+                          "; if that is a node, listener {} needs a login by SASL or by certificate, whose user is "
+                          "in super.users (docs/SECURITY.md)",
+                          peer.listener)
+                    : fmt::format("; if that is a node, add {} to super.users on all nodes", peer.principal);
     if (logged_.insert(line).second) log::info("{}", line);
 }
 

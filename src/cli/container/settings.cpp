@@ -198,8 +198,8 @@ class SettingsReader {
                                 "  KAFKA_CONTROLLER_QUORUM_VOTERS: {}\n"
                                 "That list needs the id and the service's name of each broker; correct it where this "
                                 "guess is wrong. A single broker lists only itself. The new cluster has no records, so "
-                                "keep the old volumes if they have any. With TLS, SASL or ACLs, also secure the "
-                                "listener CONTROLLER (docs/CONTAINERS.md)",
+                                "keep the old volumes if they have any. With TLS, SASL or ACLs, also give the "
+                                "listener CONTROLLER a login (docs/CONTAINERS.md)",
                                 key, setting(key), guess_voters()));
         result_.warnings.emplace_back(
             "ZooKeeper is not used: this node forms a cluster of its own. Several brokers need "
