@@ -14,7 +14,6 @@ namespace {
 constexpr runtime::Duration longest_content_check = std::chrono::seconds(10);
 constexpr runtime::Duration rejection_log_interval = std::chrono::seconds(10);
 /// Of records after decompression, for one request on a shard.
-constexpr std::size_t min_bytes_on_shard = 64 << 10;
 constexpr std::size_t max_bytes_on_shard = 1 << 20;
 constexpr std::size_t max_cached_schemas = 10'000;
 constexpr std::size_t max_counted_topics = 10'000;
@@ -34,7 +33,7 @@ std::size_t usual_decompressed_bytes(std::span<const api::CheckedBatch> batches)
 
 /// Grows with the request's size, because a connection may send many small ones at once.
 std::size_t shard_budget_of(std::span<const api::CheckedBatch> batches) {
-    return std::clamp(usual_decompressed_bytes(batches), min_bytes_on_shard, max_bytes_on_shard);
+    return std::min(usual_decompressed_bytes(batches), max_bytes_on_shard);
 }
 
 /// Without logins, the client id is all that tells users apart.
@@ -77,7 +76,7 @@ std::optional<Findings> ShardChecker::accept_quickly(const api::CheckedBatch& ba
     if (batch.checks.checks_contents || batch.records.size() > budget) return std::nullopt;
     Findings findings = check_batch(batch, *cache_of(batch.checks.context, source_.revision()), decompressor_, budget);
     budget -= std::min(budget, findings.bytes);
-    if (findings.outcome.error != ErrorCode::none) return std::nullopt;
+    if (findings.outcome.error != ErrorCode::none || findings.needs_rebuild) return std::nullopt;
     return findings;
 }
 
@@ -106,7 +105,8 @@ Task<void> ShardChecker::decide(std::span<api::CheckedBatch> batches, api::Check
         request.charge(shard_.now() - begin);
         if (!findings) {
             findings = co_await examine(batch, max_bytes, request, outage);
-            if (findings->bytes > budget && findings->outcome.error != ErrorCode::message_too_large && !is_stopping_)
+            const bool is_costly = findings->bytes > budget || findings->needs_rebuild;
+            if (is_costly && findings->outcome.error != ErrorCode::message_too_large && !is_stopping_)
                 co_await run_in_turn(batch, request, co_await request.validation_of(batch));
             budget -= std::min(budget, findings->bytes);
         }
@@ -120,7 +120,7 @@ Task<void> ShardChecker::decide(std::span<api::CheckedBatch> batches, api::Check
             decided_bytes = 0;
             request.append_decided();
         }
-        if (&batch != &batches.back()) co_await runtime::yield(shard_);
+        co_await runtime::yield(shard_);
     }
 }
 

@@ -73,10 +73,10 @@ def checks(stack, rounds):
             yield topic, {"produce, MB/s": rates[topic], "share of unchecked": rates[topic] / rates["unchecked"]}
 
 
-def latencies_beside(busy, request, quiet, batch):
-    """Keeps one request on each busy connection. A record is due every 10 ms, and its latency counts from then."""
+def latencies_beside(busy, request, depth, quiet, batch):
+    """Keeps `depth` requests on each busy connection. A record is due every 10 ms, and its latency counts from then."""
     for connection in busy:
-        connection.socket.sendall(request)
+        connection.socket.sendall(request * depth)
     begun = time.monotonic()
     for due in (begun + number / 100 for number in range(1200)):
         time.sleep(max(0, due - time.monotonic()))
@@ -84,7 +84,9 @@ def latencies_beside(busy, request, quiet, batch):
         wire.produced(quiet.answer(1))
         yield 1000 * (time.monotonic() - due)
         for connection in busy:
-            if select.select([connection.socket], [], [], 0)[0]:
+            for _ in range(min(depth, 20)):
+                if not select.select([connection.socket], [], [], 0)[0]:
+                    break
                 connection.answer(1)
                 connection.socket.sendall(request)
 
@@ -94,11 +96,12 @@ def neighbour(stack, rounds):
     provider = secured.Provider(stack.enter_context(tempfile.TemporaryDirectory()))
     stack.callback(provider.close)
     cases = {
-        "one record of 60 MiB in each of 18 batches": ('"bytes"', "AVRO", (IDS,), bytes(60 << 20), 1, 18),
-        "5 million records in each of 8 batches": ('"null"', "AVRO", (IDS,), b"", 5_000_000, 8),
-        "a costly JSON Schema": (costly_schema(), "JSON", (IDS, CONTENTS), b"1", 100_000, 3),
+        "one record of 60 MiB in each of 18 batches": ('"bytes"', "AVRO", (IDS,), bytes(60 << 20), 1, 18, 1),
+        "5 million records in each of 8 batches": ('"null"', "AVRO", (IDS,), b"", 5_000_000, 8, 1),
+        "1,000 requests at once, each with 5,000 records": ('"null"', "AVRO", (IDS,), b"", 5000, 1, 1000),
+        "a costly JSON Schema": (costly_schema(), "JSON", (IDS, CONTENTS), b"1", 100_000, 3, 1),
     }
-    for name, (schema, kind, flags, value, count, partitions) in list(cases.items()) * rounds:
+    for name, (schema, kind, flags, value, count, partitions, depth) in list(cases.items()) * rounds:
         tokens = {user: provider.token(sub=user, groups=["admins"]) for user in ("alice", "bob")}
         registry = Registry(processes.free_ports(1)[0], headers={"Authorization": f"Bearer {tokens['bob']}"})
         settings = secured.RIGHTS_BY_GROUP | provider.broker_settings() | {"moldau.registry.listener": registry.address}
@@ -112,7 +115,7 @@ def neighbour(stack, rounds):
             for connection in (quiet, *busy):
                 secured.log_in_by_token(connection, tokens["bob" if connection is quiet else "alice"])
             quiet.produce("quiet", batch)
-            latencies = list(latencies_beside(busy, produce_request("busy", costly, partitions), quiet, batch))
+            latencies = list(latencies_beside(busy, produce_request("busy", costly, partitions), depth, quiet, batch))
         yield name, {"p99 of the other user, ms": statistics.quantiles(latencies, n=100)[-1]}
 
 
