@@ -65,6 +65,11 @@ class TenantsTest(unittest.TestCase):
         self.site_of("ian", "/shop/guests", "admins/guests").rejects("topic", "create", "shop")
         self.site_of("ian", "/shop").run("topic", "create", "shop")
 
+    def test_denial_of_a_folder_of_groups_names_the_right_spelling(self):
+        for principal in ("Group:/temps/", "Group:/temps/*"):
+            done = self.admin.attempt("acl", "deny", principal, "--operation", "Write", "--topic", "t")
+            self.assertIn("A denial of 'Group:/temps' also covers", done.stderr)
+
     def test_token_with_a_thousand_groups_reaches_the_registry(self):
         groups = [f"{number:036}" for number in range(1000)]
         self.assertEqual(self.registry_for(groups).register("t-value", '"int"'), 1)

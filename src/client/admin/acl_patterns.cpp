@@ -65,7 +65,13 @@ std::set<std::string> pattern_warnings(const std::vector<metadata::Acl>& acls) {
     std::set<std::string> warnings;
     for (const metadata::Acl& acl : acls) {
         if (auto warning = name_warning(acl)) warnings.insert(std::move(*warning));
-        if (acl.principal != "User:*" && acl.principal.ends_with('*'))
+        const bool is_group = acl.principal.starts_with("Group:");
+        if (is_group && (acl.principal.ends_with("/*") || acl.principal.ends_with('/')))
+            warnings.insert(
+                fmt::format("'{}' matches only a group of exactly this name. A denial of '{}' also covers its "
+                            "subgroups; a grant must name each",
+                            acl.principal, acl.principal.substr(0, acl.principal.rfind('/'))));
+        else if (acl.principal != "User:*" && acl.principal.ends_with('*'))
             warnings.insert(fmt::format(
                 "principals have no prefixes, so '{}' matches only a user of exactly this name. Name each user, or '*' "
                 "for everybody",
