@@ -41,12 +41,17 @@ def cognito(_asked):
 
 def entra(asked):
     graph = {"aud": "00000003-0000-0000-c000-000000000000", "iss": "https://sts.windows.test/tenant/"}
-    return graph, {"oid": "o-1", "roles": ["admins"]}, "offline_access" in asked["scope"]
+    profile = {"oid": "o-1"} if "profile" in asked["scope"] else {}
+    return graph, {"roles": ["admins"]} | profile, "offline_access" in asked["scope"]
 
 
 def google(asked):
     email = {"email": "alice@example.test"} if "email" in asked["scope"] else {}
-    return None, email, (asked.get("access_type"), asked.get("prompt")) == ("offline", "consent")
+    return (
+        None,
+        email | {"hd": "example.test"},
+        (asked.get("access_type"), asked.get("prompt")) == ("offline", "consent"),
+    )
 
 
 def auth0(asked):
@@ -60,7 +65,7 @@ def okta(asked):
 
 def recipe_of(name):
     manual = (integration.ROOT / "docs/TEAMS.md").read_text()
-    lines = re.search(rf"(?m)^# {name}.*\n((?:[a-z].*\n)+)", manual)[1]
+    lines = re.search(rf"(?m)^# {name}.*\n(?:#.*\n)*((?:[a-z].*\n)+)", manual)[1]
     return dict(line.split("=", 1) for line in lines.replace("CLIENT_ID", "app").splitlines())
 
 
@@ -78,7 +83,7 @@ class RecipesTest(unittest.TestCase):
             "moldau.console.oidc.redirect.url": "https://console.test/",
         }
         settings |= secured.RIGHTS_BY_GROUP | self.provider.broker_settings() | recipe
-        settings["super.users"] += ";User:alice@example.test"
+        settings["super.users"] += ";Group:example.test"
         self.node = self.enterContext(integration.broker(**settings))
         browser = Console(url_of(self.node.server))
         browser.post("sso-finish", **self.provider.authorize(browser.post("sso-start")["url"]))
@@ -90,6 +95,15 @@ class RecipesTest(unittest.TestCase):
             with self.subTest(name):
                 self.assertEqual(self.log_in(rules, recipe_of(name)).get("rules")["broken"], [])
                 self.assertTrue(self.provider.has_given_refresh_token)
+
+    def test_cognito_is_asked_only_for_scopes_of_its_default_client(self):
+        self.log_in(cognito, recipe_of("Amazon Cognito"))
+        self.assertLessEqual(set(self.provider.asked["scope"].split()), {"openid", "email", "phone"})
+
+    def test_google_account_outside_the_domain_has_no_rights(self):
+        browser = self.log_in(lambda _: (None, {"email": "robot@elsewhere.test"}, False), recipe_of("Google"))
+        with self.assertRaisesRegex(RejectedError, "403"):
+            browser.get("rules")
 
     def test_access_token_for_another_service_gets_a_hint(self):
         for rules, hint in ((cognito, "no audience"), (entra, "audience '00000003")):
