@@ -1,6 +1,7 @@
 // The commands for mirrors.
 
 #include <fmt/ranges.h>
+#include <re2/re2.h>
 
 #include <moldau/runtime/endpoint_text.h>
 
@@ -17,11 +18,14 @@ using AskedMirror = std::shared_ptr<MirrorCommand>;
 /// Turns names and patterns as other commands take them into the regular expressions of a mirror's setting.
 Result<std::string> mirror_patterns(std::string_view text) {
     if (text.empty()) return "";
-    MOLDAU_TRY(entries, parse_topics(text));
+    MOLDAU_TRY(entries, split_topics(text));
     std::vector<std::string> expressions;
     for (const std::string& entry : entries) {
         if (entry.contains(','))
             return fail(Errc::invalid, fmt::format("'{}': a mirror's patterns cannot hold commas", entry));
+        if (const re2::RE2 pattern(entry, re2::RE2::Quiet); !pattern.ok())
+            return fail(Errc::invalid, fmt::format("'{}' is not a regular expression of RE2 ({}); 'logs-.*' is one",
+                                                   entry, pattern.error()));
         std::string& expression = expressions.emplace_back();
         for (const char character : entry)
             expression += character == '.' && !is_pattern(entry) ? "\\." : std::string(1, character);

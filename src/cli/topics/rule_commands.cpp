@@ -60,7 +60,18 @@ runtime::Task<Outcome<ExitCode>> run_rule_command(const Context& context, const 
                  : asked.is_dry_run         ? "Would set"
                                             : "Set",
                  asked.name);
-    if (asked.verb == Verb::remove) co_return ExitCode::ok;
+    if (asked.verb == Verb::remove) {
+        if (context.json())
+            context.print(Json().begin_object().field("deleted", asked.name).end_object().take() + "\n");
+        co_return ExitCode::ok;
+    }
+    for (const auto& [part, value] : asked.parts)
+        if (part.starts_with("config.confluent.") && part.ends_with(".validation") && value == "true")
+            context.note(
+                "moldau: a dead-letter topic cannot be checked, and so cannot be created under this rule. Exempt it by "
+                "a "
+                "rule with a longer --prefix and --config {}=false",
+                part.substr(metadata::rule_part::config.size()));
     rules[asked.name] = asked.parts;
     CLI_CO_TRY(broken, co_await find_broken_rules(context.session, rules));
     std::erase_if(broken, [&asked](const BrokenRule& each) { return each.rule != asked.name; });

@@ -88,10 +88,15 @@ Result<TopicMatcher> matcher_of(const std::string& topic) {
     }
 }
 
-Result<std::vector<std::string>> parse_topics(std::string_view text) {
+Result<std::vector<std::string>> split_topics(std::string_view text) {
     std::vector<std::string> topics = split_outside_brackets(text);
     std::erase(topics, "");
     if (topics.empty()) return no_topic_in(text);
+    return topics;
+}
+
+Result<std::vector<std::string>> parse_topics(std::string_view text) {
+    MOLDAU_TRY(topics, split_topics(text));
     for (const std::string& topic : topics) MOLDAU_CHECK(check_pattern(topic));
     return topics;
 }

@@ -23,7 +23,9 @@ using TopicMatcher = std::function<bool(const std::string& topic)>;
 Result<TopicMatcher> matcher_of(const std::string& topic);
 
 /// Splits "orders,logs-.*" at its commas. Those within brackets stay; within round ones they become "|", as Kafka's
-/// tools read them. Errc::invalid for what is no regular expression, and where no topic is named.
+/// tools read them. Errc::invalid if no topic is named.
+Result<std::vector<std::string>> split_topics(std::string_view text);
+/// Splits in the same way, and rejects the patterns that matcher_of() would reject.
 Result<std::vector<std::string>> parse_topics(std::string_view text);
 
 /// Reads "orders", "orders:0,1", "orders:0,refunds:2-4,logs" or ":0". As in kafka-get-offsets, 2-4 are the partitions 2
