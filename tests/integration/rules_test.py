@@ -42,6 +42,14 @@ class RulesTest(unittest.TestCase):
             response = connection.call(ALTER_CONFIGS, 0, no_settings)
             self.assertEqual(struct.unpack_from(">h", response, 8)[0], POLICY_VIOLATION)
 
+    def test_rule_for_checks_names_the_exemption_for_dead_letters(self):
+        key = "confluent.value.schema.validation"
+        self.assertIn(f"--config {key}=false", self.site.attempt("rule", "set", "all", "-c", f"{key}=true").stderr)
+        create = ("topic", "create", "dlq.a", "-c", "errors.deadletterqueue.group.enable=true")
+        self.site.rejects(*create)
+        self.site.run("rule", "set", "letters", "--prefix", "dlq.", "-c", f"{key}=false")
+        self.site.run(*create)
+
     def test_automatic_creation_is_checked_but_not_that_of_internal_topics(self):
         listed = integration.kcat(self.node, "-L", "-t", "auto", "-X", "allow.auto.create.topics=true")
         self.assertIn(b"Policy violation", listed.stdout)

@@ -43,7 +43,7 @@ void define_rules(CLI::App& root, Plan& plan) {
         if (verb == set || verb == remove)
             command.add_option("NAME", asked->name, "The rule's name")->required()->option_text(" ");
         if (verb == set) add_rule_parts(command, *asked);
-        add_connect_options(command, plan, verb != remove);
+        add_connect_options(command, plan);
         command.footer(notes);
         command.callback([asked, &plan] {
             if (asked->verb == set &&

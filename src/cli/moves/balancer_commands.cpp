@@ -30,6 +30,9 @@ MoveTask run_move_command(const Context& context, BalancerVerb verb) {
     const bool is_about_pause = verb == BalancerVerb::pause || verb == BalancerVerb::resume;
     CLI_CO_CHECK(
         co_await (is_about_pause ? pause_balancer(context.session, stops) : enable_balancer(context.session, !stops)));
+    Json json;
+    json.begin_object().field(is_about_pause ? "paused" : "enabled", is_about_pause == stops).end_object();
+    if (context.json()) context.print(json.take() + "\n");
     print_result(context,
                  stops ? "The balancer starts no more moves. 'moldau partition moves' shows those that still run."
                        : "Done. 'moldau balancer status' shows what the balancer does.");
