@@ -120,10 +120,12 @@ Task<Result<>> Services::start(const std::map<std::string, Endpoint>& bound) {
         co_await start({"schema registry", registry_listener_key}, options_.registry, make_registry);
     if (!started) co_return started;
     const Make make_console = [&](const service::Host& host) {
-        return console::make_console(host, {.registry = registry,
-                                            .is_read_only = options_.is_console_read_only,
-                                            .identity_provider = security_.identity_provider(),
-                                            .provider_workers = security_.provider_workers()});
+        return console::make_console(host,
+                                     {.registry = registry,
+                                      .is_read_only = options_.is_console_read_only,
+                                      .identity_provider = security_.identity_provider(),
+                                      .provider_workers = security_.provider_workers()},
+                                     own_brokers());
     };
     const Result<> has_console = co_await start({"console", console_listener_key}, options_.console, make_console);
     is_started_ = true;

@@ -34,6 +34,8 @@ moldau_module(console
     assets.cpp
     call.cpp
     console.cpp
+    history/history.cpp
+    history/recorder.cpp
     input.cpp
     login.cpp
     logins.cpp
@@ -48,5 +50,5 @@ moldau_module(console
     responses.cpp
     single_sign_on.cpp
   USES moldau::client moldau::http moldau::schema moldau::service moldau_re2
-  COLD "^(api/|[a-z_]+\\.cpp)"
+  COLD "^(api/|history/|[a-z_]+\\.cpp)"
   PRECOMPILED client)

@@ -3,6 +3,7 @@
 
 #include <moldau/console/console.h>
 
+#include "history/history.h"
 #include "input.h"
 #include "login.h"
 
@@ -31,6 +32,7 @@ struct Call {
     std::shared_ptr<Login> login;
     RegistryAccess registry;
     Feeds& feeds;
+    const Histories& histories;  ///< of all topics and groups, whatever the user may see
 };
 
 using Reply = runtime::Task<client::Outcome<http::Response>>;

@@ -4,6 +4,7 @@
 
 #include "api/routes.h"
 #include "assets.h"
+#include "history/recorder.h"
 #include "logins.h"
 #include "responses.h"
 #include "single_sign_on.h"
@@ -38,10 +39,11 @@ Input input_of(const http::Request& request) {
 
 class Console final : public service::Service {
  public:
-    Console(const service::Host& host, Options options)
+    Console(const service::Host& host, Options options, registry::Brokers brokers)
         : host_(host),
           options_(options),
           logins_(host_),
+          recorder_(host.shard, host.transport, std::move(brokers)),
           feeds_{runtime::Gate(host.shard)},
           server_(host.transport, host.shard, server_options(host)) {
         using http::Method;
@@ -64,11 +66,16 @@ class Console final : public service::Service {
         server_.serve_others([](Request request) { return ready(serve_asset(request)); });
     }
 
-    Result<runtime::Endpoint> listen(const runtime::Endpoint& endpoint) override { return server_.listen(endpoint); }
+    Result<runtime::Endpoint> listen(const runtime::Endpoint& endpoint) override {
+        Result<runtime::Endpoint> bound = server_.listen(endpoint);
+        if (bound) recorder_.start();
+        return bound;
+    }
 
     Task<void> stop() override {
         logins_.stop();
         co_await server_.stop();
+        co_await recorder_.stop();
         if (sign_on_) co_await sign_on_->stop();
         co_await feeds_.gate.close();
     }
@@ -125,7 +132,7 @@ class Console final : public service::Service {
             options_.registry,
             {.name = login->principal, .host = request.caller.address.host, .groups = login->groups}};
         while (true) {
-            Call call{input, *lease.session, login, registry, feeds_};
+            Call call{input, *lease.session, login, registry, feeds_, recorder_.histories()};
             client::Outcome<http::Response> response = co_await route.handler(call);
             if (response) {
                 login->give_back(std::move(lease));
@@ -143,6 +150,7 @@ class Console final : public service::Service {
     const Options options_;
     Logins logins_;
     std::optional<SingleSignOn> sign_on_;
+    Recorder recorder_;
     Feeds feeds_;
     std::uint64_t requests_ = 0;
     http::Server server_;
@@ -150,8 +158,8 @@ class Console final : public service::Service {
 
 }  // namespace
 
-std::unique_ptr<service::Service> make_console(const service::Host& host, Options options) {
-    return std::make_unique<Console>(host, options);
+std::unique_ptr<service::Service> make_console(const service::Host& host, Options options, registry::Brokers brokers) {
+    return std::make_unique<Console>(host, options, std::move(brokers));
 }
 
 }  // namespace moldau::console

@@ -143,6 +143,34 @@ class ConsoleTest(unittest.TestCase):
             bob.post("registry/change", method="DELETE", path="/subjects/shared-value")
         self.assertIsNone(bob.get("session")["principal"])
 
+    def test_a_user_gets_the_history_only_of_own_topics(self):
+        for name in ("calm", "hidden"):
+            self.admin.post("topic/create", name=name)
+        self.cli("group", "reset-offsets", "slow", "--topic=calm", "--topic=hidden", "--to-earliest", "--execute")
+        self.addCleanup(self.cli, "group", "delete", "slow")
+        self.admin.post("user/set", name="carol", password="secret", is_new=True)
+        self.cli("acl", "grant", "carol", "--consumer", "--topic", "calm", "--group", "slow")
+        flags = {"with_past": "true", "with_bytes": "true"}
+
+        def rising_lags(console):
+            past = console.get("group", name="slow", with_past="true")["past"]
+            return {each["topic"]: any(point["y"] for point in each["lags"]) for each in past}
+
+        def has_history():
+            self.admin.post("record/produce", topic="hidden", value={"text": "x"})
+            totals = self.admin.get("totals", topic="hidden", **flags)
+            has_rates = all(any(point["y"] for point in totals[name]) for name in ("past_records", "past_bytes"))
+            return has_rates and rising_lags(self.admin) == {"calm": False, "hidden": True}
+
+        processes.wait_until(has_history, "samples", poll_s=0.3)
+        carol = self.log_in("carol")
+        totals = carol.get("totals", **flags)
+        self.assertFalse(any(point["y"] for point in totals["past_records"]))
+        self.assertNotIn("past_bytes", totals)
+        self.assertEqual(rising_lags(carol), {"calm": False})
+        with self.rejected(403):
+            carol.get("totals", topic="hidden", **flags)
+
     def test_pages_show_each_committed_record_once(self):
         self.admin.post("topic/create", name="paged", partitions=3)
         values = [f"value {number}" for number in range(200)]

@@ -17,7 +17,7 @@ struct Options {
     runtime::Workers* provider_workers = nullptr;
 };
 
-/// Requires: on `host.shard`.
-std::unique_ptr<service::Service> make_console(const service::Host& host, Options options);
+/// `brokers` serve only the history of the charts. Requires: on `host.shard`.
+std::unique_ptr<service::Service> make_console(const service::Host& host, Options options, registry::Brokers brokers);
 
 }  // namespace moldau::console

@@ -30,6 +30,20 @@ void write_member(Json& json, const client::MemberInfo& member) {
     json.end_object();
 }
 
+/// A member's assignment may name topics that the user must not describe. Their rows have no end.
+void write_past_lags(Json& json, const History& lags, const std::string& group,
+                     const std::vector<client::LagRow>& rows) {
+    std::set<std::string> topics;
+    for (const client::LagRow& row : rows)
+        if (row.log_end) topics.insert(row.partition.topic);
+    json.key("past").begin_array();
+    for (const std::string& topic : topics) {
+        lags.write_sums(json.begin_object().field("topic", topic).key("lags"), {lag_series_of(group, topic)});
+        json.end_object();
+    }
+    json.end_array();
+}
+
 client::ResetTarget reset_target_of(Input& input) {
     using Kind = client::ResetTarget::Kind;
     constexpr Kind kinds[] = {Kind::earliest, Kind::latest, Kind::offset, Kind::time, Kind::shift};
@@ -79,6 +93,7 @@ Reply get_groups(Call& call) {
 
 Reply get_group(Call& call) {
     const std::string name = call.input.text("name");
+    const bool wants_past = call.input.flag("with_past");
     CLI_CO_CHECK(call.input.check());
     client::GroupClient groups(call.session, {});
     CLI_CO_TRY(group, co_await groups.describe(name));
@@ -89,6 +104,7 @@ Reply get_group(Call& call) {
     json.field("protocol_type", group.protocol_type).field("assignor", group.protocol).field("epoch", group.epoch);
     json.field("coordinator", group.coordinator.value())
         .field("time", call.session.shard().clock().wall_time().value());
+    if (wants_past) write_past_lags(json, call.histories.lags, name, rows);
     json.key("members").begin_array();
     for (const client::MemberInfo& member : group.members) write_member(json, member);
     json.end_array().key("partitions").begin_array();

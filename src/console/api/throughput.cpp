@@ -1,5 +1,5 @@
-// The numbers behind the charts of throughput, for one topic or for all. The node keeps no history: the page derives
-// live rates from totals, and past rates come from the timestamps in the logs.
+// The numbers behind the charts of throughput, for one topic or for all. The page begins with the node's history, and
+// derives further rates from totals. Longer spans come from the timestamps in the logs.
 
 #include <moldau/client/offsets.h>
 
@@ -26,6 +26,7 @@ Reply get_totals(Call& call) {
     client::Session& session = call.session;
     const std::optional<std::string> topic = call.input.optional_text("topic");
     const bool wants_bytes = call.input.flag("with_bytes");
+    const bool wants_past = call.input.flag("with_past");
     CLI_CO_CHECK(call.input.check());
     CLI_CO_TRY(partitions, co_await fetch_partitions(session, topic));
     if (!topic) std::erase_if(partitions, [&](const auto& each) { return is_internal(session.cluster(), each.topic); });
@@ -39,6 +40,14 @@ Reply get_totals(Call& call) {
         std::int64_t bytes = 0;
         for (const auto& [partition, size] : *sizes) bytes += size;
         json.field("bytes", bytes).field("sized_partitions", sizes->size());
+    }
+    if (wants_past) {
+        std::vector<std::string> topics;
+        for (const client::TopicPartition& each : partitions)
+            if (each.partition == 0) topics.push_back(each.topic);
+        call.histories.records.write_sums(json.key("past_records"), topics);
+        // Without any size, no broker has confirmed the user's right to see sizes.
+        if (sizes && !sizes->empty()) call.histories.bytes.write_sums(json.key("past_bytes"), topics);
     }
     co_return json_response(json.end_object());
 }

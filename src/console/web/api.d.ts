@@ -41,7 +41,17 @@ interface Cluster {
 interface Finding { kind: string; message: string; remedy: string }
 interface Problem extends Finding { is_notice: boolean; partition_count: number; partitions: PartitionName[] }
 interface Setting { name: string; value: string | null; source: string; is_read_only: boolean; is_sensitive: boolean; help: string }
-interface Totals { time: number; partitions: number; records: string; bytes?: number; sized_partitions?: number }
+interface Totals {
+  time: number;
+  partitions: number;
+  records: string;
+  bytes?: number;
+  sized_partitions?: number;
+  past_records?: Point[];
+  past_bytes?: Point[];
+}
+interface Point { x: number; y: number | null }
+interface PastLag { topic: string; lags: Point[] }
 interface RateHistory { step_ms: number; steps: { time: number; records: number }[] }
 
 interface MirroredTopic {
@@ -131,6 +141,7 @@ interface Member {
 }
 interface GroupPartition extends PartitionName { lag: number | null; committed: string | null; end: string | null; is_offline: boolean; clients: string[] }
 interface Group {
+  past?: PastLag[];
   name: string;
   type: string;
   state: string;

@@ -5,9 +5,8 @@ import { dateTime, none } from './format.js';
 import { card } from './widgets.js';
 
 /** @import { Child } from './dom.js' */
-/** @typedef {{ x: number, y: number | null }} Point */
 
-const liveSpanMs = 10 * 60_000;
+const liveSpanMs = 60 * 60_000;
 const minSpanMs = 30_000;
 const palette = ['accent', 'violet', 'warn', 'good', 'bad', 'muted'];
 export const maxSeries = palette.length;
@@ -123,12 +122,9 @@ export class TimeChart {
     this.#draw();
   }
 
-  /**
-   * @param {string} name
-   * @param {Point[]} points by time
-   */
-  replace(name, points) {
-    this.#series = new Map([[name, points]]);
+  /** @param {[name: string, points: Point[]][]} series each by time */
+  replace(series) {
+    this.#series = new Map(series);
     fill(this.#value);
     this.#draw();
   }

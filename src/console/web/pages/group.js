@@ -27,6 +27,17 @@ function lagOf(partitions) {
 }
 
 /**
+ * @param {PastLag[]} past
+ * @returns {Point[]}
+ */
+function pastTotal(past) {
+  return (past[0]?.lags ?? []).map(({ x }, index) => {
+    const values = past.map(({ lags }) => lags[index]?.y ?? null);
+    return { x, y: values.includes(null) ? null : sum(values) };
+  });
+}
+
+/**
  * @param {AbortSignal} signal
  * @returns {(group: Group) => Child}
  */
@@ -56,6 +67,9 @@ function lagTab(signal) {
     const series = topics.length > maxSeries
       ? [['All topics', total]]
       : topics.map((topic) => [topic, lagOf(group.partitions.filter((row) => row.topic === topic))]);
+    if (group.past) {
+      chart.replace(topics.length > maxSeries ? [['All topics', pastTotal(group.past)]] : group.past.map(({ topic, lags }) => [topic, lags]));
+    }
     if (group.partitions.some((row) => row.is_offline)) chart.add(group.time, new Map(series.map(([name]) => [name, null])), null);
     else if (total === null) chart.clear('The lag is known once the group has committed an offset.');
     else chart.add(group.time, new Map(series), total);
@@ -142,7 +156,7 @@ export function groupPage({ parts: [name = '', tab = ''], signal }) {
       showTab(group),
     ];
   };
-  const content = live(signal, { load: () => get('group', { name }, signal), show, everyMs: 2000 });
+  const content = live(signal, { load: () => get('group', { name, with_past: !group }, signal), show, everyMs: 2000 });
   return page({ title: name, parent: ['Groups', 'groups'], actions },
     tabs(['groups', name], [['', 'Lag'], ['members', 'Members'], ['settings', 'Settings']], tab), content.element);
 }

@@ -47,11 +47,17 @@ export function throughputCharts(signal, topic) {
 
   /** @type {Totals | null} */
   let before = null;
+  let needsPast = true;
   repeat(signal, 2000, async () => {
     try {
       /** @type {Totals} */
-      const now = await getWithSizes('totals', { topic }, signal);
+      const now = await getWithSizes('totals', { topic, with_past: needsPast }, signal);
       volume.element.hidden = denied.cluster;
+      if (now.past_records) {
+        needsPast = false;
+        if (!span.value) records.replace([['Records', now.past_records]]);
+        if (!before) volume.replace([['Bytes', now.past_bytes ?? []]]);
+      }
       if (before) {
         const rates = ratesBetween(before, now);
         if (!span.value) records.add(now.time, new Map([['Records', rates.records]]), rates.records);
@@ -69,11 +75,13 @@ export function throughputCharts(signal, topic) {
     setParameters({ span: chosen });
     records.clear(chosen ? 'Loading…' : 'Measuring…');
     const period = spans[chosen];
+    needsPast ||= !period;
     if (!period) return;
     try {
       /** @type {RateHistory} */
       const { steps, step_ms: stepMs } = await get('history', { topic, span_ms: period.ms }, signal);
-      if (span.value === chosen) records.replace('Records', steps.reverse().map((step) => ({ x: step.time, y: step.records * period.unitMs / stepMs })));
+      const points = steps.reverse().map((step) => ({ x: step.time, y: step.records * period.unitMs / stepMs }));
+      if (span.value === chosen) records.replace([['Records', points]]);
     } catch (error) {
       if (span.value === chosen && !signal.aborted) records.clear(sentence(error));
     }

@@ -14,7 +14,8 @@ import { action, badge, card, checkbox, emptyState, field, input, link, page, se
 
 /** @param {Sized} log a topic or a partition */
 export function tieredSize({ bytes: local, remote_bytes: remote }) {
-  return remote === undefined ? bytes(local) : `${bytes(local)} local, ${bytes(remote)} remote`;
+  if (remote === undefined) return bytes(local);
+  return [h('span', { class: 'nowrap' }, bytes(local)), h('div', { class: 'muted small nowrap' }, `${bytes(remote)} remote`)];
 }
 
 /** @returns {import('../lib/table.js').Column<Sized>} */

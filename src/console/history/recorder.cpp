@@ -1,0 +1,98 @@
+#include "history/recorder.h"
+
+#include <moldau/client/offsets.h>
+
+#include "api/group_survey.h"
+
+namespace moldau::console {
+namespace {
+
+/// The interval doubles from the first to the usual one, so that a new node soon has something to show.
+constexpr runtime::Duration first_sample_interval = std::chrono::seconds(1);
+constexpr runtime::Duration usual_sample_interval = std::chrono::seconds(3600 / History::max_samples);
+constexpr runtime::Duration sample_timeout = std::chrono::seconds(5);
+
+/// Returns the growth of each topic in a second. It is unknown if a partition lacks a figure, or has shrunk.
+template <class Figures>
+History::Values growth_rates(const client::TopicPartitionSet& partitions, const Figures& before, const Figures& now,
+                             double seconds) {
+    History::Values rates;
+    for (const client::TopicPartition& name : partitions) {
+        std::optional<double>& rate = rates.try_emplace(name.topic, 0).first->second;
+        const auto first = value_at(before, name);
+        const auto last = value_at(now, name);
+        if (rate && first && last && *last >= *first) {
+            *rate += static_cast<double>(*last - *first) / seconds;
+        } else {
+            rate.reset();
+        }
+    }
+    return rates;
+}
+
+}  // namespace
+
+Recorder::Recorder(runtime::Shard& shard, runtime::Transport& transport, registry::Brokers brokers)
+    : shard_(shard),
+      connector_(shard, transport, std::move(brokers.credentials)),
+      session_(shard, connector_, {{brokers.bootstrap}, sample_timeout}) {
+    connector_.set_client_id("moldau-console-history");
+}
+
+void Recorder::start() {
+    runtime::spawn(shard_, run(running_.enter()));
+}
+
+runtime::Task<void> Recorder::stop() {
+    is_stopping_ = true;
+    stopped_.notify_all();
+    session_.close();
+    co_await running_.close();
+}
+
+runtime::Task<void> Recorder::run([[maybe_unused]] runtime::Gate::Hold hold) {
+    for (auto interval = first_sample_interval; !is_stopping_;
+         interval = std::min(2 * interval, usual_sample_interval)) {
+        co_await stopped_.wait(shard_.now() + interval);
+        if (!is_stopping_) co_await sample_logs();
+        if (!is_stopping_) co_await sample_lags();
+    }
+}
+
+runtime::Task<void> Recorder::sample_logs() {
+    std::optional<Logs> before = std::exchange(last_logs_, std::nullopt);
+    client::Outcome<client::TopicPartitionSet> partitions = co_await fetch_partitions(session_, std::nullopt);
+    const Timestamp time = shard_.clock().wall_time();
+    if (!partitions) {
+        histories_.records.add(time, std::nullopt);
+        histories_.bytes.add(time, std::nullopt);
+        co_return;
+    }
+    Logs now{shard_.now(), std::move(*partitions), {}, {}};
+    now.ends = co_await read_offsets(session_, now.partitions, client::latest_offset);
+    now.sizes = (co_await read_sizes(session_, now.partitions)).value_or(PartitionSizes());
+    if (before) {
+        client::TopicPartitionSet created;
+        std::ranges::set_difference(now.partitions, before->partitions, std::inserter(created, created.end()));
+        for (const client::TopicPartition& name : created) before->sizes[name] = 0;
+        before->ends.merge(co_await read_offsets(session_, std::move(created), client::earliest_offset));
+        const double seconds = std::chrono::duration<double>(now.read_at - before->read_at).count();
+        histories_.records.add(time, growth_rates(now.partitions, before->ends, now.ends, seconds));
+        histories_.bytes.add(time, growth_rates(now.partitions, before->sizes, now.sizes, seconds));
+    }
+    last_logs_ = std::move(now);
+}
+
+runtime::Task<void> Recorder::sample_lags() {
+    const client::Outcome<GroupSummaries> groups = co_await survey_groups(session_);
+    std::optional<History::Values> lags;
+    if (groups) {
+        lags.emplace();
+        for (const auto& [id, group] : *groups)
+            for (const auto& [topic, lag] : group.lags)
+                lags->emplace(lag_series_of(id, topic), group.is_lag_partial ? std::nullopt : lag);
+    }
+    histories_.lags.add(shard_.clock().wall_time(), lags);
+}
+
+}  // namespace moldau::console
