@@ -76,6 +76,12 @@ class TestcontainersTest(unittest.TestCase):
         for variant in ("apache", "confluent", "old-zookeeper", "old-kraft"):
             self.check("java", "latest", variant)
 
+    def test_java_with_three_brokers(self):
+        log_dirs = "/opt/kafka/bin/kafka-log-dirs.sh --bootstrap-server localhost:9093 --describe"
+        self.check("java", "latest", "apache-cluster", f"{log_dirs} | grep -o '\"broker\"'")
+        segment = f"/var/lib/kafka/data/__cluster_metadata-0/{0:020}.log"
+        self.check("java", "latest", "confluent-cluster", f"kafka-metadata-shell --snapshot {segment} ls /brokers")
+
     def test_python(self):
         self.check("python", "latest", "zookeeper")
         self.check("python", "8.0.0", "kraft")

@@ -38,6 +38,14 @@ public final class RoundTrip {
                 var kafka = new org.testcontainers.containers.KafkaContainer(confluent).withKraft();
                 run(kafka, kafka::getBootstrapServers, value);
             }
+            case "apache-cluster" -> {
+                var nodes = ThreeNodes.start(() -> new KafkaContainer(image.asCompatibleSubstituteFor("apache/kafka")), arguments[3]);
+                run(nodes.get(0), nodes.get(0)::getBootstrapServers, value);
+            }
+            case "confluent-cluster" -> {
+                var nodes = ThreeNodes.start(() -> new ConfluentKafkaContainer(confluent), arguments[3]);
+                run(nodes.get(0), nodes.get(0)::getBootstrapServers, value);
+            }
             default -> throw new IllegalArgumentException(arguments[1]);
         }
     }
