@@ -13,9 +13,9 @@ import soak
 
 SIZE_MIB = 200
 # Five seconds with a full disk, and some heartbeats.
-HAND_OVER_LIMIT_S = soak.speed_limit_s(20)
+HAND_OVER_LIMIT_S = soak.speed_limit_s(10)
 # It leads again once it has had room for half a minute.
-RETURN_LIMIT_S = soak.speed_limit_s(60)
+RETURN_LIMIT_S = soak.speed_limit_s(40)
 
 
 def fill(path):

@@ -47,7 +47,7 @@ class HungDiskTest(rig.FaultTest):
             disk.freeze()
             try:
                 begin = time.monotonic()
-                rig.processes.wait_until(is_replaced, "other leaders", soak.speed_limit_s(20 if holds_metadata else 10))
+                rig.processes.wait_until(is_replaced, "other leaders", soak.speed_limit_s(17 if holds_metadata else 10))
                 print(f"others lead after {time.monotonic() - begin:.1f} s", flush=True)
                 node.wait_for_log(f"the disk of {directory} hangs")
                 words = ("cluster", "health", "--bootstrap", f"{witness.host}:{witness.port}")
