@@ -106,10 +106,11 @@ class OptionalFeaturesTest(rig.FaultTest):
         settings |= {"moldau.http.listener": target, "moldau.balance.enable": "true"}
         source = Site(self.enterContext(moldau_broker.MoldauBroker()).address)
         site = Site(self.enterContext(moldau_broker.MoldauBroker(overrides=settings)).address)
+        source.run("topic", "create", "mirrored")
         source.write("mirrored", ["a"])
         site.run("mirror", "create", "dr", "--source", source.bootstrap, "--topics", ".*", "--execute")
         tiers.create(site, "tiered")
-        site.write("tiered", tiers.values(0, 1000))
+        site.write("tiered", tiers.values(0, 1000), *tiers.SMALL_BATCHES)
         prometheus = Prometheus(directory, {target: {}})
         self.addCleanup(prometheus.server.kill)
         text = (CONFIG / "grafana-dashboard.json").read_text().replace("$__rate_interval", "10s")

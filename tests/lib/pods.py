@@ -24,7 +24,7 @@ class Pods:
         self.latest = {}  # by name; also deleted ones
         self.stops = []  # the name of each stopped node, with the others of its StatefulSet that were not ready
         self._restarted = set()
-        events = api.open("GET", f"/api/v1/namespaces/{namespace}/pods?watch=true", timeout_s=None)
+        events = api.open("GET", f"/api/v1/namespaces/{namespace}/pods?watch=true&resourceVersion=0", timeout_s=None)
         threading.Thread(target=self._watch, args=(events,), daemon=True).start()
 
     def _watch(self, events):
