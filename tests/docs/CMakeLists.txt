@@ -6,3 +6,4 @@ add_test(NAME docs.configuration
   COMMAND configuration_reference --check "${CMAKE_SOURCE_DIR}/docs/CONFIGURATION.md")
 add_test(NAME docs.settings COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/settings_test.py")
 add_test(NAME docs.links COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/links_test.py")
+add_test(NAME docs.figures COMMAND "${Python3_EXECUTABLE}" "${CMAKE_SOURCE_DIR}/tests/bench/figures.py" --check)

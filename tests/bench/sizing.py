@@ -1,0 +1,74 @@
+"""Derives the measured rows of docs/operations/sizing.md from the tables of docs/BENCHMARKS.md."""
+
+import decimal
+import math
+import re
+
+import chart
+from headlines import MOLDAU, numbers_in, replace_once
+
+MOLDAU_CPU = 9
+# The loads of the benchmark's rows.
+STEADY_RECORDS_PER_S, RESIDENT_REPLICAS, STARTED_PARTITIONS = 2_000, 9_000, 10_000
+# The loads of the page's examples.
+GROUPS, SMALL_RECORDS_PER_S, SINGLE_RECORDS_PER_S = 2, 500_000, 100_000
+
+
+def round_up(value):
+    """Returns the value as text, rounded up to two significant digits."""
+    context = decimal.Context(prec=2, rounding=decimal.ROUND_CEILING)
+    return f"{context.create_decimal(f'{value:.6g}').normalize():,f}"
+
+
+def update(page, results):
+    """Returns the page's text with the figures of `results`, which is the text of BENCHMARKS.md."""
+
+    def figure(section, row, column=MOLDAU):
+        return numbers_in(chart.read_cells(results, section, row)[column])[0]
+
+    def record_cost(cpu_us, writes):
+        return f"{round_up(cpu_us)} CPU us and {round_up(writes)} disk writes a record"
+
+    write_s_per_gb = figure("cluster", "3 nodes: produce 1 KiB, acks=all", MOLDAU_CPU)
+    read_s_per_gb = max(figure("pinned", f"fetch 1 KiB, {cache}", MOLDAU_CPU) for cache in ("hot", "cold"))
+    tls_s_per_gb = max(
+        figure("security", f"TLS: {row}", MOLDAU_CPU) - figure("pinned", row, MOLDAU_CPU)
+        for row in ("produce 1 KiB, acks=1", "fetch 1 KiB, hot")
+    )
+    small_us, small_writes = figure("keyed", "300 partitions: CPU"), figure("keyed", "300 partitions: disk")
+    single_us, single_writes = figure("keyed", "steady: CPU"), figure("keyed", "steady: disk") / STEADY_RECORDS_PER_S
+    replica_kb = 1000 * figure("cluster", "3 nodes: resident") / RESIDENT_REPLICAS
+    replica_ms = 1000 * figure("pinned", "many partitions: start after a clean stop") / STARTED_PARTITIONS
+
+    # Each example's brokers, its GB/s, and the cores that its writes keep busy in the whole cluster.
+    examples = (
+        (3, 0.1, 0.1 * write_s_per_gb),
+        (3, 0.1, SMALL_RECORDS_PER_S * small_us / 1e6),
+        (6, 1, write_s_per_gb),
+        (30, 0.1, SINGLE_RECORDS_PER_S * single_us / 1e6),
+    )
+    busy_cores = [(cores + GROUPS * gb_per_s * read_s_per_gb) / brokers for brokers, gb_per_s, cores in examples]
+    rows = {
+        "write batches of up to 1 MB": [f"{round_up(write_s_per_gb)} CPU s/GB"],
+        "write small batches at full load, 300 partitions": [record_cost(small_us, small_writes)],
+        "the same with 3,000 partitions": [
+            record_cost(figure("keyed", "3,000 partitions: CPU"), figure("keyed", "3,000 partitions: disk"))
+        ],
+        "write single records at a low rate": [record_cost(single_us, single_writes)],
+        "read, for each group": [f"{round_up(read_s_per_gb)} CPU s/GB"],
+        "TLS": [f"{round_up(tls_s_per_gb)} CPU s/GB more at each broker that receives or sends the bytes"],
+        "a replica": [f"{round_up(replica_kb)} kB of memory, and {round_up(replica_ms)} ms at a start"],
+        "busy cores": [round_up(cores) for cores in busy_cores],
+        "cores to provide": [str(2 * math.ceil((2 * cores + 1) / 2)) for cores in busy_cores],
+        "disk writes a second": [
+            "400 of 256 KiB, and their syncs",
+            round_up(SMALL_RECORDS_PER_S * small_writes / 3),
+            "2,000 of 256 KiB, and their syncs",
+            f"{round_up(SINGLE_RECORDS_PER_S * single_writes / 30)} of at least 4 KiB",
+        ],
+    }
+    for label, cells in rows.items():
+        first_cells = rf"(?m)^\| {re.escape(label)} \|" + r"[^|\n]*\|" * len(cells)
+        page = replace_once(first_cells, f"| {' | '.join([label, *cells])} |", page)
+    excess = SMALL_RECORDS_PER_S / figure("keyed", "300 partitions: 1,000 in flight")
+    return replace_once(r"\w+ times the measured rate", f"{excess:.0f} times the measured rate", page)
