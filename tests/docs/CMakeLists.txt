@@ -7,3 +7,7 @@ add_test(NAME docs.configuration
 add_test(NAME docs.settings COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/settings_test.py")
 add_test(NAME docs.links COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/links_test.py")
 add_test(NAME docs.figures COMMAND "${Python3_EXECUTABLE}" "${CMAKE_SOURCE_DIR}/tests/bench/figures.py" --check)
+
+add_test(NAME docs.commands COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py")
+set_tests_properties(docs.commands PROPERTIES TIMEOUT 600 SKIP_REGULAR_EXPRESSION "OK \\(skipped="
+  ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>;MOLDAU_SANITIZE=${MOLDAU_SANITIZE}")
