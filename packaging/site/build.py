@@ -55,6 +55,15 @@ def adapt_lists(text: str) -> str:
     return re.sub(r"(?m)^```(?s:.*?)^```|^(?P<marker>- |\d+\. ).*(?:\n+ +.*)*", adapt_item, text)
 
 
+def adapt_tables(text: str) -> str:
+    """Removes two things that MkDocs would show: comments beside a table, and the backslash of a bar in code."""
+
+    def adapt_row(row: re.Match[str]) -> str:
+        return re.sub("`[^`]*`", lambda code: code[0].replace(r"\|", "|"), row[0])
+
+    return re.sub(r"(?m)^\|.*", adapt_row, re.sub(r"(?m)^<!--.*-->$", "", text))
+
+
 def stage(path: Path) -> None:
     """Copies the file or folder to SOURCES, with everything that it links to."""
     target = SOURCES / (site_name(path) + added_suffix(path))
@@ -77,8 +86,7 @@ def stage(path: Path) -> None:
         return link["before"] + link["path"].rstrip("/") + added_suffix(linked)
 
     text = page.read_text() if page.exists() else list_folder(path)
-    text = re.sub(r"(?m)^<!--.*-->$", "", text)  # MkDocs takes a comment after a table for a row.
-    target.write_text(adapt_lists(CODE_OR_RELATIVE_LINK.sub(follow, text)))
+    target.write_text(adapt_lists(adapt_tables(CODE_OR_RELATIVE_LINK.sub(follow, text))))
 
 
 def read_menu() -> list[object]:

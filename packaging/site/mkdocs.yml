@@ -13,6 +13,7 @@ theme:
       toggle: {icon: material/weather-night, name: Dark page}
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
+      primary: blue  # The default is too dark for links.
       toggle: {icon: material/weather-sunny, name: Light page}
 plugins: [search]
 markdown_extensions:
