@@ -56,10 +56,13 @@ def adapt_lists(text: str) -> str:
 
 
 def adapt_tables(text: str) -> str:
-    """Removes two things that MkDocs would show: comments beside a table, and the backslash of a bar in code."""
+    """Makes MkDocs treat comments beside a table, escaped bars in code and "<two words>" as GitHub does."""
+
+    def adapt_span(span: re.Match[str]) -> str:
+        return "&lt;" if span[0] == "<" else span[0].replace(r"\|", "|")
 
     def adapt_row(row: re.Match[str]) -> str:
-        return re.sub("`[^`]*`", lambda code: code[0].replace(r"\|", "|"), row[0])
+        return re.sub(r"`[^`]*`|<(?=\w+ \w+>)", adapt_span, row[0])
 
     return re.sub(r"(?m)^\|.*", adapt_row, re.sub(r"(?m)^<!--.*-->$", "", text))
 
