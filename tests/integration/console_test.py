@@ -171,6 +171,16 @@ class ConsoleTest(unittest.TestCase):
         with self.rejected(403):
             carol.get("totals", topic="hidden", **flags)
 
+    def test_written_bytes_do_not_fall_with_the_size_of_a_log(self):
+        self.cli("topic", "create", "small", "--config", "internal.segment.bytes=2000")
+        for _ in range(3):
+            self.cli("produce", "small", stdin="x" * 1500 + "\n")
+        self.admin.post("topic/empty", name="small")
+        processes.wait_until(
+            lambda: self.admin.get("topic", name="small", with_bytes="true")["bytes"] < 3000, "the deletion"
+        )
+        self.assertGreater(self.admin.get("totals", topic="small", with_bytes="true")["bytes"], 4500)
+
     def test_pages_show_each_committed_record_once(self):
         self.admin.post("topic/create", name="paged", partitions=3)
         values = [f"value {number}" for number in range(200)]

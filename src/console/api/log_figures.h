@@ -30,6 +30,16 @@ using PartitionSizes = std::map<client::TopicPartition, std::int64_t>;
 runtime::Task<std::optional<PartitionSizes>> read_sizes(client::Session& session,
                                                         const client::TopicPartitionSet& partitions);
 
+/// Two counts of a partition can be compared only if its leader is the same.
+struct WrittenBytes {
+    PartitionSizes counts;
+    std::map<client::TopicPartition, NodeId> leaders;
+};
+
+/// Returns the leaders' counters, which retention does not lower; `nullopt` if the user may not describe the cluster.
+runtime::Task<std::optional<WrittenBytes>> read_written_bytes(client::Session& session,
+                                                              const client::TopicPartitionSet& partitions);
+
 template <class Map>
 std::optional<typename Map::mapped_type> value_at(const Map& map, const typename Map::key_type& key) {
     const auto found = map.find(key);

@@ -34,20 +34,24 @@ Reply get_totals(Call& call) {
     Json json;
     json.begin_object().field("time", session.shard().clock().wall_time().value());
     json.field("partitions", ends.size()).field("records", std::to_string(sum_of(ends)));
-    std::optional<PartitionSizes> sizes;
-    if (wants_bytes) sizes = co_await read_sizes(session, partitions);
-    if (sizes) {
+    std::optional<WrittenBytes> written;
+    if (wants_bytes) written = co_await read_written_bytes(session, partitions);
+    if (written) {
         std::int64_t bytes = 0;
-        for (const auto& [partition, size] : *sizes) bytes += size;
-        json.field("bytes", bytes).field("sized_partitions", sizes->size());
+        std::uint32_t leaders_hash = 0;
+        for (const auto& [partition, count] : written->counts) {
+            bytes += count;
+            leaders_hash = 31 * leaders_hash + static_cast<std::uint32_t>(written->leaders[partition].value());
+        }
+        json.field("bytes", bytes).field("sized_partitions", written->counts.size()).field("leaders", leaders_hash);
     }
     if (wants_past) {
         std::vector<std::string> topics;
         for (const client::TopicPartition& each : partitions)
             if (each.partition == 0) topics.push_back(each.topic);
         call.histories.records.write_sums(json.key("past_records"), topics);
-        // Without any size, no broker has confirmed the user's right to see sizes.
-        if (sizes && !sizes->empty()) call.histories.bytes.write_sums(json.key("past_bytes"), topics);
+        // Without any count, no broker has confirmed the user's right to see bytes.
+        if (written && !written->counts.empty()) call.histories.bytes.write_sums(json.key("past_bytes"), topics);
     }
     co_return json_response(json.end_object());
 }

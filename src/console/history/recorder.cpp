@@ -70,15 +70,17 @@ runtime::Task<void> Recorder::sample_logs() {
     }
     Logs now{shard_.now(), std::move(*partitions), {}, {}};
     now.ends = co_await read_offsets(session_, now.partitions, client::latest_offset);
-    now.sizes = (co_await read_sizes(session_, now.partitions)).value_or(PartitionSizes());
+    now.written = (co_await read_written_bytes(session_, now.partitions)).value_or(WrittenBytes());
     if (before) {
+        for (const auto& [name, leader] : now.written.leaders)
+            if (value_at(before->written.leaders, name) != leader) before->written.counts.erase(name);
         client::TopicPartitionSet created;
         std::ranges::set_difference(now.partitions, before->partitions, std::inserter(created, created.end()));
-        for (const client::TopicPartition& name : created) before->sizes[name] = 0;
+        for (const client::TopicPartition& name : created) before->written.counts[name] = 0;
         before->ends.merge(co_await read_offsets(session_, std::move(created), client::earliest_offset));
         const double seconds = std::chrono::duration<double>(now.read_at - before->read_at).count();
         histories_.records.add(time, growth_rates(now.partitions, before->ends, now.ends, seconds));
-        histories_.bytes.add(time, growth_rates(now.partitions, before->sizes, now.sizes, seconds));
+        histories_.bytes.add(time, growth_rates(now.partitions, before->written.counts, now.written.counts, seconds));
     }
     last_logs_ = std::move(now);
 }

@@ -23,7 +23,7 @@ class Recorder {
         runtime::TimePoint read_at;
         client::TopicPartitionSet partitions;
         client::PartitionOffsets ends;
-        PartitionSizes sizes;
+        WrittenBytes written;
     };
 
     runtime::Task<void> run(runtime::Gate::Hold hold);

@@ -47,6 +47,7 @@ interface Totals {
   records: string;
   bytes?: number;
   sized_partitions?: number;
+  leaders?: number;
   past_records?: Point[];
   past_bytes?: Point[];
 }

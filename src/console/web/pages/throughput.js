@@ -19,7 +19,7 @@ const spans = {
 };
 
 /**
- * Returns the rates between two samples. A rate is null if the samples count different partitions, or data was deleted.
+ * Returns the rates between two samples. A rate is null if the samples count different partitions, or at other leaders.
  * @param {Totals} before
  * @param {Totals} now
  */
@@ -29,7 +29,7 @@ function ratesBetween(before, now) {
     (isComparable && growth >= 0 && seconds > 0 ? growth / seconds : null);
   return {
     records: rate(Number(BigInt.asIntN(64, BigInt(now.records) - BigInt(before.records))), now.partitions === before.partitions),
-    bytes: rate((now.bytes ?? NaN) - (before.bytes ?? NaN), now.sized_partitions === before.sized_partitions),
+    bytes: rate((now.bytes ?? NaN) - (before.bytes ?? NaN), now.sized_partitions === before.sized_partitions && now.leaders === before.leaders),
   };
 }
 
