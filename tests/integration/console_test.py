@@ -29,6 +29,7 @@ class ConsoleTest(unittest.TestCase):
             "authorizer.class.name": secured.AUTHORIZER,
             "super.users": "User:admin;User:ANONYMOUS",
             "transaction.state.log.num.partitions": 1,
+            "log.initial.task.delay.ms": 0,
             "offsets.topic.num.partitions": 1,
             "moldau.console.listener": console_api.ANY_PORT,
             "moldau.registry.listener": console_api.ANY_PORT,
