@@ -14,6 +14,7 @@ from mirror_test import TwoNodes, numbers
 # isort: split
 import moldau_broker
 import wire
+from cutting_proxy import CuttingProxy
 
 COMPACTS_AT_ONCE = {"log.cleaner.backoff.ms": 50, "log.cleaner.min.cleanable.ratio": 0.01, "log.roll.ms": 100}
 # The last marker of a known producer stays.
@@ -170,6 +171,28 @@ class OlderRecordsTest(Drill):
         self.b.run("mirror", "switch", "dr", "--execute")
         self.assertEqual((self.a.read("t"), self.b.read("t")), (numbers(0, 1000), numbers(0, 1000)))
         self.assertEqual(self.committed(self.node_b, "readers"), 400)
+
+    def test_restore_waits_while_the_source_fails_the_comparison_of_first_offsets(self):
+        (port,) = processes.free_ports(1)
+        self.start({"advertised.listeners": f"PLAINTEXT://127.0.0.1:{port}"})
+        proxy = CuttingProxy(port, self.node_a.port, 0)
+        self.addCleanup(proxy.close)
+        proxy.is_cutting = False
+        self.a.run("topic", "create", "t", "--config", "retention.ms=-1")
+        self.a.write("t", numbers(0, 10))
+        self.mirror()
+        self.b.wait_for("dr", "t", high_watermark=10)
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.b.run("topic", "trim", "t:0", "--before", 9, "--execute")
+        self.b.run("mirror", "attach", "dr", "--execute")
+        # A search by time gets a leader epoch that the source does not know.
+        search, failing = (b"t\2" + struct.pack(">iiq", 0, epoch, 0) for epoch in (-1, 99))
+        proxy.rewrite = lambda frame: frame.replace(search, failing) if frame[5] == wire.LIST_OFFSETS else frame
+        self.b.rejects("mirror", "restore", "dr", "--wait", "5s", "--execute")
+        self.assertIn("is not compared", self.differences(self.b, "dr"))
+        proxy.rewrite = bytes
+        self.b.run("mirror", "restore", "dr", "--execute")
+        self.assertEqual(self.b.read("t"), numbers(0, 10))
 
     def test_restore_prints_offsets_that_can_be_set_again(self):
         self.start_with_copy(1000)

@@ -36,6 +36,7 @@ class CuttingProxy:
         self._lock = threading.Lock()
         self.cuts = 0
         self.is_cutting = True
+        self.rewrite = bytes  # gets each request, and returns what the broker receives
         self._listener = socket.create_server(("127.0.0.1", port), backlog=64)
         threading.Thread(target=self._accept, daemon=True).start()
 
@@ -76,7 +77,7 @@ class CuttingProxy:
                 cut = self._draw_cut() if key == PRODUCE else None
                 if cut == "answer":
                     pair.swallow = correlation_id
-                pair.broker.sendall(frame)
+                pair.broker.sendall(self.rewrite(frame))
                 if cut == "at once":
                     return self._cut(pair)
         except OSError:

@@ -106,8 +106,8 @@ class MirrorRun {
             if (reads) CLI_CO_CHECK(check_no_loss(operation_, differences, {round_problems::source_ahead}));
             // The tables show these.
             std::erase_if(differences, [this](const MirrorDifference& each) {
-                return is_of_kind(each,
-                                  {log_differences::lag, round_problems::incomplete, round_problems::resetting}) ||
+                return is_of_kind(each, {log_differences::lag, round_problems::incomplete, round_problems::uncompared,
+                                         round_problems::resetting}) ||
                        (asked_.verb == Verb::restore && each.kind == log_differences::diverged);
             });
         } else {

@@ -187,8 +187,8 @@ bool is_of_kind(const MirrorDifference& difference, std::initializer_list<std::s
 bool passes_by_itself(const MirrorDifference& difference) {
     using namespace round_problems;
     // A doubt remains only while the topic is behind, and its records are read afterwards.
-    return is_of_kind(difference,
-                      {log_differences::lag, offsets, incomplete, group, resetting, in_use, unverified, unwatched});
+    return is_of_kind(difference, {log_differences::lag, offsets, incomplete, uncompared, group, resetting, in_use,
+                                   unverified, unwatched});
 }
 
 Task<Outcome<MirrorComparison>> compare_with_source(const MirrorOperation& operation, RecordScope scope) {

@@ -115,7 +115,8 @@ class MirrorRestore {
         }
         if (!incomplete.empty()) co_return co_await copy_again(overview, {incomplete.begin(), incomplete.end()});
         for (const MirrorDifference& each : comparison.differences)
-            if (is_of_kind(each, {log_differences::diverged, round_problems::unverified, round_problems::unwatched}) ||
+            if (is_of_kind(each, {log_differences::diverged, round_problems::uncompared, round_problems::unverified,
+                                  round_problems::unwatched}) ||
                 (each.kind == log_differences::lag && copied_again_.contains(each.subject)))
                 co_return reason_behind(comparison.differences, each);
         co_return "";

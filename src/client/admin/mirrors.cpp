@@ -194,7 +194,8 @@ std::optional<std::int64_t> MirroredTopic::lag_ms() const {
 
 bool RoundProblem::needs_operator() const {
     return kind != round_problems::incomplete && kind != round_problems::resetting && kind != round_problems::group &&
-           kind != round_problems::expired && kind != round_problems::unwatched && !is_warning();
+           kind != round_problems::expired && kind != round_problems::unwatched && kind != round_problems::uncompared &&
+           !is_warning();
 }
 
 std::string RoundProblem::to_text() const {

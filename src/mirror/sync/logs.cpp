@@ -26,10 +26,17 @@ class LogRound {
         OffsetQueries queries;
         for (const auto& [name, retention] : round_.source_retentions) {
             const auto topic = round_.overview.topics.find(name);
-            if (topic == round_.overview.topics.end() || topic->second.state != MirrorState::mirroring) continue;
+            if (topic == round_.overview.topics.end()) continue;
+            // This broker may learn of the end of a restore later than the command.
+            if (topic->second.state == MirrorState::restoring)
+                round_.report(round_problems::uncompared, name, "it is not compared while it is being restored");
+            if (topic->second.state != MirrorState::mirroring) continue;
             for (std::int32_t index = 0; std::cmp_less(index, topic->second.partitions.size()); ++index) {
                 const client::MirrorPartition* own = topic->second.find(index);
-                if (own != nullptr && (own->log_start > Offset(0) || own->open_transactions > 0))
+                if (own == nullptr)
+                    note(round_problems::uncompared, {name, index},
+                         "is not compared, because its leader has not responded");
+                else if (own->log_start > Offset(0) || own->open_transactions > 0)
                     queries[{name, index}] = client::earliest_offset;
             }
         }
@@ -59,7 +66,7 @@ class LogRound {
             if (response.error == ErrorCode::none) {
                 offsets[name] = response.offset;
             } else {
-                note(round_problems::incomplete, name,
+                note(round_problems::uncompared, name,
                      fmt::format("is not compared, because the source responds with {}", name_of(response.error)));
             }
         }

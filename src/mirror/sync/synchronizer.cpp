@@ -97,7 +97,7 @@ RoundKind Synchronizer::begin_round() {
     // Otherwise a problem that only some rounds see would vanish for a while.
     const auto is_of_logs = [](const client::RoundProblem& problem) {
         return problem.kind == round_problems::older || problem.kind == round_problems::deletions ||
-               problem.kind == round_problems::round;
+               problem.kind == round_problems::uncompared || problem.kind == round_problems::round;
     };
     kind.compares_logs = kind.is_awaited || is_new || begun_rounds_ % rounds_per_log_comparison == 0 ||
                          std::ranges::any_of(problems_, is_of_logs);

@@ -65,6 +65,7 @@ inline constexpr std::string_view topic = "topic";                 ///< a topic
 inline constexpr std::string_view source_ahead = "source-ahead";   ///< a promoted topic
 inline constexpr std::string_view offsets = "offsets";             ///< a group, or none
 inline constexpr std::string_view incomplete = "incomplete";       ///< a topic; passes by itself
+inline constexpr std::string_view uncompared = "uncompared";       ///< a topic that may lack older records
 inline constexpr std::string_view acls = "acls";                   ///< none
 inline constexpr std::string_view acls_stopped = "acls-stopped";   ///< none; they are equal so far
 inline constexpr std::string_view replicas = "replicas";           ///< none; only a warning
