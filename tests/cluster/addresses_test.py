@@ -77,7 +77,12 @@ class AddressesTest(rig.FaultTest):
             self.place(cluster, [4 if node is moved else node.id for node in cluster.nodes], **settings)
             moved.start()
             cluster.wait_until_in_sync()
-            controller.wait_for_log(f"leadership returns to broker {moved.id} once")
+
+            def has_decided():
+                waits = any(f"returns to broker {moved.id} once" in line for line in controller.server.lines())
+                return waits or cluster.wait_for_leader(rig.TOPIC) is moved
+
+            rig.processes.wait_until(has_decided, "the controller's decision")
             self.assertIsNot(cluster.wait_for_leader(rig.TOPIC), moved)
             published_at = time.monotonic()
             self.publish_names(cluster)
