@@ -1,6 +1,5 @@
 moldau_unit_test(node
   SOURCES
-    broker_addresses_test.cpp
     broker_lifecycle_test.cpp
     brokers_test.cpp
     control_test.cpp
@@ -20,5 +19,6 @@ moldau_unit_test(node
     remote_controller_test.cpp
     stall_watch_test.cpp
     view_test.cpp
+    broker_addresses_test.cpp
   PRECOMPILED node)
 target_compile_definitions(node_test PRIVATE GOLDEN_DIRECTORY="${CMAKE_SOURCE_DIR}/tests/golden/raft")
