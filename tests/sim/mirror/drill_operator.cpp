@@ -271,7 +271,9 @@ class DrillOperator {
         client::GroupClient groups(session, [](const std::string&) {});
         groups.set_patience({});
         const client::PartitionOffsets offsets{{std::move(name), Offset(offset)}};
-        CLI_CO_CHECK(co_await groups.commit(mirrored_group, {}, offsets));
+        CLI_CO_TRY(errors, co_await groups.commit(mirrored_group, {}, offsets));
+        for (const auto& [partition, error] : errors)
+            if (error != protocol::ErrorCode::none) co_return std::unexpected(client::failure_of(error, "the commit"));
         co_return Outcome<>();
     }
 
