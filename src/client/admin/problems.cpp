@@ -198,7 +198,8 @@ class Search {
                 {.kind = "broker-unreachable",
                  .message = fmt::format("Broker {} cannot be reached at its advertised address {}: {}.", broker,
                                         runtime::to_text(state_.brokers.by_id.at(broker).endpoint), error),
-                 .remedy = "If it runs, correct its advertised.listeners, or check name resolution and firewalls.",
+                 .remedy = "If it runs, check name resolution, firewalls and its advertised.listeners. The name of a "
+                           "restarted pod may lag for a minute.",
                  .nodes = {broker}});
     }
 
@@ -340,11 +341,15 @@ class Search {
     }
 
     std::string advice_on_leaderless(const Nodes& brokers) const {
+        // A broker that is cut off names no leaders, although it may have the only whole replica.
+        if (!state_.quorum) return "Change no volume. Bring a majority of the controllers back, then check again.";
         const Nodes stopped = stopped_of(brokers);
         if (stopped.empty())
             return fmt::format(
-                "Running, but without the latest data: {}. Check that log.dirs names all its directories. Otherwise "
-                "restore it from a copy of its volume. If the topic is tiered or backed up, 'moldau remote restore "
+                "Running, but perhaps without the latest data: {}. If a node is cut off or has just started, check "
+                "again in a minute. Check that log.dirs names all its directories. Otherwise "
+                "keep its volume, and start it from a copy that has the partition. If the topic is tiered or backed "
+                "up, 'moldau remote restore "
                 "--topics TOPIC "
                 "--as NEW_NAME' brings its records back beside it (docs/BACKUP.md). If other "
                 "replicas exist, unclean.leader.election.enable=true lets one lead, without the records that it lacks.",

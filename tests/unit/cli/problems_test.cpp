@@ -150,6 +150,12 @@ TEST_F(ProblemsTest, ControllersThatAreSilentOrBehindAreTold) {
     EXPECT_EQ(kinds(), (Kinds{"disk-full", "no-active-controller"}));
 }
 
+TEST_F(ProblemsTest, WithoutQuorumNoAdviceEndangersLastReplica) {
+    add(partition(-1, {1, 2, 3}, {2}));
+    quorum = failed(FailureKind::timed_out, "no answer in time");
+    EXPECT_TRUE(problems().back().remedy.starts_with("Change no volume")) << problems().back().remedy;
+}
+
 TEST_F(ProblemsTest, RunningControllerThatIsNoVoterIsTold) {
     quorum->replicas[2].role = "observer";
     EXPECT_EQ(kinds(), Kinds{"two-voters"}) << "it may be a broker alone";
