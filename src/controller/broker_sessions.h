@@ -7,6 +7,7 @@
 #include <limits>
 #include <map>
 #include <optional>
+#include <set>
 
 #include <moldau/metadata/image.h>
 
@@ -81,9 +82,13 @@ class BrokerSessions {
         return lowest;
     }
 
+    const std::set<NodeId>& moved_brokers() const { return moved_brokers_; }
+    void set_moved_brokers(std::set<NodeId> brokers) { moved_brokers_ = std::move(brokers); }
+
  private:
     std::int64_t timeout_ms_;
     std::map<NodeId, Session> sessions_;
+    std::set<NodeId> moved_brokers_;
 };
 
 }  // namespace moldau::controller

@@ -182,7 +182,8 @@ std::function<bool(NodeId)> ClusterControl::is_serving() const {
 
 // The records need not be committed together. The broker is fenced last, so that the next controller repeats the rest.
 void ClusterControl::fence(const BrokerRegistration& broker, Records& records) const {
-    LeaderChanges{image, config, {.leaves = broker.id}, is_serving()}.add_to(records, in_sync_at(broker.id));
+    const BrokerChange change{.leaves = broker.id, .avoided = &sessions.moved_brokers()};
+    LeaderChanges{image, config, change, is_serving()}.add_to(records, in_sync_at(broker.id));
     auto record = change_of(broker);
     record.fenced = 1;
     records.push_back(metadata::versioned(std::move(record), image.metadata_version()));
@@ -202,7 +203,8 @@ void ClusterControl::hand_over(const BrokerRegistration& broker, Records& record
         record.in_controlled_shutdown = 1;
         records.push_back(metadata::versioned(std::move(record), image.metadata_version()));
     }
-    LeaderChanges{image, config, {.leaves = broker.id}}.add_to(records, in_sync_at(broker.id));
+    const BrokerChange change{.leaves = broker.id, .avoided = &sessions.moved_brokers()};
+    LeaderChanges{image, config, change}.add_to(records, in_sync_at(broker.id));
     const auto last = static_cast<std::int64_t>(records.size()) - 1;
     sessions.of(broker.id).hand_over_offset = context.next_offset + last;
 }

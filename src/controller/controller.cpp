@@ -125,7 +125,7 @@ Outcome<protocol::CreatePartitionsResponse> Controller::handle(const protocol::C
 
 Outcome<protocol::ElectLeadersResponse> Controller::handle(const protocol::ElectLeadersRequest& request,
                                                            const Context&) {
-    return elect_leaders(image(), config(), request);
+    return elect_leaders(image(), config(), request, sessions_->moved_brokers());
 }
 
 Outcome<protocol::AlterPartitionResponse> Controller::handle(const protocol::AlterPartitionRequest& request,
@@ -211,6 +211,10 @@ Records Controller::fence_one_stale_broker(const Context& context) {
 Records Controller::fence_dead_broker(NodeId broker, BrokerEpoch epoch) const {
     const Context context;  // the decision needs neither time nor random numbers
     return ClusterControl{image(), config(), *sessions_, context}.fence_dead(broker, epoch);
+}
+
+void Controller::set_moved_brokers(std::set<NodeId> brokers) {
+    sessions_->set_moved_brokers(std::move(brokers));
 }
 
 Records Controller::balance_leaders(const Context& context, const std::set<NodeId>& waiting) {

@@ -15,7 +15,7 @@ constexpr std::int8_t preferred_election = 0;
 constexpr std::int8_t unclean_election = 1;
 
 ApiError elect(const metadata::Image& image, const metadata::ConfigView& config, const metadata::Topic& topic,
-               PartitionIndex index, std::int8_t type, Records& records) {
+               PartitionIndex index, std::int8_t type, const std::set<NodeId>& moved, Records& records) {
     if (type != preferred_election && type != unclean_election)
         return {ErrorCode::invalid_request, fmt::format("Unknown election type {}", type)};
     const metadata::Partition& partition = *topic.partitions.find(index);
@@ -28,6 +28,11 @@ ApiError elect(const metadata::Image& image, const metadata::ConfigView& config,
         if (!change)
             return {ErrorCode::preferred_leader_not_available,
                     fmt::format("The preferred replica, broker {}, is offline or not in sync.", preferred)};
+        if (moved.contains(preferred) && partition.leader != no_node)
+            return {ErrorCode::preferred_leader_not_available,
+                    fmt::format("Clients may not reach the preferred replica, broker {}, by its name yet. Repeat this "
+                                "after moldau.address.cache.ms.",
+                                preferred)};
         records.push_back(*std::move(change));
         return {};
     }
@@ -49,7 +54,7 @@ void tell(ElectLeadersResponse::ReplicaElectionResult& result, PartitionIndex in
 }  // namespace
 
 Outcome<ElectLeadersResponse> elect_leaders(const metadata::Image& image, const metadata::ConfigView& config,
-                                            const ElectLeadersRequest& request) {
+                                            const ElectLeadersRequest& request, const std::set<NodeId>& moved) {
     Outcome<ElectLeadersResponse> outcome;
     outcome.is_atomic = false;
     if (request.election_type != preferred_election && request.election_type != unclean_election)
@@ -60,7 +65,8 @@ Outcome<ElectLeadersResponse> elect_leaders(const metadata::Image& image, const 
             auto& result = results.emplace_back();
             result.topic = protocol::Text(name);
             for (const auto& [index, partition] : topic->partitions) {
-                const ApiError error = elect(image, config, *topic, index, request.election_type, outcome.records);
+                const ApiError error =
+                    elect(image, config, *topic, index, request.election_type, moved, outcome.records);
                 if (error.code != ErrorCode::election_not_needed) tell(result, index, error);
             }
         }
@@ -76,7 +82,7 @@ Outcome<ElectLeadersResponse> elect_leaders(const metadata::Image& image, const 
                      {ErrorCode::unknown_topic_or_partition,
                       fmt::format("there is no partition {} of a topic '{}'", index, wanted.topic)});
             } else {
-                tell(result, index, elect(image, config, *topic, index, request.election_type, outcome.records));
+                tell(result, index, elect(image, config, *topic, index, request.election_type, moved, outcome.records));
             }
         }
     }

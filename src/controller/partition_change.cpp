@@ -54,9 +54,14 @@ Elected elect(const metadata::Image& image, const Partition& before, const Parti
     const std::vector<NodeId>& replicas = after.replicas;
     const bool may_stay = may_lead(after.leader);
     if (election != Election::preferred && may_stay) return {after.leader};
-    if (const NodeId first = preferred_leader(image, replicas); may_lead(first)) return {first};
+    const auto is_suited = [&](NodeId node) {
+        return may_lead(node) && (change.avoided == nullptr || !change.avoided->contains(node));
+    };
+    if (const NodeId first = preferred_leader(image, replicas); is_suited(first)) return {first};
     const std::set<NodeId> drained = metadata::drained_brokers(image);
     if (may_stay && !drained.contains(after.leader)) return {after.leader};
+    for (const NodeId node : replicas)
+        if (is_suited(node) && !drained.contains(node)) return {node};
     for (const NodeId node : replicas)
         if (may_lead(node) && !drained.contains(node)) return {node};
     if (may_stay) return {after.leader};

@@ -42,6 +42,8 @@ struct BrokerChange {
     NodeId leaves = no_node;          ///< must not be elected
     NodeId arrives = no_node;         ///< may be elected although it is still fenced
     bool may_have_lost_data = false;  ///< `leaves` ended without a clean shutdown, so it is no eligible leader
+    /// These brokers succeed a leader only if no other can; may be null.
+    const std::set<NodeId>* avoided = nullptr;
 };
 
 /// Returns the record that changes the partition to `target`, or nullopt if nothing changes. The leader and the

@@ -174,6 +174,9 @@ class Controller {
     /// has to end first. The records need not be atomic.
     Records fence_dead_broker(NodeId broker, BrokerEpoch epoch) const;
 
+    /// Names the brokers whose former address clients may still use. They get a leadership only if no other can take
+    /// it.
+    void set_moved_brokers(std::set<NodeId> brokers);
     /// Elects the first replica of partitions that others lead, if it is in sync, as auto.leader.rebalance.enable
     /// requires. Call it again after the records were replayed, until there are none. The brokers in `waiting` get none.
     Records balance_leaders(const Context& context, const std::set<NodeId>& waiting = {});

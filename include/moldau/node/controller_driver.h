@@ -59,6 +59,8 @@ class ControllerDriver {
     void write_no_op();
     /// Fences the brokers whose session has ended. On the driver's shard.
     void fence_stale_brokers();
+    /// See Controller::set_moved_brokers(). On the driver's shard.
+    void set_moved_brokers(std::set<NodeId> brokers);
     /// Lets the first replicas of some partitions lead them again; false if there are none. On the driver's shard.
     /// The brokers in `waiting` get none.
     bool balance_leaders(const std::set<NodeId>& waiting);

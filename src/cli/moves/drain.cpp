@@ -100,14 +100,16 @@ MoveTask run_move_command(const Context& context, const ClusterDrain& asked) {
                                                asked.is_undone ? "not " : "", led));
     if (left.empty()) co_return Outcome<>();
     if (asked.is_undone) {
-        context.note("moldau: it is not in sync for {} more; 'moldau partition elect' gives them back later",
-                     left.size());
+        context.note(
+            "moldau: it is not in sync for {} more, or has a new address; 'moldau partition elect' gives them back "
+            "later",
+            left.size());
         co_return Outcome<>();
     }
-    co_return failed(FailureKind::other,
-                     fmt::format("it still leads {}, because no other replica is in sync and not drained; 'moldau "
-                                 "partition move' gives a partition other replicas",
-                                 to_text(*left.begin())));
+    co_return failed(FailureKind::other, fmt::format("it still leads {}, because no other replica is in sync and not "
+                                                     "drained, or the next one has a new address; 'moldau "
+                                                     "partition move' gives a partition other replicas",
+                                                     to_text(*left.begin())));
 }
 
 }  // namespace moldau::cli

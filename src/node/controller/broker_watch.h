@@ -45,6 +45,9 @@ class BrokerWatch {
     /// Returns the brokers to which leadership must not return yet, and logs each reason once. `cache_time`: how long
     /// clients may keep a former address.
     std::set<NodeId> unsettled_brokers(runtime::Duration cache_time);
+    std::set<NodeId> moved_brokers(runtime::Duration cache_time) const {
+        return addresses_.moved_brokers(cache_time, shard_.now());
+    }
 
     /// Runs until close().
     runtime::Task<void> run(runtime::Gate::Hold hold);

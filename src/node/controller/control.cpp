@@ -304,6 +304,7 @@ void Control::on_leader_change(const raft::Leadership& leadership) {
         controller_->activate(leadership.epoch,
                               builder_.in_transaction() ? builder_ : metadata::ImageBuilder(builder_.stable_image()));
         watch_.on_activation();
+        controller_->set_moved_brokers(watch_.moved_brokers(address_cache_time()));
     } else {
         controller_->deactivate();
     }
@@ -359,11 +360,9 @@ runtime::Duration Control::balance_interval() const {
     return std::chrono::seconds(std::max<std::int64_t>(config().leader_imbalance_check_interval_s, 1));
 }
 
-std::set<NodeId> Control::unsettled_brokers() {
-    if (!controller_->is_active()) return {};
+runtime::Duration Control::address_cache_time() const {
     const metadata::ConfigView settings(builder_.stable_image(), options_.id, options_.file);
-    const std::int64_t cache_ms = metadata::parse_integer(settings.broker_value("moldau.address.cache.ms").value());
-    return watch_.unsettled_brokers(runtime::duration_of_ms(cache_ms));
+    return runtime::duration_of_ms(metadata::parse_integer(settings.broker_value("moldau.address.cache.ms").value()));
 }
 
 bool Control::has_new_active_broker(std::set<BrokerEpoch>& known) const {
@@ -398,7 +397,8 @@ Task<void> Control::tend(runtime::Gate::Hold hold) {
         if (now < return_end) next_balance = std::min(next_balance, runtime::after(now, return_interval));
         if (now >= next_balance) {
             // Elections of raft come in between.
-            while (config().leader_rebalance_enabled && controller_->balance_leaders(unsettled_brokers()))
+            while (config().leader_rebalance_enabled && controller_->is_active() &&
+                   controller_->balance_leaders(watch_.unsettled_brokers(address_cache_time())))
                 co_await runtime::yield(shard_);
             next_balance = runtime::after(now, balance_interval());
         }
@@ -407,6 +407,7 @@ Task<void> Control::tend(runtime::Gate::Hold hold) {
             next_election = runtime::after(now, election_interval);
         }
         if (now < next_check) continue;
+        controller_->set_moved_brokers(watch_.moved_brokers(address_cache_time()));
         // After a pause of this process the heartbeats of brokers are still to be read.
         if (now - next_check < session_check_interval) {
             controller_->fence_stale_brokers();

@@ -139,7 +139,7 @@ class Control final : public MetadataListener {
     /// Tells the cluster where this controller listens.
     runtime::Task<void> register_controller(ActiveController& active, runtime::Gate::Hold hold);
     runtime::Duration balance_interval() const;
-    std::set<NodeId> unsettled_brokers();
+    runtime::Duration address_cache_time() const;
     /// Compares the active brokers with `known`, and updates it.
     bool has_new_active_broker(std::set<BrokerEpoch>& known) const;
     /// Writes no-op records, fences brokers that are silent, and spreads the leaders over the brokers.

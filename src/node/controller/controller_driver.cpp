@@ -77,6 +77,10 @@ void ControllerDriver::fence_stale_brokers() {
     }
 }
 
+void ControllerDriver::set_moved_brokers(std::set<NodeId> brokers) {
+    if (controller_) controller_->set_moved_brokers(std::move(brokers));
+}
+
 bool ControllerDriver::balance_leaders(const std::set<NodeId>& waiting) {
     if (!controller_ || raft_.lacks_room()) return false;
     const controller::Records changes = controller_->balance_leaders(context(), waiting);

@@ -62,6 +62,27 @@ TEST_F(Elections, LeadershipDoesNotGoToABrokerThatMayBeGone) {
     EXPECT_EQ(partition().leader, NodeId(1));
 }
 
+TEST_F(Elections, MovedBrokerLeadsOnlyIfNoOtherCan) {
+    begin({});
+    cluster_.controller().set_moved_brokers({NodeId(2)});
+    auto stopping = cluster_.heartbeat_of(1);
+    stopping.want_shut_down = true;
+    cluster_.send(stopping);
+    EXPECT_EQ(partition().leader, NodeId(3));
+    cluster_.fence(3);
+    EXPECT_EQ(partition().leader, NodeId(2));
+}
+
+TEST_F(Elections, RequestedElectionWaitsForMovedBroker) {
+    begin({1});
+    unfence(1);
+    cluster_.change_isr("topic", 0, {2, 3, 1});
+    cluster_.controller().set_moved_brokers({NodeId(1)});
+    EXPECT_EQ(elect(preferred), ErrorCode::preferred_leader_not_available);
+    cluster_.controller().set_moved_brokers({});
+    EXPECT_EQ(elect(preferred), ErrorCode::none);
+}
+
 TEST_F(Elections, NothingIsElectedWhereTheRightReplicaLeads) {
     begin({});
     EXPECT_EQ(elect(preferred), ErrorCode::election_not_needed);

@@ -17,6 +17,7 @@ class BrokerAddressesTest : public testing::Test {
         now_ += std::chrono::seconds(seconds);
         return addresses_.state_of(id_, std::chrono::seconds(60), now_);
     }
+    bool has_moved() const { return addresses_.moved_brokers(std::chrono::seconds(60), now_).contains(id_); }
 
  private:
     BrokerAddresses addresses_;
@@ -29,6 +30,7 @@ TEST_F(BrokerAddressesTest, SameAddressSettlesAtContact) {
     for (int run = 0; run < 2; ++run) {
         restart();
         EXPECT_EQ(state_after(0), unreached);
+        EXPECT_FALSE(has_moved());
         reach("10.0.0.1");
         EXPECT_EQ(state_after(0), settled);
     }
@@ -39,11 +41,14 @@ TEST_F(BrokerAddressesTest, NewAddressWaitsForCachesAlsoAcrossAnotherRestart) {
     reach("10.0.0.1");
     restart();
     EXPECT_EQ(state_after(3600), unreached);
+    EXPECT_TRUE(has_moved());
     reach("10.0.0.2");
     restart();
     reach("10.0.0.2");
     EXPECT_EQ(state_after(59), moved);
+    EXPECT_TRUE(has_moved());
     EXPECT_EQ(state_after(1), settled);
+    EXPECT_FALSE(has_moved());
 }
 
 TEST_F(BrokerAddressesTest, NewNameIsInNoCache) {
@@ -57,6 +62,7 @@ TEST_F(BrokerAddressesTest, NewNameIsInNoCache) {
 TEST_F(BrokerAddressesTest, BrokerBehindFirewallWaitsOnlyOnce) {
     restart();
     EXPECT_EQ(state_after(299), unreached);
+    EXPECT_FALSE(has_moved());
     restart();
     EXPECT_EQ(state_after(1), settled);
 }
