@@ -99,7 +99,8 @@ class SecuredTest(RunningRelease):
         self.assertIn("alice", self.moldau("quota", "list"))
         self.assertIn("orders-value", self.moldau("schema", "list"))
         self.assertIn("orders-value", self.moldau("export"))
-        self.execute("nc", "-z", f"{RELEASE}-console", "8080")
+        for service, port in (("console", 8080), ("registry", 8081)):
+            self.execute("nc", "-z", f"{RELEASE}-{service}", port)
 
     def check_rights(self):
         for partition in range(6):

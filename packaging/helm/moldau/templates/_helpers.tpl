@@ -99,7 +99,7 @@ controllers:
   value: /run/moldau/client.properties
 {{- if (.Values.registry).enabled }}
 - name: MOLDAU_REGISTRY
-  value: http{{ if .Values.tls.secretName }}s{{ end }}://{{ .Release.Name }}-registry:8081
+  value: http{{ if .Values.tls.secretName }}s{{ end }}://{{ .Release.Name }}:8081
 {{- end }}
 {{- end }}
 

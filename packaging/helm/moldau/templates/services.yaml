@@ -10,6 +10,10 @@ spec:
   selector: {{- include "moldau.labels" . | nindent 4 }}
   ports:
     - {name: clients, port: 9092}
+    {{- if (.Values.registry).enabled }}
+    # For the commands in pods, which must also work before any node is ready.
+    - {name: registry, port: 8081}
+    {{- end }}
 {{- range include "moldau.pools" . | fromYaml }}
 ---
 # The names of the nodes. They must resolve before a node is ready, because it needs the others to become so.

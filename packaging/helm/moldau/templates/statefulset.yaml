@@ -115,9 +115,10 @@ spec:
             # A new pod has a new address, and the next pod's stop makes it a leader. Publishing the address takes a moment.
             initialDelaySeconds: {{ include "moldau.addressCacheSeconds" . | add 5 }}
             {{- end }}
-            periodSeconds: 5
-            timeoutSeconds: 5
-            failureThreshold: 1
+            periodSeconds: 2
+            timeoutSeconds: 2
+            # Outlasts the election of a controller.
+            failureThreshold: 3
           resources: {{ $pool.resources | default (dict "requests" $pool.requests) | toJson }}
           volumeMounts:
             {{- range $pool.claims }}
