@@ -43,8 +43,10 @@ const MirroredTopic& mirrored_topic(const MirrorOverview& overview, const std::s
 std::unexpected<Failure> wrong_mirror_state(const std::string& name, const MirroredTopic& topic) {
     if (topic.state == MirrorState::none)
         return failed(FailureKind::not_found, fmt::format("topic '{}' is in no mirror", name));
+    const char* advice =
+        topic.state == MirrorState::restoring ? "; unless it still runs, repeat 'moldau mirror restore'" : "";
     return failed(FailureKind::other,
-                  fmt::format("topic '{}' is {} in mirror '{}'", name, name_of(topic.state), topic.mirror));
+                  fmt::format("topic '{}' is {} in mirror '{}'{}", name, name_of(topic.state), topic.mirror, advice));
 }
 
 MirrorStep change_mirror_states(const MirrorOperation& operation, const MirrorOverview& overview,
