@@ -30,6 +30,7 @@ class ConsoleTest(unittest.TestCase):
             "super.users": "User:admin;User:ANONYMOUS",
             "transaction.state.log.num.partitions": 1,
             "log.initial.task.delay.ms": 0,
+            "log.retention.check.interval.ms": 500,
             "offsets.topic.num.partitions": 1,
             "moldau.console.listener": console_api.ANY_PORT,
             "moldau.registry.listener": console_api.ANY_PORT,

@@ -96,7 +96,9 @@ TEST_F(ProblemsTest, StoppedBrokerIsNamedBeforeItsPartitions) {
     EXPECT_EQ(found[1].partitions, (std::vector<TopicPartition>{{"t", 3}}));
     EXPECT_EQ(found[1].nodes, std::vector{NodeId(3)});
     EXPECT_TRUE(found[1].remedy.starts_with("Start broker 3, where the data is whole.")) << found[1].remedy;
-    EXPECT_EQ(found[2].remedy, "Start broker 3; the replicas then catch up.");
+    EXPECT_TRUE(found[2].remedy.contains("check disk")) << "it still follows the metadata";
+    quorum->replicas[2].last_fetch_age_ms = 1'500;
+    EXPECT_EQ(problems()[2].remedy, "Start broker 3; the replicas then catch up.");
 }
 
 TEST_F(ProblemsTest, ReplicaThatLagsOnARunningBrokerIsLookedAtThere) {
