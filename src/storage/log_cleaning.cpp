@@ -87,6 +87,7 @@ std::unique_ptr<CleaningJob> Log::begin_cleaning(const Cleanable& what, const Cl
             if (batch.last_offset < what.end) plan.rules.marks.push_back({id, batch.last_offset});
         if (entry.count == 0) plan.rules.fences.push_back({id, entry.epoch});
     }
+    plan.rules.first_dirty = what.first_dirty;
     std::ranges::sort(plan.rules.marks);
     std::ranges::sort(plan.rules.fences);
     for (std::size_t i = 0; i < segments_.size(); ++i) {

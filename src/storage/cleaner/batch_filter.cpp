@@ -40,6 +40,13 @@ bool BatchFilter::is_fence(const BatchView& batch) const {
     return std::ranges::binary_search(rules_.fences, ProducerFence{batch.producer_id(), batch.producer_epoch()});
 }
 
+// A batch may arrive with a horizon that has passed, as when a mirror catches up. The followers and consumers of this
+// log still need their time to read it.
+std::optional<Timestamp> BatchFilter::own_horizon(const BatchView& batch) const {
+    const bool needs_time = batch.last_offset() >= rules_.first_dirty && rules_.delete_retention_ms > 0;
+    return needs_time ? std::nullopt : batch.delete_horizon();
+}
+
 Timestamp BatchFilter::new_horizon() const {
     const std::int64_t retention_ms = rules_.delete_retention_ms;
     return retention_ms > INT64_MAX - rules_.now.value() ? Timestamp(INT64_MAX) : rules_.now + retention_ms;
@@ -63,11 +70,11 @@ Result<BatchFilter::Fate> BatchFilter::judge_control(const BatchView& batch, boo
     const auto marker = transaction_marker_of(batch);
     if (!marker) return Fate::copy;
     const TransactionTracker::Ended ended = transactions_.end(batch, *marker);
+    const auto horizon = own_horizon(batch);
     if (ended.has_batches) {
         aborted_transaction_ = ended.aborted;
-        return Fate::copy;
+        if (horizon == batch.delete_horizon()) return Fate::copy;
     }
-    const auto horizon = batch.delete_horizon();
     if (horizon) return must_stay || is_fence(batch) || rules_.now < *horizon ? Fate::copy : Fate::drop;
     MOLDAU_TRY(is_open, content_.load(batch));
     if (!is_open) return Fate::copy;
@@ -83,7 +90,7 @@ Result<BatchFilter::Fate> BatchFilter::judge_records(const BatchView& batch, boo
         keeps_superseded_ = true;
         return Fate::copy;
     }
-    const auto horizon = batch.delete_horizon();
+    const auto horizon = own_horizon(batch);
     const bool horizon_passed = horizon && rules_.now >= *horizon && !keeps_superseded_;
     kept_.clear();
     bool all = true;

@@ -32,6 +32,7 @@ struct FilterRules {
     std::int64_t delete_retention_ms = 0;    ///< of tombstones and markers, from when they could go for the first time
     std::vector<ProducerMark> marks = {};    ///< sorted
     std::vector<ProducerFence> fences = {};  ///< sorted
+    Offset first_dirty{INT64_MAX};           ///< this replica has not compacted the batches from here on
 };
 
 class BatchFilter {
@@ -67,6 +68,7 @@ class BatchFilter {
     bool is_marked(const protocol::BatchView& batch) const;
     bool is_fence(const protocol::BatchView& batch) const;
     Fate leave_empty(const protocol::BatchView& batch, bool must_stay);
+    std::optional<Timestamp> own_horizon(const protocol::BatchView& batch) const;
     Timestamp new_horizon() const;
     void rebuild(const protocol::BatchView& batch, std::optional<Timestamp> horizon);
 

@@ -157,15 +157,14 @@ Result<bool> CleaningJob::rewrite_next_batch() {
     if (*fate != BatchFilter::Fate::copy || reader_->is_upgraded()) changed_ = true;
     if (*fate == BatchFilter::Fate::copy) MOLDAU_CHECK(copy_batch());
     if (*fate == BatchFilter::Fate::replace) MOLDAU_CHECK(writer_->add(protocol::BatchView(filter_->replacement())));
+    if (const auto& aborted = filter_->aborted_transaction()) MOLDAU_CHECK(writer_->add_aborted(*aborted));
     return true;
 }
 
 Result<> CleaningJob::copy_batch() {
     if (!reader_->is_held())
         return writer_->copy(reader_->file(), reader_->position(), reader_->batch(), reader_->size_bytes());
-    MOLDAU_CHECK(writer_->add(reader_->batch()));
-    const auto& aborted = filter_->aborted_transaction();
-    return aborted ? writer_->add_aborted(*aborted) : Result<>();
+    return writer_->add(reader_->batch());
 }
 
 Result<> CleaningJob::end_source() {

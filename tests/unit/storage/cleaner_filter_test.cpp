@@ -262,6 +262,21 @@ TEST_F(BatchFilterTest, AbortedRecordsGoWhateverTheirKeysAre) {
     }
 }
 
+TEST_F(BatchFilterTest, CopiedMarkerGetsNewHorizonAndKeepsItsIndexEntry) {
+    ASSERT_EQ(judge(marker(base_at + 2, false), wall_now - keep_ms), Fate::replace);
+    const Bytes copied = replacement();
+    for (const bool has_batch : {false, true}) {
+        make_filter({.now = wall_now, .delete_retention_ms = keep_ms, .first_dirty = base_at});
+        if (has_batch) {
+            transactions.add_aborted(aborted);
+            EXPECT_EQ(judge_next(batch({{0, "a", "1"}}, in_transaction)), Fate::drop);
+        }
+        ASSERT_EQ(judge_next(copied), Fate::replace);
+        EXPECT_EQ(BatchView(filter->replacement()).delete_horizon(), wall_now + keep_ms);
+        EXPECT_EQ(filter->aborted_transaction().has_value(), has_batch);
+    }
+}
+
 TEST_F(BatchFilterTest, AMarkerStaysWhileItsTransactionHasBatchesAndThenUntilItsHorizon) {
     last("a", 9);
     map.cover_to(covered);

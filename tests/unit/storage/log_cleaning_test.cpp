@@ -42,6 +42,21 @@ TEST_F(CleanerTest, TombstonesServeReadersUntilTheirHorizon) {
     EXPECT_EQ(log->log_end(), Offset(5));
 }
 
+TEST_F(CleanerTest, CopiedTombstoneWithPassedHorizonGetsItsTimeAgain) {
+    config.delete_retention_ms = day_ms;
+    open();
+    put("a", "1");
+    put({{"a"}}, {.delete_horizon = wall_now - 1});
+    clean_all();
+    EXPECT_EQ(told(), (Told{"a"}));
+    put("b", "1");
+    clean_all(wall_now + day_ms - 1);
+    EXPECT_EQ(told(), (Told{"a", "b=1"}));
+    put("c", "1");
+    clean_all(wall_now + day_ms);
+    EXPECT_EQ(told(), (Told{"b=1", "c=1"}));
+}
+
 TEST_F(CleanerTest, ASegmentGoesOnToEndWhereTheNextBegins) {
     config.delete_retention_ms = 0;
     open();
