@@ -194,6 +194,14 @@ class OlderRecordsTest(Drill):
         self.b.run("mirror", "restore", "dr", "--execute")
         self.assertEqual(self.b.read("t"), numbers(0, 10))
 
+    def test_unfinished_restore_is_named_with_its_remedy(self):
+        self.start_with_copy()
+        first_step = ("--add=moldau.mirror.expected.state=mirroring", "--add=moldau.mirror.state=restoring")
+        self.b.run("config", "alter", "--topic", "t", *first_step)
+        self.assertIn("repeat 'moldau mirror restore'", self.b.rejects("mirror", "promote", "dr", "--execute"))
+        self.b.run("mirror", "restore", "dr", "--execute")
+        self.b.run("mirror", "promote", "dr", "--execute")
+
     def test_restore_prints_offsets_that_can_be_set_again(self):
         self.start_with_copy(1000)
         self.b.run("mirror", "failover", "dr", "--execute")
