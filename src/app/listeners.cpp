@@ -53,11 +53,13 @@ Result<Listeners> listeners_of(const metadata::Properties& properties, const std
         listener.name = each.name;
         listener.bind = {each.host, each.port};
         listener.controller = settings.is_controller(each.name);
-        ListenerAddress told = settings.told(each);
-        if (voter != nullptr && voter->name == each.name && is_every_address(told.host)) told.host = voter->host;
-        if (is_every_address(told.host) && own_name.empty()) own_name = host_name();
-        listener.advertised = {each.name, is_every_address(told.host) ? own_name : told.host, told.port, 0};
-        for (const std::string& doubt : {doubt_about(listener, told), doubt_about_port(listener)})
+        ListenerAddress advertised = settings.told(each);
+        if (voter != nullptr && voter->name == each.name && is_every_address(advertised.host))
+            advertised.host = voter->host;
+        if (is_every_address(advertised.host) && own_name.empty()) own_name = host_name();
+        listener.advertised = {each.name, is_every_address(advertised.host) ? own_name : advertised.host,
+                               advertised.port, 0};
+        for (const std::string& doubt : {doubt_about(listener, advertised), doubt_about_port(listener)})
             if (!doubt.empty()) result.warnings.push_back(doubt);
         result.all.push_back(std::move(listener));
     }

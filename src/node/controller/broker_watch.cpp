@@ -16,14 +16,14 @@ using runtime::Task;
 
 /// Between two looks for brokers that have come.
 constexpr runtime::Duration look_interval = 250ms;
-constexpr runtime::Duration knock_patience = 200ms;
-constexpr runtime::Duration knock_interval = 100ms;
+constexpr runtime::Duration probe_timeout = 200ms;
+constexpr runtime::Duration probe_interval = 100ms;
 /// Refusals in a row that prove that a process is gone whose port is known to have been open.
 constexpr int refusals_of_known_port = 2;
 /// The same for another port. A broker that lives sends its heartbeat by a new connection long before.
 constexpr int refusals_of_unknown_port = 10;
 /// While the port still is open.
-constexpr int needless_knocks = 3;
+constexpr int needless_probes = 3;
 /// For brokers to turn to a new controller.
 constexpr runtime::Duration time_to_turn = 50ms;
 /// The same where nothing is known of their ports, as after a crash of all nodes. Apache Kafka's brokers send a
@@ -148,9 +148,9 @@ void BrokerWatch::update() {
     }
 }
 
-Task<BrokerWatch::Port> BrokerWatch::knock(NodeId id, Watched watched) {
+Task<BrokerWatch::Port> BrokerWatch::probe(NodeId id, Watched watched) {
     const auto stream =
-        co_await transport_.connect(shard_, watched.endpoint, runtime::after(shard_.now(), knock_patience));
+        co_await transport_.connect(shard_, watched.endpoint, runtime::after(shard_.now(), probe_timeout));
     if (!stream) co_return stream.error().code == Errc::closed ? Port::refuses : Port::silent;
     addresses_.on_contact(id, watched.epoch, (*stream)->peer().host, shard_.now());
     co_return Port::open;
@@ -167,7 +167,7 @@ Task<void> BrokerWatch::look_at_new_ports() {
         const auto before = watched_.find(id);
         if (closing_ || before == watched_.end()) continue;
         const BrokerEpoch epoch = before->second.epoch;
-        const Port port = co_await knock(id, before->second);
+        const Port port = co_await probe(id, before->second);
         if (const auto found = watched_.find(id); found != watched_.end() && found->second.epoch == epoch)
             found->second.has_accepted |= port == Port::open;
     }
@@ -207,9 +207,9 @@ Task<bool> BrokerWatch::is_gone(NodeId id) {
     const int needed = needed_refusals(before);
     if (needed == 0) co_return false;  // it has registered again while others were examined
     int refusals = 0;
-    for (int knocks = 0; knocks < needed + needless_knocks && refusals < needed; ++knocks) {
-        if (knocks > 0) co_await runtime::sleep_until(shard_, runtime::after(shard_.now(), knock_interval));
-        const Port port = co_await knock(id, before);
+    for (int probes = 0; probes < needed + needless_probes && refusals < needed; ++probes) {
+        if (probes > 0) co_await runtime::sleep_until(shard_, runtime::after(shard_.now(), probe_interval));
+        const Port port = co_await probe(id, before);
         const auto found = watched_.find(id);
         const bool has_returned =
             found == watched_.end() || found->second.epoch != before.epoch || found->second.heard_at != before.heard_at;

@@ -81,7 +81,7 @@ class BrokerWatch {
     static int needed_refusals(const Watched& watched);
     runtime::Task<bool> is_gone(NodeId id);
     enum class Port : std::uint8_t { open, refuses, silent };
-    runtime::Task<Port> knock(NodeId id, Watched watched);
+    runtime::Task<Port> probe(NodeId id, Watched watched);
     bool another_was_refused(NodeId id) const;
     runtime::TimePoint next_look() const;
 
