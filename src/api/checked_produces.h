@@ -16,10 +16,11 @@ class CheckedProduces {
     CheckedProduces(runtime::Shard& shard, RecordChecker& checker) : shard_(shard), checker_(checker) {}
 
     metadata::RecordChecks checks_of(const metadata::Image& image, const std::string& topic);
+    protocol::BatchValidator& validator() { return validator_; }
 
     /// Returns true if all batches are decided, and may be appended now. Otherwise wait() must follow.
-    bool decide_now(const net::Peer& peer, std::span<CheckedBatch> batches) {
-        return !lines_.contains(peer.id) && (batches.empty() || checker_.decide_now(batches));
+    bool decide_now(const net::Peer& peer, std::span<CheckedBatch> batches, CheckedRequest& request) {
+        return !lines_.contains(peer.id) && (batches.empty() || checker_.decide_now(batches, request));
     }
     /// Calls `resume` once that is so. It must keep the batches and the request alive.
     void wait(const net::Peer& peer, std::span<CheckedBatch> batches, CheckedRequest& request,
@@ -36,6 +37,7 @@ class CheckedProduces {
 
     runtime::Shard& shard_;
     RecordChecker& checker_;
+    protocol::BatchValidator validator_;
     metadata::ConfigResource resource_{metadata::ResourceType::topic, ""};  ///< reused, which saves an allocation
     std::map<std::uint64_t, std::deque<Waiting>> lines_;                    ///< bounded by the budget of requests
 };

@@ -136,7 +136,6 @@ Findings check_records(const api::CheckedBatch& batch, protocol::RecordIterator 
         if (is_thorough && !has_time())
             return batch_error(ErrorCode::invalid_record,
                                "the check of the batch's contents takes too long; send smaller batches");
-        findings.needs_rebuild |= std::cmp_not_equal(record.offset_delta, findings.records);
         if (!record.value) continue;
         // Both run, and the walk goes on, so that one look-up covers all ids.
         const Result<> key = keys.check(record, is_thorough);

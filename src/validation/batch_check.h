@@ -28,7 +28,6 @@ struct Findings {
     std::set<schema::SchemaId> ids{};  ///< all that the walk has met
     /// An id is unknown or lacks its subject, so a current registry may change the outcome.
     bool is_doubtful = false;
-    bool needs_rebuild = false;  ///< the offsets of its records are not 0, 1, 2 …
     std::size_t records = 0;
     std::size_t bytes = 0;               ///< of the records, as far as they were decompressed
     std::vector<ErrorDetail> details{};  ///< one for each error of a record

@@ -15,6 +15,8 @@ constexpr runtime::Duration longest_content_check = std::chrono::seconds(10);
 constexpr runtime::Duration rejection_log_interval = std::chrono::seconds(10);
 /// Of records after decompression, for one request on a shard.
 constexpr std::size_t max_bytes_on_shard = 1 << 20;
+/// Of validations, in decompressed bytes. Other connections then get their turn.
+constexpr std::size_t max_cost_in_one_turn = 4 << 20;
 constexpr std::size_t max_cached_schemas = 10'000;
 constexpr std::size_t max_counted_topics = 10'000;
 
@@ -73,18 +75,21 @@ ShardChecker::SharedSchemas& ShardChecker::cache_of(const std::string& context, 
 }
 
 std::optional<Findings> ShardChecker::accept_quickly(const api::CheckedBatch& batch, std::size_t& budget) {
+    if (!batch.checks.is_on()) return Findings();
     if (batch.checks.checks_contents || batch.records.size() > budget) return std::nullopt;
     Findings findings = check_batch(batch, *cache_of(batch.checks.context, source_.revision()), decompressor_, budget);
     budget -= std::min(budget, findings.bytes);
-    if (findings.outcome.error != ErrorCode::none || findings.needs_rebuild) return std::nullopt;
+    if (findings.outcome.error != ErrorCode::none) return std::nullopt;
     return findings;
 }
 
-bool ShardChecker::decide_now(std::span<api::CheckedBatch> batches) {
+bool ShardChecker::decide_now(std::span<api::CheckedBatch> batches, api::CheckedRequest& request) {
     std::size_t budget = shard_budget_of(batches);
+    std::size_t cost = 0;
     for (api::CheckedBatch& batch : batches) {
+        if (cost > max_cost_in_one_turn) return false;
         std::optional<Findings> findings = accept_quickly(batch, budget);
-        if (!findings) return false;
+        if (!findings || !request.validate_quickly(batch, cost)) return false;
         conclude(batch, std::move(*findings));
     }
     return true;
@@ -103,13 +108,8 @@ Task<void> ShardChecker::decide(std::span<api::CheckedBatch> batches, api::Check
         const runtime::TimePoint begin = shard_.now();
         std::optional<Findings> findings = accept_quickly(batch, budget);
         request.charge(shard_.now() - begin);
-        if (!findings) {
-            findings = co_await examine(batch, max_bytes, request, outage);
-            const bool is_costly = findings->bytes > budget || findings->needs_rebuild;
-            if (is_costly && findings->outcome.error != ErrorCode::message_too_large && !is_stopping_)
-                co_await run_in_turn(batch, request, co_await request.validation_of(batch));
-            budget -= std::min(budget, findings->bytes);
-        }
+        if (!findings) findings = co_await examine(batch, max_bytes, request, outage);
+        if (findings->outcome.error != ErrorCode::message_too_large) decided_bytes += co_await validate(batch, request);
         if (findings->outcome.error == ErrorCode::message_too_large && max_bytes < max_checked_batch_bytes)
             findings->outcome.message = "the batches of the request decompress to too much together; send less at once";
         left.decompressed_bytes -= std::min(left.decompressed_bytes, findings->bytes);
@@ -122,6 +122,16 @@ Task<void> ShardChecker::decide(std::span<api::CheckedBatch> batches, api::Check
         }
         co_await runtime::yield(shard_);
     }
+}
+
+Task<std::size_t> ShardChecker::validate(const api::CheckedBatch& batch, api::CheckedRequest& request) {
+    std::size_t cost = 0;
+    const runtime::TimePoint begin = shard_.now();
+    const bool is_validated = request.validate_quickly(batch, cost);
+    request.charge(shard_.now() - begin);
+    if (is_validated || is_stopping_) co_return cost;
+    co_await run_in_turn(batch, request, request.validation_of(batch));
+    co_return max_cost_in_one_turn;
 }
 
 Task<Findings> ShardChecker::examine(const api::CheckedBatch& batch, std::size_t max_bytes,

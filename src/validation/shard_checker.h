@@ -2,7 +2,7 @@
 // Checks the batches that arrive on one shard. Cached schemas can accept a batch. Only a look-up that is proven to be
 // current can reject an id, because its schema may just have been registered on another node. The shard itself only
 // accepts small batches by their ids. All else runs on workers, one batch of each user at a time. That includes
-// the validation of large batches, which the append would do on a shard.
+// the validation of costly batches, also for topics without checks.
 
 #include <atomic>
 #include <list>
@@ -30,7 +30,7 @@ class ShardChecker final : public api::RecordChecker {
     ShardChecker(runtime::Shard& shard, Source source, runtime::Workers* workers)
         : shard_(shard), source_(std::move(source)), workers_(workers) {}
 
-    bool decide_now(std::span<api::CheckedBatch> batches) override;
+    bool decide_now(std::span<api::CheckedBatch> batches, api::CheckedRequest& request) override;
     runtime::Task<void> decide(std::span<api::CheckedBatch> batches, api::CheckedRequest& request) override;
 
     runtime::Shard& shard() const { return shard_; }
@@ -45,6 +45,8 @@ class ShardChecker final : public api::RecordChecker {
     SharedSchemas& cache_of(const std::string& context, std::uint64_t revision);
     /// Returns `nullopt` unless the batch is accepted. Takes the bytes that it decompresses from `budget`.
     std::optional<Findings> accept_quickly(const api::CheckedBatch& batch, std::size_t& budget);
+    /// Validates the batch here or on a worker. Returns the cost, in decompressed bytes.
+    runtime::Task<std::size_t> validate(const api::CheckedBatch& batch, api::CheckedRequest& request);
     /// `outage` is the reason why an earlier look-up has failed; this one then does not wait again.
     runtime::Task<Findings> examine(const api::CheckedBatch& batch, std::size_t max_bytes, api::CheckedRequest& request,
                                     std::optional<std::string>& outage);

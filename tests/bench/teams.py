@@ -101,6 +101,7 @@ def neighbour(stack, rounds):
         "1,000 requests at once, each with 5,000 records": ('"null"', "AVRO", (IDS,), b"", 5000, 1, 1000),
         "a costly JSON Schema": (costly_schema(), "JSON", (IDS, CONTENTS), b"1", 100_000, 3, 1),
     }
+    cases |= {f"{name}, unchecked": (*case[:2], (), *case[3:]) for name, case in cases.items() if case[2] == (IDS,)}
     for name, (schema, kind, flags, value, count, partitions, depth) in list(cases.items()) * rounds:
         tokens = {user: provider.token(sub=user, groups=["admins"]) for user in ("alice", "bob")}
         registry = Registry(processes.free_ports(1)[0], headers={"Authorization": f"Bearer {tokens['bob']}"})

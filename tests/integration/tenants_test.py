@@ -132,6 +132,23 @@ class TenantsTest(unittest.TestCase):
         self.assertEqual(self.connect("bob").produce("t", repeated(costly)), 0)
         self.assertEqual(select.select([each.socket for each in busy], [], [], 0)[0], [])
 
+    def test_costly_batches_of_an_unchecked_topic_do_not_delay_another_user(self):
+        self.create("max.message.bytes=100000000")
+        alice, bob = self.connect("alice"), self.connect("bob")
+        alice.socket.sendall(produce_request("t", repeated(b"", 5_000_000)))
+        offsets = [bob.produce("t", repeated(b"small"), acks=1) for _ in range(20)]
+        self.assertEqual(offsets, list(range(20)))
+
+    def test_batches_of_a_connection_keep_their_order_whatever_they_cost(self):
+        self.create()
+        alice = self.connect("alice")
+        batches = [repeated(bytes(9 << 20)), wire.record_batch([b"plain"]), repeated(b"small")] * 2
+        for turn, codec in enumerate(("producer", "zstd")):
+            self.admin.run("config", "alter", "--topic", "t", "--add", f"compression.type={codec}")
+            alice.socket.sendall(b"".join(produce_request("t", batch) for batch in batches))
+            offsets = [wire.produced(alice.answer(1)) for _ in batches]
+            self.assertEqual(offsets, list(range(6 * turn, 6 * turn + 6)))
+
     def test_time_of_a_check_counts_towards_the_request_quota(self):
         self.create(VALUES, CONTENTS)
         costly = framed(self.registry.register("t-value", costly_schema(), schemaType="JSON"), b"1")

@@ -1,5 +1,6 @@
 #pragma once
-// Checks the records of a Produce against the schema registry, which is a later module. One for each shard.
+// Checks the records of a Produce against the schema registry, which is a later module, and keeps costly batches of any
+// topic off the shards. One for each shard.
 
 #include <functional>
 #include <span>
@@ -13,7 +14,7 @@ namespace moldau::api {
 
 struct CheckedBatch {
     std::string topic;
-    metadata::RecordChecks checks;
+    metadata::RecordChecks checks;        ///< off for a batch that only needs its validation
     ByteView records;                     ///< as the client has sent them
     replication::AppendOutcome* outcome;  ///< gets an error unless the batch may be appended
     const net::Request* request;
@@ -29,8 +30,11 @@ class CheckedRequest {
     virtual bool may_read_subject(std::string_view subject) const = 0;
     /// Counts a worker's time towards the user's quota.
     virtual void charge(runtime::Duration time) = 0;
-    /// Returns work for any thread, which validates an undecided batch so that its append need not decompress it.
-    virtual runtime::Task<std::function<void()>> validation_of(const CheckedBatch& batch) = 0;
+    /// Validates a batch, so that its append neither decompresses nor compresses it. Returns false if that needs a
+    /// worker. Adds its effort to `cost`, in decompressed bytes.
+    virtual bool validate_quickly(const CheckedBatch& batch, std::size_t& cost) = 0;
+    /// Returns the validation as work for any thread.
+    virtual std::function<void()> validation_of(const CheckedBatch& batch) = 0;
     /// Appends the batches that are decided, which frees the memory of rebuilt ones.
     virtual void append_decided() = 0;
 };
@@ -39,7 +43,7 @@ class RecordChecker {
  public:
     virtual ~RecordChecker() = default;
     /// Decides as far as it can without waiting. Returns whether that was all.
-    virtual bool decide_now(std::span<CheckedBatch> batches) = 0;
+    virtual bool decide_now(std::span<CheckedBatch> batches, CheckedRequest& request) = 0;
     /// Decides on the remaining batches.
     virtual runtime::Task<void> decide(std::span<CheckedBatch> batches, CheckedRequest& request) = 0;
 };

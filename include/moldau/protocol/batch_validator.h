@@ -51,6 +51,7 @@ struct RequestAllowance {
 
     std::size_t decompressed_bytes = 1UL << 30;
     std::size_t record_errors = 1000;
+    std::size_t max_rebuilt_bytes = std::numeric_limits<std::size_t>::max();  ///< of each batch, uncompressed
 };
 
 /// Where and when the batch is appended.
@@ -93,7 +94,7 @@ class ValidatedBatch {
     BatchView batch() const { return BatchView(rebuilt_.empty() ? ByteView(in_place_) : ByteView(rebuilt_)); }
     bool is_rebuilt() const { return !rebuilt_.empty(); }
 
-    /// Gives a batch that was validated ahead of its append the offsets, epoch and time of that append.
+    /// Gives the batch the offsets, epoch and time of its append, which may come after the validation.
     void place(const AppendContext& context);
 
  private:
@@ -110,6 +111,11 @@ class BatchValidator {
     /// timestamps into it. A partial batch behind it is ignored, as in Kafka. After a refusal the bytes are unchanged.
     std::expected<ValidatedBatch, AppendRefused> validate(MutableBytes records, const ValidatorConfig& config,
                                                           const AppendContext& context);
+
+    /// Validates a batch unless that could take long. Returns `nullopt` for such a batch and for an invalid one, and
+    /// leaves their bytes unchanged. Adds its effort to `cost`, in decompressed bytes. Ignores the context's allowance.
+    std::optional<ValidatedBatch> validate_quickly(MutableBytes records, const ValidatorConfig& config,
+                                                   AppendContext context, std::size_t& cost);
 
     /// What it keeps for decompressed records between calls.
     std::size_t held_bytes() const { return decompressor_.held_bytes(); }

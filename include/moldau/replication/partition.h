@@ -26,6 +26,7 @@
 #include <moldau/replication/throttle.h>
 #include <moldau/replication/transaction_guards.h>
 #include <moldau/runtime/async.h>
+#include <moldau/runtime/guarded.h>
 #include <moldau/storage/flush_scheduler.h>
 #include <moldau/storage/log.h>
 #include <moldau/storage/log_directory.h>
@@ -416,7 +417,9 @@ class Partition {
     /// Its log became durable further, or failed.
     void on_durable();
 
-    const protocol::ValidatorConfig& validator_config() const { return config_.validator; }
+    /// From any shard, as is recompresses().
+    protocol::ValidatorConfig validator_config() const;
+    bool recompresses() const { return recompresses_.load(std::memory_order_relaxed); }
     /// The largest batch that may be appended.
     std::size_t max_batch_bytes() const {
         return std::min(config_.validator.max_message_bytes, static_cast<std::size_t>(log_->config().segment_bytes));
@@ -466,6 +469,7 @@ class Partition {
     Result<> read_records(const storage::ReadRequest& wanted, ReadOutcome& outcome);
     Result<> read_remote_records(const storage::ReadRequest& wanted, ReadOutcome& outcome);
     /// Searches the local records below `end` for a time or for the largest timestamp.
+    void share_validator_config();
     OffsetOutcome find_local_offset(Timestamp timestamp, Offset end);
     /// Returns the last offset that is copied, or the one after it.
     OffsetOutcome find_tiered_offset(bool is_last_copied) const;
@@ -491,6 +495,8 @@ class Partition {
     bool has_unawaited_tail_ = false;  // no flush was asked for since the last append
     std::unique_ptr<storage::Log> log_;
     PartitionConfig config_;
+    runtime::Guarded<protocol::ValidatorConfig> shared_validator_config_;
+    std::atomic<bool> recompresses_ = false;
     PartitionCore core_;
     Followers followers_;
     TransactionGuards guards_;

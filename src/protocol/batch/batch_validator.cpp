@@ -19,6 +19,13 @@ constexpr std::int16_t first_version_with_zstd = 7;
 // of it as it comes.
 constexpr std::size_t rebuilt_bytes_per_message_byte = 64;
 
+// Limits of a quick validation. They grow with the batch, because a connection may send many small ones at once.
+constexpr std::size_t max_quick_compression = 64;
+constexpr std::size_t max_quick_bytes = 8UL << 20;
+constexpr int max_quick_level = 9;
+/// Compression takes about so many times as long as decompression.
+constexpr std::size_t rebuild_cost_factor = 32;
+
 AppendRefused refused(std::int16_t error, std::string message) {
     return {.error = error, .message = std::move(message)};
 }
@@ -244,7 +251,7 @@ void ValidatedBatch::place(const AppendContext& context) {
     const MutableBytes bytes = is_rebuilt() ? MutableBytes(rebuilt_) : in_place_;
     set_base_offset(bytes, context.next_offset);
     set_partition_leader_epoch(bytes, context.leader_epoch);
-    if (log_append_time) {
+    if (log_append_time && *log_append_time != context.now) {
         log_append_time = max_timestamp = context.now;
         set_max_timestamp(bytes, TimestampType::log_append_time, max_timestamp);
     }
@@ -265,6 +272,22 @@ std::expected<ValidatedBatch, AppendRefused> BatchValidator::validate(MutableByt
     return result;
 }
 
+std::optional<ValidatedBatch> BatchValidator::validate_quickly(MutableBytes records, const ValidatorConfig& config,
+                                                               AppendContext context, std::size_t& cost) {
+    const std::size_t limit = std::min(max_quick_compression * records.size(), max_quick_bytes);
+    const std::size_t rebuild_limit =
+        std::min(RequestAllowance::usual_compression * records.size(), max_quick_bytes / rebuild_cost_factor);
+    const bool has_slow_level = config.compression_level.value_or(0) > max_quick_level;
+    RequestAllowance allowance{
+        .decompressed_bytes = limit, .record_errors = 0, .max_rebuilt_bytes = has_slow_level ? 0 : rebuild_limit};
+    context.allowance = &allowance;
+    ValidationResult result = validate(records, config, context);
+    const std::size_t bytes = std::max(limit - allowance.decompressed_bytes, records.size());
+    cost += result && result->is_rebuilt() ? rebuild_cost_factor * bytes : bytes;
+    if (!result) return std::nullopt;
+    return std::move(*result);
+}
+
 std::expected<ValidatedBatch, AppendRefused> BatchValidator::check_and_assign(MutableBytes records, BatchView batch,
                                                                               const ValidatorConfig& config,
                                                                               const AppendContext& context) {
@@ -273,7 +296,8 @@ std::expected<ValidatedBatch, AppendRefused> BatchValidator::check_and_assign(Mu
         if (auto refusal = check_client_header(batch)) return std::unexpected(std::move(*refusal));
 
     RequestAllowance own;
-    auto walked = walk(batch, decompressor_, config, context.now, context.allowance ? *context.allowance : own);
+    RequestAllowance& allowance = context.allowance ? *context.allowance : own;
+    auto walked = walk(batch, decompressor_, config, context.now, allowance);
     if (!walked) return std::unexpected(std::move(walked).error());
 
     const Codec source = *batch.codec();
@@ -291,9 +315,12 @@ std::expected<ValidatedBatch, AppendRefused> BatchValidator::check_and_assign(Mu
         // Here alone the content is needed: whole, since the builder holds it whole too. Java's producer splits a batch
         // that is too large, and sends it again.
         const std::size_t limit =
-            std::min(section_limit(batch, config), config.max_message_bytes * rebuilt_bytes_per_message_byte);
+            std::min({section_limit(batch, config), config.max_message_bytes * rebuilt_bytes_per_message_byte,
+                      allowance.max_rebuilt_bytes});
         const auto section = decompressor_.decompress(source, batch.records(), limit);
         if (!section) return std::unexpected(refused(batch_error::message_too_large, section.error().message));
+        if (section->size() > limit)
+            return std::unexpected(refused(batch_error::message_too_large, "the record batch is too large to rebuild"));
         valid.rebuilt_ = rebuild(batch, *section, options_for_rebuild(batch, valid, config, context), compressor_);
         decompressor_.release_excess();
         if (valid.rebuilt_.size() > config.max_message_bytes)
@@ -302,14 +329,10 @@ std::expected<ValidatedBatch, AppendRefused> BatchValidator::check_and_assign(Mu
                         fmt::format("written with codec {}, the record batch has {} bytes, max.message.bytes is {}",
                                     to_string(valid.codec), valid.rebuilt_.size(), config.max_message_bytes)));
     } else {
-        const MutableBytes bytes = records.first(batch.size_bytes());
-        set_base_offset(bytes, context.next_offset);
-        set_partition_leader_epoch(bytes, context.leader_epoch);
-        set_max_timestamp(bytes, config.timestamp_type, valid.max_timestamp);
-        valid.in_place_ = bytes;
+        valid.in_place_ = records.first(batch.size_bytes());
+        set_max_timestamp(valid.in_place_, config.timestamp_type, valid.max_timestamp);
     }
-    valid.last_offset = valid.batch().last_offset();
-    if (valid.max_timestamp != no_timestamp) valid.offset_of_max_timestamp = valid.last_offset;
+    valid.place(context);
     return valid;
 }
 

@@ -117,6 +117,7 @@ Partition::Partition(PartitionTools& tools, std::unique_ptr<storage::Log> log, c
       config_(config),
       core_(config.flush_before_commit, std::min(high_watermark, log_->log_end())),
       is_internal_(metadata::is_broker_state(log_->name().topic)) {
+    share_validator_config();
     tools_.by_log.emplace(log_.get(), this);
     log_->join(&tools_.open_files);
     // What recovery found counts as durable after the next flush, which nobody else may ask for.
@@ -185,10 +186,20 @@ void Partition::on_isr_answer(const IsrAnswer& answer) {
 
 void Partition::set_config(const PartitionConfig& config, const storage::LogConfig& log_config) {
     config_ = config;
+    share_validator_config();
     log_->set_config(log_config);
     core_.set_flush_before_commit(config.flush_before_commit);
     on_followers();
     on_progress();
+}
+
+void Partition::share_validator_config() {
+    shared_validator_config_.with([this](protocol::ValidatorConfig& shared) { shared = config_.validator; });
+    recompresses_ = config_.validator.compression.has_value();
+}
+
+protocol::ValidatorConfig Partition::validator_config() const {
+    return shared_validator_config_.with([](const protocol::ValidatorConfig& shared) { return shared; });
 }
 
 ErrorCode Partition::check_leading(LeaderEpoch current_leader_epoch) const {

@@ -1,5 +1,5 @@
 // Produce: appends begin in the order of arrival before serve() returns, unless records wait for the check of their
-// schemas; answers follow when they may.
+// schemas or for a costly validation; answers follow when they may.
 
 #include <chrono>
 #include <map>
@@ -61,6 +61,12 @@ bool counts_as_failed_produce(ErrorCode error) {
     }
 }
 
+/// Without a codec, the time of a validation is in proportion to the size of the batch.
+bool needs_codec(ByteView records, const Partition& partition) {
+    if (records.size() < protocol::batch_layout::header_bytes) return false;
+    return protocol::BatchView(records).codec() != protocol::Codec::none || partition.recompresses();
+}
+
 /// One Produce on its way: lives on the connection's shard; other shards reach it only to append their parts while it
 /// waits for them.
 class ProduceOperation final : public std::enable_shared_from_this<ProduceOperation>, public CheckedRequest {
@@ -72,7 +78,8 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
 
     bool may_read_subject(std::string_view subject) const override;
     void charge(runtime::Duration time) override;
-    runtime::Task<std::function<void()>> validation_of(const CheckedBatch& batch) override;
+    bool validate_quickly(const CheckedBatch& batch, std::size_t& cost) override;
+    std::function<void()> validation_of(const CheckedBatch& batch) override;
     void append_decided() override;
 
  private:
@@ -83,10 +90,11 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
         MutableBytes records;
         Offset expected_log_end = no_offset;  ///< no_offset: the append has no condition
         AppendOutcome outcome;
-        std::unique_ptr<protocol::ValidationResult> validated;  ///< by a worker; until the append
+        std::unique_ptr<protocol::ValidationResult> validated;  ///< ahead of the append
         bool waits = false;        ///< for its commit, or for the confirmation of its leader
         bool is_replaced = false;  ///< a later part is for the same partition, and alone counts
         bool is_checked = false;   ///< until the append, `outcome` is the verdict on its schemas
+        bool is_costly = false;    ///< its quick validation has failed
     };
     /// A part on its way. Partitions keep operations that wait there: one that kept partitions in turn, and was kept
     /// by another of them, would outlive a node that ends at once.
@@ -171,7 +179,7 @@ void ProduceOperation::start() {
     }
     open_ = unappended_ = parts_.size();
     CheckedProduces* checks = shell_.checked_produces.get();
-    if (checks == nullptr || checks->decide_now(*raw_.peer, checked_)) return send_out(parts_.size());
+    if (checks == nullptr || checks->decide_now(*raw_.peer, checked_, *this)) return send_out(parts_.size());
     checks->wait(*raw_.peer, checked_, *this, [keep = shared_from_this()] { keep->send_out(keep->parts_.size()); });
 }
 
@@ -189,14 +197,24 @@ void ProduceOperation::charge(runtime::Duration time) {
         throttle(raw_, std::min(meter->charge(std::chrono::duration<double>(time).count(), now), quotas.window()), now);
 }
 
-runtime::Task<std::function<void()>> ProduceOperation::validation_of(const CheckedBatch& batch) {
+bool ProduceOperation::validate_quickly(const CheckedBatch& batch, std::size_t& cost) {
     Part& part = parts_[batch.part];
-    const protocol::ValidatorConfig config =
-        co_await runtime::call_on(home(), part.where->shard(), [&part] { return part.where->validator_config(); });
+    if (part.is_replaced || !needs_codec(part.records, *part.where)) return true;
+    if (part.is_costly) return false;
+    std::optional<protocol::ValidatedBatch> valid = shell_.checked_produces->validator().validate_quickly(
+        part.records, part.where->validator_config(),
+        {.now = home().clock().wall_time(), .produce_version = raw_.api_version}, cost);
+    part.is_costly = !valid;
+    if (valid) part.validated = std::make_unique<protocol::ValidationResult>(std::move(*valid));
+    return !part.is_costly;
+}
+
+std::function<void()> ProduceOperation::validation_of(const CheckedBatch& batch) {
+    Part& part = parts_[batch.part];
     workers_allowance_.decompressed_bytes += protocol::RequestAllowance::usual_compression * part.records.size();
     const protocol::AppendContext context{
         .now = home().clock().wall_time(), .produce_version = raw_.api_version, .allowance = &workers_allowance_};
-    co_return [&part, config, context] {
+    return [&part, config = part.where->validator_config(), context] {
         part.validated = std::make_unique<protocol::ValidationResult>(
             protocol::BatchValidator().validate(part.records, config, context));
     };
@@ -204,7 +222,7 @@ runtime::Task<std::function<void()>> ProduceOperation::validation_of(const Check
 
 // The undecided part stays open, so neither the response nor the release of the frame can follow from this.
 void ProduceOperation::append_decided() {
-    const auto undecided = std::ranges::find(checked_, false, &CheckedBatch::is_decided);
+    const auto undecided = std::ranges::partition_point(checked_, &CheckedBatch::is_decided);
     if (undecided == checked_.end()) return;
     if (allowances_.empty()) allowances_.resize(shell_.shard_count());
     send_out(undecided->part);
@@ -278,8 +296,9 @@ void ProduceOperation::add_parts(const ProduceRequest::TopicProduceData& topic) 
             part.outcome.error = ErrorCode::invalid_topic_exception;
             part.outcome.message = fmt::format("'{}' is the broker's own: clients do not write to it", known->name);
         }
-        part.is_checked = checks.is_on() && part.outcome.error == ErrorCode::none;
-        if (part.is_checked)
+        if (part.outcome.error != ErrorCode::none) continue;
+        part.is_checked = checks.is_on();
+        if (part.is_checked || needs_codec(part.records, *part.where))
             checked_.push_back({known->name, checks, part.records, &part.outcome, &raw_, parts_.size() - 1});
     }
 }

@@ -386,6 +386,26 @@ TEST(BatchValidator, WhatIsRebuiltMayHoldNoMoreThanIsReasonable) {
     EXPECT_EQ(rebuilt(20'000), 0);
 }
 
+TEST(BatchValidator, QuickValidationLeavesCostlyAndInvalidBatchesUnchanged) {
+    const auto is_quick = [](Bytes bytes, const ValidatorConfig& config = {}) {
+        const Bytes before = bytes;
+        std::size_t cost = 0;
+        const bool is_valid = BatchValidator().validate_quickly(bytes, config, at_offset_100, cost).has_value();
+        EXPECT_TRUE(is_valid || bytes == before);
+        EXPECT_GE(cost, bytes.size());
+        return is_valid;
+    };
+    for (const Codec codec : samples::all_codecs) {
+        const Bytes usual = batch_of(5, {.codec = codec});
+        EXPECT_TRUE(is_quick(usual));
+        EXPECT_TRUE(is_quick(usual, {.compression = Codec::lz4, .compression_level = 9}));
+        EXPECT_FALSE(is_quick(usual, {.max_message_bytes = 10}));
+    }
+    EXPECT_FALSE(is_quick(one_of_zeros(100'000, Codec::zstd)));
+    EXPECT_FALSE(is_quick(one_of_zeros(500'000, Codec::none), {.compression = Codec::gzip}));
+    EXPECT_FALSE(is_quick(one_of_zeros(1000, Codec::none), {.compression = Codec::zstd, .compression_level = 19}));
+}
+
 TEST(BatchValidator, ACompressedSectionThatIsDamagedUnderARightChecksumIsRefused) {
     for (const Codec codec : {Codec::gzip, Codec::snappy, Codec::lz4, Codec::zstd}) {
         Bytes bytes = batch_of(3, {.codec = codec});
