@@ -270,11 +270,12 @@ Outcome<std::int16_t> Session::choose_version(const Link& link, std::int16_t api
     return highest;
 }
 
-Task<Outcome<Session::Exchange>> Session::exchange_with(CallOptions options, std::int16_t api_key, Encoder encoder) {
+Task<Outcome<net::RawResponse>> Session::exchange_with(CallOptions options, net::AnyRequest request) {
+    const std::int16_t api_key = request.api_key();
     CLI_CO_TRY(link, co_await link_to(options.node));
     CLI_CO_TRY(version, choose_version(*link, api_key, options));
     protocol::Writer writer;
-    encoder.encode(encoder.message, writer, version);
+    request.encode(writer, version);
     const runtime::TimePoint until = runtime::after(shard_.now(), options.timeout.value_or(options_.timeout));
     if (!options.answered) link->has_unanswered = true;
     Result<net::Answer> reply =
@@ -288,7 +289,7 @@ Task<Outcome<Session::Exchange>> Session::exchange_with(CallOptions options, std
         co_return std::unexpected(
             failure_of(std::move(reply).error().within(fmt::format("{}", protocol::find_api(api_key)->name))));
     }
-    co_return Exchange{std::move(*reply), version};
+    co_return net::RawResponse{std::move(*reply), version};
 }
 
 void Session::drop_link(Pending& pending) {

@@ -39,6 +39,23 @@ void Channel::close() {
     changed_.notify_all();
 }
 
+runtime::Task<Result<RawResponse>> Channel::exchange(AnyRequest request, const Origin* origin, runtime::TimePoint deadline,
+                                                  std::int16_t min_version) {
+    auto client = co_await connected(deadline);
+    if (!client) co_return std::unexpected(std::move(client).error());
+    const Result<std::int16_t> version = choose_version(request.api_key(), min_version);
+    if (!version) co_return std::unexpected(version.error());
+    protocol::Writer body;
+    request.encode(body, *version);
+    MOLDAU_ASSERT(body.splices().empty());
+    auto sending = origin != nullptr ? send_in_envelope(request.api_key(), *version, body.view(), *origin, deadline)
+                                     : (*client)->call(request.api_key(), *version, body.view(), deadline);
+    Result<Answer> answer = co_await std::move(sending);
+    if (answer) co_return RawResponse{std::move(*answer), *version};
+    if (answer.error().code == Errc::timed_out) (*client)->close();
+    co_return std::unexpected(std::move(answer).error());
+}
+
 void Channel::reconnect() {
     if (client_) client_->close();
     expires_at_ = runtime::never;

@@ -1,5 +1,7 @@
 #include <exception>
 
+#include <boost/asio/co_spawn.hpp>
+
 #include <moldau/runtime/async.h>
 
 namespace moldau::runtime {
@@ -8,6 +10,31 @@ void spawn(Shard& shard, Task<void> task) {
     boost::asio::co_spawn(shard.executor(), std::move(task), [](std::exception_ptr failure) {
         if (failure) std::rethrow_exception(failure);
     });
+}
+
+namespace {
+
+Task<void> run_and_return(Shard& home, FunctionRef<Task<void>()> make, Handler<> done) {
+    co_await make();
+    home.post([done = std::move(done)]() mutable { std::move(done)(); });
+}
+
+Task<void> run_elsewhere(Shard& home, Shard& target, FunctionRef<Task<void>()> make) {
+    co_await async<>([&](Handler<> done) {
+        target.post([&home, &target, make, done = std::move(done)]() mutable {
+            spawn(target, run_and_return(home, make, std::move(done)));
+        });
+    });
+}
+
+}  // namespace
+
+Task<void> detail::call_there(FunctionRef<void(Work&)> post, Shard& home, FunctionRef<void()> call) {
+    co_await async<>([&](Handler<> done) { post(*new CallWork<FunctionRef<void()>, void>(call, home, std::move(done))); });
+}
+
+Task<void> detail::run_there(Shard& home, Shard& target, FunctionRef<Task<void>()> make) {
+    return &home == &target ? make() : run_elsewhere(home, target, make);
 }
 
 Signal::~Signal() {

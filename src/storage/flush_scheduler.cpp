@@ -91,11 +91,12 @@ void FlushScheduler::start(Log& log, Entry& entry) {
         });
         return;
     }
-    auto shared = std::make_shared<FlushJob>(std::move(job));
-    runtime::run_sync(disk_, shard_, [&disk = disk_, shared] { return shared->run(disk); })(
-        [this, alive = alive_, &log, shared](Result<FlushOutcome> outcome) {
-            if (*alive) finished(log, std::move(*shared), std::move(outcome));
+    runtime::post_sync(disk_, [this, &disk = disk_, &home = shard_, alive = alive_, &log, job = std::move(job)]() mutable {
+        Result<FlushOutcome> outcome = job.run(disk);
+        home.post([this, alive = std::move(alive), &log, job = std::move(job), outcome = std::move(outcome)]() mutable {
+            if (*alive) finished(log, std::move(job), std::move(outcome));
         });
+    });
 }
 
 void FlushScheduler::finished(Log& log, FlushJob job, Result<FlushOutcome> outcome) {

@@ -99,10 +99,7 @@ class Session {
     template <class Request>
     runtime::Task<Outcome<Answer<typename Request::Response>>> call(const Request& request, CallOptions options = {}) {
         using Response = typename Request::Response;
-        const Encoder encoder{&request, [](const void* message, protocol::Writer& writer, std::int16_t version) {
-                                  static_cast<const Request*>(message)->encode(writer, version);
-                              }};
-        Outcome<Exchange> exchange = co_await exchange_with(options, Request::api_key, encoder);
+        Outcome<net::RawResponse> exchange = co_await exchange_with(options, net::AnyRequest(request));
         if (!exchange) co_return std::unexpected(std::move(exchange).error());
         Answer<Response> answer{std::move(exchange->answer), {}};
         if (!options.answered) co_return answer;
@@ -154,14 +151,6 @@ class Session {
         bool lacks_lease = false;     ///< the broker may be cut off, as of the last negotiation
     };
     struct Connecting;
-    struct Encoder {
-        const void* message;
-        void (*encode)(const void* message, protocol::Writer& writer, std::int16_t version);
-    };
-    struct Exchange {
-        net::Answer answer;
-        std::int16_t version;
-    };
     /// A connection that somebody makes while others wait for it. They get it in the order in which they came, also
     /// before who comes once it is there: calls keep their order.
     struct Pending {
@@ -171,7 +160,7 @@ class Session {
         bool was_reached = false;  ///< its address is right
     };
 
-    runtime::Task<Outcome<Exchange>> exchange_with(CallOptions options, std::int16_t api_key, Encoder encoder);
+    runtime::Task<Outcome<net::RawResponse>> exchange_with(CallOptions options, net::AnyRequest request);
     runtime::Task<Outcome<std::shared_ptr<Link>>> link_to(std::optional<NodeId> node);
     runtime::Task<Outcome<std::shared_ptr<Link>>> make_link(std::optional<NodeId> node, Pending& pending);
     runtime::Task<Outcome<>> fetch_metadata(const std::optional<std::vector<std::string>>& topics);

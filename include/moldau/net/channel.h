@@ -44,11 +44,11 @@ class Channel {
     runtime::Task<Result<Reply<typename Request::Response>>> call(const Request& request, runtime::TimePoint deadline,
                                                                   std::int16_t min_version = 0);
 
-    /// Sends a client's request in an Envelope. Errors as of call(); io if the peer is not the active controller;
-    /// unsupported if it rejects the Envelope; denied if it cannot take the client's groups.
-    template <class Request>
-    runtime::Task<Result<Reply<typename Request::Response>>> forward(const Request& request, const Origin& origin,
-                                                                     runtime::TimePoint deadline);
+    /// As call(), without decoding. With `origin`, sends that client's request in an Envelope. Further errors then: io if
+    /// the peer is not the active controller; unsupported if it rejects the Envelope; denied if it cannot take the
+    /// client's groups.
+    runtime::Task<Result<RawResponse>> exchange(AnyRequest request, const Origin* origin, runtime::TimePoint deadline,
+                                             std::int16_t min_version = 0);
 
     /// Ends the connection. The next call connects again, to the name's next address.
     void reconnect();
@@ -86,26 +86,9 @@ template <class Request>
 runtime::Task<Result<Reply<typename Request::Response>>> Channel::call(const Request& request,
                                                                        runtime::TimePoint deadline,
                                                                        std::int16_t min_version) {
-    auto client = co_await connected(deadline);
-    if (!client) co_return std::unexpected(std::move(client).error());
-    const Result<std::int16_t> version = choose_version(Request::api_key, min_version);
-    if (!version) co_return std::unexpected(version.error());
-    auto reply = co_await (*client)->call(request, *version, deadline);
-    if (!reply && reply.error().code == Errc::timed_out) (*client)->close();
-    co_return reply;
-}
-
-template <class Request>
-runtime::Task<Result<Reply<typename Request::Response>>> Channel::forward(const Request& request, const Origin& origin,
-                                                                          runtime::TimePoint deadline) {
-    if (auto client = co_await connected(deadline); !client) co_return std::unexpected(std::move(client).error());
-    const Result<std::int16_t> version = choose_version(Request::api_key, 0);
-    if (!version) co_return std::unexpected(version.error());
-    protocol::Writer body;
-    request.encode(body, *version);
-    Result<Answer> answer = co_await send_in_envelope(Request::api_key, *version, body.view(), origin, deadline);
-    if (!answer) co_return std::unexpected(std::move(answer).error());
-    co_return decode_reply<typename Request::Response>(std::move(*answer), *version);
+    Result<RawResponse> done = co_await exchange(AnyRequest(request), nullptr, deadline, min_version);
+    if (!done) co_return std::unexpected(std::move(done).error());
+    co_return decode_reply<typename Request::Response>(std::move(done->answer), done->version);
 }
 
 }  // namespace moldau::net

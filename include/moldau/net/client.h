@@ -31,6 +31,32 @@ struct Answer {
     ByteView body() const { return frame.view().subspan(body_at); }
 };
 
+/// Refers to a request of any type, so that the code which sends it is compiled once.
+class AnyRequest {
+ public:
+    template <class Request>
+    explicit AnyRequest(const Request& request) : api_key_(Request::api_key), message_(&request), encode_(&encode_as<Request>) {}
+
+    std::int16_t api_key() const { return api_key_; }
+    void encode(protocol::Writer& writer, std::int16_t version) const { encode_(message_, writer, version); }
+
+ private:
+    template <class Request>
+    static void encode_as(const void* message, protocol::Writer& writer, std::int16_t version) {
+        static_cast<const Request*>(message)->encode(writer, version);
+    }
+
+    std::int16_t api_key_;
+    const void* message_;
+    void (*encode_)(const void* message, protocol::Writer& writer, std::int16_t version);
+};
+
+/// A response that is not decoded yet.
+struct RawResponse {
+    Answer answer;
+    std::int16_t version;
+};
+
 /// A decoded answer together with the bytes that its records borrow from; texts are copies. Moves; does not copy.
 template <class Message>
 struct Reply {

@@ -30,9 +30,10 @@ class ActiveController {
     template <class Request, class... More>
     runtime::Task<Result<typename Request::Response>> ask(runtime::Shard& home, const Request& request,
                                                           runtime::Duration patience, More... more) {
-        auto decision = co_await decide(home, request, patience, nullptr, more...);
-        if (!decision) co_return std::unexpected(std::move(decision).error());
-        co_return std::move(decision->response);
+        typename Request::Response response;
+        auto done = co_await decide(home, local_.proposal_of(request, response, more...), {request, response}, patience, nullptr);
+        if (!done) co_return std::unexpected(std::move(done).error());
+        co_return response;
     }
 
     /// For clients: answers once this node's views show what was decided, so that a client finds the topic that it has
@@ -42,23 +43,21 @@ class ActiveController {
     runtime::Task<Result<typename Request::Response>> call(runtime::Shard& home, const Request& request,
                                                            runtime::Duration patience,
                                                            const net::Origin* origin = nullptr, More... more) {
-        const runtime::TimePoint deadline = runtime::after(home.now(), patience);
-        auto decision = co_await decide(home, request, patience, origin, more...);
-        if (!decision) co_return std::unexpected(std::move(decision).error());
-        const Result<> shown = co_await runtime::run_on(home, first_, [this, &request, &decision, deadline] {
-            return wait_until_shown(request, *decision, deadline);
-        });
-        if (!shown) co_return std::unexpected(shown.error());
-        co_return std::move(decision->response);
+        typename Request::Response response;
+        const auto shows_it = [&](const metadata::Image& image) { return is_shown(image, request, std::as_const(response)); };
+        auto done = co_await decide_and_show(home, local_.proposal_of(request, response, more...), {request, response}, shows_it, patience, origin);
+        if (!done) co_return std::unexpected(std::move(done).error());
+        co_return response;
     }
 
     /// For other nodes, which have views of their own. Errc::closed when this node is not the active controller.
     template <class Request, class... More>
     runtime::Task<Result<typename Request::Response>> decide_here(runtime::Shard& home, const Request& request,
                                                                   runtime::Duration patience, More... more) {
-        auto decision = co_await local_.ask(home, request, patience, more...);
-        if (!decision) co_return std::unexpected(std::move(decision).error());
-        co_return std::move(decision->response);
+        typename Request::Response response;
+        auto done = co_await local_.ask(home, local_.proposal_of(request, response, more...), patience);
+        if (!done) co_return std::unexpected(std::move(done).error());
+        co_return response;
     }
 
     /// Asks another node that leads the quorum, for what is no decision of the controller.
@@ -66,9 +65,10 @@ class ActiveController {
     runtime::Task<Result<typename Request::Response>> ask_remote(runtime::Shard& home, const Request& request,
                                                                  runtime::Duration patience,
                                                                  const net::Origin* origin = nullptr) {
-        const runtime::TimePoint deadline = runtime::after(home.now(), patience);
-        return runtime::run_on(home, first_,
-                               [this, &request, deadline, origin] { return remote_.ask(request, deadline, origin); });
+        typename Request::Response response;
+        auto done = co_await send(home, {request, response}, runtime::after(home.now(), patience), origin);
+        if (!done) co_return std::unexpected(std::move(done).error());
+        co_return response;
     }
 
     /// Whether this node is the active controller. On every shard.
@@ -86,36 +86,14 @@ class ActiveController {
     runtime::Task<void> close();
 
  private:
-    /// `end` is no_offset if the decision came from another node.
-    template <class Request, class... More>
-    runtime::Task<Result<Decision<typename Request::Response>>> decide(runtime::Shard& home, const Request& request,
-                                                                       runtime::Duration patience,
-                                                                       const net::Origin* origin, More... more) {
-        const runtime::TimePoint deadline = runtime::after(home.now(), patience);
-        while (!local_.is_active()) {
-            auto answer = co_await runtime::run_on(
-                home, first_, [this, &request, deadline, origin] { return remote_.ask(request, deadline, origin); });
-            if (answer) co_return Decision<typename Request::Response>{std::move(*answer), no_offset};
-            if (answer.error().code != Errc::would_block) co_return std::unexpected(std::move(answer).error());
-            if (home.now() >= deadline)
-                co_return fail(Errc::timed_out, "this node has been elected, and is not ready yet");
-            co_await runtime::sleep_until(home, runtime::after(home.now(), std::chrono::milliseconds(1)));
-        }
-        co_return co_await local_.ask(home, request, patience, more...);
-    }
+    using Proposal = ControllerDriver::Proposal;
+    using ImageTest = FunctionRef<bool(const metadata::Image&)>;
 
-    template <class Request>
-    runtime::Task<Result<>> wait_until_shown(const Request& request,
-                                             const Decision<typename Request::Response>& decision,
-                                             runtime::TimePoint deadline) {
-        while (decision.end == no_offset ? !is_shown(*image_, request, decision.response)
-                                         : published_end_ < decision.end) {
-            if (closed_) co_return fail(Errc::closed, "this node stops");
-            if (!co_await changed_.wait(deadline))
-                co_return fail(Errc::timed_out, "the change is noted and not in force yet; look again later");
-        }
-        co_return Result<>{};
-    }
+    runtime::Task<Result<>> send(runtime::Shard& home, RemoteCall call, runtime::TimePoint deadline, const net::Origin* origin);
+    /// Returns the end of the decision's metadata, or no_offset if it came from another node.
+    runtime::Task<Result<Offset>> decide(runtime::Shard& home, Proposal proposal, RemoteCall call, runtime::Duration patience, const net::Origin* origin);
+    runtime::Task<Result<>> decide_and_show(runtime::Shard& home, Proposal proposal, RemoteCall call, ImageTest shows_it, runtime::Duration patience, const net::Origin* origin);
+    runtime::Task<Result<>> wait_until_shown(Offset end, ImageTest shows_it, runtime::TimePoint deadline);
 
     ControllerDriver& local_;
     runtime::Shard& first_;

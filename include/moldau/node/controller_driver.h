@@ -20,15 +20,10 @@ namespace moldau::node {
 
 class RaftDriver;
 
-/// The answer of the controller, or why there is none.
-template <class Response>
-struct Decision {
-    Response response;
-    Offset end{0};  ///< of the metadata that the response is based on
-};
-
 class ControllerDriver {
  public:
+    using Proposal = FunctionRef<Result<Offset>()>;
+
     ControllerDriver(runtime::Shard& shard, RaftDriver& raft, controller::ControllerOptions options);
     ~ControllerDriver();
 
@@ -46,13 +41,23 @@ class ControllerDriver {
 
     /// Answers once the decision is committed. Errc::closed when this node is not the active controller, or ceases to
     /// be before; no_space when the disk is full; timed_out when it is not committed after `patience`: in both cases
-    /// the change may still happen. `more`: further arguments of the machine's handle(). Requires: called on `home`;
-    /// `request` outlives the call.
+    /// the change may still happen. Returns the end of the metadata that the response is based on.
+    /// Requires: called on `home`.
+    runtime::Task<Result<Offset>> ask(runtime::Shard& home, Proposal proposal, runtime::Duration patience);
+
+    /// Returns a callable for ask(), which decides on `request` and fills `response`. `more`: further arguments of the
+    /// machine's handle().
     template <class Request, class... More>
-    runtime::Task<Result<Decision<typename Request::Response>>> ask(runtime::Shard& home, const Request& request,
-                                                                    runtime::Duration patience, More... more) {
-        return runtime::run_on(home, shard_,
-                               [this, &request, patience, more...] { return decide(request, patience, more...); });
+    auto proposal_of(const Request& request, Request::Response& response, More... more) {
+        return [this, &request, &response, more...]() -> Result<Offset> {
+            auto outcome = controller_->handle(request, context(), more...);
+            if constexpr (std::is_same_v<Request, protocol::UpdateFeaturesRequest>) {
+                upgrade_kraft_version(request, outcome);
+                if (!controller_) return fail(Errc::closed, "this node ceased to be the active controller");
+            }
+            response = std::move(outcome.response);
+            return propose(outcome.records, outcome.is_atomic, cause_of(request, controller_->image()));
+        };
     }
 
     /// Proposes what keeps an idle log moving. On the driver's shard.
@@ -75,22 +80,7 @@ class ControllerDriver {
     void check_invariants() const;
 
  private:
-    template <class Request, class... More>
-    runtime::Task<Result<Decision<typename Request::Response>>> decide(const Request& request,
-                                                                       runtime::Duration patience, More... more) {
-        if (!controller_) co_return fail(Errc::closed, "this node is not the active controller");
-        auto outcome = controller_->handle(request, context(), more...);
-        if constexpr (std::is_same_v<Request, protocol::UpdateFeaturesRequest>) {
-            upgrade_kraft_version(request, outcome);
-            if (!controller_) co_return fail(Errc::closed, "this node ceased to be the active controller");
-        }
-        const Result<Offset> end = propose(outcome.records, outcome.is_atomic, cause_of(request, controller_->image()));
-        if (!end) co_return std::unexpected(end.error());
-        if (auto stands = co_await wait_until_committed(*end, patience); !stands)
-            co_return std::unexpected(std::move(stands).error());
-        co_return Decision<typename Request::Response>{std::move(outcome.response), *end};
-    }
-
+    runtime::Task<Result<Offset>> decide(Proposal proposal, runtime::Duration patience);
     /// Has raft raise kraft.version if the accepted request asks for it. Turns `outcome` into a rejection if it cannot.
     void upgrade_kraft_version(const protocol::UpdateFeaturesRequest& request,
                                controller::Outcome<protocol::UpdateFeaturesResponse>& outcome);

@@ -7,10 +7,35 @@
 
 #include <moldau/net/channel.h>
 #include <moldau/node/controller_refusal.h>
-#include <moldau/protocol/messages/alter_partition.h>
-#include <moldau/protocol/messages/broker_heartbeat.h>
 
 namespace moldau::node {
+
+/// Refers to a request of any type, and to the place for its response.
+class RemoteCall {
+ public:
+    template <class Request>
+    RemoteCall(const Request& request, Request::Response& response)
+        : request_(request), response_(&response), take_(&take_as<typename Request::Response>) {}
+
+    const net::AnyRequest& request() const { return request_; }
+    /// Decodes the response. Returns false if its sender is not the active controller.
+    Result<bool> take(const net::RawResponse& exchange) const { return take_(response_, exchange); }
+
+ private:
+    template <class Response>
+    static Result<bool> take_as(void* place, const net::RawResponse& exchange) {
+        protocol::Reader reader(exchange.answer.body());
+        reader.copy_text();
+        Response& response = *static_cast<Response*>(place);
+        response = Response::decode(reader, exchange.version);
+        MOLDAU_CHECK(reader.finish(Response::message_name));
+        return !is_refused_by_former_controller(response);
+    }
+
+    net::AnyRequest request_;
+    void* response_;
+    Result<bool> (*take_)(void* place, const net::RawResponse& exchange);
+};
 
 class RemoteController {
  public:
@@ -32,9 +57,7 @@ class RemoteController {
     /// Asks until a controller has answered or `deadline` has come: a request may be made more than once. Errors:
     /// would_block if this node leads now: ask it instead; timed_out; closed when this node stops; unsupported; denied.
     /// `origin`: the client whose request it is; null for this node's own.
-    template <class Request>
-    runtime::Task<Result<typename Request::Response>> ask(const Request& request, runtime::TimePoint deadline,
-                                                          const net::Origin* origin = nullptr);
+    runtime::Task<Result<>> ask(RemoteCall call, runtime::TimePoint deadline, const net::Origin* origin);
 
     /// Tells those who wait that there is no answer.
     void give_up();
@@ -44,11 +67,7 @@ class RemoteController {
  private:
     /// Answers come in the order of the requests, and some take long: those that must not wait have their own line.
     enum class Line : std::uint8_t { heartbeats, partitions, others };
-    template <class Request>
-    static constexpr Line line_of() {
-        if (std::is_same_v<Request, protocol::BrokerHeartbeatRequest>) return Line::heartbeats;
-        return std::is_same_v<Request, protocol::AlterPartitionRequest> ? Line::partitions : Line::others;
-    }
+    static Line line_of(std::int16_t api_key);
     std::shared_ptr<net::Channel> channel(Line line);
     static runtime::TimePoint end_of_attempt(runtime::TimePoint now, runtime::TimePoint deadline);
     /// Waits for news of the leader, but not long: it may have been gone for a moment only.
@@ -66,33 +85,5 @@ class RemoteController {
     runtime::Signal changed_;
     runtime::Gate gate_;
 };
-
-template <class Request>
-runtime::Task<Result<typename Request::Response>> RemoteController::ask(const Request& request,
-                                                                        runtime::TimePoint deadline,
-                                                                        const net::Origin* origin) {
-    const auto hold = gate_.enter();
-    std::string reason;
-    while (hold && !closed_) {
-        reason.clear();
-        if (leader_.id == self_) co_return fail(Errc::would_block, "this node is the active controller");
-        if (leader_.id != no_node) {
-            const auto via = channel(line_of<Request>());
-            const runtime::TimePoint end = end_of_attempt(shard_.now(), deadline);
-            auto attempt = origin != nullptr ? via->forward(request, *origin, end) : via->call(request, end);
-            auto reply = co_await std::move(attempt);
-            if (reply && !is_refused_by_former_controller(reply->message)) co_return std::move(reply->message);
-            if (!reply && (reply.error().code == Errc::unsupported || reply.error().code == Errc::denied))
-                co_return std::unexpected(reply.error());
-            // This node takes the last leader for the next one as long as no other is elected.
-            const bool is_gone = !reply && (via->is_refused() || !via->was_connected());
-            if (!is_gone) reason = reply ? "it is not the active controller any more" : reply.error().message;
-        }
-        if (closed_ || shard_.now() >= deadline) break;
-        co_await pause(deadline);
-    }
-    if (!hold || closed_) co_return fail(Errc::closed, "this node stops");
-    co_return in_vain(reason);
-}
 
 }  // namespace moldau::node

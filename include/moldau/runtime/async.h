@@ -9,11 +9,11 @@
 #include <variant>
 
 #include <boost/asio/async_result.hpp>
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/deferred.hpp>
 #include <boost/asio/this_coro.hpp>
 
 #include <moldau/base/assert.h>
+#include <moldau/base/function_ref.h>
 #include <moldau/runtime/shard.h>
 
 namespace moldau::runtime {
@@ -35,18 +35,10 @@ namespace detail {
 template <class R>
 struct Telling {
     using Tell = Handler<R>;
-    template <class Start>
-    static auto async(Start start) {
-        return runtime::async<R>(std::move(start));
-    }
 };
 template <>
 struct Telling<void> {
     using Tell = Handler<>;
-    template <class Start>
-    static auto async(Start start) {
-        return runtime::async<>(std::move(start));
-    }
 };
 
 template <class F, class R>
@@ -88,18 +80,29 @@ class CallWork final : public Work {
     std::optional<Result> result_;
 };
 
-/// Awaits `make()` and calls `done` with its result on `home`. All instances share the one co_spawn in spawn(), which
-/// is expensive to compile.
-template <class Make, class... R>
-Task<void> run_and_post_result(Shard& home, Make make, Handler<R...> done) {
-    if constexpr (sizeof...(R) == 0) {
-        co_await make();
-        home.post([done = std::move(done)]() mutable { std::move(done)(); });
+/// Hands `call` to the thread that `post` chooses, and completes on `home`. Awaiting a port is expensive to compile, so
+/// the templates below share this function and the next. They keep their results in their own frames.
+Task<void> call_there(FunctionRef<void(Work&)> post, Shard& home, FunctionRef<void()> call);
+Task<void> run_there(Shard& home, Shard& target, FunctionRef<Task<void>()> make);
+
+/// Runs `callable` on the thread that `target` posts it to. Runs it in place if `target` is null.
+template <class Target, class F>
+Task<std::invoke_result_t<F&>> call_by(Target* target, void (Target::*post)(Work&), Shard& home, F callable) {
+    using R = std::invoke_result_t<F&>;
+    if (target == nullptr) co_return callable();
+    const auto hand_over = [target, post](Work& work) { (target->*post)(work); };
+    if constexpr (std::is_void_v<R>) {
+        co_await call_there(hand_over, home, [&] { callable(); });
     } else {
-        auto result = co_await make();
-        home.post(
-            [done = std::move(done), result = std::move(result)]() mutable { std::move(done)(std::move(result)); });
+        std::optional<R> result;
+        co_await call_there(hand_over, home, [&] { result.emplace(callable()); });
+        co_return std::move(*result);
     }
+}
+
+template <class R>
+Task<void> store_result(Task<R> task, std::optional<R>& result) {
+    result.emplace(co_await std::move(task));
 }
 
 }  // namespace detail
@@ -108,25 +111,21 @@ Task<void> run_and_post_result(Shard& home, Make make, Handler<R...> done) {
 /// Requires: called on `home`.
 template <class F>
 Task<std::invoke_result_t<F&>> call_on(Shard& home, Shard& target, F callable) {
-    using R = std::invoke_result_t<F&>;
-    using Told = detail::Telling<R>;
-    if (&home == &target) co_return callable();
-    co_return co_await Told::async([&home, &target, &callable](typename Told::Tell tell) {
-        target.post(static_cast<Work&>(*new detail::CallWork<F, R>(std::move(callable), home, std::move(tell))));
-    });
+    return detail::call_by<Shard>(&home == &target ? nullptr : &target, &Shard::post, home, std::move(callable));
 }
 
 /// Runs the coroutine that `make()` returns on `target`, in place where that is `home`, and brings its result home.
-/// `make` is called on `target`. R is void or default constructible. Requires: called on `home`.
+/// `make` is called on `target`. Requires: called on `home`.
 template <class Make>
 std::invoke_result_t<Make&> run_on(Shard& home, Shard& target, Make make) {
-    using Told = detail::Telling<typename std::invoke_result_t<Make&>::value_type>;
-    if (&home == &target) co_return co_await make();
-    co_return co_await Told::async([&home, &target, &make](typename Told::Tell tell) {
-        target.post([&home, &target, make = std::move(make), tell = std::move(tell)]() mutable {
-            spawn(target, detail::run_and_post_result(home, std::move(make), std::move(tell)));
-        });
-    });
+    using R = std::invoke_result_t<Make&>::value_type;
+    if constexpr (std::is_void_v<R>) {
+        co_await detail::run_there(home, target, [&] { return make(); });
+    } else {
+        std::optional<R> result;
+        co_await detail::run_there(home, target, [&] { return detail::store_result(make(), result); });
+        co_return std::move(*result);
+    }
 }
 
 /// Wakes those who wait for a state to change. Lives on one shard; no memory: a notify without waiters is forgotten, so

@@ -111,23 +111,10 @@ class Disk {
     virtual void post_sync(Work& work) { post_blocking(work); }
 };
 
-namespace detail {
-
-template <class F>
-auto run_beside(Disk& disk, void (Disk::*post)(Work&), Shard& home, F callable) {
-    using R = std::invoke_result_t<F&>;
-    using Tell = typename Telling<R>::Tell;
-    return Telling<R>::async([&disk, post, &home, callable = std::move(callable)](Tell tell) mutable {
-        (disk.*post)(*new CallWork<F, R>(std::move(callable), home, std::move(tell)));
-    });
-}
-
-}  // namespace detail
-
 /// Runs `callable`, which may wait for the device, on the I/O pool and brings its result home. Requires: on `home`.
 template <class F>
 auto run_blocking(Disk& disk, Shard& home, F callable) {
-    return detail::run_beside(disk, &Disk::post_blocking, home, std::move(callable));
+    return detail::call_by(&disk, &Disk::post_blocking, home, std::move(callable));
 }
 
 /// Runs `callable`, which may wait for the device, on the I/O pool, and nobody hears of it; it is dropped at the end.
@@ -156,7 +143,7 @@ class Turns {
 /// As run_blocking, for a callable that makes changes durable.
 template <class F>
 auto run_sync(Disk& disk, Shard& home, F callable) {
-    return detail::run_beside(disk, &Disk::post_sync, home, std::move(callable));
+    return detail::call_by(&disk, &Disk::post_sync, home, std::move(callable));
 }
 
 /// Completes when what was written to `file` before is durable. Requires: on `home`.

@@ -19,11 +19,7 @@ class Workers {
 /// Runs `callable` on a worker and brings its result home. Without workers it runs in place. Requires: on `home`.
 template <class F>
 Task<std::invoke_result_t<F&>> run_on_worker(Workers* workers, Shard& home, F callable) {
-    using R = std::invoke_result_t<F&>;
-    if (workers == nullptr) co_return callable();
-    co_return co_await async<R>([workers, &home, &callable](Handler<R> done) {
-        workers->post(*new detail::CallWork<F, R>(std::move(callable), home, std::move(done)));
-    });
+    return detail::call_by(workers, &Workers::post, home, std::move(callable));
 }
 
 }  // namespace moldau::runtime

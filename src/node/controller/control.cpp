@@ -32,7 +32,7 @@ constexpr runtime::Duration election_interval = std::chrono::minutes(5);
 constexpr runtime::Duration return_interval = std::chrono::seconds(5);
 constexpr runtime::Duration return_period = std::chrono::hours(1);
 /// After which a controller that could not be registered tries again.
-constexpr runtime::Duration registration_interval = std::chrono::seconds(1);
+constexpr runtime::Duration controller_registration_interval = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -345,13 +345,13 @@ Task<void> Control::register_controller(ActiveController& active, runtime::Gate:
     incarnation_ = shard_.random().uuid();
     while (!closing_ && !failure_) {
         const auto request = controller_registration(options_, *incarnation_);
-        const auto registered = co_await active.ask(shard_, request, registration_interval);
+        const auto registered = co_await active.ask(shard_, request, controller_registration_interval);
         if (registered && registered->error_code != protocol::ErrorCode::none) {
             is_registration_rejected_ = true;
             tell_of_change();
         }
         if (registered) break;  // an old metadata.version refuses registrations, and needs none
-        if (!closing_ && !failure_) co_await changed_.wait(runtime::after(shard_.now(), registration_interval));
+        if (!closing_ && !failure_) co_await changed_.wait(runtime::after(shard_.now(), controller_registration_interval));
     }
     (void)hold;
 }

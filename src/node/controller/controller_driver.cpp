@@ -58,6 +58,19 @@ void ControllerDriver::log_committed_events() {
     events_.flush(shard_.now());
 }
 
+runtime::Task<Result<Offset>> ControllerDriver::ask(runtime::Shard& home, Proposal proposal, runtime::Duration patience) {
+    return runtime::run_on(home, shard_, [this, proposal, patience] { return decide(proposal, patience); });
+}
+
+runtime::Task<Result<Offset>> ControllerDriver::decide(Proposal proposal, runtime::Duration patience) {
+    if (!controller_) co_return fail(Errc::closed, "this node is not the active controller");
+    Result<Offset> end = proposal();
+    if (!end) co_return end;
+    const Result<> committed = co_await wait_until_committed(*end, patience);
+    if (!committed) co_return std::unexpected(committed.error());
+    co_return end;
+}
+
 void ControllerDriver::write_no_op() {
     if (controller_ && !raft_.lacks_room()) note_only(controller_->no_op(), true);
 }

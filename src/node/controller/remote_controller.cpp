@@ -3,13 +3,15 @@
 #include <fmt/format.h>
 
 #include <moldau/node/remote_controller.h>
+#include <moldau/protocol/messages/alter_partition.h>
+#include <moldau/protocol/messages/broker_heartbeat.h>
 
 namespace moldau::node {
 namespace {
 
 /// An attempt that takes longer is given up, since the controller may be gone without a word.
 constexpr runtime::Duration attempt_time = std::chrono::seconds(5);
-constexpr runtime::Duration retry_interval = std::chrono::milliseconds(50);
+constexpr runtime::Duration controller_retry_interval = std::chrono::milliseconds(50);
 
 }  // namespace
 
@@ -19,6 +21,36 @@ void RemoteController::on_leader(Leader leader) {
     // Calls to the former leader end: they would wait for a node that may be dead.
     for (const auto& [line, channel] : std::exchange(channels_, {})) channel->close();
     changed_.notify_all();
+}
+
+runtime::Task<Result<>> RemoteController::ask(RemoteCall call, runtime::TimePoint deadline, const net::Origin* origin) {
+    const auto hold = gate_.enter();
+    std::string reason;
+    while (hold && !closed_) {
+        reason.clear();
+        if (leader_.id == self_) co_return fail(Errc::would_block, "this node is the active controller");
+        if (leader_.id != no_node) {
+            const auto via = channel(line_of(call.request().api_key()));
+            const runtime::TimePoint end = end_of_attempt(shard_.now(), deadline);
+            const Result<net::RawResponse> exchange = co_await via->exchange(call.request(), origin, end);
+            const Result<bool> reply = exchange ? call.take(*exchange) : std::unexpected(exchange.error());
+            if (reply && *reply) co_return Result<>();
+            if (!reply && (reply.error().code == Errc::unsupported || reply.error().code == Errc::denied))
+                co_return std::unexpected(reply.error());
+            // This node takes the last leader for the next one as long as no other is elected.
+            const bool is_gone = !reply && (via->is_refused() || !via->was_connected());
+            if (!is_gone) reason = reply ? "it is not the active controller any more" : reply.error().message;
+        }
+        if (closed_ || shard_.now() >= deadline) break;
+        co_await pause(deadline);
+    }
+    if (!hold || closed_) co_return fail(Errc::closed, "this node stops");
+    co_return in_vain(reason);
+}
+
+RemoteController::Line RemoteController::line_of(std::int16_t api_key) {
+    if (api_key == protocol::BrokerHeartbeatRequest::api_key) return Line::heartbeats;
+    return api_key == protocol::AlterPartitionRequest::api_key ? Line::partitions : Line::others;
 }
 
 std::shared_ptr<net::Channel> RemoteController::channel(Line line) {
@@ -34,7 +66,7 @@ runtime::TimePoint RemoteController::end_of_attempt(runtime::TimePoint now, runt
 }
 
 runtime::Task<void> RemoteController::pause(runtime::TimePoint deadline) {
-    co_await changed_.wait(std::min(deadline, runtime::after(shard_.now(), retry_interval)));
+    co_await changed_.wait(std::min(deadline, runtime::after(shard_.now(), controller_retry_interval)));
 }
 
 std::unexpected<Error> RemoteController::in_vain(const std::string& reason) const {
