@@ -19,15 +19,27 @@ moldau_module(protocol
     reader.cpp
     text.cpp
     writer.cpp
-    ${MOLDAU_MESSAGES_SOURCES}
+    ${MOLDAU_MESSAGES_DIRECTORY}/api_table_data.cpp
+    ${MOLDAU_MESSAGES_DIRECTORY}/frequent_messages.cpp
+    ${MOLDAU_MESSAGES_DIRECTORY}/other_messages.cpp
+    ${MOLDAU_MESSAGES_DIRECTORY}/refusals.cpp
   USES moldau::base ZLIB::ZLIB PkgConfig::ZSTD PkgConfig::LZ4 Snappy::snappy moldau_xxhash
+  COLD "/(other_messages|refusals)\\.cpp$"
   ALL_CHECKS)
-target_include_directories(moldau_protocol PUBLIC "${MOLDAU_MESSAGES_DIRECTORY}/include")
-add_dependencies(moldau_protocol moldau_messages)
+foreach(target IN ITEMS moldau_protocol moldau_protocol_cold)
+  target_include_directories(${target} PUBLIC "${MOLDAU_MESSAGES_DIRECTORY}/include")
+  add_dependencies(${target} moldau_messages)
+endforeach()
 
-# Messages as JSON, and the table of all of them: a library of its own, which only the CLI uses.
+# Stored records as JSON, for the CLI.
 moldau_module(protocol_json
-  SOURCES json_writer.cpp message_types.cpp ${MOLDAU_MESSAGES_JSON_SOURCES}
+  SOURCES json_writer.cpp ${MOLDAU_MESSAGES_DIRECTORY}/records_json.cpp
   USES moldau::protocol
   COLD .)
-add_dependencies(moldau_protocol_json moldau_messages)
+
+# Requests and responses as JSON, and the table of all messages. Only tests use them.
+moldau_module(message_types
+  SOURCES message_types.cpp ${MOLDAU_MESSAGES_DIRECTORY}/messages_json.cpp ${MOLDAU_MESSAGES_DIRECTORY}/message_type_table.cpp
+  USES moldau::protocol_json
+  COLD .)
+set_target_properties(moldau_message_types PROPERTIES EXCLUDE_FROM_ALL ON)

@@ -1,5 +1,4 @@
-# Generates the messages from schema/*.kmsg. Sets MOLDAU_MESSAGES_DIRECTORY, MOLDAU_MESSAGES_SOURCES and
-# MOLDAU_MESSAGES_JSON_SOURCES.
+# Generates the messages from schema/*.kmsg. Sets MOLDAU_MESSAGES_DIRECTORY.
 set(generator "${CMAKE_CURRENT_SOURCE_DIR}/generator/generate.py")
 set(schema_directory "${CMAKE_CURRENT_SOURCE_DIR}/schema")
 set(MOLDAU_MESSAGES_DIRECTORY "${CMAKE_CURRENT_BINARY_DIR}/generated")
@@ -22,8 +21,3 @@ add_custom_command(
   DEPENDS ${schemas} ${generator_files}
   COMMENT "Generating messages" VERBATIM)
 add_custom_target(moldau_messages DEPENDS "${stamp}")
-
-set(MOLDAU_MESSAGES_SOURCES ${outputs})
-list(FILTER MOLDAU_MESSAGES_SOURCES INCLUDE REGEX "/(messages_[0-9]+|api_table_data|refusals)\\.cpp$")
-set(MOLDAU_MESSAGES_JSON_SOURCES ${outputs})
-list(FILTER MOLDAU_MESSAGES_JSON_SOURCES INCLUDE REGEX "/(json_[0-9]+|message_type_table)\\.cpp$")

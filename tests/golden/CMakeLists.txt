@@ -4,7 +4,7 @@ moldau_compile_quickly()
 
 add_executable(messages_golden_test messages_golden_test.cpp tables_golden_test.cpp)
 target_compile_definitions(messages_golden_test PRIVATE GOLDEN_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}")
-target_link_libraries(messages_golden_test PRIVATE moldau_protocol_json Boost::headers ZLIB::ZLIB GTest::gtest_main)
+target_link_libraries(messages_golden_test PRIVATE moldau_message_types Boost::headers ZLIB::ZLIB GTest::gtest_main)
 moldau_precompiled(messages_golden_test "")
 gtest_discover_tests(messages_golden_test DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT 120)
 

@@ -36,7 +36,7 @@ add_library(moldau_sim_scenarios STATIC
   cluster.cpp cluster_faults.cpp cluster_features.cpp deployment.cpp faults.cpp incidents.cpp metadata_history.cpp
   queue_setup.cpp single_broker.cpp stand_in/log.cpp stand_in/stand_in.cpp tiered/store.cpp tiered/tiers.cpp)
 target_link_libraries(moldau_sim_scenarios PUBLIC moldau_sim_workload moldau::client moldau::metadata moldau::objects
-  moldau::protocol_json moldau::storage moldau::tiering)
+  moldau::message_types moldau::storage moldau::tiering)
 moldau_precompiled(moldau_sim_scenarios ASIO)
 
 add_library(moldau_sim_broker STATIC broker/real_broker.cpp)
@@ -76,7 +76,7 @@ endif()
 
 # Quorums of raft cores, without brokers around them: fast enough for many elections.
 add_executable(moldau_raft_sim raft/checker.cpp raft/disk.cpp raft/main.cpp raft/node.cpp raft/world.cpp)
-target_link_libraries(moldau_raft_sim PRIVATE moldau::raft moldau::protocol_json CLI11::CLI11)
+target_link_libraries(moldau_raft_sim PRIVATE moldau::raft moldau::message_types CLI11::CLI11)
 moldau_precompiled(moldau_raft_sim OFF)
 add_test(NAME sim.raft COMMAND moldau_raft_sim --seeds 1..$<IF:$<BOOL:${MOLDAU_SANITIZE}>,50,500>)
 set_tests_properties(sim.raft PROPERTIES TIMEOUT ${MOLDAU_COMPUTE_TIMEOUT})

@@ -1,6 +1,6 @@
 #pragma once
 // Every message and record by name: for tests, fuzzing and tools that show what they are given. In
-// moldau_protocol_json.
+// moldau_message_types.
 
 #include <cstdint>
 #include <span>

@@ -47,7 +47,7 @@ def variant_json(variant):
     ]
 
 
-def type_table(part, messages):
-    lines = [f"std::vector<MessageType> message_types_{part:02}() {{", "    return {"]
-    lines += [f"        message_type_of<{message.name}>()," for message in messages]
-    return lines + ["    };", "}", ""]
+def type_table(messages):
+    lines = ["std::span<const MessageType> all_message_types() {", "    static const MessageType all[] = {"]
+    lines += [f"        message_type_of<{name}>()," for name in sorted(message.name for message in messages)]
+    return lines + ["    };", "    return all;", "}", ""]

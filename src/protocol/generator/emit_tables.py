@@ -30,14 +30,3 @@ def first_flexible(message):
 
 def on(api, listener):
     return "true" if listener in api.listeners else "false"
-
-
-def message_type_table(parts):
-    lines = [NOTICE, "#include <moldau/protocol/message_types.h>", "", "namespace moldau::protocol {", ""]
-    lines += [f"std::vector<MessageType> message_types_{part:02}();" for part in range(parts)]
-    lines += ["", "static std::vector<MessageType> gather() {", "    std::vector<MessageType> all;"]
-    lines += [f"    for (auto& type : message_types_{part:02}()) all.push_back(type);" for part in range(parts)]
-    lines += ["    std::ranges::sort(all, {}, &MessageType::name);", "    return all;", "}", ""]
-    lines += ["std::span<const MessageType> all_message_types() {"]
-    lines += ["    static const std::vector<MessageType> all = gather();", "    return all;", "}", ""]
-    return "\n".join(lines + ["}  // namespace moldau::protocol", ""])

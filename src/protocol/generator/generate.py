@@ -7,19 +7,21 @@ change of one schema compiles little again.
 
 import pathlib
 import sys
-import zlib
 
 from cpp import NOTICE
 from emit_code import message_code, variant_code
 from emit_header import message_header, variant_header
 from emit_json import message_json, type_table, variant_json
 from emit_refusals import refusals
-from emit_tables import api_table, message_type_table
+from emit_tables import api_table
 from model import snake_case
 from parser import SchemaError, parse_file
 
-# Translation units; a schema's name alone decides its part, so that other schemas do not move it.
-PARTS = 16
+# Schemas whose code runs for each batch, commit or transaction. The rest is optimised less.
+FREQUENT = {
+    "add_partitions_to_txn", "end_txn", "fetch", "metadata", "offset_commit", "produce", "request_header",
+    "response_header", "share_acknowledge", "share_fetch", "share_update", "transaction_log", "write_txn_markers",
+}
 INCLUDE = "include/moldau/protocol"
 
 
@@ -34,9 +36,7 @@ def generate(schemas):
     """All outputs: path → content."""
     outputs = {}
     records = [message for schema in schemas for message in schema.messages if message.kind == "record"]
-    parts = [[] for _ in range(PARTS)]
     for schema in schemas:
-        parts[zlib.crc32(schema.stem.encode()) % PARTS].append(schema)
         if schema.is_record:
             for message in schema.messages:
                 outputs[f"{INCLUDE}/records/{snake_case(message.name)}.h"] = message_header([message])
@@ -45,12 +45,13 @@ def generate(schemas):
         if schema.variant:
             members = family(records, schema.variant)
             outputs[f"{INCLUDE}/records/{schema.stem}.h"] = variant_header(schema.variant, members)
-    for part, members in enumerate(parts):
-        outputs[f"messages_{part:02}.cpp"] = code_part(members, records)
-        outputs[f"json_{part:02}.cpp"] = json_part(part, members)
+    outputs["frequent_messages.cpp"] = code_part([each for each in schemas if each.stem in FREQUENT], records)
+    outputs["other_messages.cpp"] = code_part([each for each in schemas if each.stem not in FREQUENT], records)
+    outputs["records_json.cpp"] = json_part([each for each in schemas if each.is_record])
+    outputs["messages_json.cpp"] = json_part([each for each in schemas if not each.is_record])
     outputs["api_table_data.cpp"] = api_table([schema.api for schema in schemas if schema.api])
     outputs["refusals.cpp"] = refusals(schemas)
-    outputs["message_type_table.cpp"] = message_type_table(PARTS)
+    outputs["message_type_table.cpp"] = type_table_part(schemas)
     return outputs
 
 
@@ -81,15 +82,20 @@ def code_part(schemas, records):
     return "\n".join(lines + ["}  // namespace moldau::protocol", ""])
 
 
-def json_part(part, schemas):
+def json_part(schemas):
     lines = [NOTICE, "#include <moldau/protocol/json_writer.h>"]
-    lines += includes(schemas) + ['#include "message_type_of.h"', "", "namespace moldau::protocol {", ""]
+    lines += includes(schemas) + ["", "namespace moldau::protocol {", ""]
     for schema in schemas:
         for message in schema.messages:
             lines += message_json(message)
         if schema.variant:
             lines += variant_json(schema.variant)
-    lines += type_table(part, [message for schema in schemas for message in schema.messages])
+    return "\n".join(lines + ["}  // namespace moldau::protocol", ""])
+
+
+def type_table_part(schemas):
+    lines = [NOTICE, *includes(schemas), '#include "message_type_of.h"', "", "namespace moldau::protocol {", ""]
+    lines += type_table([message for schema in schemas for message in schema.messages])
     return "\n".join(lines + ["}  // namespace moldau::protocol", ""])
 
 

@@ -1,4 +1,4 @@
 add_executable(refusals_golden_test refusals_golden_test.cpp)
 target_compile_definitions(refusals_golden_test PRIVATE REFUSALS="${CMAKE_CURRENT_SOURCE_DIR}/refusals.txt")
-target_link_libraries(refusals_golden_test PRIVATE moldau_protocol_json Boost::headers GTest::gtest_main)
+target_link_libraries(refusals_golden_test PRIVATE moldau_message_types Boost::headers GTest::gtest_main)
 gtest_discover_tests(refusals_golden_test)

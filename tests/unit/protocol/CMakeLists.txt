@@ -13,4 +13,4 @@ moldau_unit_test(protocol
     reader_test.cpp
     text_test.cpp
     writer_test.cpp
-  USES moldau_protocol_json)
+  USES moldau_message_types)
