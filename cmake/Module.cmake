@@ -1,12 +1,13 @@
-# moldau_module(<name> SOURCES … USES <modules and libraries> [ASIO | PRECOMPILED <header>] [COLD <regex>] [ALL_CHECKS])
+# moldau_module(<name> SOURCES … USES <modules and libraries> [ASIO | PRECOMPILED <header>] [COLD <regex>] [APART …] [ALL_CHECKS])
 #
 # One static library a module. Headers for other modules are in include/moldau/<name>/, private ones in src/<name>/.
 # ASIO: compiled with the precompiled header that holds Boost.Asio; pure modules get the standard library's alone.
 # PRECOMPILED: compiled with src/pch/<header>.h, which holds Boost.Asio and headers of the project.
 # COLD: the sources whose paths match are optimised less, which almost halves their compile time. Records must not pass them.
+# APART: directories that compile as units of their own, because they share few templates with the rest.
 # ALL_CHECKS: the module handles raw bytes, and gets the checks for undefined behaviour that Sanitizers.cmake omits.
 function(moldau_module name)
-  cmake_parse_arguments(ARG "ASIO;ALL_CHECKS" "COLD;PRECOMPILED" "SOURCES;USES" ${ARGN})
+  cmake_parse_arguments(ARG "ASIO;ALL_CHECKS" "COLD;PRECOMPILED" "SOURCES;USES;APART" ${ARGN})
   set(hot ${ARG_SOURCES})
   set(cold "")
   if(DEFINED ARG_COLD)
@@ -40,10 +41,12 @@ function(moldau_module name)
     moldau_cold(${cold_target})
   endif()
 
-  # The sources of a directory compile as one unit. A new file then changes no other unit, and ccache keeps them.
+  # Each unit compiles the common templates again, so a module's hot sources are one unit and its cold ones another.
   foreach(source IN LISTS ARG_SOURCES)
     cmake_path(GET source PARENT_PATH directory)
-    if(IS_ABSOLUTE "${directory}")
+    if(NOT MOLDAU_SMALL_UNITS AND NOT directory IN_LIST ARG_APART)
+      set(directory "")
+    elseif(IS_ABSOLUTE "${directory}")
       set(directory generated)
     endif()
     string(MAKE_C_IDENTIFIER "${name}/${directory}" group)

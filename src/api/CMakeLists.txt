@@ -91,5 +91,5 @@ moldau_module(api
     security/quotas.cpp
     transactional_appends.cpp
   USES moldau::node moldau::telemetry
-  COLD "^handlers/(admin|groups|security|share_groups|telemetry|transactions)/|^security/(audit_log|http_login|login)"
+  COLD "^handlers/(admin|groups|security|share_groups|telemetry|transactions)/|^(announced_features|change_log|internal_topics|loggers|registry)|^security/(audit_log|http_login|login)"
   PRECOMPILED node)

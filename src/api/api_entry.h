@@ -19,8 +19,7 @@ runtime::Task<void> run(Shell& shell, net::Request raw, runtime::Handler<net::Re
     Request request = Request::decode(reader, call.version());
     call.request.budget.add(reader.array_bytes());
     if (!reader.ok()) {
-        std::move(done)(closing(
-            fmt::format("its {} v{} cannot be read: {}", Request::message_name, call.version(), reader.error())));
+        std::move(done)(unreadable(Request::message_name, call.version(), reader));
         co_return;
     }
     auto answer = co_await handle(call, request);

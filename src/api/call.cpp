@@ -13,6 +13,10 @@ constexpr std::size_t max_refused_array_bytes = 4 << 20;
 
 }  // namespace
 
+net::Response unreadable(std::string_view message_name, std::int16_t version, const protocol::Reader& reader) {
+    return closing(fmt::format("its {} v{} cannot be read: {}", message_name, version, reader.error()));
+}
+
 protocol::Writer::Frame begin_response(protocol::Writer& writer, const net::Request& request) {
     const auto frame = writer.begin_frame();
     writer.integer(request.correlation_id);

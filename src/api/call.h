@@ -9,6 +9,7 @@
 #include <moldau/api/authorizer.h>
 #include <moldau/net/service.h>
 #include <moldau/node/node.h>
+#include <moldau/protocol/reader.h>
 #include <moldau/protocol/refusal.h>
 #include <moldau/protocol/writer.h>
 
@@ -85,6 +86,9 @@ struct Call {
 inline net::Response closing(std::string reason) {
     return {.pieces = {}, .close = true, .close_reason = std::move(reason)};
 }
+
+/// Closes the connection because `reader` has failed to decode a request.
+net::Response unreadable(std::string_view message_name, std::int16_t version, const protocol::Reader& reader);
 
 /// Begins the frame of an answer.
 protocol::Writer::Frame begin_response(protocol::Writer& writer, const net::Request& request);

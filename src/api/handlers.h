@@ -102,6 +102,8 @@ using Answer = runtime::Task<T>;
 void produce(Shell& shell, net::Request request, runtime::Handler<net::Response> done);
 /// Its answer holds slices of files.
 Answer<net::Response> fetch(Call& call, protocol::FetchRequest& request);
+/// The registry's entry for fetch(). It is compiled with the handler, because the registry is optimised less.
+void serve_fetch(Shell& shell, net::Request request, runtime::Handler<net::Response> done);
 
 Answer<protocol::ApiVersionsResponse> api_versions(Call& call, protocol::ApiVersionsRequest& request);
 Answer<net::Response> metadata(Call& call, protocol::MetadataRequest& request);

@@ -107,7 +107,7 @@ ServedApi produce_api() {
 
 /// Controllers read the metadata log by their own handler.
 ServedApi fetch_api() {
-    ServedApi result = api<protocol::FetchRequest, fetch>();
+    ServedApi result = api(protocol::FetchRequest::api_key, serve_fetch);
     result.on_controller = false;
     return result;
 }

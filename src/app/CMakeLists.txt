@@ -5,6 +5,7 @@ target_include_directories(moldau_app PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(moldau_app PUBLIC moldau::api moldau::monitor moldau::posix moldau::net moldau::cli moldau::mirror moldau::remote moldau::balance moldau::registry moldau::validation moldau::console spdlog::spdlog CLI11::CLI11)
 moldau_precompiled(moldau_app ASIO node)
 moldau_cold(moldau_app)
+set_target_properties(moldau_app PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 
 add_executable(moldau main.cpp $<TARGET_OBJECTS:moldau_posix> ${MOLDAU_HOT_OBJECTS})
 target_link_options(moldau PRIVATE LINKER:--build-id=sha1)

@@ -71,5 +71,5 @@ moldau_module(client
     session.cpp
     time_span.cpp
   USES moldau::protocol moldau::runtime moldau::net moldau::metadata moldau::raft moldau::storage moldau::schema
-  COLD "^(admin|groups|schemas)/"
+  COLD "^(admin|balance|groups|schemas)/"
   PRECOMPILED client)

@@ -23,5 +23,6 @@ moldau_module(controller
     scram_control.cpp
     token_control.cpp
     topic_control.cpp
-  USES moldau::metadata moldau::security)
+  USES moldau::metadata moldau::security
+  COLD .)
 target_link_libraries(moldau_controller PRIVATE moldau::telemetry)

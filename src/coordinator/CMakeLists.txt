@@ -66,4 +66,5 @@ moldau_module(coordinator
     machines/transaction/transaction_state.cpp
     runtime/partition_log.cpp
   USES moldau::replication moldau::share moldau_re2 moldau_xxhash
+  COLD "^machines/group/(classic|consumer|share|streams)/"
   ASIO)

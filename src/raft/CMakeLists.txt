@@ -23,4 +23,5 @@ moldau_module(raft
     unattached.cpp
     voter_changes.cpp
     voter_set.cpp
-  USES moldau::protocol)
+  USES moldau::protocol
+  COLD .)

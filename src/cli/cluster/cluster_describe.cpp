@@ -33,7 +33,7 @@ std::string lag_text(const QuorumReplica* replica) {
     return replica == nullptr ? "-" : std::to_string(replica->lag);
 }
 
-std::string text_of(const RegisteredBrokers& brokers, const std::optional<Quorum>& quorum) {
+std::string report_of(const RegisteredBrokers& brokers, const std::optional<Quorum>& quorum) {
     Table table({{"NODE", Align::right},
                  {"ADDRESS"},
                  {"RACK"},
@@ -92,7 +92,7 @@ CommandTask cluster_describe(const Context& context, const ClusterDescribe&) {
     const auto brokers = co_await fetch_brokers(context.session);
     if (!brokers) co_return context.report(brokers.error());
     const std::optional<Quorum> quorum = co_await fetch_quorum_or_note(context);
-    context.print(context.json() ? json_of(*brokers, quorum) : text_of(*brokers, quorum));
+    context.print(context.json() ? json_of(*brokers, quorum) : report_of(*brokers, quorum));
     co_return ExitCode::ok;
 }
 

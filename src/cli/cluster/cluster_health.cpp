@@ -34,7 +34,7 @@ std::string summary_of(const ClusterState& state) {
                        state.has_topics ? std::to_string(partitions) : "not checked: no broker could be asked");
 }
 
-std::string text_of(const ClusterState& state, const std::vector<Problem>& problems) {
+std::string report_of(const ClusterState& state, const std::vector<Problem>& problems) {
     std::string text = summary_of(state) + "\n";
     for (const Problem& notice : find_notices(state))
         text += fmt::format("Note: {}\n      {}\n\n", notice.message, notice.remedy);
@@ -87,7 +87,7 @@ CommandTask cluster_health(const Context& context, const ClusterHealth& asked) {
         if (!state && is_last) co_return context.report(state.error());
         const std::vector<Problem> problems = state ? find_problems(*state) : std::vector<Problem>();
         if (state && (problems.empty() || is_last)) {
-            context.print(context.json() ? json_of(*state, problems) : text_of(*state, problems));
+            context.print(context.json() ? json_of(*state, problems) : report_of(*state, problems));
             co_return problems.empty() ? ExitCode::ok : ExitCode::failed;
         }
         const std::string_view kind = state ? problems.front().kind : "no-response";

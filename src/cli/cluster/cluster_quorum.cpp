@@ -11,7 +11,7 @@ std::string age_text(const std::optional<std::int64_t>& age_ms) {
     return age_ms ? fmt::format("{:.1f} s ago", static_cast<double>(*age_ms) / 1000) : "never";
 }
 
-std::string text_of(const Quorum& quorum) {
+std::string report_of(const Quorum& quorum) {
     Table table({{"NODE", Align::right},
                  {"ROLE"},
                  {"LOG END", Align::right},
@@ -37,7 +37,7 @@ CommandTask cluster_quorum(const Context& context, const ClusterQuorum&) {
         write(json, *quorum);
         context.print(json.take() + "\n");
     } else {
-        context.print(text_of(*quorum));
+        context.print(report_of(*quorum));
     }
     co_return ExitCode::ok;
 }

@@ -17,13 +17,13 @@ using runtime::Task;
 
 namespace {
 
-using View = GroupDescribe::View;
+using GroupView = GroupDescribe::View;
 
 /// What is shown of one group.
 struct Described {
     GroupInfo group;
     std::string coordinator;
-    std::vector<LagRow> rows;  // of View::offsets
+    std::vector<LagRow> rows;  // of GroupView::offsets
 };
 
 std::string or_dash(std::string_view text) {
@@ -188,8 +188,8 @@ Json json_of(const std::vector<Described>& all, const GroupDescribe& asked) {
             .field("target_epoch", each.group.target_epoch)
             .field("coordinator", each.group.coordinator.value())
             .field("member_count", each.group.members.size());
-        if (asked.view == View::offsets) write_offsets(json, each.rows);
-        if (asked.view == View::members) write_members(json, each.group, asked.verbose);
+        if (asked.view == GroupView::offsets) write_offsets(json, each.rows);
+        if (asked.view == GroupView::members) write_members(json, each.group, asked.verbose);
         json.end_object();
     }
     json.end_array();
@@ -197,7 +197,7 @@ Json json_of(const std::vector<Described>& all, const GroupDescribe& asked) {
 }
 
 std::string tables_of(const std::vector<Described>& all, const GroupDescribe& asked) {
-    if (asked.view == View::state) {
+    if (asked.view == GroupView::state) {
         Table table({{"GROUP"},
                      {"TYPE"},
                      {"STATE"},
@@ -215,15 +215,15 @@ std::string tables_of(const std::vector<Described>& all, const GroupDescribe& as
     std::string text;
     for (const Described& each : all)
         text += fmt::format("{}{}{}", text.empty() ? "" : "\n", header_of(each),
-                            asked.view == View::offsets ? offsets_table(each) : members_table(each, asked.verbose));
+                            asked.view == GroupView::offsets ? offsets_table(each) : members_table(each, asked.verbose));
     return text;
 }
 
-Task<Outcome<Described>> describe_one(Session& session, GroupClient& groups, std::string id, View view) {
+Task<Outcome<Described>> describe_one(Session& session, GroupClient& groups, std::string id, GroupView view) {
     CLI_CO_TRY(group, co_await groups.describe(std::move(id)));
     if (group.type == "streams") CLI_CO_CHECK(co_await drop_absent_partitions(session, group));
     Described described{std::move(group), coordinator_text(session, group.coordinator), {}};
-    if (view != View::offsets) co_return described;
+    if (view != GroupView::offsets) co_return described;
     CLI_CO_TRY(rows, co_await fetch_lag_rows(session, groups, described.group));
     described.rows = std::move(rows);
     co_return described;

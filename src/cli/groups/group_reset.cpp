@@ -18,11 +18,11 @@ using runtime::Task;
 
 namespace {
 
-using Kind = ResetTarget::Kind;
+using ResetKind = ResetTarget::Kind;
 
 struct GroupPlan {
     std::string group;
-    PartitionOffsets in_file;  ///< for Kind::file
+    PartitionOffsets in_file;  ///< for ResetKind::file
     std::vector<ResetStep> steps;
     bool is_share_group = false;
 };
@@ -31,7 +31,7 @@ struct GroupPlan {
 Task<Outcome<std::vector<GroupPlan>>> find_groups(const Context& context, GroupClient& groups,
                                                   const GroupReset& asked) {
     OffsetFile file;
-    const bool has_file = asked.target.kind == Kind::file;
+    const bool has_file = asked.target.kind == ResetKind::file;
     if (has_file) {
         CLI_CO_TRY(read, co_await read_offset_file(context.world, asked.file));
         file = std::move(read);
@@ -86,7 +86,7 @@ Task<Outcome<TopicPartitionSet>> partitions_to_reset(const Context& context, con
     for (const auto& [topic, indexes] : asked.topics) partitions.insert({topic, 0});
     CLI_CO_CHECK(co_await refresh_topics_of(session, partitions));
     if (asked.topics.empty()) {
-        const bool must_be_there = asked.target.kind == Kind::file;
+        const bool must_be_there = asked.target.kind == ResetKind::file;
         for (const TopicPartition& partition : partitions) {
             if (is_there(session, partition)) continue;
             if (must_be_there)
@@ -117,7 +117,7 @@ Task<Outcome<std::vector<ResetStep>>> find_steps(const Context& context, GroupCl
     Session& session = context.session;
     const PartitionOffsets& in_file = plan.in_file;
     CLI_CO_TRY(committed, co_await fetch_group_offsets(groups, plan.group, plan.is_share_group));
-    const PartitionOffsets& known = asked.target.kind == Kind::file ? in_file : committed;
+    const PartitionOffsets& known = asked.target.kind == ResetKind::file ? in_file : committed;
     CLI_CO_TRY(partitions, co_await partitions_to_reset(context, asked, asked.topics.empty() ? known : in_file));
     CLI_CO_TRY(inputs, co_await fetch_reset_inputs(session, partitions, committed, time, groups.outage()));
     for (ResetInput& input : inputs)
@@ -206,8 +206,8 @@ CommandTask group_reset(const Context& context, const GroupReset& asked) {
     auto plans = co_await find_groups(context, groups, asked);
     if (!plans) co_return context.report(plans.error());
     std::optional<Timestamp> time;
-    if (asked.target.kind == Kind::time || asked.target.kind == Kind::ago)
-        time = resolve_and_print(context, {asked.target.value, asked.target.kind == Kind::ago});
+    if (asked.target.kind == ResetKind::time || asked.target.kind == ResetKind::ago)
+        time = resolve_and_print(context, {asked.target.value, asked.target.kind == ResetKind::ago});
     ExitCode code = ExitCode::ok;
     std::vector<GroupPlan> done;
     for (GroupPlan& plan : *plans) {

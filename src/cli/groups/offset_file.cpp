@@ -19,11 +19,11 @@ namespace moldau::cli {
 
 namespace {
 
-constexpr std::uint64_t max_file_bytes = std::uint64_t{64} << 20;
-constexpr std::size_t none = std::numeric_limits<std::size_t>::max();
+constexpr std::uint64_t max_offset_file_bytes = std::uint64_t{64} << 20;
+constexpr std::size_t no_column = std::numeric_limits<std::size_t>::max();
 
 struct Columns {
-    std::size_t group = none;
+    std::size_t group = no_column;
     std::size_t topic = 0;
     std::size_t partition = 1;
     std::size_t offset = 2;
@@ -41,11 +41,11 @@ std::string normalized(std::string_view title) {
 std::optional<Columns> columns_of_titles(const Row& row) {
     const auto find = [&row](std::string_view title) {
         const auto found = std::ranges::find(row.cells, title, normalized);
-        return found == row.cells.end() ? none : static_cast<std::size_t>(found - row.cells.begin());
+        return found == row.cells.end() ? no_column : static_cast<std::size_t>(found - row.cells.begin());
     };
     Columns columns{find("group"), find("topic"), find("partition"), find("newoffset")};
-    if (columns.offset == none) columns.offset = find("offset");
-    if (columns.topic == none || columns.partition == none || columns.offset == none) return std::nullopt;
+    if (columns.offset == no_column) columns.offset = find("offset");
+    if (columns.topic == no_column || columns.partition == no_column || columns.offset == no_column) return std::nullopt;
     return columns;
 }
 
@@ -63,7 +63,7 @@ Result<> add_row(const Row& row, const Columns& columns, OffsetFile& file) {
     const std::string& topic = row.cells[columns.topic];
     if (topic.empty() || topic.size() > protocol::max_text_bytes)
         return fail(Errc::invalid, fmt::format("line {}: the name of the topic is missing, or too long", row.line));
-    const std::string group = columns.group == none ? "" : row.cells[columns.group];
+    const std::string group = columns.group == no_column ? "" : row.cells[columns.group];
     const TopicPartition partition{topic, static_cast<std::int32_t>(index)};
     if (!file[group].emplace(partition, offset).second)
         return fail(Errc::invalid, fmt::format("line {}: {} is there twice", row.line, to_text(partition)));
@@ -104,7 +104,7 @@ Result<OffsetFile> parse_offset_file(std::string_view text) {
 runtime::Task<Outcome<OffsetFile>> read_offset_file(OnlineWorld& world, std::string path) {
     runtime::Disk& disk = world.disk;
     const Result<Bytes> content = co_await runtime::run_blocking(
-        disk, world.shard, [&disk, path] { return runtime::read_whole(disk, path, max_file_bytes); });
+        disk, world.shard, [&disk, path] { return runtime::read_whole(disk, path, max_offset_file_bytes); });
     if (!content) co_return std::unexpected(failure_of(content.error()));
     auto offsets = parse_offset_file(text_of(*content));
     if (!offsets) co_return std::unexpected(failure_of(std::move(offsets).error().within(path)));

@@ -18,7 +18,7 @@ namespace moldau::cli {
 namespace {
 
 using metadata::MirrorState;
-using Verb = MirrorCommand::Verb;
+using MirrorVerb = MirrorCommand::Verb;
 namespace log_differences = client::log_differences;
 namespace round_problems = client::round_problems;
 
@@ -28,17 +28,17 @@ constexpr runtime::Duration quiet_time = std::chrono::seconds(2);
 std::pair<std::vector<MirrorState>, MirrorState> states_for(const MirrorCommand& asked) {
     using enum MirrorState;
     switch (asked.verb) {
-        case Verb::pause:
+        case MirrorVerb::pause:
             return {{mirroring, paused}, paused};
-        case Verb::resume:
+        case MirrorVerb::resume:
             return {{mirroring, paused}, mirroring};
-        case Verb::restore:
+        case MirrorVerb::restore:
             return {{mirroring, restoring}, mirroring};
-        case Verb::failover:
+        case MirrorVerb::failover:
             return {{mirroring, paused, restoring, promoted, frozen}, promoted};
         default:
             return {{mirroring, paused, restoring, promoted},
-                    asked.cancels || asked.verb == Verb::attach ? mirroring : promoted};
+                    asked.cancels || asked.verb == MirrorVerb::attach ? mirroring : promoted};
     }
 }
 
@@ -60,14 +60,14 @@ class MirrorRun {
         if (hands_over() && asked_.executes) CLI_CO_CHECK(co_await find_new_topics());
         CLI_CO_CHECK(co_await select());
         json_.begin_object().field("name", asked_.name).field("executed", asked_.executes);
-        if (asked_.verb == Verb::restore) {
+        if (asked_.verb == MirrorVerb::restore) {
             CLI_CO_CHECK(co_await show_tails());
         } else {
             show_topics();
         }
         CLI_CO_CHECK(co_await show_differences());
-        CLI_CO_CHECK(co_await (asked_.verb == Verb::switch_roles ? switch_with_source() : execute()));
-        if (asked_.executes && (asked_.verb == Verb::restore || asked_.cancels)) CLI_CO_CHECK(co_await check_result());
+        CLI_CO_CHECK(co_await (asked_.verb == MirrorVerb::switch_roles ? switch_with_source() : execute()));
+        if (asked_.executes && (asked_.verb == MirrorVerb::restore || asked_.cancels)) CLI_CO_CHECK(co_await check_result());
         if (context_.json()) context_.print(json_.end_object().take() + "\n");
         context_.note("{}", asked_.executes ? "Done." : "Nothing was changed; --execute does it.");
         co_return Outcome<>();
@@ -75,7 +75,7 @@ class MirrorRun {
 
  private:
     bool hands_over() const {
-        return asked_.verb == Verb::promote || (asked_.verb == Verb::switch_roles && !asked_.cancels);
+        return asked_.verb == MirrorVerb::promote || (asked_.verb == MirrorVerb::switch_roles && !asked_.cancels);
     }
 
     /// The source may have got a topic since the last round.
@@ -90,9 +90,9 @@ class MirrorRun {
     /// Shows what the command will find, or will leave behind. A failover does not wait for the source.
     MirrorTask show_differences() {
         std::vector<MirrorDifference> differences;
-        if (asked_.verb == Verb::failover) {
+        if (asked_.verb == MirrorVerb::failover) {
             differences = known_differences(operation_, overview_);
-        } else if (hands_over() || asked_.verb == Verb::restore) {
+        } else if (hands_over() || asked_.verb == MirrorVerb::restore) {
             // A promotion reads the records now, because the clients are stopped later.
             const bool reads = asked_.executes && hands_over();
             auto comparison =
@@ -108,7 +108,7 @@ class MirrorRun {
             std::erase_if(differences, [this](const MirrorDifference& each) {
                 return is_of_kind(each, {log_differences::lag, round_problems::incomplete, round_problems::uncompared,
                                          round_problems::resetting}) ||
-                       (asked_.verb == Verb::restore && each.kind == log_differences::diverged);
+                       (asked_.verb == MirrorVerb::restore && each.kind == log_differences::diverged);
             });
         } else {
             co_return Outcome<>();
@@ -143,7 +143,7 @@ class MirrorRun {
 
     MirrorTask select() {
         std::vector<std::string> candidates;
-        if (asked_.verb == Verb::attach) {
+        if (asked_.verb == MirrorVerb::attach) {
             CLI_CO_TRY(source, co_await check_mirror(context_.session, asked_.name, {}));
             for (const auto& [name, topic] : source.topics) {
                 if (topic.is_attachable) candidates.push_back(name);
@@ -156,7 +156,7 @@ class MirrorRun {
                 if (topic.mirror == asked_.name && std::ranges::count(states_for(asked_).first, topic.state) > 0)
                     candidates.push_back(name);
         }
-        const std::string_view what = asked_.verb == Verb::attach
+        const std::string_view what = asked_.verb == MirrorVerb::attach
                                           ? "that both clusters have, as a source and its copy"
                                           : "of the mirror that is in a state for this command. Is this the right "
                                             "cluster, and has a former source been attached?";
@@ -180,7 +180,7 @@ class MirrorRun {
             const MirroredTopic topic = found == overview_.topics.end() ? MirroredTopic{} : found->second;
             MirrorState next = states_for(asked_).second;
             if (asked_.cancels && topic.state == MirrorState::promoted) next = topic.state;
-            if (asked_.verb == Verb::failover && topic.state == MirrorState::frozen) {
+            if (asked_.verb == MirrorVerb::failover && topic.state == MirrorState::frozen) {
                 has_frozen = true;
                 if (!topic.was_writable) next = MirrorState::none;
             }
@@ -202,14 +202,14 @@ class MirrorRun {
         }
         json_.end_array();
         if (!context_.json()) context_.print(table.text());
-        if (asked_.verb == Verb::failover)
+        if (asked_.verb == MirrorVerb::failover)
             context_.note(
                 "Records that the source took after its last response stay there, and open transactions are aborted.");
         if (has_frozen)
             context_.note(
                 "The switch that has frozen topics here may have made them writable in the other cluster. Keep clients "
                 "away from it.");
-        if (asked_.verb == Verb::attach)
+        if (asked_.verb == MirrorVerb::attach)
             context_.note(
                 "These topics become read-only here, in cluster {}, so their producers must use the other "
                 "cluster. 'moldau mirror failover' undoes that.",
@@ -279,15 +279,15 @@ class MirrorRun {
     MirrorTask execute() {
         if (!asked_.executes) co_return Outcome<>();
         switch (asked_.verb) {
-            case Verb::pause:
+            case MirrorVerb::pause:
                 co_return co_await pause_copies(operation_);
-            case Verb::resume:
+            case MirrorVerb::resume:
                 co_return co_await resume_copies(operation_);
-            case Verb::failover:
+            case MirrorVerb::failover:
                 co_return co_await fail_over(operation_);
-            case Verb::attach:
+            case MirrorVerb::attach:
                 co_return co_await attach_topics(operation_);
-            case Verb::restore:
+            case MirrorVerb::restore:
                 co_return co_await restore_copies(operation_, [this](const auto& saved) { show_offsets(saved); });
             default:
                 break;

@@ -11,7 +11,7 @@ namespace moldau::cli {
 
 namespace {
 
-std::string text_of(const Readiness& readiness, const std::string& config) {
+std::string report_of(const Readiness& readiness, const std::string& config) {
     std::string text;
     for (const std::string& line : readiness.found) text += line + "\n";
     if (readiness.steps.empty())
@@ -40,7 +40,7 @@ ExitCode storage_check(Environment& environment, const StorageCheck& asked) {
         [](log::Level, std::string_view line) { fmt::print(stderr, "moldau: a start would log: {}\n", line); },
         log::Level::warn);
     const Readiness readiness = check_readiness(environment.disk(), *node, asked.config);
-    (void)environment.terminal().write_output(bytes_of(text_of(readiness, asked.config)));  // run() tells of a failure
+    (void)environment.terminal().write_output(bytes_of(report_of(readiness, asked.config)));  // run() tells of a failure
     return readiness.steps.empty() ? ExitCode::ok : ExitCode::failed;
 }
 

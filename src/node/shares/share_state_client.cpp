@@ -92,8 +92,8 @@ Task<StateResult> ShareStateClient::call_here(const StateRequest& request) {
 }
 
 Task<StateResult> ShareStateClient::call_until(const StateRequest& request, runtime::TimePoint deadline) {
-    constexpr runtime::Duration longest_pause = std::chrono::milliseconds(250);
-    for (runtime::Duration pause = std::chrono::milliseconds(10);; pause = std::min(2 * pause, longest_pause)) {
+    constexpr runtime::Duration longest_backoff = std::chrono::milliseconds(250);
+    for (runtime::Duration pause = std::chrono::milliseconds(10);; pause = std::min(2 * pause, longest_backoff)) {
         StateResult result = co_await call(request);
         const bool may_arrive_late =
             request.kind == StateRequest::Kind::initialize && result.error == ErrorCode::network_exception;

@@ -15,6 +15,7 @@
 
 #include "../../security/quotas.h"
 #include "empty_fetch.h"
+#include "api_entry.h"
 #include "handlers.h"
 #include "leader_hints.h"
 #include "partition_reads.h"
@@ -542,6 +543,10 @@ Answer<net::Response> fetch(Call& call, FetchRequest& request) {
     peer.fetch_answered_at = call.shard().now();
     quotas.charge(answer);
     co_return encode_response(call.request, answer.message, std::move(answer.slices));
+}
+
+void serve_fetch(Shell& shell, net::Request request, runtime::Handler<net::Response> done) {
+    serve<protocol::FetchRequest, fetch>(shell, std::move(request), std::move(done));
 }
 
 }  // namespace moldau::api

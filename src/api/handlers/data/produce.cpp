@@ -158,11 +158,7 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
 void ProduceOperation::start() {
     protocol::Reader reader(raw_.body(), max_array_bytes);
     const ProduceRequest request = ProduceRequest::decode(reader, raw_.api_version);
-    if (!reader.ok()) {
-        std::move(done_)(
-            closing(fmt::format("its ProduceRequest v{} cannot be read: {}", raw_.api_version, reader.error())));
-        return;
-    }
+    if (!reader.ok()) return std::move(done_)(unreadable(ProduceRequest::message_name, raw_.api_version, reader));
     std::size_t partitions = 0;
     for (const auto& topic : request.topic_data) partitions += topic.partition_data.size();
     raw_.budget.add(reader.array_bytes() + partitions * sizeof(Part));

@@ -15,9 +15,8 @@ namespace {
 using coordinator::DescribedConsumerGroup;
 using protocol::ErrorCode;
 
-using Response = protocol::ConsumerGroupDescribeResponse;
 
-std::size_t size_of(const Response::Assignment& assignment) {
+std::size_t size_of(const protocol::ConsumerGroupDescribeResponse::Assignment& assignment) {
     std::size_t bytes = 0;
     for (const auto& topic : assignment.topic_partitions)
         bytes += sizeof(topic) + topic.topic_name.size() + topic.partitions.size() * sizeof(PartitionIndex);

@@ -37,7 +37,7 @@ constexpr runtime::Duration election_poll_interval = std::chrono::milliseconds(5
 enum class Obstacle : std::uint8_t { none, no_leader, cut_off };
 
 /// Returns Obstacle::none, because waiting does not help.
-Obstacle refuse(Coordinator& told, ErrorCode error, protocol::Text message = {}) {
+Obstacle refuse_key(Coordinator& told, ErrorCode error, protocol::Text message = {}) {
     told.node_id = no_node;
     told.port = -1;
     told.error_code = error;
@@ -67,19 +67,19 @@ Obstacle tell_coordinator(const Call& call, std::int8_t type, std::string_view k
     const metadata::Image& image = call.image();
     const metadata::TopicPtr topic = image.find_topic(topic_of(type));
     if (topic == nullptr || topic->partitions.empty())
-        return refuse(told, ErrorCode::coordinator_not_available, protocol::error_text(missing_topic));
+        return refuse_key(told, ErrorCode::coordinator_not_available, protocol::error_text(missing_topic));
     const auto partitions = static_cast<std::int32_t>(topic->partitions.size());
     const PartitionIndex index = coordinator::partition_of(key, partitions);
     const metadata::Partition* partition = topic->partitions.find(index);
     if (partition != nullptr && call.shell.node.has_lost(call.shard(), topic->id, *partition, index)) {
-        refuse(told, ErrorCode::coordinator_not_available, "This broker is cut off or stalled; ask another one.");
+        refuse_key(told, ErrorCode::coordinator_not_available, "This broker is cut off or stalled; ask another one.");
         return Obstacle::cut_off;
     }
     const auto brokers = node::brokers_at(image, call.peer().listener, node::Fenced::left_out);
     const auto leader = std::ranges::find_if(
         brokers, [&](const auto& broker) { return partition != nullptr && broker.id == partition->leader; });
     if (leader == brokers.end()) {
-        refuse(told, ErrorCode::coordinator_not_available);
+        refuse_key(told, ErrorCode::coordinator_not_available);
         return Obstacle::no_leader;
     }
     told.node_id = leader->id;
@@ -92,21 +92,21 @@ Obstacle tell(const Call& call, std::int8_t type, std::string_view key, std::str
     switch (type) {
         case group_type:
             if (!call.allows(Operation::describe, ResourceType::group, key))
-                return refuse(told, ErrorCode::group_authorization_failed);
+                return refuse_key(told, ErrorCode::group_authorization_failed);
             return tell_coordinator(call, type, key, missing_topic, told);
         case transaction_type:
             if (!call.allows(Operation::describe, ResourceType::transactional_id, key))
-                return refuse(told, ErrorCode::transactional_id_authorization_failed);
-            if (key.empty()) return refuse(told, ErrorCode::invalid_request);
+                return refuse_key(told, ErrorCode::transactional_id_authorization_failed);
+            if (key.empty()) return refuse_key(told, ErrorCode::invalid_request);
             return tell_coordinator(call, type, key, missing_topic, told);
         case share_type:
             if (!call.allows(Operation::cluster_action, ResourceType::cluster, cluster_resource))
-                return refuse(told, ErrorCode::cluster_authorization_failed);
+                return refuse_key(told, ErrorCode::cluster_authorization_failed);
             if (const auto normal = normalize_share_key(key); normal && call.version() >= first_version_with_shares)
                 return tell_coordinator(call, type, *normal, missing_topic, told);
-            return refuse(told, ErrorCode::invalid_request);
+            return refuse_key(told, ErrorCode::invalid_request);
         default:
-            return refuse(told, ErrorCode::invalid_request, "unknown coordinator type");
+            return refuse_key(told, ErrorCode::invalid_request, "unknown coordinator type");
     }
 }
 

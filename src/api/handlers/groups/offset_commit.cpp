@@ -12,7 +12,7 @@ using protocol::ErrorCode;
 using protocol::OffsetCommitRequest;
 using protocol::OffsetCommitResponse;
 
-using Answered = AnsweredTopics<std::vector<OffsetCommitResponse::OffsetCommitResponseTopic>>;
+using AnsweredCommits = AnsweredTopics<std::vector<OffsetCommitResponse::OffsetCommitResponseTopic>>;
 
 /// An offset is too large for the topic as it stands.
 ErrorCode commit_error(ErrorCode error) {
@@ -24,7 +24,7 @@ ErrorCode commit_error(ErrorCode error) {
 Answer<OffsetCommitResponse> offset_commit(Call& call, OffsetCommitRequest& request) {
     OffsetCommitResponse response;
     const bool by_id = call.version() >= first_offsets_version_by_id;
-    Answered answer(response.topics, by_id);
+    AnsweredCommits answer(response.topics, by_id);
     if (!call.allows(Operation::read, ResourceType::group, request.group_id)) {
         refuse_all(answer, request, ErrorCode::group_authorization_failed);
         co_return response;
