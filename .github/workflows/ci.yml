@@ -64,6 +64,12 @@ jobs:
           mkdir dist
           cd build/package
           for file in *.deb *.ddeb; do cp "$file" "../../dist/${file%.*}_debian${{ matrix.debian }}.${file##*.}"; done
+      - name: Build the archive
+        if: matrix.debian == 12
+        shell: bash
+        run: |
+          MOLDAU_COMMIT=${GITHUB_SHA::8} ./dev archive
+          cp build/archive/*.tar.gz dist
       - uses: actions/upload-artifact@v7
         with:
           name: debian${{ matrix.debian }}
