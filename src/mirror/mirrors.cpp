@@ -106,6 +106,7 @@ class ShardMirrors {
         Response::PartitionReport report;
         report.leader_epoch = position.leader_epoch;
         report.log_start = position.log_start;
+        report.follower_start = position.follower_start;
         report.log_end = position.log_end;
         report.high_watermark = position.high_watermark;
         report.replicated_end = position.replicated_end;

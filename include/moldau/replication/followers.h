@@ -93,6 +93,8 @@ class Followers {
 
     /// No replica that is alive has records before it. The largest offset if there is no other one.
     Offset lowest_log_start(const ActiveBrokers& brokers) const;
+    /// Of the followers that have fetched in this epoch; no_offset if there is none.
+    Offset highest_log_start() const;
 
     /// Whether each replica that may lead next still followed at `since`. Then none of them had begun to lead.
     bool have_confirmed(runtime::TimePoint since) const;

@@ -219,6 +219,7 @@ struct MirrorPosition {
     Offset replicated_end = no_offset;
     Offset own_start = no_offset;  ///< of a promoted topic: where its own records begin, or the log start
     std::int32_t open_transactions = 0;
+    Offset follower_start = no_offset;  ///< the highest log start of a follower, if that is above the leader's
 };
 
 /// What became of one partition of a DeleteRecords.

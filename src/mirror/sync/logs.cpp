@@ -36,7 +36,9 @@ class LogRound {
                 if (own == nullptr)
                     note(round_problems::uncompared, {name, index},
                          "is not compared, because its leader has not responded");
-                else if (own->log_start > Offset(0) || own->open_transactions > 0)
+                else if (own->replicated_end == no_offset)
+                    note(round_problems::uncompared, {name, index}, "is not compared, because a follower has not reported yet");
+                else if (own->highest_start > Offset(0) || own->open_transactions > 0)
                     queries[{name, index}] = client::earliest_offset;
             }
         }
@@ -87,17 +89,17 @@ class LogRound {
         }
         CLI_CO_TRY(first_kept, co_await ask(std::move(queries)));
         std::erase_if(first_kept, [this](const auto& each) {
-            return each.second == no_offset || each.second >= own(each.first).log_start;
+            return each.second == no_offset || each.second >= own(each.first).highest_start;
         });
         co_return first_kept;
     }
 
     Task<Outcome<>> compare_starts(client::PartitionOffsets starts) {
-        std::erase_if(starts, [this](const auto& each) { return each.second >= own(each.first).log_start; });
+        std::erase_if(starts, [this](const auto& each) { return each.second >= own(each.first).highest_start; });
         CLI_CO_TRY(kept_there, co_await find_unexpired(std::move(starts), true));
         CLI_CO_TRY(kept_here, co_await find_unexpired(kept_there, false));
         for (const auto& [name, first] : kept_there) {
-            const std::string lack = fmt::format("lacks the source's offsets {} to {}", first, own(name).log_start - 1);
+            const std::string lack = fmt::format("lacks the source's offsets {} to {}", first, own(name).highest_start - 1);
             if (kept_here.contains(name)) {
                 note(round_problems::older, name, lack + "; 'moldau mirror restore' copies the topic again");
             } else {

@@ -104,6 +104,12 @@ bool Followers::has_enough(std::int32_t min_insync) const {
     return is_alone() || isr_.size() >= wanted;
 }
 
+Offset Followers::highest_log_start() const {
+    Offset highest = no_offset;
+    for (const Follower& follower : others_) highest = std::max(highest, follower.log_start);
+    return highest;
+}
+
 Offset Followers::lowest_log_start(const ActiveBrokers& brokers) const {
     Offset lowest{std::numeric_limits<std::int64_t>::max()};
     for (const Follower& follower : others_)

@@ -83,6 +83,7 @@ std::optional<MirrorPosition> Partition::mirror_position() const {
                             .high_watermark = core_.high_watermark(),
                             .open_transactions = static_cast<std::int32_t>(std::ranges::count_if(
                                 producers, [](const auto& each) { return each.second.in_transaction(); }))};
+    if (followers_.highest_log_start() > position.log_start) position.follower_start = followers_.highest_log_start();
     if (!log_->has_unsynced_truncation())
         position.replicated_end =
             std::min(end, followers_.replicated_end(*tools_.brokers, end, tools_.shard.now(), tools_.max_replica_lag));

@@ -52,6 +52,16 @@ TEST_F(MirroredPartition, NextLeaderAbortsForeignTransactionThatFormerOneLeftOpe
     EXPECT_EQ(outcome.aborted.value().size(), 2U);
 }
 
+TEST_F(MirroredPartition, PositionShowsFollowerThatHasDeletedMore) {
+    open_as(metadata::MirrorState::mirroring);
+    ASSERT_TRUE(append(3));
+    lead();
+    fetch_as_follower(3, no_leader_epoch);
+    EXPECT_EQ(partition->mirror_position().value().follower_start, no_offset);
+    partition->read({.offset = Offset(3), .max_bytes = 4096, .follower = ReplicaFetch{.replica = NodeId(2), .log_start = Offset(2)}}, nullptr);
+    EXPECT_EQ(partition->mirror_position().value().follower_start, Offset(2));
+}
+
 TEST_F(MirroredPartition, NextLeaderKeepsOwnTransactionWhoseFirstRecordIsDeleted) {
     open_as(metadata::MirrorState::promoted);
     for (const std::int32_t sequence : {0, 1})

@@ -29,6 +29,8 @@ struct MirrorPartition {
     Offset stable_end = no_offset;  ///< the last stable offset. This and the next two are unknown for an older leader
     std::int64_t size_bytes = -1;   ///< of its local segments
     bool has_caught_up = false;     ///< once under this leader; until then `lag_ms` is too low
+    /// The highest log start of all replicas. A deletion may have reached only some, and any of them may lead next.
+    Offset highest_start{0};
 
     /// Returns `nullopt` unless it is being copied, because the source may have any number of further records.
     std::optional<std::int64_t> lag_records() const {
