@@ -9,6 +9,7 @@ if(NOT DEFINED CMAKE_CXX_COMPILER AND NOT DEFINED ENV{CXX})
 endif()
 set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Debug or RelWithDebInfo")
 option(CMAKE_UNITY_BUILD "Compile several files as one, which takes half the time" ON)
+option(MOLDAU_QUICK_BUILD "Do not optimise the code that only manages a cluster" OFF)
 option(MOLDAU_SMALL_UNITS "Compile each directory alone: a slower first build, and quicker ones after a change" OFF)
 
 file(STRINGS include/moldau/base/version.h version REGEX program_version)

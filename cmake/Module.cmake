@@ -54,9 +54,15 @@ function(moldau_module name)
   endforeach()
 endfunction()
 
+# Cold targets that only manage a cluster. MOLDAU_QUICK_BUILD does not optimise them.
+set(MOLDAU_MANAGEMENT_TARGETS api_cold app balance_cold cli_cold client_cold console_cold declared message_types monitor
+  protocol_json registry schema_cold telemetry)
+list(TRANSFORM MOLDAU_MANAGEMENT_TARGETS PREPEND moldau_)
+
 # Call it after moldau_precompiled.
 function(moldau_cold target)
-  if(MOLDAU_SANITIZE STREQUAL "address")
+  target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:-O1;-g0;${MOLDAU_INLINE_LESS}>")
+  if(MOLDAU_SANITIZE STREQUAL "address" OR (MOLDAU_QUICK_BUILD AND target IN_LIST MOLDAU_MANAGEMENT_TARGETS))
     target_compile_options(${target} PRIVATE -O0)
     get_target_property(precompiled ${target} PRECOMPILE_HEADERS_REUSE_FROM)
     if(precompiled)
@@ -65,11 +71,12 @@ function(moldau_cold target)
       set_target_properties(${target} PROPERTIES PRECOMPILE_HEADERS_REUSE_FROM ${precompiled})
     endif()
   endif()
-  target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:-O1;-g0;${MOLDAU_INLINE_LESS}>")
 endfunction()
 
-# The linker keeps the first copy of an inline function. Programs name these fully optimised objects before any library.
-set(MOLDAU_HOT_OBJECTS net runtime api replication storage protocol node)
+# The linker keeps the first copy of an inline function. Programs name these objects of the data path before any library.
+set(MOLDAU_HOT_OBJECTS net runtime api replication storage protocol node base coordinator share metadata)
+set(MOLDAU_PROGRAM_OBJECTS posix ${MOLDAU_HOT_OBJECTS} tls validation schema client cli mirror remote)
+list(TRANSFORM MOLDAU_PROGRAM_OBJECTS REPLACE ".+" "$<TARGET_OBJECTS:moldau_\\0>")
 list(TRANSFORM MOLDAU_HOT_OBJECTS REPLACE ".+" "$<TARGET_OBJECTS:moldau_\\0>")
 
 # Directories whose targets compile with other options name the precompiled headers for these.

@@ -1,6 +1,6 @@
 # The program for `./dev archive`. It contains the libraries that a bare Debian lacks.
 add_executable(moldau_portable EXCLUDE_FROM_ALL
-  "${CMAKE_SOURCE_DIR}/src/app/main.cpp" libraries.cpp $<TARGET_OBJECTS:moldau_posix> ${MOLDAU_HOT_OBJECTS})
+  "${CMAKE_SOURCE_DIR}/src/app/main.cpp" libraries.cpp ${MOLDAU_PROGRAM_OBJECTS})
 set_target_properties(moldau_portable PROPERTIES OUTPUT_NAME moldau UNITY_BUILD OFF)
 target_link_libraries(moldau_portable PRIVATE moldau_app)
 # Whole archives take precedence over the shared libraries that the modules name. Their symbols stay private, because

@@ -7,7 +7,7 @@ moldau_precompiled(moldau_app ASIO node)
 moldau_cold(moldau_app)
 set_target_properties(moldau_app PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 
-add_executable(moldau main.cpp $<TARGET_OBJECTS:moldau_posix> ${MOLDAU_HOT_OBJECTS})
+add_executable(moldau main.cpp ${MOLDAU_PROGRAM_OBJECTS})
 target_link_options(moldau PRIVATE LINKER:--build-id=sha1)
 target_link_libraries(moldau PRIVATE moldau_app)
 moldau_precompiled(moldau ASIO)
