@@ -25,14 +25,14 @@ protocol::FetchRequest fetch_request_of(const FetchOrder& order) {
     return request;
 }
 
-runtime::Task<Outcome<Fetched>> fetch_from_leader(Session& session, const FetchOrder& order) {
-    const NodeId leader = session.leader_of(order.partition.topic, order.partition.partition);
+runtime::Task<Outcome<Fetched>> fetch_from_replica(Session& session, const FetchOrder& order) {
+    const NodeId node = order.replica != no_node ? order.replica : session.leader_of(order.partition.topic, order.partition.partition);
     const std::string name = to_text(order.partition);
-    if (leader == no_node) co_return std::unexpected(failure_of(ErrorCode::leader_not_available, name));
+    if (node == no_node) co_return std::unexpected(failure_of(ErrorCode::leader_not_available, name));
     const protocol::FetchRequest request = fetch_request_of(order);
-    CLI_CO_TRY(answer, co_await session.call(request, {.node = leader, .max_version = last_version_with_topic_names}));
+    CLI_CO_TRY(answer, co_await session.call(request, {.node = node, .max_version = last_version_with_topic_names}));
     if (answer->error_code != ErrorCode::none) co_return std::unexpected(failure_of(answer->error_code, name));
-    Fetched fetched{leader, std::move(answer), {}};
+    Fetched fetched{node, std::move(answer), {}};
     const auto& topics = fetched.answer->responses;
     const Failure throttled{FailureKind::timed_out, name + ": a quota pauses this user", true};
     if (topics.empty() || topics.front().partitions.empty()) co_return std::unexpected(throttled);
@@ -101,7 +101,7 @@ runtime::Task<Outcome<Fetched>> fetch_once(Session& session, FetchOrder order) {
     runtime::Shard& shard = session.shard();
     const runtime::TimePoint deadline = session.deadline();
     while (true) {
-        Outcome<Fetched> fetched = co_await fetch_from_leader(session, order);
+        Outcome<Fetched> fetched = co_await fetch_from_replica(session, order);
         if (fetched || !fetched.error().retriable || shard.now() >= deadline) co_return fetched;
         co_await runtime::sleep_until(shard, runtime::after(shard.now(), fetch_retry_delay));
         const auto known = co_await find_partition_indexes(session, order.partition.topic, order.partition.partition);

@@ -89,9 +89,25 @@ Task<Outcome<>> RecordCheck::begin(std::shared_ptr<const metadata::Image> image,
         for (const auto& [index, partition] : own->partitions) partitions.push_back({name, index.value()});
     }
     CLI_CO_TRY(starts, co_await ask_common_starts(std::move(partitions)));
-    for (const auto& [name, start] : starts)
-        queue_.push_back({name, RecordComparison(start, compacted.contains(name.topic))});
+    for (const auto& [name, start] : starts) {
+        const bool is_compacted = compacted.contains(name.topic);
+        if (is_compacted || !metadata::mirror_topic_of(*image, name.topic).current_at) {
+            queue_.push_back({name, RecordComparison(start, is_compacted)});
+        } else {
+            const metadata::TopicPtr own = image->find_topic(std::string_view(name.topic));
+            queue_each_replica(name, start, *own->partitions.find(PartitionIndex(name.partition)));
+        }
+    }
     co_return Outcome<>();
+}
+
+void RecordCheck::queue_each_replica(const client::TopicPartition& name, Offset start, const metadata::Partition& partition) {
+    for (const NodeId replica : partition.replicas) {
+        queue_.push_back({name, RecordComparison(start, false), replica});
+        if (std::ranges::count(partition.isr, replica) > 0) continue;
+        differences_[name.topic] = {std::string(round_problems::uncompared), name.topic,
+            fmt::format("partition {} is not compared, because its replica on broker {} is out of sync", name.partition, replica)};
+    }
 }
 
 Task<Outcome<client::PartitionOffsets>> RecordCheck::ask_common_starts(std::vector<client::TopicPartition> partitions) {
@@ -139,14 +155,16 @@ Task<Outcome<>> RecordCheck::work_on_queue(runtime::TimePoint deadline) {
 
 Task<Outcome<>> RecordCheck::read_page(Job& job, RecordComparison::Side side) {
     const Offset from = job.comparison.next(side);
-    client::Session& session = side == RecordComparison::Side::own ? *local_ : *source_;
-    CLI_CO_TRY(fetched, co_await client::fetch_once(session, {job.name, from, page_bytes, true, 0}));
+    const bool is_own = side == RecordComparison::Side::own;
+    client::Session& session = is_own ? *local_ : *source_;
+    const client::FetchOrder order{job.name, from, page_bytes, true, 0, is_own ? job.replica : no_node};
+    CLI_CO_TRY(fetched, co_await client::fetch_once(session, order));
+    const auto& state = fetched.answer->responses.front().partitions.front();
     if (fetched.partitions.empty()) {
         CLI_CO_TRY(starts, co_await ask_common_starts({job.name}));
-        job.comparison.skip_to(starts.at(job.name));
+        job.comparison.skip_to(std::max(starts.at(job.name), state.log_start_offset));
     } else {
         const client::FetchedPartition& partition = fetched.partitions.front();
-        const auto& state = fetched.answer->responses.front().partitions.front();
         RecordPage page{.next = client::end_of_batches(partition.records, from),
                         .log_start = state.log_start_offset,
                         .stable_end = state.last_stable_offset,
@@ -177,7 +195,8 @@ std::vector<client::RoundProblem> RecordCheck::conclude(RecordVerdicts& verdicts
             continue;
         }
         problems.push_back(found->second);
-        if (found->second.kind != round_problems::undecided) verdicts.differences[id] = found->second;
+        const std::string& kind = found->second.kind;
+        if (kind != round_problems::undecided && kind != round_problems::uncompared) verdicts.differences[id] = found->second;
     }
     return problems;
 }

@@ -35,8 +35,11 @@ class RecordCheck {
     struct Job {
         client::TopicPartition name;
         RecordComparison comparison;
+        NodeId replica = no_node;  ///< here; no_node: the leader
     };
 
+    /// For a topic that was compacted for a while. Its replicas may differ, because each compacts by itself.
+    void queue_each_replica(const client::TopicPartition& name, Offset start, const metadata::Partition& partition);
     runtime::Task<Outcome<>> work_on_queue(runtime::TimePoint deadline);
     runtime::Task<Outcome<>> read_page(Job& job, RecordComparison::Side side);
     /// Returns the offsets from which on both clusters have the records.
