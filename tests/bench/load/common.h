@@ -95,6 +95,7 @@ void lone(const Options& options);
 void transactions(const Options& options);
 void fetch(const Options& options);
 void produce_prepared(const Options& options);
+void lone_prepared(const Options& options);
 void fetch_prepared(const Options& options);
 void latency(const Options& options);
 

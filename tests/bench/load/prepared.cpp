@@ -1,7 +1,9 @@
-// Loads without a client library, which cost little beside the broker. Each partition has a connection and a thread.
+// Loads without a client library, which cost little beside the broker.
 
 #include <arpa/inet.h>
+#include <deque>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <thread>
 #include <unistd.h>
 
@@ -52,6 +54,8 @@ class BrokerSocket {
     BrokerSocket(const BrokerSocket&) = delete;
     BrokerSocket& operator=(const BrokerSocket&) = delete;
     ~BrokerSocket() { ::close(socket_); }
+
+    int descriptor() const { return socket_; }
 
     void send(ByteView frame) const {
         if (::send(socket_, frame.data(), frame.size(), MSG_NOSIGNAL) != std::ssize(frame)) fail("cannot send");
@@ -109,6 +113,29 @@ protocol::FetchRequest first_fetch(const PreparedShape& shape, PartitionIndex in
     return request;
 }
 
+Bytes produce_frame(const Options& options, PartitionIndex index, ByteView batch) {
+        protocol::ProduceRequest request;
+        request.acks = options.text("acks", "all") == "all" ? -1 : 1;
+        request.timeout_ms = timeout_ms;
+        auto& topic = request.topic_data.emplace_back();
+        topic.name = protocol::Text(options.text("topic", "bench"));
+        auto& partition = topic.partition_data.emplace_back();
+        partition.index = index;
+        partition.records = protocol::Records::borrow(batch);
+        return frame_of(request);
+}
+
+Bytes batch_of(const Payloads& payloads, std::int64_t records) {
+    const Timestamp now(std::time(nullptr) * 1000);
+    protocol::BatchBuilder builder({});
+    for (std::int64_t i = 0; i < records; ++i) builder.append({.timestamp = now, .value = bytes_of(payloads.at(i))});
+    return builder.finish();
+}
+
+void await_acknowledgement(BrokerSocket& broker) {
+    require_success(broker.receive<protocol::ProduceResponse>().responses.at(0).partition_responses.at(0).error_code);
+}
+
 /// Apache Kafka confirms a new topic before it serves the partitions.
 void await_partitions(const Options& options, const PreparedShape& shape) {
     BrokerSocket broker(options);
@@ -136,30 +163,59 @@ void produce_prepared(const Options& options) {
     const PreparedShape shape(options);
     await_partitions(options, shape);
     const Payloads payloads(static_cast<std::size_t>(shape.size_bytes));
-    const Timestamp now(std::time(nullptr) * 1000);
-    protocol::BatchBuilder builder({});
-    for (std::int64_t i = 0; i < shape.batch_records; ++i)
-        builder.append({.timestamp = now, .value = bytes_of(payloads.at(i))});
-    const Bytes batch = builder.finish();
+    const Bytes batch = batch_of(payloads, shape.batch_records);
 
     Report report = run_for_each_partition(shape, [&](PartitionIndex index) {
-        protocol::ProduceRequest request;
-        request.acks = options.text("acks", "all") == "all" ? -1 : 1;
-        request.timeout_ms = timeout_ms;
-        auto& topic = request.topic_data.emplace_back();
-        topic.name = protocol::Text(shape.topic);
-        auto& partition = topic.partition_data.emplace_back();
-        partition.index = index;
-        partition.records = protocol::Records::borrow(batch);
-        const Bytes frame = frame_of(request);
+        const Bytes frame = produce_frame(options, index, batch);
         BrokerSocket broker(options);
         for (std::int64_t sent = 0, done = 0; done < shape.batches; ++done) {
             for (; sent < std::min(shape.batches, done + requests_in_flight); ++sent) broker.send(frame);
-            const auto response = broker.receive<protocol::ProduceResponse>();
-            require_success(response.responses.at(0).partition_responses.at(0).error_code);
+            await_acknowledgement(broker);
         }
     });
     report.checksum = shape.partitions * shape.batches * payloads.checksum(shape.batch_records);
+    print(std::move(report));
+}
+
+// One thread serves all producers, because switching between threads would cost more than their work.
+void lone_prepared(const Options& options) {
+    const PreparedShape shape(options);
+    await_partitions(options, shape);
+    const Bytes batch = batch_of(Payloads(static_cast<std::size_t>(shape.size_bytes)), 1);
+    struct Producer {
+        Producer(const Options& options, Bytes request) : broker(options), frame(std::move(request)) {}
+        void send() {
+            sent_at = Clock::now();
+            ++sent;
+            broker.send(frame);
+        }
+        BrokerSocket broker;
+        Bytes frame;
+        Clock::time_point sent_at;
+        std::int64_t sent = 0;
+    };
+    std::deque<Producer> producers;
+    std::vector<pollfd> sockets;
+    for (std::int64_t i = 0; i < options.number("producers", 1); ++i) {
+        const PartitionIndex index(static_cast<std::int32_t>(i % shape.partitions));
+        producers.emplace_back(options, produce_frame(options, index, batch));
+        sockets.push_back({producers.back().broker.descriptor(), POLLIN, 0});
+    }
+    const std::int64_t count = options.number("count", 1000);
+    Report report{.records = count * std::ssize(producers)};
+    const auto start = Clock::now();
+    for (Producer& producer : producers) producer.send();
+    while (std::ssize(report.latencies_us) < report.records) {
+        if (::poll(sockets.data(), sockets.size(), timeout_ms) <= 0) fail("the broker does not respond");
+        for (std::size_t i = 0; i < sockets.size(); ++i) {
+            if (sockets[i].revents == 0) continue;
+            await_acknowledgement(producers[i].broker);
+            report.latencies_us.push_back(seconds_since(producers[i].sent_at) * 1e6);
+            if (producers[i].sent < count) producers[i].send();
+        }
+    }
+    report.seconds = seconds_since(start);
+    report.bytes = report.records * shape.size_bytes;
     print(std::move(report));
 }
 
