@@ -74,6 +74,7 @@ class PosixDirectoryLock final : public runtime::DirectoryLock {
 
 PosixDisk::PosixDisk(DiskOptions options)
     : syncs_(std::make_unique<IoPool>("sync", options.sync_threads)),
+      journals_(std::make_unique<IoPool>("journal", options.journal_threads)),
       pool_(std::make_unique<IoPool>("io", options.io_threads)) {
     std::signal(SIGXFSZ, SIG_IGN);
 }
@@ -212,6 +213,10 @@ std::shared_ptr<runtime::DiskActivity> PosixDisk::activity_of(const std::string&
 
 void PosixDisk::post_blocking(runtime::Work& work) {
     pool_->post(work);
+}
+
+void PosixDisk::post_journal_write(runtime::Work& work) {
+    journals_->post(work);
 }
 
 void PosixDisk::post_sync(runtime::Work& work) {

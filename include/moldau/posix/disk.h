@@ -1,6 +1,6 @@
 #pragma once
-// The real file system. Owned by main; used from every shard. Two pools of threads run what may wait for a device, one
-// of them syncs alone; all but the first thread of each are started when there is something for them to do.
+// The real file system. Owned by main; used from every shard. Three pools of threads run what may wait for a device:
+// journals, other syncs, and the rest; all but the first thread of each are started when there is something for them to do.
 
 #include <memory>
 #include <string>
@@ -18,6 +18,8 @@ struct DiskOptions {
     unsigned sync_threads = 8;
     /// How many other waits for devices do.
     unsigned io_threads = 8;
+    /// Each log directory's journal uses one at a time.
+    unsigned journal_threads = 64;
 };
 
 /// Destroy it after Shards::join() and before the Shards: what its pool still holds is dropped then.
@@ -42,6 +44,7 @@ class PosixDisk final : public runtime::Disk {
     void watch(const std::string& directory, const std::shared_ptr<runtime::DiskActivity>& activity) override;
     void post_blocking(runtime::Work& work) override;
     void post_sync(runtime::Work& work) override;
+    void post_journal_write(runtime::Work& work) override;
 
  private:
     /// Returns the activity of the innermost watched directory that holds `path`; null if there is none.
@@ -49,6 +52,7 @@ class PosixDisk final : public runtime::Disk {
 
     std::vector<std::pair<std::string, std::shared_ptr<runtime::DiskActivity>>> watched_;  // longer paths first
     std::unique_ptr<IoPool> syncs_;
+    std::unique_ptr<IoPool> journals_;
     std::unique_ptr<IoPool> pool_;
 };
 

@@ -109,6 +109,8 @@ class Disk {
     /// The same for work that makes changes durable, which producers wait for: it does not stand behind cold reads,
     /// recoveries and removals, nor they behind it.
     virtual void post_sync(Work& work) { post_blocking(work); }
+    /// The same for the writer of a journal. It gets a thread at once, so it does not wait for the syncs of segments.
+    virtual void post_journal_write(Work& work) { post_sync(work); }
 };
 
 /// Runs `callable`, which may wait for the device, on the I/O pool and brings its result home. Requires: on `home`.
@@ -127,6 +129,12 @@ void post_blocking(Disk& disk, F callable) {
 template <class F>
 void post_sync(Disk& disk, F callable) {
     disk.post_sync(*new detail::CallableWork<F>(std::move(callable)));
+}
+
+/// As post_blocking, for the writer of a journal.
+template <class F>
+void post_journal_write(Disk& disk, F callable) {
+    disk.post_journal_write(*new detail::CallableWork<F>(std::move(callable)));
 }
 
 /// For works on the I/O pool of which only one is to be at something. Shards never wait for it.

@@ -1,6 +1,6 @@
 #pragma once
 // The journal of a log directory: one sync makes small appends to many logs durable (ADR 0013). It fills two files in
-// turn. The node owns it, all shards use it, and it writes on one sync thread at a time.
+// turn. The node owns it, all shards use it, and it writes on one thread at a time.
 
 #include <array>
 #include <cstdint>
@@ -20,7 +20,7 @@ struct JournalOptions {
     std::string directory;
     std::uint64_t max_bytes = 0;  ///< of both files together
     std::uint64_t random = 0;     ///< for the first generation
-    /// Returns true if the disk has room for that many more bytes. Called on a sync thread.
+    /// Returns true if the disk has room for that many more bytes. Called by the writer.
     std::function<bool(std::size_t)> reserve = [](std::size_t) { return true; };
 };
 

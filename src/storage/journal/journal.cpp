@@ -39,7 +39,7 @@ void Journal::submit(Bytes entries, runtime::Shard& home, Done done) {
         shared.pending.push_back({std::move(entries), &home, std::move(done)});
         return std::exchange(shared.has_writer, true);
     });
-    if (!had_writer) runtime::post_sync(disk_, [self = shared_from_this()] { self->write_pending(); });
+    if (!had_writer) runtime::post_journal_write(disk_, [self = shared_from_this()] { self->write_pending(); });
 }
 
 void Journal::write_pending() {

@@ -258,6 +258,18 @@ TEST(IoPool, RunsAsManyAtOnceAsItHasThreadsAndLeavesNothingBehind) {
     EXPECT_EQ(held.use_count(), 1);
 }
 
+TEST(PosixDisk, JournalWaitsNeitherForSegmentsNorForAnotherJournal) {
+    std::promise<void> go_on;
+    std::promise<void> written;
+    const auto block = [released = go_on.get_future().share()] { released.wait(); };
+    PosixDisk disk({.sync_threads = 1});
+    runtime::post_sync(disk, block);
+    runtime::post_journal_write(disk, block);
+    runtime::post_journal_write(disk, [&written] { written.set_value(); });
+    EXPECT_EQ(written.get_future().wait_for(test_patience), std::future_status::ready);
+    go_on.set_value();
+}
+
 TEST(PosixDisk, SyncsDoNotWaitBehindReadsThatWaitForTheDevice) {
     std::promise<void> go_on;
     auto wait_to_go_on = go_on.get_future().share();
