@@ -63,13 +63,13 @@ ShardConnections::ShardConnections(runtime::Shard& on_shard, runtime::Disk& on_d
       write_scratch(file_piece_bytes) {
     for (RequestBudget* each : {&budget, &node_budget, &login_budget, &node_login_budget}) {
         each->on_change([this] {
-            for (const auto& [id, connection] : open) connection->on_budget_change();
+            for (const auto& [id, connection] : paused) connection->on_budget_change();
         });
     }
 }
 
 bool ShardConnections::is_budget_wanted(bool by_nodes) const {
-    return std::ranges::any_of(open, [by_nodes](const auto& each) {
+    return std::ranges::any_of(paused, [by_nodes](const auto& each) {
         return each.second->is_node() == by_nodes && each.second->waits_for_budget();
     });
 }
@@ -131,6 +131,7 @@ void Connection::close(std::string_view reason) {
     ++shared_->shard.metrics().listeners[peer_.listener].closed;
     if (core_.was_refused()) shared_->shard.metrics().connections_refused.add();
     shared_->open.erase(peer_.id);
+    shared_->paused.erase(peer_.id);
     shared_->shard.timers().cancel(timer_);
     shared_->shard.timers().cancel(resume_timer_);
     core_.end_input(reason);
@@ -227,7 +228,9 @@ Task<void> Connection::read_loop(std::shared_ptr<Connection> /*self*/) {
     while (core_.input_is_open()) {
         if (!core_.wants_read() || (is_throttled_ && !core_.is_inside_frame())) {
             reader_paused_ = true;
+            shared_->paused.emplace(peer_.id, this);
             co_await reader_wake_.wait();
+            shared_->paused.erase(peer_.id);
             reader_paused_ = false;
             last_read_ = shard.now();
             window_ = {};  // what we did not read is not the peer's fault

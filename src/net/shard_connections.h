@@ -35,6 +35,8 @@ struct ShardConnections {
 
     /// Open ones, in the order of their ids.
     std::map<std::uint64_t, Connection*> open;
+    /// Those of them whose reader is paused. No other can wait for a budget, so its changes need not visit idle ones.
+    std::map<std::uint64_t, Connection*> paused;
 
     // Bytes on their way between a system call and their owner: never kept over a wait, so one of each is enough.
     Buffer read_scratch;
