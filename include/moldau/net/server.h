@@ -30,7 +30,7 @@ struct ServerOptions {
     /// While others wait for budget, so much of a request must come in each window, and of a large one a thirtieth.
     std::size_t min_frame_progress_bytes = 64 * 1024;
     runtime::Duration slow_frame_window = std::chrono::seconds(2);
-    std::size_t request_budget_bytes = 64 * 1024 * 1024;  ///< of clients' requests in memory, over all shards
+    std::size_t request_budget_bytes = 64 * 1024 * 1024;  ///< of clients' requests in memory, over up to four shards
     std::size_t max_requests_ahead = 64;                  ///< Produces in flight on a connection
     std::size_t max_output_bytes = 64 * 1024;             ///< answers in memory of a connection
 
