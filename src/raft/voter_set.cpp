@@ -1,8 +1,6 @@
 #include <iterator>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include <moldau/base/assert.h>
 #include <moldau/raft/voter_set.h>
 
@@ -77,19 +75,6 @@ std::vector<NodeId> VoterSet::ids() const {
     ids.reserve(voters_.size());
     for (const auto& [id, voter] : voters_) ids.push_back(id);
     return ids;
-}
-
-Result<> check_is_only_voter(const ReplicaKey& self, const VoterSet& voters) {
-    if (voters.is_only_voter(self)) return {};
-    std::string ids;
-    for (const auto& [id, voter] : voters.voters()) ids += fmt::format(" {}/{}", id, voter.key.directory_id);
-    return fail(Errc::unsupported,
-                fmt::format("node {} with metadata directory {}, as meta.properties has it, must be the only voter "
-                            "of the metadata quorum, but its voters are:{}. Larger quorums are not supported yet",
-                            self.id, self.directory_id,
-                            ids.empty() ? " none (of a directory that was formatted for a static quorum, "
-                                          "controller.quorum.voters names them)"
-                                        : ids));
 }
 
 void ControlHistory::set_base(std::int16_t kraft_version, std::optional<VoterSet> voters) {

@@ -102,10 +102,6 @@ std::shared_ptr<ClientMechanism> oauth_client(TokenSource source, const Host& ho
     return std::make_shared<OauthClient>(std::move(source), host);
 }
 
-std::shared_ptr<ClientMechanism> bearer_client(std::string token) {
-    return renewed_bearer_client([token = std::move(token)] { return token; });
-}
-
 std::shared_ptr<ClientMechanism> renewed_bearer_client(std::function<std::string()> current_token) {
     return std::make_shared<OauthClient>(std::move(current_token));
 }

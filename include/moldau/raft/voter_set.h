@@ -55,9 +55,6 @@ class VoterSet {
     std::map<NodeId, Voter> voters_;
 };
 
-/// Errc::unsupported, naming the voters, unless the quorum is `self` alone: nodes cannot run a larger one yet.
-Result<> check_is_only_voter(const ReplicaKey& self, const VoterSet& voters);
-
 /// KRaftVersion and Voters by the offset of their record. What came from a snapshot or from configuration lies before
 /// every offset of the log. As Kafka has it, a record counts from when it is written, not from when it is committed.
 class ControlHistory {

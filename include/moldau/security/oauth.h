@@ -38,8 +38,6 @@ struct TokenSource {
 };
 
 std::shared_ptr<ClientMechanism> oauth_client(TokenSource source, const Host& host);
-/// Logs in with a token that the user has obtained.
-std::shared_ptr<ClientMechanism> bearer_client(std::string token);
 /// `current_token` is called on any thread.
 std::shared_ptr<ClientMechanism> renewed_bearer_client(std::function<std::string()> current_token);
 

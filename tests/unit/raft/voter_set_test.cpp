@@ -30,15 +30,11 @@ TEST(VoterSet, RecordHoldsAllOfIt) {
 }
 
 TEST(VoterSet, OnlyVoterIsCheckedWithItsDirectory) {
-    const auto refused = [](const VoterSet& voters) {
-        const auto checked = check_is_only_voter(self, voters);
-        return !checked && checked.error().code == Errc::unsupported;
-    };
-    EXPECT_TRUE(refused({}));
-    EXPECT_TRUE(refused(VoterSet({voter(NodeId(2), self.directory_id)})));
-    EXPECT_TRUE(refused(VoterSet({voter(self.id, other_directory)}))) << "a lost and recreated directory";
-    EXPECT_TRUE(refused(VoterSet({voter(self.id, self.directory_id), voter(NodeId(2), other_directory)})));
-    EXPECT_FALSE(refused(VoterSet({voter(self.id, self.directory_id)})));
+    EXPECT_FALSE(VoterSet().is_only_voter(self));
+    EXPECT_FALSE(VoterSet({voter(NodeId(2), self.directory_id)}).is_only_voter(self));
+    EXPECT_FALSE(VoterSet({voter(self.id, other_directory)}).is_only_voter(self)) << "a lost and recreated directory";
+    EXPECT_FALSE(VoterSet({voter(self.id, self.directory_id), voter(NodeId(2), other_directory)}).is_only_voter(self));
+    EXPECT_TRUE(VoterSet({voter(self.id, self.directory_id)}).is_only_voter(self));
 }
 
 TEST(ControlHistory, LastRecordHoldsUntilTheLogIsCut) {

@@ -86,7 +86,6 @@ class ClassicGroup final : public GroupKind {
     bool leads(std::string_view member_id) const { return leader_ && *leader_ == member_id; }
     /// The members are consumers, and what they say of themselves can be read.
     bool is_of_consumers() const;
-    const std::optional<std::set<std::string, std::less<>>>& subscribed_topics() const { return subscribed_topics_; }
     bool is_subscribed_to(std::string_view topic) const override;
 
     // The rest of GroupKind, in classic_kind.cpp.
