@@ -17,6 +17,7 @@ namespace moldau::raft {
 
 inline constexpr std::string_view quorum_state_file_name = "quorum-state";
 inline constexpr std::string_view vote_file_name = "moldau.vote";
+inline constexpr std::string_view conflict_file_name = "moldau.conflict";
 
 /// The restrictions on a replica that may have forgotten its votes or its acknowledged records (ADR 0011).
 enum class RecoveryState : std::uint8_t {

@@ -21,6 +21,8 @@
 namespace moldau::raft {
 
 inline constexpr std::string_view snapshot_suffix = ".checkpoint";
+/// This file exists while a snapshot is replacing the log.
+inline constexpr std::string_view replacement_file_name = "log-replaced-by";
 
 /// The snapshot that formatting writes: the first voters, and from Apache Kafka 4.4 on also the records with which the
 /// first leader opens the log. These are no state, because the log repeats them.

@@ -12,6 +12,7 @@
 #include <moldau/metadata/directories.h>
 #include <moldau/metadata/replica_placement.h>
 #include <moldau/raft/quorum_state.h>
+#include <moldau/raft/snapshot.h>
 #include <moldau/raft/types.h>
 #include <moldau/storage/dry_run_disk.h>
 #include <moldau/storage/journal_replay.h>
@@ -77,7 +78,7 @@ class StartRehearsal {
     Result<> open_metadata_log(const storage::LogDirectory& directory) {
         storage::LogOptions options =
             directory.options_for({std::string(raft::metadata_topic_name), PartitionIndex(0)}, {}, Timestamp(0));
-        const std::string conflict_path = runtime::join_path(options.directory, "moldau.conflict");
+        const std::string conflict_path = runtime::join_path(options.directory, raft::conflict_file_name);
         if (disk_.exists(conflict_path).value_or(false))
             return fail(Errc::corrupt, fmt::format("the node does not start while {} exists. See 'Conflicting "
                                                    "metadata' in docs/operations/recovery.md for the repair",
@@ -87,7 +88,7 @@ class StartRehearsal {
         // In both cases another controller supplies the log.
         const bool has_other_controllers = !node_.is_controller || node_.has_other_nodes;
         if (has_other_controllers && !disk_.exists(options.directory).value_or(true)) return {};
-        if (disk_.exists(runtime::join_path(options.directory, "log-replaced-by")).value_or(false)) return {};
+        if (disk_.exists(runtime::join_path(options.directory, raft::replacement_file_name)).value_or(false)) return {};
 
         options.topic_id = raft::metadata_topic_id;
         options.recovery_point = options.log_start = stored_.snapshot_end;

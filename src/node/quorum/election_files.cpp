@@ -7,7 +7,6 @@
 namespace moldau::node {
 namespace {
 
-constexpr std::string_view conflict_file_name = "moldau.conflict";
 constexpr std::uint64_t max_state_file_bytes = 1 << 20;
 
 Error explain_conflict(std::string_view conflict, const std::string& path) {
@@ -50,14 +49,14 @@ Result<> write_election(runtime::Disk& disk, const std::string& directory, const
 }
 
 Error record_conflict(runtime::Disk& disk, const std::string& directory, std::string_view conflict) {
-    const std::string path = runtime::join_path(directory, conflict_file_name);
+    const std::string path = runtime::join_path(directory, raft::conflict_file_name);
     if (const Result<> written = runtime::write_atomically(disk, path, bytes_of(conflict)); !written)
         log::error("{}; do not restart this node before the repair", written.error().message);
     return explain_conflict(conflict, path);
 }
 
 Result<> check_no_conflict(runtime::Disk& disk, const std::string& directory) {
-    const std::string path = runtime::join_path(directory, conflict_file_name);
+    const std::string path = runtime::join_path(directory, raft::conflict_file_name);
     const auto content = runtime::read_whole(disk, path, max_state_file_bytes);
     if (content) return std::unexpected(explain_conflict(text_of(*content), path));
     if (content.error().code != Errc::not_found) return std::unexpected(content.error());

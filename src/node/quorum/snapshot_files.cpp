@@ -13,7 +13,6 @@ namespace moldau::node {
 namespace {
 
 constexpr std::string_view damaged_suffix = ".damaged";
-constexpr std::string_view replacement_file_name = "log-replaced-by";
 
 std::string path_of(const std::string& directory, raft::SnapshotId id) {
     return runtime::join_path(directory, raft::snapshot_file_name(id));
@@ -94,13 +93,13 @@ Result<> give_snapshot(const LoadedSnapshot& snapshot, MetadataListener& listene
 }
 
 Result<> begin_replacement(runtime::Disk& disk, const std::string& directory, raft::SnapshotId id) {
-    return runtime::write_atomically(disk, runtime::join_path(directory, replacement_file_name),
+    return runtime::write_atomically(disk, runtime::join_path(directory, raft::replacement_file_name),
                                      bytes_of(raft::snapshot_file_name(id)));
 }
 
 Result<> finish_replacement(runtime::Disk& disk, const std::string& directory, raft::SnapshotId newest) {
     constexpr std::uint64_t max_bytes = 100;
-    const std::string path = runtime::join_path(directory, replacement_file_name);
+    const std::string path = runtime::join_path(directory, raft::replacement_file_name);
     const auto content = runtime::read_whole(disk, path, max_bytes);
     if (!content && content.error().code == Errc::not_found) return {};
     if (!content) return std::unexpected(content.error());
@@ -117,7 +116,7 @@ Result<> finish_replacement(runtime::Disk& disk, const std::string& directory, r
 }
 
 Result<> end_replacement(runtime::Disk& disk, const std::string& directory) {
-    MOLDAU_CHECK(disk.remove(runtime::join_path(directory, replacement_file_name)));
+    MOLDAU_CHECK(disk.remove(runtime::join_path(directory, raft::replacement_file_name)));
     return disk.sync_directory(directory);
 }
 
