@@ -20,21 +20,12 @@ constexpr std::chrono::milliseconds letter_timeout{5'000};
 constexpr std::string_view accepts_letters_key = "errors.deadletterqueue.group.enable";
 
 Task<LetterResult> append_letters(std::shared_ptr<replication::Partition> partition, Bytes& batch) {
-    struct Outcome {
-        explicit Outcome(runtime::Shard& shard) : changed(shard) {}
-        std::optional<ErrorCode> error;
-        runtime::Signal changed;
-    };
     const replication::AppendOutcome appended =
         partition->append(batch, {.acks_all = true, .produce_version = protocol::ProduceRequest::max_version});
     if (appended.error != ErrorCode::none) co_return LetterResult{appended.error, appended.message.value_or("")};
-    const auto outcome = std::make_shared<Outcome>(partition->shard());
-    partition->when_acknowledged(appended.end, [outcome](ErrorCode error) {
-        outcome->error = error;
-        outcome->changed.notify_all();
-    });
-    if (!outcome->error) co_await outcome->changed.wait(runtime::after(partition->shard().now(), letter_timeout));
-    co_return LetterResult{outcome->error.value_or(ErrorCode::request_timed_out)};
+    const runtime::TimePoint deadline = runtime::after(partition->shard().now(), letter_timeout);
+    const ErrorCode error = co_await partition->acknowledged_by(appended.end, deadline);
+    co_return LetterResult{error};
 }
 
 }  // namespace
