@@ -109,6 +109,7 @@ moldau_module(cli
     moves/plan_text.cpp
     moves/planned_commands.cpp
     output/csv.cpp
+    output/flat_list.cpp
     output/progress.cpp
     output/table.cpp
     posix_environment.cpp

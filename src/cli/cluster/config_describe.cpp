@@ -1,12 +1,11 @@
 #include <algorithm>
 
-#include <moldau/base/json.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/config/config_def.h>
 
 #include "../commands.h"
 #include "kafka_tools/kafka_text.h"
-#include "output/table.h"
+#include "output/flat_list.h"
 
 namespace moldau::cli {
 
@@ -65,19 +64,10 @@ CommandTask config_describe(const Context& context, const ConfigDescribe& asked)
         context.print(kafka_configs_text(asked, *configs));
         co_return ExitCode::ok;
     }
-    Table table({{"KEY"}, {"VALUE"}, {"FROM"}, {"READ ONLY"}});
-    Json json;
-    json.begin_array();
-    for (const ConfigEntry& config : *configs) {
-        table.add({config.name, shown(config), config.source, config.read_only ? "yes" : "no"});
-        json.begin_object()
-            .field("key", config.name)
-            .field("value", config.value)
-            .field("source", config.source)
-            .field("read_only", config.read_only)
-            .end_object();
-    }
-    context.print(context.json() ? json.end_array().take() + "\n" : table.text());
+    FlatList list({{"KEY", "key"}, {"VALUE", "value"}, {"FROM", "source"}, {"READ ONLY", "read_only"}});
+    for (const ConfigEntry& config : *configs)
+        list.add({config.name, {config.value, shown(config)}, config.source, config.read_only});
+    context.print(list.text(context.json()));
     co_return ExitCode::ok;
 }
 

@@ -1,8 +1,7 @@
-#include <moldau/base/json.h>
 #include <moldau/client/group_client.h>
 
 #include "../commands.h"
-#include "output/table.h"
+#include "output/flat_list.h"
 
 namespace moldau::cli {
 
@@ -15,21 +14,14 @@ CommandTask group_list(const Context& context, const GroupList& asked) {
             if (group.protocol_type.empty() || group.protocol_type == "consumer") context.print(group.id + "\n");
         co_return ExitCode::ok;
     }
-    Table table({{"GROUP"}, {"TYPE"}, {"STATE"}, {"PROTOCOL"}});
-    Json json;
-    json.begin_array();
+    FlatList list({{"GROUP", "group"}, {"TYPE", "type"}, {"STATE", "state"}, {"PROTOCOL", "protocol_type"}});
     for (const ListedGroup& group : *listed) {
-        table.add({group.id, group.type, group.state, group.protocol_type.empty() ? "-" : group.protocol_type});
-        json.begin_object()
-            .field("group", group.id)
-            .field("type", group.type)
-            .field("state", group.state)
-            .field("protocol_type", group.protocol_type)
-            .end_object();
+        const std::string protocol_text = group.protocol_type.empty() ? "-" : group.protocol_type;
+        list.add({group.id, group.type, group.state, {group.protocol_type, protocol_text}});
     }
     if (listed->empty())
         context.note("moldau: there are no {}groups", asked.states.empty() && asked.types.empty() ? "" : "such ");
-    context.print(context.json() ? json.end_array().take() + "\n" : table.text());
+    context.print(list.text(context.json()));
     co_return ExitCode::ok;
 }
 

@@ -5,15 +5,14 @@
 
 #include <fmt/ranges.h>
 
-#include <moldau/base/json.h>
 #include <moldau/client/admin/disk_moves.h>
 #include <moldau/config/directory_path.h>
 
 #include "moves/commands.h"
 #include "moves/move_watch.h"
 #include "moves/mover.h"
+#include "output/flat_list.h"
 #include "output/progress.h"
-#include "output/table.h"
 #include "topics/selection.h"
 
 namespace moldau::cli {
@@ -81,21 +80,18 @@ Task<Outcome<DirectoryPlan>> fetch_directory_plan(Session& session, const Direct
 }
 
 void show_directory_plan(const Context& context, const DirectoryPlan& plan) {
-    Table table({{"TOPIC"}, {"PARTITION", Align::right}, {"FROM"}, {"TO"}, {"SIZE", Align::right}});
-    Json json;
-    json.begin_array();
-    for (const auto& [name, replica] : plan.replicas) {
-        table.add({name.topic, std::to_string(name.partition), replica.directory, plan.target,
-                   size_text(replica.size_bytes)});
-        json.begin_object().field("topic", name.topic).field("partition", name.partition);
-        json.field("from", replica.directory).field("to", plan.target);
-        json.field("size_bytes", replica.size_bytes).end_object();
-    }
-    if (context.json()) {
-        context.print(json.end_array().take() + "\n");
-    } else if (!table.empty()) {
-        context.print(table.text());
-    }
+    FlatList list({{"TOPIC", "topic"},
+                   {"PARTITION", "partition", Align::right},
+                   {"FROM", "from"},
+                   {"TO", "to"},
+                   {"SIZE", "size_bytes", Align::right}});
+    for (const auto& [name, replica] : plan.replicas)
+        list.add({name.topic,
+                  name.partition,
+                  replica.directory,
+                  plan.target,
+                  {replica.size_bytes, size_text(replica.size_bytes)}});
+    if (context.json() || !list.empty()) context.print(list.text(context.json()));
     if (!plan.leaving.empty())
         print_result(context, fmt::format("Moves away from {} that end: {}.", plan.target, plan.leaving.size()));
     if (plan.replicas.empty() && plan.leaving.empty())

@@ -1,13 +1,12 @@
 #include <ranges>
 
-#include <moldau/base/json.h>
 #include <moldau/client/admin/acl_patterns.h>
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/acl_index.h>
 
-#include "../output/table.h"
+#include "../output/flat_list.h"
 #include "commands.h"
 
 namespace moldau::cli {
@@ -53,25 +52,20 @@ runtime::Task<std::vector<std::string>> fetch_super_users(Session& session) {
 CommandTask run_command(const Context& context, const AclList& asked) {
     const auto acls = co_await fetch_acls(context.session, asked.filters);
     if (!acls) co_return context.report(acls.error());
-    Table table({{"RESOURCE"}, {"NAME"}, {"PATTERN"}, {"PRINCIPAL"}, {"HOST"}, {"OPERATION"}, {"PERMISSION"}});
-    Json json;
-    json.begin_array();
+    FlatList list({{"RESOURCE", "resource"},
+                   {"NAME", "name"},
+                   {"PATTERN", "pattern"},
+                   {"PRINCIPAL", "principal"},
+                   {"HOST", "host"},
+                   {"OPERATION", "operation"},
+                   {"PERMISSION", "permission"}});
     for (const Acl& acl : *acls) {
         const char* pattern = acl.pattern == AclPattern::prefixed ? "prefixed" : "literal";
         const char* permission = acl.permission == AclPermission::allow ? "Allow" : "Deny";
-        table.add({std::string(name_of(acl.resource)), acl.name, pattern, acl.principal, acl.host,
-                   std::string(name_of(acl.operation)), permission});
-        json.begin_object()
-            .field("resource", name_of(acl.resource))
-            .field("name", acl.name)
-            .field("pattern", pattern)
-            .field("principal", acl.principal)
-            .field("host", acl.host)
-            .field("operation", name_of(acl.operation))
-            .field("permission", permission)
-            .end_object();
+        list.add(
+            {name_of(acl.resource), acl.name, pattern, acl.principal, acl.host, name_of(acl.operation), permission});
     }
-    context.print(context.json() ? json.end_array().take() + "\n" : table.text());
+    context.print(list.text(context.json()));
     co_return ExitCode::ok;
 }
 

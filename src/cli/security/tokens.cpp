@@ -2,12 +2,11 @@
 
 #include <algorithm>
 
-#include <moldau/base/json.h>
 #include <moldau/base/utc.h>
 #include <moldau/protocol/messages/describe_delegation_token.h>
 #include <moldau/protocol/messages/expire_delegation_token.h>
 
-#include "../output/table.h"
+#include "../output/flat_list.h"
 #include "commands.h"
 
 namespace moldau::cli {
@@ -70,20 +69,18 @@ runtime::Task<Outcome<>> expire_token(Session& session, const DelegationToken& t
 CommandTask run_command(const Context& context, const TokenList& asked) {
     const auto tokens = co_await fetch_tokens(context.session, asked.owner);
     if (!tokens) co_return context.report(tokens.error());
-    Table table({{"TOKEN"}, {"OWNER"}, {"REQUESTER"}, {"EXPIRES"}, {"RENEWABLE-UNTIL"}});
-    Json json;
-    json.begin_array();
-    for (const DelegationToken& token : *tokens) {
-        table.add({token.id, token.owner, token.requester, utc(token.expires_at), utc(token.renewable_until)});
-        json.begin_object()
-            .field("token", token.id)
-            .field("owner", token.owner)
-            .field("requester", token.requester)
-            .field("expiry_timestamp", token.expires_at.value())
-            .field("max_timestamp", token.renewable_until.value())
-            .end_object();
-    }
-    context.print(context.json() ? json.end_array().take() + "\n" : table.text());
+    FlatList list({{"TOKEN", "token"},
+                   {"OWNER", "owner"},
+                   {"REQUESTER", "requester"},
+                   {"EXPIRES", "expiry_timestamp"},
+                   {"RENEWABLE-UNTIL", "max_timestamp"}});
+    for (const DelegationToken& token : *tokens)
+        list.add({token.id,
+                  token.owner,
+                  token.requester,
+                  {token.expires_at.value(), utc(token.expires_at)},
+                  {token.renewable_until.value(), utc(token.renewable_until)}});
+    context.print(list.text(context.json()));
     co_return ExitCode::ok;
 }
 

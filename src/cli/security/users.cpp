@@ -1,11 +1,10 @@
-#include <moldau/base/json.h>
 #include <moldau/cli/security_host.h>
 #include <moldau/client/admin/users.h>
 #include <moldau/posix/private_files.h>
 #include <moldau/security/authority.h>
 #include <moldau/security/stores.h>
 
-#include "../output/table.h"
+#include "../output/flat_list.h"
 #include "commands.h"
 
 namespace moldau::cli {
@@ -40,20 +39,11 @@ bool is_file_of(const std::string& path, const std::string& user) {
 CommandTask run_command(const Context& context, const UserList& /*asked*/) {
     const auto users = co_await fetch_users(context.session, std::nullopt);
     if (!users) co_return context.report(users.error());
-    Table table({{"USER"}, {"MECHANISM"}, {"ITERATIONS", Align::right}});
-    Json json;
-    json.begin_array();
+    FlatList list({{"USER", "user"}, {"MECHANISM", "mechanism"}, {"ITERATIONS", "iterations", Align::right}});
     for (const auto& [name, credentials] : *users) {
-        for (const auto& [mechanism, iterations] : credentials) {
-            table.add({name, std::string(name_of(mechanism)), std::to_string(iterations)});
-            json.begin_object()
-                .field("user", name)
-                .field("mechanism", name_of(mechanism))
-                .field("iterations", iterations)
-                .end_object();
-        }
+        for (const auto& [mechanism, iterations] : credentials) list.add({name, name_of(mechanism), iterations});
     }
-    context.print(context.json() ? json.end_array().take() + "\n" : table.text());
+    context.print(list.text(context.json()));
     co_return ExitCode::ok;
 }
 

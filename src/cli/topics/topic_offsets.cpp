@@ -1,9 +1,8 @@
-#include <moldau/base/json.h>
 #include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
 
 #include "../commands.h"
-#include "output/table.h"
+#include "output/flat_list.h"
 #include "topics/moments.h"
 #include "topics/selection.h"
 
@@ -12,10 +11,6 @@ namespace moldau::cli {
 using runtime::Task;
 
 namespace {
-
-std::string text_or_dash(Offset offset) {
-    return offset == no_offset ? "-" : fmt::format("{}", offset);
-}
 
 std::optional<std::int64_t> value_of(Offset offset) {
     return offset == no_offset ? std::nullopt : std::optional(offset.value());
@@ -67,29 +62,22 @@ CommandTask topic_offsets(const Context& context, const TopicOffsets& asked) {
     outage.on_notice(context.notices());
     const auto columns = columns_of(context, asked);
     std::vector<PartitionOffsets> offsets;
-    std::vector<Column> titles{{"TOPIC"}, {"PARTITION", Align::right}};
+    std::vector<FlatList::Field> fields{{"TOPIC", "topic"}, {"PARTITION", "partition", Align::right}};
     for (const auto& column : columns) {
         auto found = co_await log_offsets(context.session, *partitions, column.time, outage);
         if (!found) co_return context.report(found.error());
         offsets.push_back(std::move(*found));
-        titles.push_back({column.title, Align::right});
+        fields.push_back({column.title, std::string(column.key), Align::right});
     }
 
-    Table table(std::move(titles));
-    Json json;
-    json.begin_array();
+    FlatList list(std::move(fields));
     for (const TopicPartition& partition : *partitions) {
-        std::vector<std::string> cells{partition.topic, std::to_string(partition.partition)};
-        json.begin_object().field("topic", partition.topic).field("partition", partition.partition);
-        for (std::size_t i = 0; i < columns.size(); ++i) {
-            cells.push_back(text_or_dash(offsets[i][partition]));
-            json.field(columns[i].key, value_of(offsets[i][partition]));
-        }
-        json.end_object();
-        table.add(std::move(cells));
+        std::vector<FlatList::Cell> cells{partition.topic, partition.partition};
+        for (PartitionOffsets& column : offsets) cells.emplace_back(value_of(column[partition]));
+        list.add(cells);
     }
-    if (table.empty() && code == ExitCode::ok) context.note("moldau: there are no topics");
-    context.print(context.json() ? json.end_array().take() + "\n" : table.text());
+    if (list.empty() && code == ExitCode::ok) context.note("moldau: there are no topics");
+    context.print(list.text(context.json()));
     co_return code;
 }
 

@@ -6,7 +6,7 @@
 
 #include "../commands.h"
 #include "groups/offset_file.h"
-#include "output/table.h"
+#include "output/flat_list.h"
 #include "topics/moments.h"
 #include "topics/selection.h"
 
@@ -92,32 +92,24 @@ ExitCode refuse_out_of_range(const Context& context, std::vector<TrimStep>& step
 }
 
 void print_steps(const Context& context, const std::vector<TrimStep>& steps, bool executed) {
-    Table table({{"TOPIC"},
-                 {"PARTITION", Align::right},
-                 {"LOG START", Align::right},
-                 {"NEW START", Align::right},
-                 {"LOG END", Align::right},
-                 {"RECORDS", Align::right}});
-    Json json;
-    json.begin_object().field("executed", executed).key("partitions").begin_array();
+    FlatList list({{"TOPIC", "topic"},
+                   {"PARTITION", "partition", Align::right},
+                   {"LOG START", "log_start_offset", Align::right},
+                   {"NEW START", "new_start_offset", Align::right},
+                   {"LOG END", "log_end_offset", Align::right},
+                   {"RECORDS", "records", Align::right}});
     std::int64_t records = 0;
     for (const TrimStep& step : steps) {
         records += step.records();
-        table.add({step.partition.topic, std::to_string(step.partition.partition), fmt::format("{}", step.log_start),
-                   fmt::format("{}", step.new_start), fmt::format("{}", step.log_end), std::to_string(step.records())});
-        json.begin_object()
-            .field("topic", step.partition.topic)
-            .field("partition", step.partition.partition)
-            .field("log_start_offset", step.log_start.value())
-            .field("new_start_offset", step.new_start.value())
-            .field("log_end_offset", step.log_end.value())
-            .field("records", step.records())
-            .end_object();
+        list.add({step.partition.topic, step.partition.partition, step.log_start.value(), step.new_start.value(),
+                  step.log_end.value(), step.records()});
     }
+    Json json;
+    json.begin_object().field("executed", executed).key("partitions").json(list.json()).end_object();
     const std::string count = fmt::format("{} record{}", records, records == 1 ? "" : "s");
     context.print(context.json()
-                      ? json.end_array().end_object().take() + "\n"
-                      : table.text() + (executed ? fmt::format("\nDeleted up to {}.\n", count)
+                      ? json.take() + "\n"
+                      : list.table() + (executed ? fmt::format("\nDeleted up to {}.\n", count)
                                                  : fmt::format("\nWould delete up to {}; --execute does.\n", count)));
 }
 

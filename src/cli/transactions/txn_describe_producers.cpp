@@ -1,48 +1,30 @@
-#include <moldau/base/json.h>
 #include <moldau/client/admin/partition_producers.h>
 
 #include "../commands.h"
 #include "arguments/times.h"
-#include "output/table.h"
+#include "output/flat_list.h"
 #include "topics/selection.h"
 
 namespace moldau::cli {
 
 namespace {
 
-std::string number_or_dash(const auto& number) {
-    return number ? fmt::format("{}", *number) : "-";
-}
-
-std::string producers_table(const std::vector<PartitionProducer>& producers) {
-    Table table({{"PRODUCER", Align::right},
-                 {"EPOCH", Align::right},
-                 {"COORDINATOR EPOCH", Align::right},
-                 {"LAST SEQUENCE", Align::right},
-                 {"LAST TIME"},
-                 {"TRANSACTION START", Align::right}});
+FlatList producers_list(const std::vector<PartitionProducer>& producers) {
+    FlatList list({{"PRODUCER", "producer_id", Align::right},
+                   {"EPOCH", "producer_epoch", Align::right},
+                   {"COORDINATOR EPOCH", "coordinator_epoch", Align::right},
+                   {"LAST SEQUENCE", "last_sequence", Align::right},
+                   {"LAST TIME", "last_timestamp"},
+                   {"TRANSACTION START", "transaction_start_offset", Align::right}});
     for (const PartitionProducer& each : producers)
-        table.add({fmt::format("{}", each.id), std::to_string(each.epoch), number_or_dash(each.coordinator_epoch),
-                   std::to_string(each.last_sequence),
-                   each.last_timestamp == no_timestamp ? "-" : time_text(each.last_timestamp.value()),
-                   number_or_dash(each.transaction_start)});
-    return table.text();
-}
-
-std::string producers_json(const std::vector<PartitionProducer>& producers) {
-    Json json;
-    json.begin_array();
-    for (const PartitionProducer& each : producers)
-        json.begin_object()
-            .field("producer_id", each.id.value())
-            .field("producer_epoch", each.epoch)
-            .field("coordinator_epoch", each.coordinator_epoch)
-            .field("last_sequence", each.last_sequence)
-            .field("last_timestamp", each.last_timestamp.value())
-            .field("transaction_start_offset",
-                   each.transaction_start ? std::optional(each.transaction_start->value()) : std::nullopt)
-            .end_object();
-    return json.end_array().take() + "\n";
+        list.add({each.id.value(),
+                  each.epoch,
+                  each.coordinator_epoch,
+                  each.last_sequence,
+                  {each.last_timestamp.value(),
+                   each.last_timestamp == no_timestamp ? "-" : time_text(each.last_timestamp.value())},
+                  each.transaction_start ? std::optional(each.transaction_start->value()) : std::nullopt});
+    return list;
 }
 
 }  // namespace
@@ -58,7 +40,7 @@ CommandTask txn_describe_producers(const Context& context, const TransactionProd
     const std::vector<PartitionProducer>& producers = found->begin()->second;
     if (producers.empty())
         context.note("moldau: no idempotent or transactional producer has written to the partition lately");
-    context.print(context.json() ? producers_json(producers) : producers_table(producers));
+    context.print(producers_list(producers).text(context.json()));
     co_return ExitCode::ok;
 }
 

@@ -1,12 +1,11 @@
 #include <chrono>
 
-#include <moldau/base/json.h>
 #include <moldau/client/admin/hanging.h>
 #include <moldau/client/time_span.h>
 
 #include "../commands.h"
 #include "arguments/times.h"
-#include "output/table.h"
+#include "output/flat_list.h"
 #include "topics/selection.h"
 
 namespace moldau::cli {
@@ -46,38 +45,25 @@ Task<Outcome<std::vector<OpenTransaction>>> find_hanging(const Context& context,
     co_return hanging_among(std::move(open), known);
 }
 
-std::string hanging_table(const std::vector<OpenTransaction>& hanging, Timestamp now) {
-    Table table({{"TOPIC"},
-                 {"PARTITION", Align::right},
-                 {"START OFFSET", Align::right},
-                 {"PRODUCER", Align::right},
-                 {"EPOCH", Align::right},
-                 {"COORDINATOR EPOCH", Align::right},
-                 {"LAST TIME"},
-                 {"AGE", Align::right}});
+FlatList hanging_list(const std::vector<OpenTransaction>& hanging, Timestamp now) {
+    FlatList list({{"TOPIC", "topic"},
+                   {"PARTITION", "partition", Align::right},
+                   {"START OFFSET", "start_offset", Align::right},
+                   {"PRODUCER", "producer_id", Align::right},
+                   {"EPOCH", "producer_epoch", Align::right},
+                   {"COORDINATOR EPOCH", "coordinator_epoch", Align::right},
+                   {"LAST TIME", "last_timestamp"},
+                   {"AGE", "age_ms", Align::right}});
     for (const auto& [partition, producer] : hanging)
-        table.add({partition.topic, std::to_string(partition.partition), fmt::format("{}", *producer.transaction_start),
-                   fmt::format("{}", producer.id), std::to_string(producer.epoch),
-                   std::to_string(producer.coordinator_epoch.value_or(-1)), time_text(producer.last_timestamp.value()),
-                   time_span_text(now - producer.last_timestamp)});
-    return table.text();
-}
-
-std::string hanging_json(const std::vector<OpenTransaction>& hanging, Timestamp now) {
-    Json json;
-    json.begin_array();
-    for (const auto& [partition, producer] : hanging)
-        json.begin_object()
-            .field("topic", partition.topic)
-            .field("partition", partition.partition)
-            .field("start_offset", producer.transaction_start->value())
-            .field("producer_id", producer.id.value())
-            .field("producer_epoch", producer.epoch)
-            .field("coordinator_epoch", producer.coordinator_epoch)
-            .field("last_timestamp", producer.last_timestamp.value())
-            .field("age_ms", now - producer.last_timestamp)
-            .end_object();
-    return json.end_array().take() + "\n";
+        list.add({partition.topic,
+                  partition.partition,
+                  producer.transaction_start->value(),
+                  producer.id.value(),
+                  producer.epoch,
+                  {producer.coordinator_epoch, std::to_string(producer.coordinator_epoch.value_or(-1))},
+                  {producer.last_timestamp.value(), time_text(producer.last_timestamp.value())},
+                  {now - producer.last_timestamp, time_span_text(now - producer.last_timestamp)}});
+    return list;
 }
 
 }  // namespace
@@ -88,9 +74,9 @@ CommandTask txn_find_hanging(const Context& context, const TransactionFindHangin
     const Timestamp now = context.world.shard.clock().wall_time();
     if (hanging->empty()) context.note("moldau: there are no hanging transactions");
     if (context.json()) {
-        context.print(hanging_json(*hanging, now));
+        context.print(hanging_list(*hanging, now).json() + "\n");
     } else if (!hanging->empty()) {
-        context.print(hanging_table(*hanging, now));
+        context.print(hanging_list(*hanging, now).table());
         const auto& [partition, producer] = hanging->front();
         context.note("moldau: 'moldau txn abort {} --partition {} --start-offset {}' ends the first of them",
                      partition.topic, partition.partition, *producer.transaction_start);
