@@ -39,8 +39,8 @@ void Channel::close() {
     changed_.notify_all();
 }
 
-runtime::Task<Result<RawResponse>> Channel::exchange(AnyRequest request, const Origin* origin, runtime::TimePoint deadline,
-                                                  std::int16_t min_version) {
+runtime::Task<Result<RawResponse>> Channel::exchange(AnyRequest request, const Origin* origin,
+                                                     runtime::TimePoint deadline, std::int16_t min_version) {
     auto client = co_await connected(deadline);
     if (!client) co_return std::unexpected(std::move(client).error());
     const Result<std::int16_t> version = choose_version(request.api_key(), min_version);

@@ -54,8 +54,8 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
         // With less than a quarter, a few unfinished requests of 1 MB would spend a shard's part.
         const std::size_t budget_bytes = options.request_budget_bytes / std::min<std::size_t>(services.size(), 4);
         for (std::size_t i = 0; i < services.size(); ++i) {
-            shards.push_back(std::make_shared<ShardConnections>(world.shard(i), world.disk, *services[i], options,
-                                                                budget_bytes));
+            shards.push_back(
+                std::make_shared<ShardConnections>(world.shard(i), world.disk, *services[i], options, budget_bytes));
         }
     }
 

@@ -30,7 +30,8 @@ Task<void> run_elsewhere(Shard& home, Shard& target, FunctionRef<Task<void>()> m
 }  // namespace
 
 Task<void> detail::call_there(FunctionRef<void(Work&)> post, Shard& home, FunctionRef<void()> call) {
-    co_await async<>([&](Handler<> done) { post(*new CallWork<FunctionRef<void()>, void>(call, home, std::move(done))); });
+    co_await async<>(
+        [&](Handler<> done) { post(*new CallWork<FunctionRef<void()>, void>(call, home, std::move(done))); });
 }
 
 Task<void> detail::run_there(Shard& home, Shard& target, FunctionRef<Task<void>()> make) {

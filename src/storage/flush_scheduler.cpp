@@ -91,7 +91,8 @@ void FlushScheduler::start(Log& log, Entry& entry) {
         });
         return;
     }
-    runtime::post_sync(disk_, [this, &disk = disk_, &home = shard_, alive = alive_, &log, job = std::move(job)]() mutable {
+    runtime::post_sync(disk_, [this, &disk = disk_, &home = shard_, alive = alive_, &log,
+                               job = std::move(job)]() mutable {
         Result<FlushOutcome> outcome = job.run(disk);
         home.post([this, alive = std::move(alive), &log, job = std::move(job), outcome = std::move(outcome)]() mutable {
             if (*alive) finished(log, std::move(job), std::move(outcome));

@@ -1,5 +1,6 @@
 #pragma once
-// A reference to a callable. A function that takes one is compiled once, whereas a template is compiled for each caller.
+// A reference to a callable. A function that takes one is compiled once, whereas a template is compiled for each
+// caller.
 
 #include <type_traits>
 #include <utility>

@@ -32,7 +32,7 @@ struct FetchOrder {
     std::int32_t max_bytes = 1;  ///< the first batch comes whole in any case
     bool read_committed = false;
     std::int32_t max_wait_ms = 500;  ///< for a record at `from`
-    NodeId replica = no_node;  ///< no_node: the leader
+    NodeId replica = no_node;        ///< no_node: the leader
 };
 
 /// Returns one partition, which has no records if none follow `from`; or no partition if `from` is outside of the log.

@@ -44,11 +44,11 @@ class Channel {
     runtime::Task<Result<Reply<typename Request::Response>>> call(const Request& request, runtime::TimePoint deadline,
                                                                   std::int16_t min_version = 0);
 
-    /// As call(), without decoding. With `origin`, sends that client's request in an Envelope. Further errors then: io if
-    /// the peer is not the active controller; unsupported if it rejects the Envelope; denied if it cannot take the
+    /// As call(), without decoding. With `origin`, sends that client's request in an Envelope. Further errors then: io
+    /// if the peer is not the active controller; unsupported if it rejects the Envelope; denied if it cannot take the
     /// client's groups.
     runtime::Task<Result<RawResponse>> exchange(AnyRequest request, const Origin* origin, runtime::TimePoint deadline,
-                                             std::int16_t min_version = 0);
+                                                std::int16_t min_version = 0);
 
     /// Ends the connection. The next call connects again, to the name's next address.
     void reconnect();

@@ -35,7 +35,8 @@ struct Answer {
 class AnyRequest {
  public:
     template <class Request>
-    explicit AnyRequest(const Request& request) : api_key_(Request::api_key), message_(&request), encode_(&encode_as<Request>) {}
+    explicit AnyRequest(const Request& request)
+        : api_key_(Request::api_key), message_(&request), encode_(&encode_as<Request>) {}
 
     std::int16_t api_key() const { return api_key_; }
     void encode(protocol::Writer& writer, std::int16_t version) const { encode_(message_, writer, version); }

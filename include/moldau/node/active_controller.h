@@ -31,7 +31,8 @@ class ActiveController {
     runtime::Task<Result<typename Request::Response>> ask(runtime::Shard& home, const Request& request,
                                                           runtime::Duration patience, More... more) {
         typename Request::Response response;
-        auto done = co_await decide(home, local_.proposal_of(request, response, more...), {request, response}, patience, nullptr);
+        auto done = co_await decide(home, local_.proposal_of(request, response, more...), {request, response}, patience,
+                                    nullptr);
         if (!done) co_return std::unexpected(std::move(done).error());
         co_return response;
     }
@@ -44,8 +45,11 @@ class ActiveController {
                                                            runtime::Duration patience,
                                                            const net::Origin* origin = nullptr, More... more) {
         typename Request::Response response;
-        const auto shows_it = [&](const metadata::Image& image) { return is_shown(image, request, std::as_const(response)); };
-        auto done = co_await decide_and_show(home, local_.proposal_of(request, response, more...), {request, response}, shows_it, patience, origin);
+        const auto shows_it = [&](const metadata::Image& image) {
+            return is_shown(image, request, std::as_const(response));
+        };
+        auto done = co_await decide_and_show(home, local_.proposal_of(request, response, more...), {request, response},
+                                             shows_it, patience, origin);
         if (!done) co_return std::unexpected(std::move(done).error());
         co_return response;
     }
@@ -89,10 +93,13 @@ class ActiveController {
     using Proposal = ControllerDriver::Proposal;
     using ImageTest = FunctionRef<bool(const metadata::Image&)>;
 
-    runtime::Task<Result<>> send(runtime::Shard& home, RemoteCall call, runtime::TimePoint deadline, const net::Origin* origin);
+    runtime::Task<Result<>> send(runtime::Shard& home, RemoteCall call, runtime::TimePoint deadline,
+                                 const net::Origin* origin);
     /// Returns the end of the decision's metadata, or no_offset if it came from another node.
-    runtime::Task<Result<Offset>> decide(runtime::Shard& home, Proposal proposal, RemoteCall call, runtime::Duration patience, const net::Origin* origin);
-    runtime::Task<Result<>> decide_and_show(runtime::Shard& home, Proposal proposal, RemoteCall call, ImageTest shows_it, runtime::Duration patience, const net::Origin* origin);
+    runtime::Task<Result<Offset>> decide(runtime::Shard& home, Proposal proposal, RemoteCall call,
+                                         runtime::Duration patience, const net::Origin* origin);
+    runtime::Task<Result<>> decide_and_show(runtime::Shard& home, Proposal proposal, RemoteCall call,
+                                            ImageTest shows_it, runtime::Duration patience, const net::Origin* origin);
     runtime::Task<Result<>> wait_until_shown(Offset end, ImageTest shows_it, runtime::TimePoint deadline);
 
     ControllerDriver& local_;

@@ -1,6 +1,7 @@
 #pragma once
 // The real file system. Owned by main; used from every shard. Three pools of threads run what may wait for a device:
-// journals, other syncs, and the rest; all but the first thread of each are started when there is something for them to do.
+// journals, other syncs, and the rest; all but the first thread of each are started when there is something for them to
+// do.
 
 #include <memory>
 #include <string>

@@ -214,8 +214,9 @@ std::string tables_of(const std::vector<Described>& all, const GroupDescribe& as
     }
     std::string text;
     for (const Described& each : all)
-        text += fmt::format("{}{}{}", text.empty() ? "" : "\n", header_of(each),
-                            asked.view == GroupView::offsets ? offsets_table(each) : members_table(each, asked.verbose));
+        text +=
+            fmt::format("{}{}{}", text.empty() ? "" : "\n", header_of(each),
+                        asked.view == GroupView::offsets ? offsets_table(each) : members_table(each, asked.verbose));
     return text;
 }
 

@@ -45,7 +45,8 @@ std::optional<Columns> columns_of_titles(const Row& row) {
     };
     Columns columns{find("group"), find("topic"), find("partition"), find("newoffset")};
     if (columns.offset == no_column) columns.offset = find("offset");
-    if (columns.topic == no_column || columns.partition == no_column || columns.offset == no_column) return std::nullopt;
+    if (columns.topic == no_column || columns.partition == no_column || columns.offset == no_column)
+        return std::nullopt;
     return columns;
 }
 

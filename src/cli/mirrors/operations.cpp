@@ -67,7 +67,8 @@ class MirrorRun {
         }
         CLI_CO_CHECK(co_await show_differences());
         CLI_CO_CHECK(co_await (asked_.verb == MirrorVerb::switch_roles ? switch_with_source() : execute()));
-        if (asked_.executes && (asked_.verb == MirrorVerb::restore || asked_.cancels)) CLI_CO_CHECK(co_await check_result());
+        if (asked_.executes && (asked_.verb == MirrorVerb::restore || asked_.cancels))
+            CLI_CO_CHECK(co_await check_result());
         if (context_.json()) context_.print(json_.end_object().take() + "\n");
         context_.note("{}", asked_.executes ? "Done." : "Nothing was changed; --execute does it.");
         co_return Outcome<>();

@@ -40,7 +40,8 @@ ExitCode storage_check(Environment& environment, const StorageCheck& asked) {
         [](log::Level, std::string_view line) { fmt::print(stderr, "moldau: a start would log: {}\n", line); },
         log::Level::warn);
     const Readiness readiness = check_readiness(environment.disk(), *node, asked.config);
-    (void)environment.terminal().write_output(bytes_of(report_of(readiness, asked.config)));  // run() tells of a failure
+    (void)environment.terminal().write_output(
+        bytes_of(report_of(readiness, asked.config)));  // run() tells of a failure
     return readiness.steps.empty() ? ExitCode::ok : ExitCode::failed;
 }
 

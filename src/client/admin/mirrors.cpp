@@ -112,7 +112,7 @@ MirrorPartition mirror_partition_of(const MirrorsResponse::PartitionReport& repo
             .stable_end = report.stable_end,
             .size_bytes = report.size_bytes,
             .has_caught_up = report.has_caught_up,
- .highest_start = std::max(report.log_start, report.follower_start)};
+            .highest_start = std::max(report.log_start, report.follower_start)};
 }
 
 /// The newest metadata decides which reports come from present leaders.

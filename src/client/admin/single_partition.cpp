@@ -26,7 +26,8 @@ protocol::FetchRequest fetch_request_of(const FetchOrder& order) {
 }
 
 runtime::Task<Outcome<Fetched>> fetch_from_replica(Session& session, const FetchOrder& order) {
-    const NodeId node = order.replica != no_node ? order.replica : session.leader_of(order.partition.topic, order.partition.partition);
+    const NodeId node =
+        order.replica != no_node ? order.replica : session.leader_of(order.partition.topic, order.partition.partition);
     const std::string name = to_text(order.partition);
     if (node == no_node) co_return std::unexpected(failure_of(ErrorCode::leader_not_available, name));
     const protocol::FetchRequest request = fetch_request_of(order);

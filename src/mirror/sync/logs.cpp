@@ -37,7 +37,8 @@ class LogRound {
                     note(round_problems::uncompared, {name, index},
                          "is not compared, because its leader has not responded");
                 else if (own->replicated_end == no_offset)
-                    note(round_problems::uncompared, {name, index}, "is not compared, because a follower has not reported yet");
+                    note(round_problems::uncompared, {name, index},
+                         "is not compared, because a follower has not reported yet");
                 else if (own->highest_start > Offset(0) || own->open_transactions > 0)
                     queries[{name, index}] = client::earliest_offset;
             }
@@ -99,7 +100,8 @@ class LogRound {
         CLI_CO_TRY(kept_there, co_await find_unexpired(std::move(starts), true));
         CLI_CO_TRY(kept_here, co_await find_unexpired(kept_there, false));
         for (const auto& [name, first] : kept_there) {
-            const std::string lack = fmt::format("lacks the source's offsets {} to {}", first, own(name).highest_start - 1);
+            const std::string lack =
+                fmt::format("lacks the source's offsets {} to {}", first, own(name).highest_start - 1);
             if (kept_here.contains(name)) {
                 note(round_problems::older, name, lack + "; 'moldau mirror restore' copies the topic again");
             } else {

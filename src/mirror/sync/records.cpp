@@ -101,12 +101,15 @@ Task<Outcome<>> RecordCheck::begin(std::shared_ptr<const metadata::Image> image,
     co_return Outcome<>();
 }
 
-void RecordCheck::queue_each_replica(const client::TopicPartition& name, Offset start, const metadata::Partition& partition) {
+void RecordCheck::queue_each_replica(const client::TopicPartition& name, Offset start,
+                                     const metadata::Partition& partition) {
     for (const NodeId replica : partition.replicas) {
         queue_.push_back({name, RecordComparison(start, false), replica});
         if (std::ranges::count(partition.isr, replica) > 0) continue;
-        differences_[name.topic] = {std::string(round_problems::uncompared), name.topic,
-            fmt::format("partition {} is not compared, because its replica on broker {} is out of sync", name.partition, replica)};
+        differences_[name.topic] = {
+            std::string(round_problems::uncompared), name.topic,
+            fmt::format("partition {} is not compared, because its replica on broker {} is out of sync", name.partition,
+                        replica)};
     }
 }
 
@@ -196,7 +199,8 @@ std::vector<client::RoundProblem> RecordCheck::conclude(RecordVerdicts& verdicts
         }
         problems.push_back(found->second);
         const std::string& kind = found->second.kind;
-        if (kind != round_problems::undecided && kind != round_problems::uncompared) verdicts.differences[id] = found->second;
+        if (kind != round_problems::undecided && kind != round_problems::uncompared)
+            verdicts.differences[id] = found->second;
     }
     return problems;
 }

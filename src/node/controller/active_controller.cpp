@@ -2,11 +2,14 @@
 
 namespace moldau::node {
 
-runtime::Task<Result<>> ActiveController::send(runtime::Shard& home, RemoteCall call, runtime::TimePoint deadline, const net::Origin* origin) {
-    return runtime::run_on(home, first_, [this, call, deadline, origin] { return remote_.ask(call, deadline, origin); });
+runtime::Task<Result<>> ActiveController::send(runtime::Shard& home, RemoteCall call, runtime::TimePoint deadline,
+                                               const net::Origin* origin) {
+    return runtime::run_on(home, first_,
+                           [this, call, deadline, origin] { return remote_.ask(call, deadline, origin); });
 }
 
-runtime::Task<Result<Offset>> ActiveController::decide(runtime::Shard& home, Proposal proposal, RemoteCall call, runtime::Duration patience, const net::Origin* origin) {
+runtime::Task<Result<Offset>> ActiveController::decide(runtime::Shard& home, Proposal proposal, RemoteCall call,
+                                                       runtime::Duration patience, const net::Origin* origin) {
     const runtime::TimePoint deadline = runtime::after(home.now(), patience);
     while (!local_.is_active()) {
         const Result<> sent = co_await send(home, call, deadline, origin);
@@ -18,14 +21,17 @@ runtime::Task<Result<Offset>> ActiveController::decide(runtime::Shard& home, Pro
     co_return co_await local_.ask(home, proposal, patience);
 }
 
-runtime::Task<Result<>> ActiveController::decide_and_show(runtime::Shard& home, Proposal proposal, RemoteCall call, ImageTest shows_it, runtime::Duration patience, const net::Origin* origin) {
+runtime::Task<Result<>> ActiveController::decide_and_show(runtime::Shard& home, Proposal proposal, RemoteCall call,
+                                                          ImageTest shows_it, runtime::Duration patience,
+                                                          const net::Origin* origin) {
     const runtime::TimePoint deadline = runtime::after(home.now(), patience);
     const Result<Offset> end = co_await decide(home, proposal, call, patience, origin);
     if (!end) co_return std::unexpected(end.error());
     co_return co_await runtime::run_on(home, first_, [&] { return wait_until_shown(*end, shows_it, deadline); });
 }
 
-runtime::Task<Result<>> ActiveController::wait_until_shown(Offset end, ImageTest shows_it, runtime::TimePoint deadline) {
+runtime::Task<Result<>> ActiveController::wait_until_shown(Offset end, ImageTest shows_it,
+                                                           runtime::TimePoint deadline) {
     while (end == no_offset ? !shows_it(*image_) : published_end_ < end) {
         if (closed_) co_return fail(Errc::closed, "this node stops");
         if (!co_await changed_.wait(deadline))

@@ -351,7 +351,8 @@ Task<void> Control::register_controller(ActiveController& active, runtime::Gate:
             tell_of_change();
         }
         if (registered) break;  // an old metadata.version refuses registrations, and needs none
-        if (!closing_ && !failure_) co_await changed_.wait(runtime::after(shard_.now(), controller_registration_interval));
+        if (!closing_ && !failure_)
+            co_await changed_.wait(runtime::after(shard_.now(), controller_registration_interval));
     }
     (void)hold;
 }

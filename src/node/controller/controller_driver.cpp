@@ -58,7 +58,8 @@ void ControllerDriver::log_committed_events() {
     events_.flush(shard_.now());
 }
 
-runtime::Task<Result<Offset>> ControllerDriver::ask(runtime::Shard& home, Proposal proposal, runtime::Duration patience) {
+runtime::Task<Result<Offset>> ControllerDriver::ask(runtime::Shard& home, Proposal proposal,
+                                                    runtime::Duration patience) {
     return runtime::run_on(home, shard_, [this, proposal, patience] { return decide(proposal, patience); });
 }
 

@@ -270,7 +270,8 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
     }
     const bool inside = request.offset >= log_->log_start() && request.offset <= log_->log_end();
     // ListOffsets does not show where a follower's log starts.
-    if (!inside) return {.error = ErrorCode::offset_out_of_range, .log_start = leading_ ? no_offset : outcome.log_start};
+    if (!inside)
+        return {.error = ErrorCode::offset_out_of_range, .log_start = leading_ ? no_offset : outcome.log_start};
     if (request.follower && request.offset < log_->local_start()) {
         outcome.error = ErrorCode::offset_moved_to_tiered_storage;
         return outcome;

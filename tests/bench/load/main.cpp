@@ -6,8 +6,10 @@
 //
 // create: --partitions N --replicas N --config key=value. produce: --partitions N --size BYTES --count N --acks 1|all
 // --idempotent true|false --linger MS --producers P (each sends the count) --keys K (random, in place of round robin).
-// lone: each of the producers has one record in flight. transactions: each runs the count, with a record in each. fetch: --partitions N --count N. latency: --rate records/s
-// --broker-core N. prepared-produce, prepared-lone, prepared-fetch: --partitions N --size BYTES --count N, for a broker on loopback.
+// lone: each of the producers has one record in flight. transactions: each runs the count, with a record in each.
+// fetch: --partitions N --count N. latency: --rate records/s
+// --broker-core N. prepared-produce, prepared-lone, prepared-fetch: --partitions N --size BYTES --count N, for a broker
+// on loopback.
 
 #include <map>
 #include <string_view>
@@ -16,11 +18,20 @@
 
 int main(int count, char** words) {
     using namespace moldau::bench;
-    const std::map<std::string_view, void (*)(const Options&)> commands = {
-        {"create", create}, {"delete", remove}, {"produce", produce}, {"lone", lone}, {"fetch", fetch}, {"latency", latency},
-        {"transactions", transactions}, {"prepared-produce", produce_prepared}, {"prepared-lone", lone_prepared}, {"prepared-fetch", fetch_prepared}};
+    const std::map<std::string_view, void (*)(const Options&)> commands = {{"create", create},
+                                                                           {"delete", remove},
+                                                                           {"produce", produce},
+                                                                           {"lone", lone},
+                                                                           {"fetch", fetch},
+                                                                           {"latency", latency},
+                                                                           {"transactions", transactions},
+                                                                           {"prepared-produce", produce_prepared},
+                                                                           {"prepared-lone", lone_prepared},
+                                                                           {"prepared-fetch", fetch_prepared}};
     const auto command = count > 1 ? commands.find(words[1]) : commands.end();
     if (command == commands.end())
-        fail("usage: moldau_bench_load create|delete|[prepared-]produce|[prepared-]lone|transactions|[prepared-]fetch|latency [--name value …]");
+        fail(
+            "usage: moldau_bench_load "
+            "create|delete|[prepared-]produce|[prepared-]lone|transactions|[prepared-]fetch|latency [--name value …]");
     command->second(Options(count, words));
 }

@@ -114,15 +114,15 @@ protocol::FetchRequest first_fetch(const PreparedShape& shape, PartitionIndex in
 }
 
 Bytes produce_frame(const Options& options, PartitionIndex index, ByteView batch) {
-        protocol::ProduceRequest request;
-        request.acks = options.text("acks", "all") == "all" ? -1 : 1;
-        request.timeout_ms = timeout_ms;
-        auto& topic = request.topic_data.emplace_back();
-        topic.name = protocol::Text(options.text("topic", "bench"));
-        auto& partition = topic.partition_data.emplace_back();
-        partition.index = index;
-        partition.records = protocol::Records::borrow(batch);
-        return frame_of(request);
+    protocol::ProduceRequest request;
+    request.acks = options.text("acks", "all") == "all" ? -1 : 1;
+    request.timeout_ms = timeout_ms;
+    auto& topic = request.topic_data.emplace_back();
+    topic.name = protocol::Text(options.text("topic", "bench"));
+    auto& partition = topic.partition_data.emplace_back();
+    partition.index = index;
+    partition.records = protocol::Records::borrow(batch);
+    return frame_of(request);
 }
 
 Bytes batch_of(const Payloads& payloads, std::int64_t records) {

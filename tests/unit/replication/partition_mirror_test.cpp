@@ -58,7 +58,10 @@ TEST_F(MirroredPartition, PositionShowsFollowerThatHasDeletedMore) {
     lead();
     fetch_as_follower(3, no_leader_epoch);
     EXPECT_EQ(partition->mirror_position().value().follower_start, no_offset);
-    partition->read({.offset = Offset(3), .max_bytes = 4096, .follower = ReplicaFetch{.replica = NodeId(2), .log_start = Offset(2)}}, nullptr);
+    partition->read({.offset = Offset(3),
+                     .max_bytes = 4096,
+                     .follower = ReplicaFetch{.replica = NodeId(2), .log_start = Offset(2)}},
+                    nullptr);
     EXPECT_EQ(partition->mirror_position().value().follower_start, Offset(2));
 }
 

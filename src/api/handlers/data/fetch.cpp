@@ -14,8 +14,8 @@
 #include <moldau/replication/partition.h>
 
 #include "../../security/quotas.h"
-#include "empty_fetch.h"
 #include "api_entry.h"
+#include "empty_fetch.h"
 #include "handlers.h"
 #include "leader_hints.h"
 #include "partition_reads.h"

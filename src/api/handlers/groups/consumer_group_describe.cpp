@@ -15,7 +15,6 @@ namespace {
 using coordinator::DescribedConsumerGroup;
 using protocol::ErrorCode;
 
-
 std::size_t size_of(const protocol::ConsumerGroupDescribeResponse::Assignment& assignment) {
     std::size_t bytes = 0;
     for (const auto& topic : assignment.topic_partitions)
