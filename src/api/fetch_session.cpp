@@ -39,6 +39,8 @@ void FetchPartitions::update(const protocol::FetchRequest& request) {
             FetchEntry& entry = *known->second;
             entry.max_bytes = partition.partition_max_bytes;
             entry.fetch_offset = partition.fetch_offset;
+            // A follower drops a response that was on its way when the epoch changed.
+            if (entry.current_leader_epoch != partition.current_leader_epoch) entry.told_high_watermark.reset();
             entry.current_leader_epoch = partition.current_leader_epoch;
             entry.last_fetched_epoch = partition.last_fetched_epoch;
             entry.log_start_offset = partition.log_start_offset;

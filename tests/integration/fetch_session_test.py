@@ -67,6 +67,16 @@ class WithBroker(unittest.TestCase):
 
 
 class FetchSessions(WithBroker):
+    def test_high_watermark_is_repeated_for_another_leader_epoch(self):
+        def fetch(session, epoch, leader_epoch):
+            topic = wire.text(TOPIC) + wire.array([struct.pack(">iiqqi", 0, leader_epoch, 0, -1, 1000)])
+            request = struct.pack(">iiiibii", -1, 0, 1, 1000, 0, session, epoch) + wire.array([topic]) + wire.array([])
+            return parse(self.connection.call(wire.FETCH, 9, request))
+
+        session, _ = fetch(0, 0, -1)
+        self.assertEqual(fetch(session, 1, -1)[1], {})
+        self.assertEqual(fetch(session, 2, 0)[1], {0: (0, 0)})
+
     def test_what_found_no_room_comes_next(self):
         batch = wire.record_batch([bytes(10_000)])
         for partition in range(PARTITIONS):
