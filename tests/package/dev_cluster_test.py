@@ -5,6 +5,7 @@ import pathlib
 import re
 import socket
 import ssl
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -43,6 +44,15 @@ class DevClusterTest(unittest.TestCase):
         number = schema_registry.Registry(8081).register("orders-value", SCHEMA)
         self.assertEqual(schema_registry.Registry(8281).schema(number), SCHEMA)
         self.assertEqual(len(console_api.Console("http://127.0.0.1:8180").get("cluster")["brokers"]), 3)
+
+    def test_second_start_leaves_the_running_cluster_alone(self):
+        self.start()
+        before = {path: path.read_text() for path in self.root.glob("node?.p*")}
+        command = [moldau_broker.ROOT / "config/cluster/run", "3", self.root]
+        second = subprocess.run(command, capture_output=True, text=True, check=False)
+        self.assertEqual(second.returncode, 1)
+        self.assertIn("port 9092, which is taken", second.stderr)
+        self.assertEqual({path: path.read_text() for path in before}, before)
 
     def test_secure_nodes_serve_both_after_a_login(self):
         self.assertIn("console at https://127.0.0.1:8080, registry at https://127.0.0.1:8081", self.start("--secure"))
