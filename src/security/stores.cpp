@@ -130,6 +130,10 @@ Result<> read_pkcs12(PKCS12* file, StoreReading& reading) {
     std::vector<const PKCS12_SAFEBAG*> all;
     for (int i = 0; i < sk_PKCS7_num(safes.get()); ++i) {
         const Bags& bags = opened.emplace_back(open_safe(sk_PKCS7_value(safes.get(), i), password));
+        if (!bags && !password.empty() && OSSL_PROVIDER_available(legacy_context(), "legacy") == 0)
+            return fail(Errc::unsupported,
+                        "the store's cipher needs OpenSSL's legacy provider, which is not installed; export the store "
+                        "again with a current keytool or openssl");
         if (!bags) return wrong_password;
         for (int k = 0; k < sk_PKCS12_SAFEBAG_num(bags.get()); ++k)
             all.push_back(sk_PKCS12_SAFEBAG_value(bags.get(), k));
