@@ -22,6 +22,10 @@ macro(moldau_compile_quickly)
   set(MOLDAU_PRECOMPILED moldau_test_pch)
 endmacro()
 
+if(NOT MOLDAU_SMALL_UNITS)
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+endif()
+
 set(levels unit docs golden sim fuzz integration durability package)
 # A sanitized node is so slow that elections and sessions time out.
 if(NOT MOLDAU_SANITIZE)

@@ -3,7 +3,7 @@
 # THREADS: it runs more than one thread; the target `threads` builds all such, and what runs them bears that label.
 include(GoogleTest)
 moldau_compile_quickly()
-# A third of the time to build them all; after a change to one, eight compile again.
+# A module's tests compile as one unit, because each unit compiles the common templates again.
 set(CMAKE_UNITY_BUILD ON)
 
 function(moldau_unit_test module)
@@ -24,5 +24,8 @@ foreach(module IN ITEMS base schema protocol metrics runtime http storage raft c
         net node monitor api posix client declared backup mirror balance registry console cli app)
   add_subdirectory(${module})
 endforeach()
+
+# Their files repeat some names.
+set_target_properties(coordinator_test node_test storage_test PROPERTIES UNITY_BUILD_BATCH_SIZE 8)
 
 add_test(NAME include_edges COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/include_edges_test.py")

@@ -35,7 +35,8 @@ struct RemoteControllerTest : testing::Test {
         const auto ask = [](RemoteController& asked, runtime::TimePoint deadline,
                             std::optional<Error>& into) -> runtime::Task<void> {
             const protocol::BrokerHeartbeatRequest request;
-            const auto answer = co_await asked.ask(request, deadline);
+            protocol::BrokerHeartbeatResponse response;
+            const auto answer = co_await asked.ask({request, response}, deadline, nullptr);
             if (!answer) into = answer.error();
         };
         runtime::spawn(shard, ask(remote, runtime::after(shard.now(), std::chrono::seconds(30)), failure));
