@@ -54,15 +54,13 @@ function(moldau_module name)
   endforeach()
 endfunction()
 
-# Cold targets that only manage a cluster. MOLDAU_QUICK_BUILD does not optimise them.
-set(MOLDAU_MANAGEMENT_TARGETS api_cold app balance_cold cli_cold client_cold console_cold declared message_types monitor
-  protocol_json registry schema_cold telemetry)
-list(TRANSFORM MOLDAU_MANAGEMENT_TARGETS PREPEND moldau_)
+# Cold targets that hand batches on. MOLDAU_QUICK_BUILD optimises no others.
+set(MOLDAU_COLD_WITH_BATCHES moldau_backup moldau_mirror moldau_objects moldau_remote)
 
 # Call it after moldau_precompiled.
 function(moldau_cold target)
   target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:-O1;-g0;${MOLDAU_INLINE_LESS}>")
-  if(MOLDAU_SANITIZE STREQUAL "address" OR (MOLDAU_QUICK_BUILD AND target IN_LIST MOLDAU_MANAGEMENT_TARGETS))
+  if(MOLDAU_SANITIZE STREQUAL "address" OR (MOLDAU_QUICK_BUILD AND NOT target IN_LIST MOLDAU_COLD_WITH_BATCHES))
     target_compile_options(${target} PRIVATE -O0)
     get_target_property(precompiled ${target} PRECOMPILE_HEADERS_REUSE_FROM)
     if(precompiled)
