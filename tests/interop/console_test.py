@@ -137,6 +137,18 @@ class ConsoleTest(AccessPages, GroupPages, RecordPages, unittest.TestCase):
         page.wait(lambda: page.run("return document.querySelector('dialog [role=alert]')"), "the planner's obstacle")
         page.submit("Cancel")
 
+    def test_long_names_leave_all_columns_visible(self):
+        page, shop, name = self.page, self.shop, "com.example." * 20 + "changelog"
+        shop.run("topic", "create", name)
+        self.addCleanup(shop.run, "topic", "delete", name)
+        shop.run("group", "reset-offsets", name, "--topic", name, "--to-earliest", "--execute")
+        self.addCleanup(shop.run, "group", "delete", name)
+        hidden_width = "const table = document.querySelector('.scroll'); return table.scrollWidth - table.clientWidth"
+        for view in ("topics", "groups"):
+            page.open(view)
+            page.see_row(name)
+            self.assertEqual(page.run(hidden_width), 0, view)
+
     def test_moves_start_cancel_and_finish(self):
         page, shop = self.page, self.shop
         shop.run("topic", "create", "bulk", "--replica-assignment", "1,1,1")

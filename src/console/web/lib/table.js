@@ -51,6 +51,19 @@ export function textColumn(title, text, cell = text) {
   return { title, cell, order: text };
 }
 
+/**
+ * @template Row
+ * @param {Column<Row>} column
+ * @param {Row} row
+ */
+function cellOf({ title, cell, isNumber }, row) {
+  if (!title) return h('td', { class: 'actions' }, h('div', { class: 'row tight' }, cell(row)));
+  const element = h('td', { class: isNumber && 'number' }, cell(row));
+  // Only long names may break anywhere. Otherwise a narrow column would also split short words.
+  if (!isNumber && /\S{25}/.test(element.textContent)) element.classList.add('long');
+  return element;
+}
+
 /** @template Row */
 export class Table {
   /** @type {Row[]} */
@@ -89,9 +102,7 @@ export class Table {
     const first = (page - 1) * pageSize;
     const shown = selected.slice(first, first + pageSize);
     patch(this.#head, columns.map((column) => this.#heading(column)));
-    patch(this.#body, shown.map((row) => h('tr', {}, columns.map((column) => (column.title
-      ? h('td', { class: column.isNumber && 'number' }, column.cell(row))
-      : h('td', { class: 'actions' }, h('div', { class: 'row tight' }, column.cell(row))))))));
+    patch(this.#body, shown.map((row) => h('tr', {}, columns.map((column) => cellOf(column, row)))));
     this.#scroll.hidden = shown.length === 0;
     if (rows.length === 0) patch(this.#foot, this.#options.empty);
     else if (shown.length === 0) patch(this.#foot, emptyState('search', 'Nothing matches the filter', ''));
