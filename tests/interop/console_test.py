@@ -5,6 +5,7 @@ Screenshots of the pages, light and dark, are saved in build/interop/console. Na
 """
 
 import pathlib
+import signal
 import sys
 import tempfile
 import unittest
@@ -148,6 +149,22 @@ class ConsoleTest(AccessPages, GroupPages, RecordPages, unittest.TestCase):
             page.open(view)
             page.see_row(name)
             self.assertEqual(page.run(hidden_width), 0, view)
+
+    def test_frozen_node_is_not_shown_as_healthy(self):
+        page = self.page
+        settings = {"moldau.console.listener": console_api.ANY_PORT}
+        node = self.enterContext(moldau_broker.MoldauBroker(overrides=settings))
+        page.url = console_api.url_of(node.server)
+        page.open()
+        page.see("The cluster is healthy.")
+        node.server.process.send_signal(signal.SIGSTOP)
+        try:
+            page.see("This is out of date.")
+            self.assertNotIn("The cluster is healthy.", page.text())
+        finally:
+            node.server.process.send_signal(signal.SIGCONT)
+        page.see("The cluster is healthy.")
+        page.see_no("This is out of date.")
 
     def test_moves_start_cancel_and_finish(self):
         page, shop = self.page, self.shop

@@ -7,6 +7,9 @@ import { button, card, emptyState, notice, skeleton } from './widgets.js';
 
 /** @import { Child } from './dom.js' */
 
+/** Longer than the node's timeout for a broker, whose error says more. */
+const overdueMs = 15_000;
+
 /** @param {unknown} error */
 function statusOf(error) {
   return error instanceof ApiError ? error.status : 0;
@@ -52,7 +55,7 @@ export function repeat(signal, pauseMs, step) {
 }
 
 /**
- * If a refresh fails, the old content stays under a warning. A denial ends the refreshes.
+ * If a refresh fails or is overdue, the old content stays under a warning. A denial ends the refreshes.
  * @template Data
  * @param {AbortSignal} signal
  * @param {{ load: () => Promise<Data>, show: (data: Data) => Child, everyMs?: number, inCard?: boolean }} source
@@ -61,10 +64,15 @@ export function repeat(signal, pauseMs, step) {
 export function live(signal, { load, show, everyMs = 0, inCard = false }) {
   /** @param {HTMLElement} state */
   const framed = (state) => (inCard ? state : card(null, state));
-  const warning = h('div', { class: inCard && 'padded', hidden: true });
+  const warning = h('div', { class: inCard ? 'outdated padded' : 'outdated', hidden: true });
   const content = h('div', { class: !inCard && 'stack' }, framed(skeleton()));
   let hasData = false;
   const refresh = repeat(signal, everyMs, async () => {
+    // The request goes on, because a large or damaged cluster may need longer.
+    const overdue = setTimeout(() => {
+      patch(warning, notice('warn', [hasData && 'This is out of date. ', 'The node has not responded yet.']));
+      warning.hidden = false;
+    }, overdueMs);
     try {
       const data = await load();
       if (signal.aborted) return false;
@@ -78,6 +86,8 @@ export function live(signal, { load, show, everyMs = 0, inCard = false }) {
       if (hasData) patch(warning, notice('warn', `This is out of date. ${sentence(error)}`));
       else patch(content, framed(errorState(error, () => refresh())));
       if (statusOf(error) === 403) return false;
+    } finally {
+      clearTimeout(overdue);
     }
     return everyMs > 0;
   });
