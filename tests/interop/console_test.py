@@ -166,6 +166,27 @@ class ConsoleTest(AccessPages, GroupPages, RecordPages, unittest.TestCase):
         page.see("The cluster is healthy.")
         page.see_no("This is out of date.")
 
+    def test_lost_quorum_shows_dead_brokers_and_their_topics(self):
+        page, shop, cluster = self.page, self.shop, self.shop.cluster
+        shop.run("topic", "create", "stranded", "--replica-assignment", "2")
+        self.addCleanup(shop.run, "topic", "delete", "stranded")
+        page.open()
+        page.see("The cluster is healthy.")
+        try:
+            for node in (3, 2):
+                cluster.servers[node].kill()
+            page.see("1 of 3")
+            self.assertNotIn("The cluster is healthy.", page.text())
+            page.see_row("Broker 2", "Unreachable")
+            page.inspect("cluster-without-quorum")
+            page.click("Topics")
+            page.see_row("stranded", "Unknown")
+        finally:
+            for node in (2, 3):
+                cluster.start(node)
+            cluster.wait_until_healthy()
+        page.see_row("stranded", "Healthy")
+
     def test_moves_start_cancel_and_finish(self):
         page, shop = self.page, self.shop
         shop.run("topic", "create", "bulk", "--replica-assignment", "1,1,1")

@@ -29,9 +29,17 @@ export function diskUse(disk) {
     h('span', { class: 'muted small' }, ` ${bytes(disk.free_bytes)} free`));
 }
 
+/**
+ * Without a quorum no broker gets fenced, so a running one must also have reported its disks.
+ * @param {Broker} broker
+ */
+function isRunning(broker) {
+  return !broker.is_fenced && (denied.cluster || broker.directories !== undefined);
+}
+
 /** @param {Broker} broker */
 export function brokerState(broker) {
-  return broker.is_fenced ? badge('Fenced', 'bad') : badge('Running', 'good');
+  return isRunning(broker) ? badge('Running', 'good') : badge(broker.is_fenced ? 'Fenced' : 'Unreachable', 'bad');
 }
 
 /** @param {Broker} broker */
@@ -75,7 +83,7 @@ function withInternal(own, internal) {
 /** @param {Cluster} cluster */
 function summary(cluster) {
   const { brokers, offline, under_replicated: underReplicated } = cluster;
-  const running = brokers.filter((broker) => !broker.is_fenced).length;
+  const running = brokers.filter(isRunning).length;
   return stats(
     ['Brokers running', `${running} of ${brokers.length}`, running < brokers.length ? 'warn' : ''],
     ['Topics', withInternal(cluster.topics, cluster.internal_topics)],
@@ -131,9 +139,10 @@ export function clusterPage({ signal }) {
   const show = (cluster) => {
     if (!lastSigns) fill(note, 'ID ', h('span', { class: 'mono' }, cluster.id));
     // The health check is expensive, so it runs seldom unless the cluster changes.
-    const signs = JSON.stringify([cluster.offline, cluster.under_replicated, cluster.brokers.map((each) => each.is_fenced)]);
+    const signs = JSON.stringify([cluster.offline, cluster.under_replicated, !cluster.quorum, cluster.brokers.map((each) => [each.is_fenced, isRunning(each)])]);
     if (signs !== lastSigns) checks?.refresh();
     lastSigns = signs;
+    problems.classList.toggle('degraded', cluster.offline > 0 || !cluster.quorum || !cluster.brokers.every(isRunning));
     if (cluster.is_limited) {
       fill(problems, notice('info', 'You see only your own topics. Health, disks and the quorum need the right to describe the cluster.'));
     } else if (!checks) {

@@ -128,8 +128,9 @@ function partitions(signal, name) {
     return state === 'ok' ? badge(`${id} copying`, 'info') : badge(`${id} behind`, 'warn');
   }));
   /** @param {Partition} partition */
-  const stateCell = ({ state, problem }) => {
-    if (state === 'ok') return inSyncState(problem, topic.is_checked);
+  const stateCell = (partition) => {
+    const { state, problem } = partition;
+    if (state === 'ok') return inSyncState(partition, problem, topic.is_checked);
     return state === 'offline' ? badge('Offline', 'bad') : badge('Under-replicated', 'warn');
   };
   /** @type {Table<Partition>} */

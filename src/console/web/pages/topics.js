@@ -25,18 +25,21 @@ export function sizeColumn() {
 
 /**
  * Returns the state of a topic or partition whose replicas are in sync.
+ * @param {{ records: number | null }} log without records if the leaders did not report their offsets
  * @param {string | null | undefined} problem the kind of its first problem
  * @param {boolean} isChecked whether mirrors and remote storage were checked
  */
-export function inSyncState(problem, isChecked) {
+export function inSyncState({ records }, problem, isChecked) {
   if (problem) return badge(problem.startsWith('mirror') ? 'Mirror problem' : 'Remote storage problem', 'warn');
+  if (records === null) return badge('Unknown', 'warn');
   return isChecked ? badge('Healthy', 'good') : badge('In sync');
 }
 
 /** @param {TopicSummary} topic */
-export function topicState({ offline, under_replicated: underReplicated, problems, is_checked: isChecked }) {
+export function topicState(topic) {
+  const { offline, under_replicated: underReplicated, problems, is_checked: isChecked } = topic;
   if (offline) return badge(`${count(offline)} offline`, 'bad');
-  return underReplicated ? badge(`${count(underReplicated)} under-replicated`, 'warn') : inSyncState(problems[0]?.kind, isChecked);
+  return underReplicated ? badge(`${count(underReplicated)} under-replicated`, 'warn') : inSyncState(topic, problems[0]?.kind, isChecked);
 }
 
 function createTopic() {
