@@ -178,6 +178,7 @@ class ConsoleTest(AccessPages, GroupPages, RecordPages, unittest.TestCase):
             page.see("1 of 3")
             self.assertNotIn("The cluster is healthy.", page.text())
             page.see_row("Broker 2", "Unreachable")
+            page.wait(lambda: page.charts().get("Bytes", [])[-3:] == [None] * 3, "a gap in the chart")
             page.inspect("cluster-without-quorum")
             page.click("Topics")
             page.see_row("stranded", "Unknown")

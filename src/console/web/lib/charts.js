@@ -37,6 +37,15 @@ function ticksBetween(min, max) {
   return ticks;
 }
 
+/**
+ * Returns the radius of each point. Only a point without neighbours gets a dot, because no line shows it.
+ * @param {Point[]} points
+ */
+function radiiOf(points) {
+  const isKnown = (/** @type {number} */ index) => typeof points[index]?.y === 'number';
+  return points.map((_, index) => (isKnown(index - 1) || isKnown(index + 1) ? 0 : 2));
+}
+
 export class TimeChart {
   /** @type {Map<string, Point[]>} */
   #series = new Map();
@@ -145,7 +154,7 @@ export class TimeChart {
       const color = colorOf(palette[(this.#firstColor + index) % palette.length] ?? 'accent');
       const dataset = data.datasets.find((/** @type {any} */ each) => each.label === label) ?? { label, clip: 4 };
       const backgroundColor = color.replace('rgb', 'rgba').replace(')', ', 0.12)');
-      return Object.assign(dataset, { data: points, borderColor: color, backgroundColor, fill: isSingle, pointRadius: points.length > 1 ? 0 : 2 });
+      return Object.assign(dataset, { data: points, borderColor: color, backgroundColor, fill: isSingle, pointRadius: radiiOf(points) });
     });
     data.datasets = datasets;
     const { x, y } = options.scales;

@@ -19,7 +19,7 @@ const spans = {
 };
 
 /**
- * Returns the rates between two samples. A rate is null if the samples count different partitions, or at other leaders.
+ * Returns the rates between two samples. A rate is null if the samples count no or different partitions, or at other leaders.
  * @param {Totals} before
  * @param {Totals} now
  */
@@ -28,8 +28,9 @@ function ratesBetween(before, now) {
   const rate = (/** @type {number} */ growth, /** @type {boolean} */ isComparable) =>
     (isComparable && growth >= 0 && seconds > 0 ? growth / seconds : null);
   return {
-    records: rate(Number(BigInt.asIntN(64, BigInt(now.records) - BigInt(before.records))), now.partitions === before.partitions),
-    bytes: rate((now.bytes ?? NaN) - (before.bytes ?? NaN), now.sized_partitions === before.sized_partitions && now.leaders === before.leaders),
+    records: rate(Number(BigInt.asIntN(64, BigInt(now.records) - BigInt(before.records))), now.partitions > 0 && now.partitions === before.partitions),
+    bytes: rate((now.bytes ?? NaN) - (before.bytes ?? NaN),
+      now.sized_partitions !== 0 && now.sized_partitions === before.sized_partitions && now.leaders === before.leaders),
   };
 }
 
@@ -54,9 +55,10 @@ export function throughputCharts(signal, topic) {
       const now = await getWithSizes('totals', { topic, with_past: needsPast }, signal);
       volume.element.hidden = denied.cluster;
       if (now.past_records) {
-        needsPast = false;
+        // The node withholds the past bytes until a leader responds.
+        needsPast = now.sized_partitions === 0;
         if (!span.value) records.replace([['Records', now.past_records]]);
-        if (!before) volume.replace([['Bytes', now.past_bytes ?? []]]);
+        if (!before?.sized_partitions) volume.replace([['Bytes', now.past_bytes ?? []]]);
       }
       if (before) {
         const rates = ratesBetween(before, now);
