@@ -75,7 +75,8 @@ function jsonPost(body, signal) {
  * @returns {Promise<any>}
  */
 export async function get(path, query, signal) {
-  return (await send(urlOf(path, query), { signal })).json();
+  // With the cache, Chromium holds a request until an earlier one for the same URL has ended.
+  return (await send(urlOf(path, query), { signal, cache: 'no-store' })).json();
 }
 
 /**
