@@ -382,6 +382,17 @@ class FailureTest(OneNode):
         s3.is_open.set()
         self.assertEqual(self.site.read("t", *NO_RESET), RECORDS)
 
+    def test_search_does_not_skip_records_that_the_store_withholds(self):
+        s3 = self.enterContext(StrictS3())
+        self.start(s3_settings(s3.url), **{"moldau.console.listener": console_api.ANY_PORT})
+        self.fill()
+        console = console_api.Console(console_api.url_of(self.node.server))
+        s3.is_open.clear()
+        with self.assertRaisesRegex(console_api.RejectedError, "remote storage does not deliver offset 0"):
+            console.page(topic="t", order="oldest")
+        s3.is_open.set()
+        self.assertEqual(console.page(topic="t", order="oldest")[0][0]["value"]["text"], RECORDS[0])
+
     def test_damaged_or_missing_object_is_reported_and_never_served(self):
         self.start()
         self.fill()

@@ -38,5 +38,7 @@ struct FetchOrder {
 /// Returns one partition, which has no records if none follow `from`; or no partition if `from` is outside of the log.
 /// Looks up an unknown leader and follows its changes, until the session's timeout.
 runtime::Task<Outcome<Fetched>> fetch_once(Session& session, FetchOrder order);
+/// The same, but waits for remote storage. A broker sends no records while it downloads them, or cannot.
+runtime::Task<Outcome<Fetched>> fetch_from_any_tier(Session& session, FetchOrder order);
 
 }  // namespace moldau::client

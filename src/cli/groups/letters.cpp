@@ -19,7 +19,7 @@ constexpr std::int32_t originals_bytes = 64 << 10;
 Task<Outcome<Offset>> fetch_records(Session& session, const TopicPartition& partition, Offset from,
                                     std::int32_t max_bytes, const RecordsReader::OnRecord& on_record) {
     const FetchOrder order{.partition = partition, .from = from, .max_bytes = max_bytes, .max_wait_ms = 0};
-    CLI_CO_TRY(fetched, co_await fetch_once(session, order));
+    CLI_CO_TRY(fetched, co_await fetch_from_any_tier(session, order));
     if (fetched.partitions.empty()) co_return from;
     const ByteView records = fetched.partitions.front().records;
     if (const Result<> read = RecordsReader().read(records, from, {}, on_record); !read)

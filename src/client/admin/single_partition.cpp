@@ -1,3 +1,4 @@
+#include <moldau/client/offsets.h>
 #include <moldau/client/single_partition.h>
 #include <moldau/protocol/messages/produce.h>
 
@@ -9,6 +10,8 @@ using protocol::ErrorCode;
 /// Of both Produce and Fetch.
 constexpr std::int16_t last_version_with_topic_names = 12;
 constexpr runtime::Duration fetch_retry_delay = std::chrono::milliseconds(100);
+constexpr Timestamp earliest_local_offset{-4};
+constexpr std::int32_t download_wait_ms = 500;
 
 protocol::FetchRequest fetch_request_of(const FetchOrder& order) {
     protocol::FetchRequest request;
@@ -109,6 +112,27 @@ runtime::Task<Outcome<Fetched>> fetch_once(Session& session, FetchOrder order) {
         if (!known && (!known.error().retriable || known.error().code == FailureKind::not_found))
             co_return std::unexpected(known.error());
     }
+}
+
+runtime::Task<Outcome<Fetched>> fetch_from_any_tier(Session& session, FetchOrder order) {
+    runtime::Shard& shard = session.shard();
+    const runtime::TimePoint deadline = session.deadline();
+    while (shard.now() < deadline) {
+        CLI_CO_TRY(fetched, co_await fetch_once(session, order));
+        if (fetched.partitions.empty() || !fetched.partitions.front().records.empty()) co_return fetched;
+        Outage outage(shard);
+        const Outcome<PartitionOffsets> starts =
+            co_await list_offsets(session, {order.partition}, earliest_local_offset, false, outage);
+        // A broker without tiers may not know the query.
+        if (!starts && starts.error().code != FailureKind::other) co_return std::unexpected(starts.error());
+        if (!starts || order.from >= starts->at(order.partition)) co_return fetched;
+        if (order.max_wait_ms == download_wait_ms)
+            co_await runtime::sleep_until(shard, shard.now() + fetch_retry_delay);
+        order.max_wait_ms = download_wait_ms;
+    }
+    co_return failed(FailureKind::timed_out,
+                     fmt::format("{}: the remote storage does not deliver offset {}; see 'moldau cluster health'",
+                                 to_text(order.partition), order.from));
 }
 
 }  // namespace moldau::client

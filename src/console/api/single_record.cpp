@@ -11,7 +11,7 @@ runtime::Task<client::Outcome<>> visit_record(Call& call, Viewer& viewer,
     CLI_CO_CHECK(call.input.check());
     CLI_CO_CHECK(
         co_await client::find_partition_indexes(call.session, order.partition.topic, order.partition.partition));
-    CLI_CO_TRY(fetched, co_await client::fetch_once(call.session, order));
+    CLI_CO_TRY(fetched, co_await client::fetch_from_any_tier(call.session, order));
     bool is_found = false;
     const auto take = [&](const ViewedRecord& record) {
         visit(record);

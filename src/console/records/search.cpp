@@ -109,7 +109,7 @@ class Search final : public Feed {
 
     Task<Outcome<>> perform(Scan::Read read) {
         client::FetchOrder order{{topic_, read.partition}, read.range.begin, read.max_bytes, read_committed_};
-        CLI_CO_TRY(fetched, co_await client::fetch_once(session(), std::move(order)));
+        CLI_CO_TRY(fetched, co_await client::fetch_from_any_tier(session(), std::move(order)));
         if (fetched.partitions.empty()) co_return co_await skip_deleted(read);
         const client::FetchedPartition& partition = fetched.partitions.front();
         const auto visit = [this](const ViewedRecord& record) {
