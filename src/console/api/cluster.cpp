@@ -2,6 +2,7 @@
 
 #include <moldau/client/admin/cluster_layout.h>
 #include <moldau/client/admin/survey.h>
+#include <moldau/metadata/topic_name.h>
 #include <moldau/runtime/endpoint_text.h>
 
 #include "api/log_figures.h"
@@ -71,8 +72,11 @@ void write_finding(Json& json, const client::Problem& problem, bool is_notice) {
     json.begin_object().field("kind", problem.kind).field("is_notice", is_notice).field("message", problem.message);
     json.field("remedy", problem.remedy).field("partition_count", problem.partitions.size());
     write_nodes(json, "nodes", problem.nodes).key("partitions").begin_array();
-    for (std::size_t i = 0; i < std::min(problem.partitions.size(), max_problem_partitions); ++i)
-        write_partition(json.begin_object(), problem.partitions[i]).end_object();
+    std::size_t written = 0;
+    for (const bool is_internal : {false, true})
+        for (const auto& partition : problem.partitions)
+            if (metadata::is_internal_topic(partition.topic) == is_internal && written++ < max_problem_partitions)
+                write_partition(json.begin_object(), partition).end_object();
     json.end_array().end_object();
 }
 
