@@ -58,7 +58,9 @@ def beside_bulk(_, rounds):
 
 
 def idle_connections(_, rounds):
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    _, descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
+    count = min(10_000, descriptors * 35 // 100)  # A node gives its clients three eighths.
 
     def rate_of(node):
         return work.value_of("records/s", single_records(node, 4, 4000, acks=1))
@@ -66,10 +68,10 @@ def idle_connections(_, rounds):
     for name, node in nodes(rounds):
         with contextlib.ExitStack() as stack:
             alone = rate_of(node)
-            for _ in range(10_000):
+            for _ in range(count):
                 last = stack.enter_context(wire.Connection(node.port))
             last.produce(work.TOPIC, wire.record_batch([b"all are accepted"]))
-            yield name, {"10,000 idle connections, share of the rate": rate_of(node) / alone}
+            yield name, {f"{count:,} idle connections, share of the rate": rate_of(node) / alone}
             # The oldest unfinished request is read even beyond the budget of 64 MiB.
             unfinished = stack.enter_context(socket.create_connection(("127.0.0.1", node.port)))
             header = wire.request(wire.PRODUCE, wire.PRODUCE_VERSION, 1, b"")[4:]
