@@ -180,6 +180,16 @@ class MirrorRestore {
                 (problem.kind == round_problems::resetting && std::ranges::count(renewal.topics, problem.subject) > 0))
                 co_return problem.to_text();
         CLI_CO_CHECK(co_await return_group_offsets(renewal.session, overview, saved));
+        // A returned offset may belong to a group that the source's list has omitted. Now that the group exists here,
+        // another reset asks the source for it by name.
+        for (const std::string& name : renewal.topics)
+            changes.push_back({name,
+                               MirrorState::mirroring,
+                               {{std::string(metadata::mirror_keys::resets_groups), "true"}},
+                               0,
+                               mirrored_topic(overview, name).epoch_sum});
+        CLI_CO_TRY(failures, co_await change_mirror_topics(renewal.session, std::move(changes)));
+        if (!failures.empty()) co_return std::unexpected(failures.begin()->second);
         co_return "";
     }
 
