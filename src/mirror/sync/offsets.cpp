@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <span>
 
+#include <moldau/client/offsets.h>
 #include <moldau/protocol/messages/offset_commit.h>
 #include <moldau/protocol/messages/offset_fetch.h>
 #include <moldau/runtime/all.h>
 
+#include "source_offsets.h"
 #include "sync/round.h"
 
 namespace moldau::mirror {
@@ -141,14 +143,25 @@ class OffsetRound {
         return is_copied ? &found->second : nullptr;
     }
 
+    /// Asks the leaders themselves, because one that the metadata names may not know of it. Passes if the user may not
+    /// describe the topic.
+    Task<Outcome<>> check_source_coordinators() {
+        const std::string name = "__consumer_offsets";
+        std::map<TopicPartition, Timestamp> queries;
+        if (const client::TopicInfo* topic = round_.source.topic(name))
+            for (const auto& [index, partition] : topic->partitions) queries[{name, index}] = client::earliest_offset;
+        CLI_CO_TRY(responses, co_await ask_leaders_for_offsets(round_.source, std::move(queries)));
+        for (const auto& [partition, response] : responses)
+            if (protocol::is_retriable(response.error))
+                co_return client::failed(client::FailureKind::other, "a coordinator of the source is away");
+        co_return Outcome<>();
+    }
+
     /// A list has no group whose coordinator is away, or moves to a broker that was asked already.
     Task<Outcome<std::vector<client::ListedGroup>>> list_source_groups() {
         CLI_CO_TRY(listed, co_await source_groups_.list({}, {}));
         if (needs_all_groups()) {
-            if (const client::TopicInfo* topic = round_.source.topic("__consumer_offsets"))
-                for (const auto& [index, partition] : topic->partitions)
-                    if (partition.leader == no_node)
-                        co_return client::failed(client::FailureKind::other, "a coordinator of the source is away");
+            CLI_CO_CHECK(co_await check_source_coordinators());
             CLI_CO_TRY(again, co_await source_groups_.list({}, {}));
             std::vector<client::ListedGroup> both;
             std::ranges::set_union(again, listed, std::back_inserter(both), {}, &client::ListedGroup::id,
