@@ -124,7 +124,8 @@ runtime::Task<Outcome<Fetched>> fetch_from_any_tier(Session& session, FetchOrder
         const Outcome<PartitionOffsets> starts =
             co_await list_offsets(session, {order.partition}, earliest_local_offset, false, outage);
         // A broker without tiers may not know the query.
-        if (!starts && starts.error().code != FailureKind::other) co_return std::unexpected(starts.error());
+        if (!starts && (starts.error().retriable || starts.error().code != FailureKind::other))
+            co_return std::unexpected(starts.error());
         if (!starts || order.from >= starts->at(order.partition)) co_return fetched;
         if (order.max_wait_ms == download_wait_ms)
             co_await runtime::sleep_until(shard, shard.now() + fetch_retry_delay);
