@@ -29,27 +29,27 @@ class ActiveController {
     /// Requires: called on `home`; `request` outlives the call.
     template <class Request, class... More>
     runtime::Task<Result<typename Request::Response>> ask(runtime::Shard& home, const Request& request,
-                                                          runtime::Duration patience, More... more) {
+                                                          runtime::Duration timeout, More... more) {
         typename Request::Response response;
-        auto done = co_await decide(home, local_.proposal_of(request, response, more...), {request, response}, patience,
+        auto done = co_await decide(home, local_.proposal_of(request, response, more...), {request, response}, timeout,
                                     nullptr);
         if (!done) co_return std::unexpected(std::move(done).error());
         co_return response;
     }
 
     /// For clients: answers once this node's views show what was decided, so that a client finds the topic that it has
-    /// created. Errc::timed_out when they do not after `patience`; the change stands all the same.
+    /// created. Errc::timed_out when they do not after `timeout`; the change stands all the same.
     /// `origin`: the client, whom a remote controller authorizes again; null for this node's own requests.
     template <class Request, class... More>
     runtime::Task<Result<typename Request::Response>> call(runtime::Shard& home, const Request& request,
-                                                           runtime::Duration patience,
+                                                           runtime::Duration timeout,
                                                            const net::Origin* origin = nullptr, More... more) {
         typename Request::Response response;
         const auto shows_it = [&](const metadata::Image& image) {
             return is_shown(image, request, std::as_const(response));
         };
         auto done = co_await decide_and_show(home, local_.proposal_of(request, response, more...), {request, response},
-                                             shows_it, patience, origin);
+                                             shows_it, timeout, origin);
         if (!done) co_return std::unexpected(std::move(done).error());
         co_return response;
     }
@@ -57,9 +57,9 @@ class ActiveController {
     /// For other nodes, which have views of their own. Errc::closed when this node is not the active controller.
     template <class Request, class... More>
     runtime::Task<Result<typename Request::Response>> decide_here(runtime::Shard& home, const Request& request,
-                                                                  runtime::Duration patience, More... more) {
+                                                                  runtime::Duration timeout, More... more) {
         typename Request::Response response;
-        auto done = co_await local_.ask(home, local_.proposal_of(request, response, more...), patience);
+        auto done = co_await local_.ask(home, local_.proposal_of(request, response, more...), timeout);
         if (!done) co_return std::unexpected(std::move(done).error());
         co_return response;
     }
@@ -67,10 +67,10 @@ class ActiveController {
     /// Asks another node that leads the quorum, for what is no decision of the controller.
     template <class Request>
     runtime::Task<Result<typename Request::Response>> ask_remote(runtime::Shard& home, const Request& request,
-                                                                 runtime::Duration patience,
+                                                                 runtime::Duration timeout,
                                                                  const net::Origin* origin = nullptr) {
         typename Request::Response response;
-        auto done = co_await send(home, {request, response}, runtime::after(home.now(), patience), origin);
+        auto done = co_await send(home, {request, response}, runtime::after(home.now(), timeout), origin);
         if (!done) co_return std::unexpected(std::move(done).error());
         co_return response;
     }
@@ -97,9 +97,9 @@ class ActiveController {
                                  const net::Origin* origin);
     /// Returns the end of the decision's metadata, or no_offset if it came from another node.
     runtime::Task<Result<Offset>> decide(runtime::Shard& home, Proposal proposal, RemoteCall call,
-                                         runtime::Duration patience, const net::Origin* origin);
+                                         runtime::Duration timeout, const net::Origin* origin);
     runtime::Task<Result<>> decide_and_show(runtime::Shard& home, Proposal proposal, RemoteCall call,
-                                            ImageTest shows_it, runtime::Duration patience, const net::Origin* origin);
+                                            ImageTest shows_it, runtime::Duration timeout, const net::Origin* origin);
     runtime::Task<Result<>> wait_until_shown(Offset end, ImageTest shows_it, runtime::TimePoint deadline);
 
     ControllerDriver& local_;

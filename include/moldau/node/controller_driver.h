@@ -40,10 +40,10 @@ class ControllerDriver {
     void on_committed(Offset end);
 
     /// Answers once the decision is committed. Errc::closed when this node is not the active controller, or ceases to
-    /// be before; no_space when the disk is full; timed_out when it is not committed after `patience`: in both cases
+    /// be before; no_space when the disk is full; timed_out when it is not committed after `timeout`: in both cases
     /// the change may still happen. Returns the end of the metadata that the response is based on.
     /// Requires: called on `home`.
-    runtime::Task<Result<Offset>> ask(runtime::Shard& home, Proposal proposal, runtime::Duration patience);
+    runtime::Task<Result<Offset>> ask(runtime::Shard& home, Proposal proposal, runtime::Duration timeout);
 
     /// Returns a callable for ask(), which decides on `request` and fills `response`. `more`: further arguments of the
     /// machine's handle().
@@ -80,7 +80,7 @@ class ControllerDriver {
     void check_invariants() const;
 
  private:
-    runtime::Task<Result<Offset>> decide(Proposal proposal, runtime::Duration patience);
+    runtime::Task<Result<Offset>> decide(Proposal proposal, runtime::Duration timeout);
     /// Has raft raise kraft.version if the accepted request asks for it. Turns `outcome` into a rejection if it cannot.
     void upgrade_kraft_version(const protocol::UpdateFeaturesRequest& request,
                                controller::Outcome<protocol::UpdateFeaturesResponse>& outcome);
@@ -88,7 +88,7 @@ class ControllerDriver {
     /// Returns the end of the records that the answer depends on: also when there are none, what was decided before is
     /// part of it.
     Result<Offset> propose(const controller::Records& records, bool is_atomic, const DecisionCause& cause);
-    runtime::Task<Result<>> wait_until_committed(Offset end, runtime::Duration patience);
+    runtime::Task<Result<>> wait_until_committed(Offset end, runtime::Duration timeout);
     /// Whether they were proposed.
     bool note_only(const controller::Records& records, bool is_atomic, const DecisionCause& cause = {});
     void log_committed_events();

@@ -469,8 +469,8 @@ class Partition {
     /// Fills in what `wanted`, between log start and readable end, gives.
     Result<> read_records(const storage::ReadRequest& wanted, ReadOutcome& outcome);
     Result<> read_remote_records(const storage::ReadRequest& wanted, ReadOutcome& outcome);
-    /// Searches the local records below `end` for a time or for the largest timestamp.
     void share_validator_config();
+    /// Searches the local records below `end` for a time or for the largest timestamp.
     OffsetOutcome find_local_offset(Timestamp timestamp, Offset end);
     /// Returns the last offset that is copied, or the one after it.
     OffsetOutcome find_tiered_offset(bool is_last_copied) const;

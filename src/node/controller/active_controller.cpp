@@ -9,8 +9,8 @@ runtime::Task<Result<>> ActiveController::send(runtime::Shard& home, RemoteCall 
 }
 
 runtime::Task<Result<Offset>> ActiveController::decide(runtime::Shard& home, Proposal proposal, RemoteCall call,
-                                                       runtime::Duration patience, const net::Origin* origin) {
-    const runtime::TimePoint deadline = runtime::after(home.now(), patience);
+                                                       runtime::Duration timeout, const net::Origin* origin) {
+    const runtime::TimePoint deadline = runtime::after(home.now(), timeout);
     while (!local_.is_active()) {
         const Result<> sent = co_await send(home, call, deadline, origin);
         if (sent) co_return no_offset;
@@ -18,14 +18,14 @@ runtime::Task<Result<Offset>> ActiveController::decide(runtime::Shard& home, Pro
         if (home.now() >= deadline) co_return fail(Errc::timed_out, "this node has been elected, and is not ready yet");
         co_await runtime::sleep_until(home, runtime::after(home.now(), std::chrono::milliseconds(1)));
     }
-    co_return co_await local_.ask(home, proposal, patience);
+    co_return co_await local_.ask(home, proposal, timeout);
 }
 
 runtime::Task<Result<>> ActiveController::decide_and_show(runtime::Shard& home, Proposal proposal, RemoteCall call,
-                                                          ImageTest shows_it, runtime::Duration patience,
+                                                          ImageTest shows_it, runtime::Duration timeout,
                                                           const net::Origin* origin) {
-    const runtime::TimePoint deadline = runtime::after(home.now(), patience);
-    const Result<Offset> end = co_await decide(home, proposal, call, patience, origin);
+    const runtime::TimePoint deadline = runtime::after(home.now(), timeout);
+    const Result<Offset> end = co_await decide(home, proposal, call, timeout, origin);
     if (!end) co_return std::unexpected(end.error());
     co_return co_await runtime::run_on(home, first_, [&] { return wait_until_shown(*end, shows_it, deadline); });
 }

@@ -59,15 +59,15 @@ void ControllerDriver::log_committed_events() {
 }
 
 runtime::Task<Result<Offset>> ControllerDriver::ask(runtime::Shard& home, Proposal proposal,
-                                                    runtime::Duration patience) {
-    return runtime::run_on(home, shard_, [this, proposal, patience] { return decide(proposal, patience); });
+                                                    runtime::Duration timeout) {
+    return runtime::run_on(home, shard_, [this, proposal, timeout] { return decide(proposal, timeout); });
 }
 
-runtime::Task<Result<Offset>> ControllerDriver::decide(Proposal proposal, runtime::Duration patience) {
+runtime::Task<Result<Offset>> ControllerDriver::decide(Proposal proposal, runtime::Duration timeout) {
     if (!controller_) co_return fail(Errc::closed, "this node is not the active controller");
     Result<Offset> end = proposal();
     if (!end) co_return end;
-    const Result<> committed = co_await wait_until_committed(*end, patience);
+    const Result<> committed = co_await wait_until_committed(*end, timeout);
     if (!committed) co_return std::unexpected(committed.error());
     co_return end;
 }
@@ -183,9 +183,9 @@ Result<Offset> ControllerDriver::propose(const controller::Records& records, boo
     return proposed_end_ = offset;
 }
 
-runtime::Task<Result<>> ControllerDriver::wait_until_committed(Offset end, runtime::Duration patience) {
+runtime::Task<Result<>> ControllerDriver::wait_until_committed(Offset end, runtime::Duration timeout) {
     const LeaderEpoch epoch = epoch_;
-    const auto deadline = runtime::after(shard_.now(), patience);
+    const auto deadline = runtime::after(shard_.now(), timeout);
     while (committed_end_ < end) {
         if (raft_.lacks_room()) co_return no_room();
         if (!co_await changed_.wait(deadline))
