@@ -18,6 +18,7 @@ moldau_module(storage
     flush_scheduler.cpp
     index_file.cpp
     journal/journal.cpp
+    journal/journal_bytes.cpp
     journal/journal_files.cpp
     journal/journal_flushes.cpp
     journal/journal_format.cpp

@@ -7,6 +7,7 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/protocol/record_batch.h>
+#include <moldau/storage/journal_bytes.h>
 #include <moldau/storage/journal_format.h>
 
 #include "tiered/store.h"
@@ -39,13 +40,15 @@ std::int64_t journaled_end(SimDisk& disk, const std::string& directory) {
     std::int64_t end = 0;
     for (const std::string_view name : storage::journal_file_names) {
         const Bytes file = disk.safe_content(runtime::parent_path(directory), name);
-        const auto content = storage::parse_journal(file).value_or(std::nullopt);
+        storage::JournalBytes bytes(file);
+        const auto content = storage::parse_journal(bytes).value_or(std::nullopt);
         if (!content) continue;
-        for (const storage::JournalEntry& entry : content->entries) {
-            if (!tokens.contains(entry.token)) continue;
+        storage::for_each_entry(bytes, *content, [&](const storage::JournalEntry& entry) -> Result<> {
+            if (!tokens.contains(entry.token)) return {};
             protocol::BatchIterator batches(entry.bytes);
             for (protocol::BatchView batch; batches.next(batch);) end = std::max(end, batch.next_offset().value());
-        }
+            return {};
+        }).value();
     }
     return end;
 }

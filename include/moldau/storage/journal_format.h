@@ -1,9 +1,10 @@
 #pragma once
-// The bytes and file names of the journal (docs/formats/journal.md). Pure.
+// The bytes and file names of the journal (docs/formats/journal.md).
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -52,15 +53,26 @@ std::array<std::uint8_t, journal_file_header_bytes> encode_journal_file_header(J
 std::array<std::uint8_t, journal_group_header_bytes> encode_journal_group_header(JournalGroupId id,
                                                                                  std::span<const ByteView> entries);
 
+class JournalBytes;
+
+struct JournalRange {
+    std::uint64_t begin = 0;
+    std::uint64_t end = 0;
+};
+
 struct JournalContent {
     JournalGroupId first_group;
     std::uint64_t next_sequence = 0;
-    std::size_t end_position = 0;       ///< of the last whole group
-    std::vector<JournalEntry> entries;  ///< views of the file's bytes
+    std::uint64_t end_position = 0;    ///< of the last whole group
+    std::vector<JournalRange> intact;  ///< each holds whole groups
 };
 
-/// Returns the entries up to a torn last group; nullopt for a file whose header was never synced.
+/// Finds the groups up to a torn last one; nullopt for a file whose header was never synced.
 /// Errors: corrupt, with the position, if a synced part is damaged; unsupported for a later version.
-Result<std::optional<JournalContent>> parse_journal(ByteView file);
+Result<std::optional<JournalContent>> parse_journal(JournalBytes& file);
+
+/// Calls `take` for each entry of the intact groups, until it fails. An entry's bytes are valid during the call.
+Result<> for_each_entry(JournalBytes& file, const JournalContent& content,
+                        const std::function<Result<>(const JournalEntry&)>& take);
 
 }  // namespace moldau::storage

@@ -14,31 +14,15 @@ namespace {
 
 constexpr std::string_view kept_journal_prefix = ".moldau-journal-kept-";
 
-struct JournalFile {
-    std::string path;
-    bool is_current;
-    ByteView bytes{};
-    JournalContent content{};
-};
-
-void add_entry(LoadedJournal& journal, const JournalEntry& entry) {
-    std::vector<JournalRun>& of_log = journal.runs[entry.token];
-    if (of_log.empty() || of_log.back().segment_base != entry.segment_base ||
-        of_log.back().position + of_log.back().size_bytes != entry.position)
-        of_log.push_back({entry.segment_base, entry.position});
-    of_log.back().parts.push_back(entry.bytes);
-    of_log.back().size_bytes += entry.bytes.size();
-}
-
-void add_damage(LoadedJournal& journal, const JournalFile& file, std::string_view what,
-                const std::vector<ByteView>& parts) {
+void add_damage(ScannedJournal& journal, JournalFile& file, std::string_view what,
+                const std::vector<JournalRange>& parts) {
     if (!file.is_current) return;
     if (journal.damage.empty()) journal.damage = fmt::format("{}: {}", file.path, what);
-    journal.damaged_parts.insert(journal.damaged_parts.end(), parts.begin(), parts.end());
+    file.damaged_parts.insert(file.damaged_parts.end(), parts.begin(), parts.end());
 }
 
 /// Returns nullopt for a file without intact groups.
-Result<std::optional<JournalContent>> parse_or_salvage(LoadedJournal& journal, const JournalFile& file) {
+Result<std::optional<JournalContent>> parse_or_salvage(ScannedJournal& journal, JournalFile& file) {
     auto content = parse_journal(file.bytes);
     if (content) return content;
     const bool is_corrupt = content.error().code == Errc::corrupt;
@@ -46,7 +30,7 @@ Result<std::optional<JournalContent>> parse_or_salvage(LoadedJournal& journal, c
         return std::unexpected(std::move(content).error().within(file.path));
     auto salvaged = salvage_journal(file.bytes);
     add_damage(journal, file, is_corrupt ? content.error().message : "the header is damaged",
-               salvaged ? salvaged->damaged_parts : std::vector<ByteView>());
+               salvaged ? salvaged->damaged_parts : std::vector<JournalRange>());
     if (salvaged) return std::move(salvaged->content);
     journal.has_illegible_file = journal.has_illegible_file || file.is_current;
     return std::nullopt;
@@ -62,33 +46,33 @@ Result<std::vector<std::string>> list_kept_journal_files(runtime::Disk& disk, co
     return names;
 }
 
-Result<LoadedJournal> load_journal(runtime::Disk& disk, const std::string& directory, bool with_current) {
+Result<ScannedJournal> scan_journal(runtime::Disk& disk, const std::string& directory, bool with_current) {
     MOLDAU_TRY(names, list_kept_journal_files(disk, directory));
     if (with_current)
         for (const std::string_view name : journal_file_names) names.emplace_back(name);
-    LoadedJournal journal;
-    std::vector<JournalFile> files;
+    ScannedJournal journal;
+    std::vector<JournalFile>& files = journal.files;
     for (const std::string& name : names) {
-        JournalFile file{runtime::join_path(directory, name), !name.starts_with(kept_journal_prefix)};
-        auto bytes = runtime::read_whole(disk, file.path);
-        if (!bytes && bytes.error().code == Errc::not_found) continue;
-        if (!bytes) return std::unexpected(std::move(bytes).error());
-        file.bytes = journal.files.emplace_back(*std::move(bytes));
+        const std::string path = runtime::join_path(directory, name);
+        auto handle = disk.open(path, runtime::OpenMode::read);
+        if (!handle && handle.error().code == Errc::not_found) continue;
+        if (!handle) return std::unexpected(std::move(handle).error());
+        MOLDAU_TRY(size, (*handle)->size());
+        JournalFile file{path, !name.starts_with(kept_journal_prefix), JournalBytes(*std::move(handle), size)};
         MOLDAU_TRY(content, parse_or_salvage(journal, file));
+        MOLDAU_CHECK(file.bytes.status());
         if (!content) continue;
         file.content = *std::move(content);
         files.push_back(std::move(file));
     }
     std::ranges::sort(files, {}, [](const JournalFile& each) { return each.content.first_group.generation; });
     for (std::size_t i = 1; i < files.size(); ++i) {
-        const JournalFile& older = files[i - 1];
+        JournalFile& older = files[i - 1];
         const JournalGroupId next = files[i].content.first_group;
         if (next.generation == older.content.first_group.generation + 1 && older.content.next_sequence < next.sequence)
             add_damage(journal, older, fmt::format("the group at position {} is damaged", older.content.end_position),
-                       {older.bytes.subspan(older.content.end_position)});
+                       {{older.content.end_position, older.bytes.size()}});
     }
-    for (const JournalFile& file : files)
-        for (const JournalEntry& entry : file.content.entries) add_entry(journal, entry);
     return journal;
 }
 

@@ -19,48 +19,62 @@ constexpr std::string_view journal_magic = "MOLDAUJ";
 constexpr std::uint8_t journal_version = 1;
 constexpr std::size_t journal_crc_bytes = 4;
 
-}  // namespace
-
-std::optional<JournalGroup> parse_group(ByteView bytes, std::uint64_t generation) {
-    if (bytes.size() < journal_group_header_bytes || load_big_endian<std::uint64_t>(bytes.data()) != generation)
-        return std::nullopt;
-    const auto size = load_big_endian<std::uint32_t>(bytes.data() + 16);
-    if (size > bytes.size() - journal_group_header_bytes) return std::nullopt;
-    const ByteView entries = bytes.subspan(journal_group_header_bytes, size);
-    const std::uint32_t crc = crc32c(entries, crc32c(bytes.first(journal_group_header_bytes - journal_crc_bytes)));
-    if (crc != load_big_endian<std::uint32_t>(bytes.data() + 20)) return std::nullopt;
-    return JournalGroup{load_big_endian<std::uint64_t>(bytes.data() + 8), entries};
+/// Removes the first entry from `bytes`; nullopt if no whole one is left.
+std::optional<JournalEntry> take_entry(ByteView& bytes) {
+    if (bytes.size() < JournalEntry::header_bytes) return std::nullopt;
+    const auto size = load_big_endian<std::uint32_t>(bytes.data() + 20);
+    if (size > bytes.size() - JournalEntry::header_bytes) return std::nullopt;
+    const JournalEntry entry{.token = JournalToken{load_big_endian<std::uint64_t>(bytes.data())},
+                             .segment_base = Offset(load_big_endian<std::int64_t>(bytes.data() + 8)),
+                             .position = load_big_endian<std::uint32_t>(bytes.data() + 16),
+                             .bytes = bytes.subspan(JournalEntry::header_bytes, size)};
+    bytes = bytes.subspan(JournalEntry::header_bytes + size);
+    return entry;
 }
-
-bool parse_entries(ByteView bytes, std::vector<JournalEntry>& entries) {
-    while (bytes.size() >= JournalEntry::header_bytes) {
-        const auto size = load_big_endian<std::uint32_t>(bytes.data() + 20);
-        if (size > bytes.size() - JournalEntry::header_bytes) return false;
-        entries.push_back({.token = JournalToken{load_big_endian<std::uint64_t>(bytes.data())},
-                           .segment_base = Offset(load_big_endian<std::int64_t>(bytes.data() + 8)),
-                           .position = load_big_endian<std::uint32_t>(bytes.data() + 16),
-                           .bytes = bytes.subspan(JournalEntry::header_bytes, size)});
-        bytes = bytes.subspan(JournalEntry::header_bytes + size);
-    }
-    return bytes.empty();
-}
-
-namespace {
 
 /// A group is written only after the one before it is synced, so a later group proves that `broken` was whole once.
-bool has_group_after(ByteView rest, JournalGroupId broken) {
+bool has_group_after(JournalBytes& file, std::uint64_t position, JournalGroupId broken) {
     std::array<std::uint8_t, sizeof broken.generation> pattern{};
     store_big_endian(pattern.data(), broken.generation);
-    const std::string_view text = text_of(rest);
-    for (auto at = text.find(text_of(pattern)); at != std::string_view::npos;
-         at = text.find(text_of(pattern), at + 1)) {
-        const auto group = parse_group(rest.subspan(at), broken.generation);
+    for (; position + pattern.size() <= file.size(); ++position) {
+        const std::string_view text = text_of(file.from(position, pattern.size()));
+        position += std::min(text.find(text_of(pattern)), text.size() - pattern.size());
+        const auto group = parse_group(file, position, broken.generation);
         if (group && group->sequence > broken.sequence) return true;
     }
     return false;
 }
 
+bool is_all_zeros(JournalBytes& file) {
+    for (std::uint64_t position = 0; position < file.size();) {
+        const ByteView bytes = file.from(position, 1);
+        if (std::ranges::any_of(bytes, [](auto byte) { return byte != 0; })) return false;
+        position += bytes.size();
+    }
+    return true;
+}
+
 }  // namespace
+
+std::optional<JournalGroup> parse_group(JournalBytes& file, std::uint64_t position, std::uint64_t generation) {
+    ByteView bytes = file.from(position, journal_group_header_bytes);
+    if (bytes.size() < journal_group_header_bytes || load_big_endian<std::uint64_t>(bytes.data()) != generation)
+        return std::nullopt;
+    const std::size_t size = journal_group_header_bytes + load_big_endian<std::uint32_t>(bytes.data() + 16);
+    if (size > file.size() - position) return std::nullopt;
+    bytes = file.from(position, size).first(size);
+    const ByteView entries = bytes.subspan(journal_group_header_bytes);
+    const std::uint32_t crc = crc32c(entries, crc32c(bytes.first(journal_group_header_bytes - journal_crc_bytes)));
+    if (crc != load_big_endian<std::uint32_t>(bytes.data() + 20)) return std::nullopt;
+    return JournalGroup{load_big_endian<std::uint64_t>(bytes.data() + 8), entries, position + size};
+}
+
+bool has_whole_entries(const JournalGroup& group) {
+    ByteView rest = group.entries;
+    while (take_entry(rest)) {
+    }
+    return rest.empty();
+}
 
 std::string journal_marker_name(JournalToken token) {
     return fmt::format("{}{:016x}{}", marker_prefix, std::to_underlying(token), suffix::deleted);
@@ -106,27 +120,42 @@ std::array<std::uint8_t, journal_group_header_bytes> encode_journal_group_header
     return header;
 }
 
-Result<std::optional<JournalContent>> parse_journal(ByteView file) {
-    if (file.size() < journal_file_header_bytes || std::ranges::all_of(file, [](auto byte) { return byte == 0; }))
-        return std::nullopt;
-    const std::uint8_t version = file[journal_magic.size()];
-    if (text_of(file).starts_with(journal_magic) && version > journal_version)
+Result<std::optional<JournalContent>> parse_journal(JournalBytes& file) {
+    if (file.size() < journal_file_header_bytes || is_all_zeros(file)) return std::nullopt;
+    const ByteView header = file.from(0, journal_file_header_bytes).first(journal_file_header_bytes);
+    const std::uint8_t version = header[journal_magic.size()];
+    if (text_of(header).starts_with(journal_magic) && version > journal_version)
         return fail(Errc::unsupported, fmt::format("the journal has version {}, which a later release wrote", version));
-    const JournalGroupId first{load_big_endian<std::uint64_t>(&file[8]), load_big_endian<std::uint64_t>(&file[16])};
-    if (!std::ranges::equal(encode_journal_file_header(first), file.first(journal_file_header_bytes)))
+    const JournalGroupId first{load_big_endian<std::uint64_t>(&header[8]), load_big_endian<std::uint64_t>(&header[16])};
+    if (!std::ranges::equal(encode_journal_file_header(first), header))
         return fail(Errc::corrupt, "the header is damaged");
 
     JournalContent content{first, first.sequence, journal_file_header_bytes, {}};
-    while (const auto group = parse_group(file.subspan(content.end_position), first.generation)) {
+    while (const auto group = parse_group(file, content.end_position, first.generation)) {
         if (group->sequence != content.next_sequence) break;
-        if (!parse_entries(group->entries, content.entries))
+        if (!has_whole_entries(*group))
             return fail(Errc::corrupt, fmt::format("the group at position {} is malformed", content.end_position));
-        content.end_position += journal_group_header_bytes + group->entries.size();
+        content.end_position = group->end_position;
         ++content.next_sequence;
     }
-    if (has_group_after(file.subspan(content.end_position), {first.generation, content.next_sequence}))
+    if (has_group_after(file, content.end_position, {first.generation, content.next_sequence}))
         return fail(Errc::corrupt, fmt::format("the group at position {} is damaged", content.end_position));
+    content.intact.push_back({journal_file_header_bytes, content.end_position});
     return content;
+}
+
+Result<> for_each_entry(JournalBytes& file, const JournalContent& content,
+                        const std::function<Result<>(const JournalEntry&)>& take) {
+    for (auto [position, end] : content.intact) {
+        while (position < end) {
+            auto group = parse_group(file, position, content.first_group.generation);
+            MOLDAU_CHECK(file.status());
+            if (!group) return fail(Errc::io, "the journal has changed while it was read; is the node running?");
+            while (const auto entry = take_entry(group->entries)) MOLDAU_CHECK(take(*entry));
+            position = group->end_position;
+        }
+    }
+    return {};
 }
 
 }  // namespace moldau::storage

@@ -1,23 +1,23 @@
 #pragma once
-// Parses single groups of a journal file. Pure.
+// Parses single groups of a journal file.
 
 #include <cstdint>
 #include <optional>
-#include <vector>
 
+#include <moldau/storage/journal_bytes.h>
 #include <moldau/storage/journal_format.h>
 
 namespace moldau::storage {
 
 struct JournalGroup {
     std::uint64_t sequence;
-    ByteView entries;
+    ByteView entries;  ///< valid until the file is read again
+    std::uint64_t end_position;
 };
 
-/// Returns the group of that generation at the start of `bytes`, if its checksum is right.
-std::optional<JournalGroup> parse_group(ByteView bytes, std::uint64_t generation);
+/// Returns the group of that generation at `position`, if its checksum is right.
+std::optional<JournalGroup> parse_group(JournalBytes& file, std::uint64_t position, std::uint64_t generation);
 
-/// Appends the entries of a group. Returns false if they are malformed.
-bool parse_entries(ByteView bytes, std::vector<JournalEntry>& entries);
+bool has_whole_entries(const JournalGroup& group);
 
 }  // namespace moldau::storage

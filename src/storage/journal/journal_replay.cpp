@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <set>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -17,9 +19,16 @@
 namespace moldau::storage {
 namespace {
 
-/// Segments whose writes are under way together, before the first of them is synced.
-constexpr std::size_t segments_synced_together = 64;
-constexpr std::uint64_t compared_at_once_bytes = 64 << 10;
+/// Of the entries that are in memory at once.
+constexpr std::size_t replayed_at_once_bytes = 32 << 20;
+constexpr std::size_t compared_at_once_bytes = 64 << 10;
+
+/// Adjacent entries of one segment.
+struct JournalRun {
+    Offset segment_base;
+    std::uint64_t position;
+    Bytes bytes{};
+};
 
 struct MarkedLog {
     std::string directory;
@@ -43,9 +52,9 @@ Result<std::vector<JournalToken>> list_tokens(runtime::Disk& disk, const std::st
 }
 
 Result<std::vector<MarkedLog>> list_marked_logs(runtime::Disk& disk, const std::string& directory,
-                                                const LoadedJournal& journal) {
+                                                const ScannedJournal& journal) {
     std::vector<MarkedLog> logs;
-    if (journal.runs.empty() && journal.damage.empty()) return logs;
+    if (journal.files.empty() && journal.damage.empty()) return logs;
     MOLDAU_TRY(partitions, disk.list(directory));
     for (const runtime::DirectoryEntry& partition : partitions) {
         const auto name = parse_partition_directory(partition.name);
@@ -63,36 +72,24 @@ std::string segment_path_of(const MarkedLog& log, Offset base) {
 
 /// Reads through a small buffer, because fresh memory for a long run costs more than the comparison.
 Result<bool> has_run(const runtime::File& segment, const JournalRun& run) {
-    Bytes buffer(std::min(run.size_bytes, compared_at_once_bytes));
-    ByteView stored;
-    std::uint64_t position = run.position;
-    for (ByteView part : run.parts) {
-        while (!part.empty()) {
-            if (stored.empty()) {
-                MOLDAU_TRY(count, segment.read_at(buffer, position));
-                if (count == 0) return false;
-                stored = ByteView(buffer).first(count);
-                position += count;
-            }
-            const std::size_t size = std::min(part.size(), stored.size());
-            if (text_of(part.first(size)) != text_of(stored.first(size))) return false;
-            part = part.subspan(size);
-            stored = stored.subspan(size);
-        }
+    Bytes buffer(std::min(run.bytes.size(), compared_at_once_bytes));
+    for (std::size_t done = 0; done < run.bytes.size(); done += buffer.size()) {
+        buffer.resize(std::min(buffer.size(), run.bytes.size() - done));
+        MOLDAU_TRY(count, segment.read_at(buffer, run.position + done));
+        if (count < buffer.size() || !text_of(run.bytes).substr(done).starts_with(text_of(buffer))) return false;
     }
     return true;
 }
 
-/// Compares the runs of a log with its segments, and counts them in `summary`.
-Result<std::vector<ComparedRun>> compare_runs(runtime::Disk& disk, const LoadedJournal& journal, const MarkedLog& log,
-                                              runtime::OpenMode mode, JournalSummary& summary) {
+/// Compares runs of a log with its segments, and counts them in `summary`.
+Result<std::vector<ComparedRun>> compare_runs(runtime::Disk& disk, const MarkedLog& log,
+                                              const std::vector<JournalRun>& runs, runtime::OpenMode mode,
+                                              JournalSummary& summary) {
     MOLDAU_ASSERT(log.token != JournalToken::none);
     std::vector<ComparedRun> compared;
-    const auto runs = journal.runs.find(log.token);
-    if (runs == journal.runs.end()) return compared;
     std::shared_ptr<runtime::File> segment;
     Offset open_base = no_offset;
-    for (const JournalRun& run : runs->second) {
+    for (const JournalRun& run : runs) {
         if (run.segment_base != open_base) {
             auto file = disk.open(segment_path_of(log, run.segment_base), mode);
             // A truncation has removed the segment, and the crash came before it replaced the marker.
@@ -102,18 +99,53 @@ Result<std::vector<ComparedRun>> compare_runs(runtime::Disk& disk, const LoadedJ
             open_base = run.segment_base;
         }
         MOLDAU_TRY(is_present, has_run(*segment, run));
-        summary.bytes += run.size_bytes;
-        if (!is_present) summary.missing_bytes += run.size_bytes;
+        summary.bytes += run.bytes.size();
+        if (!is_present) summary.missing_bytes += run.bytes.size();
         compared.push_back({segment, &run, is_present});
     }
-    ++summary.partitions;
     return compared;
 }
 
-Result<JournalSummary> compare_logs(runtime::Disk& disk, const LoadedJournal& journal,
-                                    const std::vector<MarkedLog>& logs) {
+void add_entry(std::vector<JournalRun>& runs, const JournalEntry& entry) {
+    if (runs.empty() || runs.back().segment_base != entry.segment_base ||
+        runs.back().position + runs.back().bytes.size() != entry.position)
+        runs.push_back({entry.segment_base, entry.position});
+    runs.back().bytes.insert(runs.back().bytes.end(), entry.bytes.begin(), entry.bytes.end());
+}
+
+using RestoreRuns = std::function<Result<>(const MarkedLog&, const std::vector<ComparedRun>&)>;
+
+/// Compares the entries of `logs` with their segments, a portion of the journal at a time. `restore`, if given, gets
+/// the runs of each portion, and may write to their segments.
+Result<JournalSummary> compare_logs(runtime::Disk& disk, ScannedJournal& journal, const std::vector<MarkedLog>& logs,
+                                    const RestoreRuns& restore = nullptr) {
+    const auto mode = restore ? runtime::OpenMode::read_write : runtime::OpenMode::read;
     JournalSummary summary;
-    for (const MarkedLog& log : logs) MOLDAU_CHECK(compare_runs(disk, journal, log, runtime::OpenMode::read, summary));
+    std::set<const MarkedLog*> with_entries;
+    std::unordered_map<JournalToken, std::vector<JournalRun>> portion;
+    for (const MarkedLog& log : logs) portion.try_emplace(log.token);
+    std::size_t portion_bytes = 0;
+    const auto finish_portion = [&]() -> Result<> {
+        for (const MarkedLog& log : logs) {
+            if (portion.at(log.token).empty()) continue;
+            with_entries.insert(&log);
+            MOLDAU_TRY(compared, compare_runs(disk, log, portion.at(log.token), mode, summary));
+            if (restore) MOLDAU_CHECK(restore(log, compared));
+        }
+        for (auto& [token, runs] : portion) runs.clear();
+        portion_bytes = 0;
+        return {};
+    };
+    const auto take = [&](const JournalEntry& entry) -> Result<> {
+        const auto runs = portion.find(entry.token);
+        if (runs == portion.end()) return {};
+        add_entry(runs->second, entry);
+        portion_bytes += entry.bytes.size();
+        return portion_bytes < replayed_at_once_bytes ? Result<>() : finish_portion();
+    };
+    for (JournalFile& file : journal.files) MOLDAU_CHECK(for_each_entry(file.bytes, file.content, take));
+    MOLDAU_CHECK(finish_portion());
+    summary.partitions = with_entries.size();
     return summary;
 }
 
@@ -130,29 +162,33 @@ bool reaches_entry(runtime::Disk& disk, const MarkedLog& log, ByteView header) {
 
 /// Returns the logs that may lack records which were in the damaged parts. Intact groups follow those parts. If the
 /// segments hold all their entries, no unsynced write was lost, and only the remains of an entry count against a log.
-std::vector<MarkedLog> find_incomplete(runtime::Disk& disk, const LoadedJournal& journal,
-                                       const std::vector<MarkedLog>& logs, bool has_lost_writes) {
-    if (journal.has_illegible_file || (has_lost_writes && !journal.damaged_parts.empty())) return logs;
+Result<std::vector<MarkedLog>> find_incomplete(runtime::Disk& disk, ScannedJournal& journal,
+                                               const std::vector<MarkedLog>& logs, bool has_lost_writes) {
+    if (journal.has_illegible_file) return logs;
     std::map<JournalToken, const MarkedLog*> unsuspected;
     for (const MarkedLog& log : logs) unsuspected.emplace(log.token, &log);
     std::vector<MarkedLog> incomplete;
-    for (ByteView part : journal.damaged_parts) {
-        for (; part.size() >= JournalEntry::header_bytes; part = part.subspan(1)) {
-            const auto log = unsuspected.find(JournalToken{load_big_endian<std::uint64_t>(part.data())});
-            if (log == unsuspected.end() || reaches_entry(disk, *log->second, part)) continue;
-            incomplete.push_back(*log->second);
-            unsuspected.erase(log);
+    for (JournalFile& file : journal.files) {
+        if (has_lost_writes && !file.damaged_parts.empty()) return logs;
+        for (auto [position, end] : file.damaged_parts) {
+            for (; position + JournalEntry::header_bytes <= end; ++position) {
+                const ByteView header = file.bytes.from(position, JournalEntry::header_bytes);
+                const auto log = unsuspected.find(JournalToken{load_big_endian<std::uint64_t>(header.data())});
+                if (log == unsuspected.end() || reaches_entry(disk, *log->second, header)) continue;
+                incomplete.push_back(*log->second);
+                unsuspected.erase(log);
+            }
         }
+        MOLDAU_CHECK(file.bytes.status());
     }
     return incomplete;
 }
 
 /// Returns the number of marked logs. The marks precede the replay, which removes the traces of a power cut.
-Result<std::size_t> mark_incomplete(runtime::Disk& disk, const LoadedJournal& journal,
-                                    const std::vector<MarkedLog>& logs) {
+Result<std::size_t> mark_incomplete(runtime::Disk& disk, ScannedJournal& journal, const std::vector<MarkedLog>& logs) {
     if (journal.damage.empty()) return 0;
     MOLDAU_TRY(compared, compare_logs(disk, journal, logs));
-    const std::vector<MarkedLog> incomplete = find_incomplete(disk, journal, logs, compared.missing_bytes > 0);
+    MOLDAU_TRY(incomplete, find_incomplete(disk, journal, logs, compared.missing_bytes > 0));
     for (const MarkedLog& log : incomplete) {
         MOLDAU_CHECK(disk.open(runtime::join_path(log.directory, incomplete_file_name), runtime::OpenMode::create));
         MOLDAU_CHECK(disk.sync_directory(log.directory));
@@ -160,35 +196,31 @@ Result<std::size_t> mark_incomplete(runtime::Disk& disk, const LoadedJournal& jo
     return incomplete.size();
 }
 
-/// Writes runs into their segments, and syncs many segments together.
+/// Writes runs into their segments, and syncs these together.
 class RunWriter {
  public:
     RunWriter(runtime::Disk& disk, const std::string& directory) : disk_(disk), directory_(directory) {}
 
     /// Writes the runs of one log. Returns false if the disk has no room for all.
-    Result<bool> write(const std::vector<ComparedRun>& runs) {
+    Result<bool> write(const MarkedLog& log, const std::vector<ComparedRun>& runs) {
         MOLDAU_TRY(fits, has_room_for(runs));
         if (!fits) return false;
         for (const auto& [segment, run, is_present] : runs) {
             MOLDAU_TRY(size, segment->size());
-            // All bytes before a run were durable when it was written, so a truncation has removed them since.
+            // A truncation has removed the bytes before the run, or the journal had no room for them.
             if (run->position > size) continue;
             // Bytes that are present are written too, because the page cache keeps those whose write-back has failed.
-            const Result<> written = segment->write_at(run->parts, run->position);
+            const Result<> written = segment->write_at(std::array<ByteView, 1>{run->bytes}, run->position);
             if (!written && written.error().code != Errc::no_space) return std::unexpected(written.error());
             if (!written && !is_present) return false;
-            segment->write_back(run->position, run->size_bytes);
-            if (!unsynced_.empty() && unsynced_.back() == segment) continue;
-            MOLDAU_ASSERT(unsynced_.size() <= segments_synced_together);
-            if (unsynced_.size() == segments_synced_together) MOLDAU_CHECK(sync());
-            unsynced_.push_back(segment);
+            unsynced_.insert(segment_path_of(log, run->segment_base));
         }
         return true;
     }
 
     Result<> sync() {
-        for (const auto& segment : std::exchange(unsynced_, {})) MOLDAU_CHECK(segment->sync());
-        return {};
+        if (unsynced_.empty()) return {};
+        return disk_.sync_together(directory_, std::vector(unsynced_.begin(), unsynced_.end()), {});
     }
 
  private:
@@ -196,7 +228,7 @@ class RunWriter {
     Result<bool> has_room_for(const std::vector<ComparedRun>& runs) const {
         std::uint64_t missing_bytes = 0;
         for (const ComparedRun& each : runs)
-            if (!each.is_present) missing_bytes += each.run->size_bytes;
+            if (!each.is_present) missing_bytes += each.run->bytes.size();
         if (missing_bytes == 0) return true;
         MOLDAU_TRY(space, disk_.space(directory_));
         const std::uint64_t spare_bytes = std::min(SpareFile::max_size_bytes, space.total_bytes / SpareFile::share);
@@ -205,35 +237,39 @@ class RunWriter {
 
     runtime::Disk& disk_;
     const std::string& directory_;
-    std::vector<std::shared_ptr<runtime::File>> unsynced_;
+    std::set<std::string> unsynced_;
 };
 
-Result<JournalSummary> restore_logs(runtime::Disk& disk, const std::string& directory, const LoadedJournal& journal,
+Result<JournalSummary> restore_logs(runtime::Disk& disk, const std::string& directory, ScannedJournal& journal,
                                     const std::vector<MarkedLog>& logs) {
-    JournalSummary summary;
     RunWriter writer(disk, directory);
-    for (const MarkedLog& log : logs) {
-        MOLDAU_TRY(runs, compare_runs(disk, journal, log, runtime::OpenMode::read_write, summary));
-        MOLDAU_TRY(is_restored, writer.write(runs));
-        if (!is_restored) summary.unrestored.insert(log.token);
-    }
+    std::set<JournalToken> unrestored;
+    const auto restore = [&](const MarkedLog& log, const std::vector<ComparedRun>& runs) -> Result<> {
+        if (unrestored.contains(log.token)) return {};
+        MOLDAU_TRY(is_restored, writer.write(log, runs));
+        if (!is_restored) unrestored.insert(log.token);
+        return {};
+    };
+    MOLDAU_TRY(summary, compare_logs(disk, journal, logs, restore));
     MOLDAU_CHECK(writer.sync());
+    summary.unrestored = std::move(unrestored);
     return summary;
 }
 
 }  // namespace
 
 Result<JournalSummary> inspect_journal(runtime::Disk& disk, const std::string& directory) {
-    MOLDAU_TRY(journal, load_journal(disk, directory, true));
+    MOLDAU_TRY(journal, scan_journal(disk, directory, true));
     MOLDAU_TRY(logs, list_marked_logs(disk, directory, journal));
     MOLDAU_TRY(summary, compare_logs(disk, journal, logs));
     summary.damage = journal.damage;
-    summary.incomplete = find_incomplete(disk, journal, logs, summary.missing_bytes > 0).size();
+    MOLDAU_TRY(incomplete, find_incomplete(disk, journal, logs, summary.missing_bytes > 0));
+    summary.incomplete = incomplete.size();
     return summary;
 }
 
 Result<JournalSummary> replay_journal(runtime::Disk& disk, const std::string& directory) {
-    MOLDAU_TRY(journal, load_journal(disk, directory, true));
+    MOLDAU_TRY(journal, scan_journal(disk, directory, true));
     MOLDAU_TRY(logs, list_marked_logs(disk, directory, journal));
     MOLDAU_TRY(incomplete, mark_incomplete(disk, journal, logs));
     MOLDAU_TRY(summary, restore_logs(disk, directory, journal, logs));
@@ -254,7 +290,7 @@ Result<> KeptJournal::restore_and_remove() {
         unrestored_.emplace();
         return {};
     }
-    MOLDAU_TRY(journal, load_journal(disk_, directory_, false));
+    MOLDAU_TRY(journal, scan_journal(disk_, directory_, false));
     MOLDAU_TRY(logs, list_marked_logs(disk_, directory_, journal));
     // The other logs may be in use by now.
     if (unrestored_) std::erase_if(logs, [this](const MarkedLog& log) { return !unrestored_->contains(log.token); });

@@ -12,12 +12,13 @@ namespace {
 /// Of the magic and the version, which precede the generation.
 constexpr std::size_t journal_magic_bytes = 8;
 
-struct FoundGroup {
+/// Adjacent groups of one generation.
+struct FoundGroups {
     std::uint64_t generation;
-    std::size_t position;
-    JournalGroup group;
-
-    std::size_t end() const { return position + journal_group_header_bytes + group.entries.size(); }
+    std::uint64_t first_sequence;
+    std::uint64_t last_sequence;
+    JournalRange range;
+    bool is_malformed;
 };
 
 JournalGroupId load_group_id(ByteView bytes) {
@@ -30,44 +31,57 @@ bool is_plausible(JournalGroupId id) {
 }
 
 /// Returns the intact groups of all generations, in the order of the file.
-std::vector<FoundGroup> find_groups(ByteView file) {
-    std::vector<FoundGroup> found;
-    for (std::size_t position = journal_file_header_bytes; position + journal_group_header_bytes <= file.size();) {
-        const JournalGroupId id = load_group_id(file.subspan(position));
-        const auto group = is_plausible(id) ? parse_group(file.subspan(position), id.generation) : std::nullopt;
-        if (group) found.push_back({id.generation, position, *group});
-        position = group ? found.back().end() : position + 1;
+std::vector<FoundGroups> find_groups(JournalBytes& file) {
+    std::vector<FoundGroups> found;
+    for (std::uint64_t position = journal_file_header_bytes; position + journal_group_header_bytes <= file.size();) {
+        const JournalGroupId id = load_group_id(file.from(position, journal_group_header_bytes));
+        const auto group = is_plausible(id) ? parse_group(file, position, id.generation) : std::nullopt;
+        if (!group) {
+            ++position;
+            continue;
+        }
+        const bool is_malformed = !has_whole_entries(*group);
+        if (found.empty() || found.back().generation != id.generation || found.back().range.end != position ||
+            found.back().is_malformed != is_malformed)
+            found.push_back({id.generation, id.sequence, id.sequence, {position, position}, is_malformed});
+        found.back().last_sequence = id.sequence;
+        found.back().range.end = position = group->end_position;
     }
     return found;
 }
 
-}  // namespace
-
-bool has_checksum_of_this_version(ByteView file) {
+ByteView header_after_magic(JournalBytes& file) {
     MOLDAU_ASSERT(file.size() >= journal_file_header_bytes);
-    const auto expected = encode_journal_file_header(load_group_id(file.subspan(journal_magic_bytes)));
-    return std::ranges::equal(ByteView(expected).subspan(journal_magic_bytes),
-                              file.first(journal_file_header_bytes).subspan(journal_magic_bytes));
+    return file.from(0, journal_file_header_bytes).first(journal_file_header_bytes).subspan(journal_magic_bytes);
 }
 
-std::optional<SalvagedJournal> salvage_journal(ByteView file) {
-    std::vector<FoundGroup> groups = find_groups(file);
+}  // namespace
+
+bool has_checksum_of_this_version(JournalBytes& file) {
+    const ByteView stored = header_after_magic(file);
+    const auto expected = encode_journal_file_header(load_group_id(stored));
+    return std::ranges::equal(ByteView(expected).subspan(journal_magic_bytes), stored);
+}
+
+std::optional<SalvagedJournal> salvage_journal(JournalBytes& file) {
+    std::vector<FoundGroups> groups = find_groups(file);
     if (groups.empty()) return std::nullopt;
     // Reused space still holds groups of earlier generations.
     const std::uint64_t generation = has_checksum_of_this_version(file)
-                                         ? load_group_id(file.subspan(journal_magic_bytes)).generation
-                                         : std::ranges::max(groups, {}, &FoundGroup::generation).generation;
-    std::erase_if(groups, [generation](const FoundGroup& each) { return each.generation != generation; });
+                                         ? load_group_id(header_after_magic(file)).generation
+                                         : std::ranges::max(groups, {}, &FoundGroups::generation).generation;
+    std::erase_if(groups, [generation](const FoundGroups& each) { return each.generation != generation; });
     if (groups.empty()) return std::nullopt;
 
-    SalvagedJournal salvaged{{{generation, groups.front().group.sequence}, 0, journal_file_header_bytes, {}}, {}};
+    SalvagedJournal salvaged{{{generation, groups.front().first_sequence}, 0, journal_file_header_bytes, {}}, {}};
     JournalContent& content = salvaged.content;
-    for (const FoundGroup& each : groups) {
-        if (each.position > content.end_position)
-            salvaged.damaged_parts.push_back(file.first(each.position).subspan(content.end_position));
-        if (!parse_entries(each.group.entries, content.entries)) salvaged.damaged_parts.push_back(each.group.entries);
-        content.end_position = each.end();
-        content.next_sequence = each.group.sequence + 1;
+    for (const FoundGroups& each : groups) {
+        if (each.range.begin > content.end_position)
+            salvaged.damaged_parts.push_back({content.end_position, each.range.begin});
+        if (each.is_malformed) salvaged.damaged_parts.push_back(each.range);
+        content.intact.push_back(each.range);
+        content.end_position = each.range.end;
+        content.next_sequence = each.last_sequence + 1;
     }
     return salvaged;
 }

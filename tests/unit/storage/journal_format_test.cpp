@@ -1,6 +1,9 @@
 #include <gtest/gtest.h>
 
+#include <moldau/storage/journal_bytes.h>
 #include <moldau/storage/journal_format.h>
+
+#include "log_fixture.h"
 
 namespace moldau::storage {
 namespace {
@@ -24,12 +27,24 @@ Bytes journal_of(std::uint64_t generation, std::initializer_list<std::string_vie
 }
 
 /// Returns the entries' bytes separated by blanks, or the error.
-std::string parsed_text(ByteView file) {
+std::string entries_of(JournalBytes file) {
     const auto content = parse_journal(file);
     if (!content) return content.error().message;
     std::string text;
-    for (const JournalEntry& entry : content->value_or(JournalContent{}).entries)
+    EXPECT_TRUE(for_each_entry(file, content->value_or(JournalContent{}), [&](const JournalEntry& entry) {
         text += fmt::format("{} ", text_of(entry.bytes));
+        return Result<>();
+    }));
+    return text;
+}
+
+/// Also checks that no size of the window changes the result.
+std::string parsed_text(ByteView file) {
+    std::string text = entries_of(JournalBytes(file));
+    runtime::MemoryDisk disk;
+    EXPECT_TRUE(disk.create_directories("/data") && runtime::overwrite(disk, "/data/journal", file));
+    for (std::size_t window = 1; window < 70; ++window)
+        EXPECT_EQ(entries_of({disk.open("/data/journal", runtime::OpenMode::read).value(), file.size(), window}), text);
     return text;
 }
 

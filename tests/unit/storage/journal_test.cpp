@@ -1,6 +1,7 @@
 // Logs that the flush scheduler makes durable by the journal, and what a start finds of them.
 
 #include <moldau/storage/flush_scheduler.h>
+#include <moldau/storage/journal_bytes.h>
 #include <moldau/storage/journal_replay.h>
 #include <moldau/storage/log_directory.h>
 #include <moldau/storage/new_partitions.h>
@@ -54,6 +55,15 @@ class JournalTest : public LogTest {
         EXPECT_TRUE(replayed) << replayed.error().message;
         open();
         return replayed.value_or(JournalSummary{});
+    }
+    static JournalContent content_of(ByteView file) {
+        JournalBytes bytes(file);
+        return parse_journal(bytes).value().value_or(JournalContent{});
+    }
+    void replace_journal(JournalOptions with) {
+        with.directory = "/data";
+        scheduler = std::make_unique<FlushScheduler>(disk, shard, FlushConfig{}, [](Log&) {});
+        scheduler->use_journal(std::make_shared<Journal>(disk, std::move(with)));
     }
     bool is_segment_synced() { return disk.durable(path(0, suffix::log)) == disk.content(path(0, suffix::log)); }
 
@@ -177,6 +187,33 @@ TEST_F(JournalTest, ReusedSpaceLosesNothing) {
     EXPECT_EQ(log->log_end(), end);
 }
 
+TEST_F(JournalTest, JournalLargerThanAPortionIsReplayedWhole) {
+    replace_journal({"", 128 << 20});
+    const JournalToken token = [this] {
+        append_durably();
+        JournalBytes bytes(disk.content("/data/.moldau-journal-1"));
+        return JournalToken{load_big_endian<std::uint64_t>(
+            bytes.from(journal_file_header_bytes + journal_group_header_bytes, sizeof(JournalToken)).data())};
+    }();
+    Bytes segment = disk.content(path(0, suffix::log));
+    cut_power();
+    Bytes& file = disk.content("/data/.moldau-journal-1");
+    const JournalContent content = content_of(file);
+    file.resize(content.end_position);
+    for (std::uint8_t i = 0; i < 40; ++i) {
+        Bytes entry(JournalEntry::header_bytes + (1 << 20), i);
+        const ByteView bytes = ByteView(entry).subspan(JournalEntry::header_bytes);
+        JournalEntry{token, Offset(0), static_cast<std::uint32_t>(segment.size()), bytes}.encode_header(entry.data());
+        const auto header = encode_journal_group_header({content.first_group.generation, content.next_sequence + i},
+                                                        std::array<ByteView, 1>{entry});
+        file.insert(file.end(), header.begin(), header.end());
+        file.insert(file.end(), entry.begin(), entry.end());
+        segment.insert(segment.end(), bytes.begin(), bytes.end());
+    }
+    EXPECT_EQ(replay_journal(disk, "/data").value().partitions, 1U);
+    EXPECT_TRUE(text_of(disk.durable(path(0, suffix::log))) == text_of(segment));
+}
+
 TEST_F(JournalTest, TruncatedRecordsDoNotReturn) {
     append_durably();
     append_durably();
@@ -237,7 +274,7 @@ TEST_F(JournalTest, DamagedEndOfTheOlderFileIsReported) {
     while (!disk.has("/data/.moldau-journal-0")) append_durably();
     kill();
     Bytes& older = disk.content("/data/.moldau-journal-1");
-    older[parse_journal(older).value().value_or(JournalContent{}).end_position - 1] ^= 1;
+    older[content_of(older).end_position - 1] ^= 1;
     EXPECT_TRUE(restart().damage.starts_with("/data/.moldau-journal-1: the group at position"));
 }
 
@@ -247,7 +284,7 @@ TEST_F(JournalTest, DamageOfObsoleteEntriesConcernsNoLog) {
     cut_power();
     Bytes& file = disk.content("/data/.moldau-journal-1");
     const Bytes whole = file;
-    const std::size_t end = parse_journal(whole).value().value_or(JournalContent{}).end_position;
+    const std::size_t end = content_of(whole).end_position;
     for (std::size_t at = 0; at < end / 2; ++at) {
         file = whole;
         file[at] ^= 2;
@@ -263,8 +300,7 @@ TEST_F(JournalTest, DamageOfObsoleteEntriesConcernsNoLog) {
 TEST_F(JournalTest, DamageAndPowerCutNeverShortenALogSilently) {
     for (int i = 0; i < 3; ++i) append_durably();
     cut_power();
-    const std::size_t end =
-        parse_journal(disk.content("/data/.moldau-journal-1")).value().value_or(JournalContent{}).end_position;
+    const std::size_t end = content_of(disk.content("/data/.moldau-journal-1")).end_position;
     const std::size_t last_group = end - (end - journal_file_header_bytes) / 3;
     for (std::size_t at = 0; at < last_group; ++at) {
         runtime::MemoryDisk image;
@@ -288,7 +324,7 @@ TEST_F(JournalTest, RemainsOfALostEntryMarkItsLog) {
     disk.content(path(0, suffix::log)) = synced;
     // The only later group is obsolete, so that no intact entry shows the power cut.
     Bytes& file = disk.content("/data/.moldau-journal-1");
-    const JournalContent content = parse_journal(file).value().value_or(JournalContent{});
+    const JournalContent content = content_of(file);
     const auto later = encode_journal_group_header({content.first_group.generation, content.next_sequence}, {});
     std::ranges::copy(later, file.begin() + static_cast<std::ptrdiff_t>(content.end_position));
     file[content.end_position - 1] ^= 1;
