@@ -356,15 +356,18 @@ Result<> LogDirectory::keep_spare_file() {
     return change([&] { return spare_file_.keep(); });
 }
 
-std::shared_ptr<Journal> LogDirectory::make_journal(std::uint64_t max_bytes, std::uint64_t random) {
-    max_bytes = std::min(max_bytes, total_bytes_.load() / journal_share);
+std::shared_ptr<Journal> LogDirectory::make_journal(std::optional<std::uint64_t> size_bytes, std::uint64_t random) {
+    constexpr std::uint64_t base_bytes = 128 << 20;
+    constexpr std::uint64_t largest_bytes = 1 << 30;  // a start after a crash reads all of it
+    const std::uint64_t max_bytes = std::min(size_bytes.value_or(largest_bytes), total_bytes_.load() / journal_share);
     if (max_bytes == 0) return nullptr;
     const auto reserve = [this](std::size_t size_bytes) {
         if (!has_room(false, size_bytes)) return false;
         note_appended(size_bytes);
         return true;
     };
-    return std::make_shared<Journal>(disk_, JournalOptions{path_, max_bytes, random, reserve});
+    return std::make_shared<Journal>(
+        disk_, JournalOptions{path_, max_bytes, random, reserve, size_bytes.value_or(base_bytes)});
 }
 
 Result<> LogDirectory::refresh_free_space() {

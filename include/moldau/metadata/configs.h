@@ -153,7 +153,6 @@ struct BrokerConfig {
     std::int64_t retention_check_interval_ms = 300'000;
     std::int64_t initial_task_delay_ms = 30'000;
     std::int64_t high_watermark_checkpoint_interval_ms = 5'000;
-    std::int32_t journal_bytes = 128 << 20;
     bool cleaner_enabled = true;
     std::int64_t cleaner_backoff_ms = 15'000;
     std::int64_t cleaner_map_bytes = 134'217'728;

@@ -22,6 +22,8 @@ struct JournalOptions {
     std::uint64_t random = 0;     ///< for the first generation
     /// Returns true if the disk has room for that many more bytes. Called by the writer.
     std::function<bool(std::size_t)> reserve = [](std::size_t) { return true; };
+    /// The journal grows beyond this size only in proportion to the logs that use it.
+    std::uint64_t base_bytes = max_bytes;
 };
 
 class Journal : public std::enable_shared_from_this<Journal> {
@@ -69,6 +71,8 @@ class Journal : public std::enable_shared_from_this<Journal> {
     };
 
     std::uint64_t max_file_bytes() const { return options_.max_bytes / files_.size(); }
+    /// Returns the size to which a file may grow now.
+    std::uint64_t allowed_file_bytes() const;
     void write_pending();
     /// Returns the submissions of the next group; none when the writer is to end.
     std::vector<Submission> take_group();

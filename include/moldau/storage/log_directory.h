@@ -84,8 +84,9 @@ class LogDirectory {
     /// Replays and removes the journal of the last process, and marks the directory as not left cleanly. Waits.
     /// Requires: no partition is open.
     Result<> begin_writing();
-    /// Returns a new journal; null if `max_bytes` is 0. Requires: after begin_writing(), once.
-    std::shared_ptr<Journal> make_journal(std::uint64_t max_bytes, std::uint64_t random);
+    /// Returns a new journal; null if `size_bytes` is 0. Without a size it grows with the number of logs.
+    /// Requires: after begin_writing(), once.
+    std::shared_ptr<Journal> make_journal(std::optional<std::uint64_t> size_bytes, std::uint64_t random);
     // A failure of the device in what follows takes the directory offline: a sync is never tried again.
 
     /// What is not named stays as it was: it may be of a partition that could not be opened. Waits.

@@ -155,7 +155,6 @@ BrokerConfig ConfigView::broker() const {
     config.is_rack_aware = broker_value("replica.selector.class").has_value();  // there is only that one
     set(config.retention_check_interval_ms, "log.retention.check.interval.ms");
     set(config.initial_task_delay_ms, "log.initial.task.delay.ms");
-    set(config.journal_bytes, "moldau.journal.bytes");
     set(config.high_watermark_checkpoint_interval_ms, "replica.high.watermark.checkpoint.interval.ms");
     config.cleaner_enabled = parse_boolean(text("log.cleaner.enable"));
     set(config.cleaner_backoff_ms, "log.cleaner.backoff.ms");

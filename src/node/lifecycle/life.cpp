@@ -98,8 +98,10 @@ void Node::Life::make_tools() {
     const storage::FlushConfig flush{
         .checkpoint_delay = checkpoint_interval(), .max_journaled_logs = files / 2, .max_linger = linger};
     const bool confirms = metadata::parse_boolean(*settings.broker_value("moldau.leader.confirmation.enable"));
+    std::optional<std::uint64_t> journal_bytes;
+    if (const auto size = settings.broker_value("moldau.journal.bytes")) journal_bytes = metadata::parse_integer(*size);
     for (NodeDirectory& directory : open) {
-        const auto journal = directory.storage->make_journal(broker_config().journal_bytes, shard_.random().next());
+        const auto journal = directory.storage->make_journal(journal_bytes, shard_.random().next());
         for (runtime::Shard* shard : world_.shards) {
             auto tools = std::make_unique<replication::PartitionTools>(world_.disk, *shard, flush, files);
             if (journal) tools->flusher.use_journal(journal);

@@ -14,6 +14,8 @@ constexpr std::uint64_t largest_journal_backlog_bytes = 4 << 20;
 constexpr std::uint64_t smallest_growth_bytes = 64 << 10;
 /// Producers wait while the zeros are written.
 constexpr std::uint64_t largest_growth_bytes = 1 << 20;
+/// Each log syncs its segment once for each file, so this is the average gain of such a sync.
+constexpr std::uint64_t file_bytes_per_log = 192 << 10;
 constexpr std::size_t zeros_per_write = 4096;
 
 }  // namespace
@@ -27,6 +29,12 @@ std::size_t Journal::max_entry_bytes() const {
 
 std::size_t Journal::max_pending_bytes() const {
     return std::min(largest_journal_backlog_bytes, max_file_bytes() / 2);
+}
+
+// A log holds one pin at most.
+std::uint64_t Journal::allowed_file_bytes() const {
+    const auto logs = static_cast<std::uint64_t>(files_[0].pins.use_count() + files_[1].pins.use_count());
+    return std::min(std::max(logs * file_bytes_per_log, options_.base_bytes / files_.size()), max_file_bytes());
 }
 
 void Journal::subscribe(runtime::Shard& home, OnSwitch on_switch) {
@@ -57,7 +65,7 @@ std::vector<Journal::Submission> Journal::take_group() {
         std::uint64_t size = journal_file_header_bytes + journal_group_header_bytes;
         for (Submission& each : shared.pending) {
             size += each.entries.size();
-            if (!group.empty() && size > max_file_bytes()) break;
+            if (!group.empty() && size > allowed_file_bytes()) break;
             group.push_back(std::move(each));
         }
         shared.pending.erase(shared.pending.begin(), shared.pending.begin() + std::ssize(group));
@@ -95,7 +103,7 @@ Result<> Journal::grow(File& file, std::uint64_t size_bytes) {
     MOLDAU_ASSERT(file.handle && file.size_bytes <= max_file_bytes());
     if (size_bytes <= file.size_bytes) return {};
     const std::uint64_t step = std::clamp(file.size_bytes, smallest_growth_bytes, largest_growth_bytes);
-    const std::uint64_t target = std::min(std::max(size_bytes, file.size_bytes + step), max_file_bytes());
+    const std::uint64_t target = std::min(std::max(size_bytes, file.size_bytes + step), allowed_file_bytes());
     if (target < size_bytes || !options_.reserve(target - file.size_bytes))
         return fail(Errc::no_space, "the journal cannot grow");
     // Page by page, so that the page cache holds the file in small units: each sync writes only a few pages.

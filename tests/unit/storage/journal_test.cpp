@@ -214,6 +214,23 @@ TEST_F(JournalTest, JournalLargerThanAPortionIsReplayedWhole) {
     EXPECT_TRUE(text_of(disk.durable(path(0, suffix::log))) == text_of(segment));
 }
 
+TEST_F(JournalTest, FileGrowsWithTheLogsUpToTheLimit) {
+    const auto file_bytes_with = [this](std::size_t logs, std::uint64_t max_bytes) {
+        EXPECT_TRUE(remove_journal(disk, "/data"));
+        const auto journal = std::make_shared<Journal>(
+            disk, JournalOptions{.directory = "/data", .max_bytes = max_bytes, .base_bytes = 2 << 20});
+        std::vector<Journal::Pin> pins;
+        while (!disk.has("/data/.moldau-journal-0")) {
+            journal->submit(Bytes(100'000), shard, [&](const auto& pin) { pins.assign(logs, pin.value()); });
+            settle();
+        }
+        return disk.content("/data/.moldau-journal-1").size();
+    };
+    EXPECT_EQ(file_bytes_with(1, 8 << 20) >> 20, 1U);
+    EXPECT_EQ(file_bytes_with(16, 8 << 20) >> 20, 3U);
+    EXPECT_EQ(file_bytes_with(1000, 8 << 20) >> 20, 4U);
+}
+
 TEST_F(JournalTest, TruncatedRecordsDoNotReturn) {
     append_durably();
     append_durably();
