@@ -43,15 +43,17 @@ void FlushScheduler::note_change(Log& log, Entry& entry) {
 }
 
 void FlushScheduler::enqueue(Log& log, Entry& entry) {
-    if (entry.running) {
-        entry.again = true;
-        return;
-    }
     if (entry.queued) return;
+    if (!may_journal(log, entry)) return queue_for_segments(log, entry);
     entry.queued = true;
-    if (!may_journal(log, entry)) return queue_.push_back(&log);
     journal_queue_.push_back(&log);
     schedule_submission();
+}
+
+void FlushScheduler::queue_for_segments(Log& log, Entry& entry) {
+    entry.again = entry.running > 0;
+    entry.queued = !entry.again;
+    if (entry.queued) queue_.push_back(&log);
 }
 
 void FlushScheduler::start_queued() {
@@ -65,7 +67,7 @@ void FlushScheduler::start_queued() {
 }
 
 void FlushScheduler::start(Log& log, Entry& entry) {
-    MOLDAU_ASSERT(!entry.running && !entry.queued);
+    MOLDAU_ASSERT(entry.running == 0 && !entry.queued);
     const bool checkpoint = std::exchange(entry.checkpoint_due, false) && log.needs_checkpoint();
     const bool frees_journal = (std::exchange(entry.must_sync, false) || entry.forgotten) && entry.pin;
     if (!checkpoint && !frees_journal && !log.needs_flush()) return end_upkeep(entry);
@@ -80,7 +82,7 @@ void FlushScheduler::start(Log& log, Entry& entry) {
         if (!log.failure()) flush_later(log);
         return;
     }
-    entry.running = true;
+    ++entry.running;
     entry.begun_at = shard_.now();
     ++in_flight_;
     FlushJob job = std::move(*begun);
@@ -106,6 +108,7 @@ void FlushScheduler::finished(Log& log, FlushJob job, Result<FlushOutcome> outco
     Entry& entry = entries_[&log];
     MOLDAU_ASSERT(in_flight_ > 0);
     --in_flight_;
+    shard_.metrics().flushes.record(shard_.now() - entry.begun_at);
     if (!outcome) shard_.metrics().flush_failures.add();
     if (!log.failure()) unpin(log, entry);
     // A log that was admitted during this flush has its turn next.
@@ -115,9 +118,8 @@ void FlushScheduler::finished(Log& log, FlushJob job, Result<FlushOutcome> outco
 }
 
 void FlushScheduler::conclude(Log& log, Entry& entry, bool is_complete) {
-    MOLDAU_ASSERT(entry.running && !entry.queued);
-    entry.running = false;
-    shard_.metrics().flushes.record(shard_.now() - entry.begun_at);
+    MOLDAU_ASSERT(entry.running > 0);
+    --entry.running;
     const bool again = std::exchange(entry.again, false);
     if (entry.forgotten) {
         settled_.notify_all();
@@ -173,10 +175,10 @@ runtime::Task<void> FlushScheduler::forget(Log& log) {
     end_upkeep(entry);
     due_.erase({entry.flush_at, {log.name(), &log}});
     due_.erase({entry.checkpoint_at, {log.name(), &log}});
-    while (entries_.contains(&log) && entries_[&log].running) static_cast<void>(co_await settled_.wait());
+    while (entries_.contains(&log) && entries_[&log].running > 0) static_cast<void>(co_await settled_.wait());
     if (!entries_.contains(&log)) co_return;
     if (entries_[&log].pin && !log.failure()) start(log, entries_[&log]);
-    while (entries_.contains(&log) && entries_[&log].running) static_cast<void>(co_await settled_.wait());
+    while (entries_.contains(&log) && entries_[&log].running > 0) static_cast<void>(co_await settled_.wait());
     if (Entry& last = entries_[&log]; last.pin) {
         if (!log.failure()) log::warn("{} cannot be synced; the journal stays full until a restart", log.directory());
         abandoned_pins_.push_back(last.pin);

@@ -238,7 +238,7 @@ void Log::remove_expired_producers(Timestamp now) {
 }
 
 Result<FlushJob> Log::begin_flush(FlushKind kind, JournalToken next_token) {
-    MOLDAU_ASSERT(!flush_in_flight_);
+    MOLDAU_ASSERT(!flush_in_flight());
     if (failure_) return std::unexpected(*failure_);
     if (truncation_unsynced_) {
         if (auto prepared = prepare_truncation_flush(); !prepared) return not_done(std::move(prepared).error());
@@ -338,7 +338,7 @@ void Log::finish_flush(FlushJob job, const Result<FlushOutcome>& outcome) {
 }
 
 Result<> Log::close() {
-    MOLDAU_ASSERT(!flush_in_flight_);
+    MOLDAU_ASSERT(!flush_in_flight());
     if (failure_) return std::unexpected(*failure_);
     if (!settled_) {
         MOLDAU_TRY(job, begin_flush(FlushKind::checkpoint));

@@ -114,7 +114,7 @@ Result<Bytes> Log::snapshot_at_segment(std::size_t index) {
     }
     const Offset end = segments_[index]->base();
     // A checkpoint may be writing this very file.
-    if (flush_in_flight_ && index + 1 == segments_.size() && snapshots_.offsets().contains(end))
+    if (flush_in_flight() && index + 1 == segments_.size() && snapshots_.offsets().contains(end))
         return fail(Errc::would_block, "a flush is in flight");
     for (; next < index; ++next) MOLDAU_CHECK(replay_segment(*segments_[next], segments_[next]->base(), producers));
     snapshots_.remove(end);
@@ -185,7 +185,7 @@ Result<> Log::collect_aborted(Offset from, Offset end, std::vector<AbortedTransa
 Result<> Log::restart_at(const LogState& state, Timestamp now) {
     if (failure_) return std::unexpected(*failure_);
     MOLDAU_ASSERT(state.end > log_end_ && state.epochs.earliest());
-    if (segments_.size() > 1 || size_bytes() > 0 || flush_in_flight_ || truncation_unsynced_ || has_journal_entries_)
+    if (segments_.size() > 1 || size_bytes() > 0 || flush_in_flight() || truncation_unsynced_ || has_journal_entries_)
         return fail(Errc::would_block, "the replica has not released its segments yet");
     ProducerState producers;
     MOLDAU_CHECK(producers.decode_snapshot(state.producer_snapshot, state.end));

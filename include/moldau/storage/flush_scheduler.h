@@ -1,8 +1,8 @@
 #pragma once
-// Makes the logs of one shard durable. One flush of a log at a time serves everything appended since the last began
-// (group commit). Small flushes of all logs share a sync of the journal; others sync their segments, several logs at
-// once. Records that nobody waits for follow within seconds. Owned by the node, one a shard, on that shard; outlives no
-// log that it was given: forget() it first.
+// Makes the logs of one shard durable. A flush serves everything appended since the last began (group commit). Small
+// flushes of all logs share a sync of the journal, and those of one log may overlap. Others sync their segments,
+// several logs at once. Records that nobody waits for follow within seconds. Owned by the node, one a shard, on that
+// shard; outlives no log that it was given: forget() it first.
 
 #include <cstdint>
 #include <functional>
@@ -58,7 +58,7 @@ class FlushScheduler {
     enum class Upkeep : std::uint8_t { none, queued, admitted };
 
     struct Entry {
-        bool running = false;
+        std::size_t running = 0;  // several only by the journal
         bool queued = false;  // in queue_ or journal_queue_
         bool again = false;   // asked for while running
         bool forgotten = false;
@@ -66,7 +66,7 @@ class FlushScheduler {
         bool must_sync = false;  // the next flush may not use the journal
         Upkeep upkeep = Upkeep::none;
         Journal::Pin pin;                 // of its oldest journal entry whose segment is not synced
-        runtime::TimePoint begun_at{};    // the flush in flight
+        runtime::TimePoint begun_at{};    // the FlushJob in flight
         runtime::TimePoint changed_at = runtime::never;  // first since the last checkpoint
         runtime::TimePoint checkpoint_at = runtime::never;
         runtime::TimePoint flush_at = runtime::never;
@@ -74,9 +74,12 @@ class FlushScheduler {
     struct JournaledLog {
         Log* log;
         JournalFlush flush;
+        runtime::TimePoint begun_at;
     };
 
     void enqueue(Log& log, Entry& entry);
+    /// For a flush that cannot use the journal now. It follows the log's flushes in flight.
+    void queue_for_segments(Log& log, Entry& entry);
     void start_queued();
     void start(Log& log, Entry& entry);
     void finished(Log& log, FlushJob job, Result<FlushOutcome> outcome);

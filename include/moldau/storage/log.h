@@ -171,11 +171,11 @@ class Log {
     void on_high_watermark(Offset high_watermark) { producers_.on_high_watermark(high_watermark); }
     void remove_expired_producers(Timestamp now);
 
-    // Durability. At most one flush at a time.
+    // Durability. A FlushJob overlaps with no other flush. Journal flushes may overlap, and end in their order.
     /// Also when a write was taken back, and may be there again after a crash.
     bool needs_flush() const;
     bool needs_checkpoint() const { return recovery_point_ < log_end_; }
-    bool flush_in_flight() const { return flush_in_flight_; }
+    bool flush_in_flight() const { return flush_in_flight_ || journal_flushes_ > 0; }
     /// `checkpoint`: also leaves the indexes and, where much was appended since the last, a producer snapshot on disk,
     /// so that recovery_point() may advance. `next_token`: a new one, if later flushes should be able to use the
     /// journal.
@@ -387,7 +387,10 @@ class Log {
     bool directory_dirty_ = false;             // the next flush must sync segments and directory
     std::optional<Error> checkpoint_refused_;  // a shortage that the last one found
     bool settled_ = false;                     // a start after a clean stop finds on disk all that it needs
-    bool flush_in_flight_ = false;
+    bool flush_in_flight_ = false;             // a FlushJob
+    std::size_t journal_flushes_ = 0;          // in flight
+    std::uint64_t submitted_bytes_ = 0;        // of the active segment, up to the end of the last of these
+    bool has_journal_gap_ = false;             // one has found no room, so the later ones prove nothing
     bool truncation_unsynced_ = false;
     std::uint64_t truncations_ = 0;  // a flush that began before one proves nothing about the end
 

@@ -61,16 +61,15 @@ void FlushScheduler::submit_queued() {
     for (; next != journal_queue_.end() && submitted_bytes_ + entries.size() <= journal_->max_pending_bytes(); ++next) {
         Log& log = **next;
         Entry& entry = entries_[&log];
-        MOLDAU_ASSERT(entry.queued && !entry.running);
+        MOLDAU_ASSERT(entry.queued);
         const auto flush = may_journal(log, entry) ? log.begin_journal_flush(entries) : std::nullopt;
         if (!flush) {
-            queue_.push_back(&log);
+            queue_for_segments(log, entry);
             continue;
         }
         entry.queued = false;
-        entry.running = true;
-        entry.begun_at = now;
-        logs.push_back({&log, *flush});
+        ++entry.running;
+        logs.push_back({&log, *flush, now});
     }
     journal_queue_.erase(journal_queue_.begin(), next);
     start_queued();
@@ -87,7 +86,7 @@ void FlushScheduler::on_journaled(const std::vector<JournaledLog>& logs, std::si
                                   const Result<Journal::Pin>& pin) {
     MOLDAU_ASSERT(submitted_bytes_ >= size_bytes);
     submitted_bytes_ -= size_bytes;
-    linger_.on_written(entries_[logs.front().log].begun_at, shard_.now());
+    linger_.on_written(logs.front().begun_at, shard_.now());
     metrics::ShardMetrics& metrics = shard_.metrics();
     const Result<> outcome = pin ? Result<>() : std::unexpected(pin.error());
     if (pin) {
@@ -96,7 +95,9 @@ void FlushScheduler::on_journaled(const std::vector<JournaledLog>& logs, std::si
     } else {
         (is_shortage(pin.error()) ? metrics.journal_overflows : metrics.flush_failures).add(logs.size());
     }
-    for (const auto& [log, flush] : logs) {
+    const runtime::TimePoint now = shard_.now();
+    for (const auto& [log, flush, begun_at] : logs) {
+        metrics.flushes.record(now - begun_at);
         log->finish_journal_flush(flush, outcome);
         Entry& entry = entries_[log];
         // The oldest pin stays, because it keeps all later entries of the log too.

@@ -17,6 +17,8 @@ std::uint64_t Log::unflushed_bytes() const {
 
 // Changed leader epochs need no flush of their own: recovery finds them in the batches after the recovery point.
 bool Log::can_journal(std::size_t max_bytes) const {
+    if (flush_in_flight_ || has_journal_gap_) return false;
+    if (journal_flushes_ > 0 && submitted_bytes_ >= segments_.back()->size_bytes()) return false;
     const std::uint64_t size = unflushed_bytes();
     return journal_token_ != JournalToken::none && !failure_ && !directory_dirty_ && !truncation_unsynced_ &&
            size > 0 && size <= max_bytes && segments_.back()->size_bytes() <= UINT32_MAX;
@@ -33,30 +35,35 @@ void Log::keep_journal_copy(std::span<const ByteView> batches, std::uint64_t byt
 }
 
 std::optional<JournalFlush> Log::begin_journal_flush(Bytes& entries) {
-    MOLDAU_ASSERT(!flush_in_flight_ && can_journal(SIZE_MAX) && active().dirty);
+    MOLDAU_ASSERT(can_journal(SIZE_MAX) && active().dirty);
+    const std::uint64_t position = journal_flushes_ > 0 ? submitted_bytes_ : active().flushed_bytes;
     const std::size_t start = entries.size();
-    entries.resize(start + JournalEntry::header_bytes + unflushed_bytes());
+    entries.resize(start + JournalEntry::header_bytes + active().size_bytes() - position);
     const MutableBytes copy = MutableBytes(entries).subspan(start + JournalEntry::header_bytes);
     if (const Bytes kept = std::exchange(journal_copy_, {}); kept.size() == copy.size()) {
         std::ranges::copy(kept, copy.begin());
     } else if (const auto file = active().file();
-               !file || (*file)->read_at(copy, active().flushed_bytes).value_or(0) != copy.size()) {
+               !file || (*file)->read_at(copy, position).value_or(0) != copy.size()) {
         entries.resize(start);
         return std::nullopt;
     }
-    JournalEntry{journal_token_, active().base(), static_cast<std::uint32_t>(active().flushed_bytes), copy}
-        .encode_header(&entries[start]);
-    flush_in_flight_ = has_journal_entries_ = true;
+    JournalEntry{journal_token_, active().base(), static_cast<std::uint32_t>(position), copy}.encode_header(
+        &entries[start]);
+    has_journal_entries_ = true;
+    ++journal_flushes_;
+    submitted_bytes_ = active().size_bytes();
     return JournalFlush{
         .covers_to = log_end_, .truncations = truncations_, .end = {active().base(), active().size_bytes()}};
 }
 
 void Log::finish_journal_flush(const JournalFlush& flush, const Result<>& outcome) {
-    MOLDAU_ASSERT(flush_in_flight_);
-    flush_in_flight_ = false;
+    MOLDAU_ASSERT(journal_flushes_ > 0);
+    const bool is_durable = outcome && !has_journal_gap_;
+    --journal_flushes_;
+    has_journal_gap_ = !is_durable && journal_flushes_ > 0;
     if (failure_) return;
     if (!outcome && !is_shortage(outcome.error())) static_cast<void>(broken(outcome.error()));
-    if (outcome && flush.truncations == truncations_) advance_durable_end(flush.covers_to, flush.end);
+    if (is_durable && flush.truncations == truncations_) advance_durable_end(flush.covers_to, flush.end);
 }
 
 void Log::advance_durable_end(Offset offset, SegmentPosition end) {

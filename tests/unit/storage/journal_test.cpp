@@ -36,6 +36,12 @@ class JournalTest : public LogTest {
         settle();
         ASSERT_EQ(log->durable_end(), log->log_end());
     }
+    void append_and_submit(const Produced& produced = {}) {
+        ASSERT_TRUE(append(1, produced));
+        scheduler->flush_now(*log);
+        while (shard.run_ready()) {
+        }
+    }
     void pass(runtime::Duration time) {
         for (; time > 0s; time -= 1s) {
             shard.advance(1s);
@@ -94,6 +100,43 @@ TEST_F(JournalTest, AppendsLingerAfterWritesThatOverlapped) {
     shard.advance(1ms);
     settle();
     EXPECT_EQ(log->durable_end(), log->log_end());
+}
+
+TEST_F(JournalTest, OverlappingFlushesOfALogShareASync) {
+    append_durably();
+    const std::size_t before = disk.syncs;
+    for (int i = 0; i < 3; ++i) append_and_submit();
+    settle();
+    EXPECT_EQ(disk.syncs - before, 1U);
+    EXPECT_EQ(log->durable_end(), Offset(5));
+    cut_power();
+    restart();
+    EXPECT_EQ(log->log_end(), Offset(5));
+    expect_all_readable();
+}
+
+TEST_F(JournalTest, FlushAfterOneWithoutRoomMakesNothingDurable) {
+    Bytes entries;
+    std::array<JournalFlush, 3> flushes;
+    for (JournalFlush& flush : flushes) {
+        ASSERT_TRUE(append());
+        flush = log->begin_journal_flush(entries).value_or(JournalFlush{});
+    }
+    log->finish_journal_flush(flushes[0], {});
+    log->finish_journal_flush(flushes[1], fail(Errc::no_space, "the journal is full"));
+    log->finish_journal_flush(flushes[2], {});
+    EXPECT_EQ(log->durable_end(), Offset(2));
+}
+
+TEST_F(JournalTest, TruncationVoidsAllFlushesInFlight) {
+    for (int i = 0; i < 3; ++i) append_and_submit();
+    ASSERT_TRUE(log->begin_truncation(Offset(1), wall_now));
+    scheduler->flush_now(*log);
+    settle();
+    EXPECT_EQ(log->durable_end(), Offset(1));
+    cut_power();
+    restart();
+    EXPECT_EQ(log->log_end(), Offset(1));
 }
 
 TEST_F(JournalTest, OneSyncCoversSeveralLogs) {
