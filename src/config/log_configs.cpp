@@ -132,7 +132,7 @@ const std::array<ConfigDef, 122> log_config_table{{
      "Largest size of the journal, by which one sync covers small batches of all partitions; 0 turns it off. "
      "Unset: 128 MiB to 1 GiB, by the number of partitions."},
     {"moldau.journal.linger.max.us", integer, "1000", between(0, 100'000), low, read_only, works,
-     "Longest time for which a shard under load gathers appends for one sync of the journal; 0 turns that off."},
+     "Longest time for which the journal gathers appends for its next sync; 0 turns that off."},
     {"moldau.leader.confirmation.enable", boolean, "true", any, medium, read_only, works,
      "Whether a leader or coordinator that may have been replaced rejects clients. false: it serves, as Kafka does."},
     {"moldau.metrics.kafka.exporter.names", boolean, "true", any, low, cluster_wide, works,

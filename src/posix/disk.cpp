@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <moldau/posix/disk.h>
+#include <moldau/runtime/wakeup.h>
 
 #include "io_pool.h"
 #include "posix_file.h"
@@ -217,6 +218,10 @@ void PosixDisk::post_blocking(runtime::Work& work) {
 
 void PosixDisk::post_journal_write(runtime::Work& work) {
     journals_->post(work);
+}
+
+void PosixDisk::pause_journal_write(runtime::Wakeup& wakeup, runtime::Duration limit) {
+    wakeup.wait_for(limit);
 }
 
 void PosixDisk::post_sync(runtime::Work& work) {

@@ -18,7 +18,7 @@ FlushScheduler::~FlushScheduler() {
 void FlushScheduler::flush_now(Log& log) {
     Entry& entry = entries_[&log];
     if (entry.forgotten) return;
-    if (submitted_bytes_ > 0) linger_.on_overlap();
+    ++entry.awaited;
     note_change(log, entry);
     enqueue(log, entry);
     start_queued();
@@ -68,6 +68,7 @@ void FlushScheduler::start_queued() {
 
 void FlushScheduler::start(Log& log, Entry& entry) {
     MOLDAU_ASSERT(entry.running == 0 && !entry.queued);
+    entry.awaited = 0;
     const bool checkpoint = std::exchange(entry.checkpoint_due, false) && log.needs_checkpoint();
     const bool frees_journal = (std::exchange(entry.must_sync, false) || entry.forgotten) && entry.pin;
     if (!checkpoint && !frees_journal && !log.needs_flush()) return end_upkeep(entry);

@@ -356,7 +356,8 @@ Result<> LogDirectory::keep_spare_file() {
     return change([&] { return spare_file_.keep(); });
 }
 
-std::shared_ptr<Journal> LogDirectory::make_journal(std::optional<std::uint64_t> size_bytes, std::uint64_t random) {
+std::shared_ptr<Journal> LogDirectory::make_journal(std::optional<std::uint64_t> size_bytes,
+                                                    runtime::Duration max_linger, std::uint64_t random) {
     constexpr std::uint64_t base_bytes = 128 << 20;
     constexpr std::uint64_t largest_bytes = 1 << 30;  // a start after a crash reads all of it
     const std::uint64_t max_bytes = std::min(size_bytes.value_or(largest_bytes), total_bytes_.load() / journal_share);
@@ -367,7 +368,7 @@ std::shared_ptr<Journal> LogDirectory::make_journal(std::optional<std::uint64_t>
         return true;
     };
     return std::make_shared<Journal>(
-        disk_, JournalOptions{path_, max_bytes, random, reserve, size_bytes.value_or(base_bytes)});
+        disk_, JournalOptions{path_, max_bytes, random, reserve, size_bytes.value_or(base_bytes), max_linger});
 }
 
 Result<> LogDirectory::refresh_free_space() {

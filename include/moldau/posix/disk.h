@@ -46,6 +46,7 @@ class PosixDisk final : public runtime::Disk {
     void post_blocking(runtime::Work& work) override;
     void post_sync(runtime::Work& work) override;
     void post_journal_write(runtime::Work& work) override;
+    void pause_journal_write(runtime::Wakeup& wakeup, runtime::Duration limit) override;
 
  private:
     /// Returns the activity of the innermost watched directory that holds `path`; null if there is none.

@@ -77,6 +77,7 @@ class DirectoryLock {
 };
 
 class DiskActivity;
+class Wakeup;
 
 /// A file system. Paths are absolute or relative to where the process started. Creating, renaming and removing are
 /// durable only after sync_directory of the directory that holds the name.
@@ -111,6 +112,8 @@ class Disk {
     virtual void post_sync(Work& work) { post_blocking(work); }
     /// The same for the writer of a journal. It gets a thread at once, so it does not wait for the syncs of segments.
     virtual void post_journal_write(Work& work) { post_sync(work); }
+    /// Blocks that writer until `wakeup` is notified, for at most `limit`. A disk without threads returns at once.
+    virtual void pause_journal_write(Wakeup& /*wakeup*/, Duration /*limit*/) {}
 };
 
 /// Runs `callable`, which may wait for the device, on the I/O pool and brings its result home. Requires: on `home`.

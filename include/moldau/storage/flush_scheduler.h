@@ -13,7 +13,6 @@
 
 #include <moldau/runtime/async.h>
 #include <moldau/storage/journal.h>
-#include <moldau/storage/journal_linger.h>
 #include <moldau/storage/log.h>
 
 namespace moldau::storage {
@@ -23,7 +22,6 @@ struct FlushConfig {
     runtime::Duration unwaited_delay = std::chrono::seconds(2);    ///< until records that nobody waits for are flushed
     runtime::Duration checkpoint_delay = std::chrono::seconds(5);  ///< until a changed log's recovery point follows
     std::size_t max_journaled_logs = SIZE_MAX;  ///< each keeps a file open until its segment is synced
-    runtime::Duration max_linger{};             ///< moldau.journal.linger.max.us
 };
 
 class FlushScheduler {
@@ -61,6 +59,7 @@ class FlushScheduler {
         std::size_t running = 0;  // several only by the journal
         bool queued = false;  // in queue_ or journal_queue_
         bool again = false;   // asked for while running
+        std::size_t awaited = 0;  // calls of flush_now() since the last flush began
         bool forgotten = false;
         bool checkpoint_due = false;
         bool must_sync = false;  // the next flush may not use the journal
@@ -119,7 +118,6 @@ class FlushScheduler {
     std::shared_ptr<Journal> journal_;
     std::vector<Log*> journal_queue_;
     bool has_scheduled_submission_ = false;
-    JournalLinger linger_{config_.max_linger};
     std::size_t submitted_bytes_ = 0;                    // not durable yet
     std::set<std::pair<TopicPartition, Log*>> pinning_;  // the logs with a pin
     std::vector<Journal::Pin> abandoned_pins_;           // of forgotten logs that could not be synced

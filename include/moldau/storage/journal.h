@@ -12,7 +12,9 @@
 
 #include <moldau/runtime/disk.h>
 #include <moldau/runtime/guarded.h>
+#include <moldau/runtime/wakeup.h>
 #include <moldau/storage/journal_format.h>
+#include <moldau/storage/journal_linger.h>
 
 namespace moldau::storage {
 
@@ -24,6 +26,7 @@ struct JournalOptions {
     std::function<bool(std::size_t)> reserve = [](std::size_t) { return true; };
     /// The journal grows beyond this size only in proportion to the logs that use it.
     std::uint64_t base_bytes = max_bytes;
+    runtime::Duration max_linger{};  ///< moldau.journal.linger.max.us
 };
 
 class Journal : public std::enable_shared_from_this<Journal> {
@@ -45,12 +48,14 @@ class Journal : public std::enable_shared_from_this<Journal> {
 
     /// `on_switch` is called on `home`.
     void subscribe(runtime::Shard& home, OnSwitch on_switch);
-    /// Makes encoded entries durable, together with all others that wait. `done` is called on `home`.
-    void submit(Bytes entries, runtime::Shard& home, Done done);
+    /// Makes the encoded entries of so many `appends` durable, together with all others that wait. `done` is called on
+    /// `home`, in the order of the submissions.
+    void submit(Bytes entries, std::size_t appends, runtime::Shard& home, Done done);
 
  private:
     struct Submission {
         Bytes entries;
+        std::size_t appends;
         runtime::Shard* home;
         Done done;
     };
@@ -61,6 +66,8 @@ class Journal : public std::enable_shared_from_this<Journal> {
     struct Shared {
         std::vector<Submission> pending;
         std::vector<Subscriber> subscribers;
+        std::size_t pending_appends = 0;
+        std::size_t awaited_appends = 0;  ///< that end the pause of the writer; 0 if it does not pause
         bool has_writer = false;
     };
     struct File {
@@ -76,6 +83,7 @@ class Journal : public std::enable_shared_from_this<Journal> {
     void write_pending();
     /// Returns the submissions of the next group; none when the writer is to end.
     std::vector<Submission> take_group();
+    void linger(const JournalLinger::Wait& wait);
     Result<Pin> write_group(const std::vector<Submission>& group);
     /// Writes zeros until the file has at least `size_bytes`, because a sync of overwritten blocks changes no metadata.
     Result<> grow(File& file, std::uint64_t size_bytes);
@@ -86,9 +94,11 @@ class Journal : public std::enable_shared_from_this<Journal> {
     const JournalOptions options_;
 
     runtime::Guarded<Shared> shared_;
+    runtime::Wakeup gathered_;
 
     // Only the writer uses the rest.
     std::array<File, journal_file_names.size()> files_;  // by generation modulo 2
+    JournalLinger linger_{options_.max_linger};
     JournalGroupId next_;
     Pin current_;  // null before the first group
     std::uint64_t position_ = 0;

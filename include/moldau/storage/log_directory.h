@@ -86,7 +86,8 @@ class LogDirectory {
     Result<> begin_writing();
     /// Returns a new journal; null if `size_bytes` is 0. Without a size it grows with the number of logs.
     /// Requires: after begin_writing(), once.
-    std::shared_ptr<Journal> make_journal(std::optional<std::uint64_t> size_bytes, std::uint64_t random);
+    std::shared_ptr<Journal> make_journal(std::optional<std::uint64_t> size_bytes, runtime::Duration max_linger,
+                                          std::uint64_t random);
     // A failure of the device in what follows takes the directory offline: a sync is never tried again.
 
     /// What is not named stays as it was: it may be of a partition that could not be opened. Waits.

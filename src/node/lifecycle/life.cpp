@@ -95,13 +95,12 @@ void Node::Life::make_tools() {
     const metadata::ConfigView settings(no_image, options_.id, options_.file);
     const std::chrono::microseconds linger(
         metadata::parse_integer(*settings.broker_value("moldau.journal.linger.max.us")));
-    const storage::FlushConfig flush{
-        .checkpoint_delay = checkpoint_interval(), .max_journaled_logs = files / 2, .max_linger = linger};
+    const storage::FlushConfig flush{.checkpoint_delay = checkpoint_interval(), .max_journaled_logs = files / 2};
     const bool confirms = metadata::parse_boolean(*settings.broker_value("moldau.leader.confirmation.enable"));
     std::optional<std::uint64_t> journal_bytes;
     if (const auto size = settings.broker_value("moldau.journal.bytes")) journal_bytes = metadata::parse_integer(*size);
     for (NodeDirectory& directory : open) {
-        const auto journal = directory.storage->make_journal(journal_bytes, shard_.random().next());
+        const auto journal = directory.storage->make_journal(journal_bytes, linger, shard_.random().next());
         for (runtime::Shard* shard : world_.shards) {
             auto tools = std::make_unique<replication::PartitionTools>(world_.disk, *shard, flush, files);
             if (journal) tools->flusher.use_journal(journal);

@@ -41,21 +41,42 @@ void Journal::subscribe(runtime::Shard& home, OnSwitch on_switch) {
     shared_.with([&](Shared& shared) { shared.subscribers.push_back({&home, std::move(on_switch)}); });
 }
 
-void Journal::submit(Bytes entries, runtime::Shard& home, Done done) {
+void Journal::submit(Bytes entries, std::size_t appends, runtime::Shard& home, Done done) {
     MOLDAU_ASSERT(!entries.empty());
+    bool is_gathered = false;
     const bool had_writer = shared_.with([&](Shared& shared) {
-        shared.pending.push_back({std::move(entries), &home, std::move(done)});
+        shared.pending.push_back({std::move(entries), appends, &home, std::move(done)});
+        shared.pending_appends += appends;
+        is_gathered = shared.awaited_appends > 0 && shared.pending_appends >= shared.awaited_appends;
+        if (is_gathered) shared.awaited_appends = 0;
         return std::exchange(shared.has_writer, true);
     });
+    if (is_gathered) gathered_.notify();
     if (!had_writer) runtime::post_journal_write(disk_, [self = shared_from_this()] { self->write_pending(); });
 }
 
 void Journal::write_pending() {
     for (auto group = take_group(); !group.empty(); group = take_group()) {
+        const runtime::Clock& clock = group.front().home->clock();
+        const runtime::TimePoint begin = clock.now();
         const Result<Pin> pin = failure_ ? std::unexpected(*failure_) : write_group(group);
         if (!pin && !is_shortage(pin.error())) failure_ = pin.error();
+        std::size_t written = 0;
+        for (const Submission& each : group) written += each.appends;
+        // Before the results are posted, because their producers may return at once.
+        const JournalLinger::Wait wait = linger_.on_written(
+            clock.now() - begin, written, shared_.with([](const Shared& shared) { return shared.pending_appends; }));
         for (Submission& each : group) each.home->post([done = std::move(each.done), pin]() mutable { done(pin); });
+        if (wait.appends > 0) linger(wait);
     }
+}
+
+void Journal::linger(const JournalLinger::Wait& wait) {
+    const bool lacks_appends = shared_.with([&](Shared& shared) {
+        shared.awaited_appends = shared.pending_appends < wait.appends ? wait.appends : 0;
+        return shared.awaited_appends > 0;
+    });
+    if (lacks_appends) disk_.pause_journal_write(gathered_, wait.time);
 }
 
 std::vector<Journal::Submission> Journal::take_group() {
@@ -66,9 +87,11 @@ std::vector<Journal::Submission> Journal::take_group() {
         for (Submission& each : shared.pending) {
             size += each.entries.size();
             if (!group.empty() && size > allowed_file_bytes()) break;
+            shared.pending_appends -= each.appends;
             group.push_back(std::move(each));
         }
         shared.pending.erase(shared.pending.begin(), shared.pending.begin() + std::ssize(group));
+        shared.awaited_appends = 0;
         shared.has_writer = !group.empty();
         return group;
     });

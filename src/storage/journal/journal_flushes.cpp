@@ -40,22 +40,17 @@ JournalToken FlushScheduler::draw_token(const Log& log, const Entry& entry) {
 
 // The submission follows the work that is queued on the shard, so that it covers the requests that have been read.
 void FlushScheduler::schedule_submission() {
-    if (journal_queue_.empty() || (linger_.is_active() && submitted_bytes_ > 0)) return;
-    if (std::exchange(has_scheduled_submission_, true)) return;
-    auto submit = [this, alive = alive_] {
+    if (journal_queue_.empty() || std::exchange(has_scheduled_submission_, true)) return;
+    shard_.post([this, alive = alive_] {
         if (*alive) submit_queued();
-    };
-    if (linger_.is_active() && shard_.now() < linger_.end()) {
-        shard_.timers().add(linger_.end(), std::move(submit));
-    } else {
-        shard_.post(std::move(submit));
-    }
+    });
 }
 
 void FlushScheduler::submit_queued() {
     has_scheduled_submission_ = false;
     const runtime::TimePoint now = shard_.now();
     Bytes entries;
+    std::size_t appends = 0;
     std::vector<JournaledLog> logs;
     auto next = journal_queue_.begin();
     for (; next != journal_queue_.end() && submitted_bytes_ + entries.size() <= journal_->max_pending_bytes(); ++next) {
@@ -69,6 +64,7 @@ void FlushScheduler::submit_queued() {
         }
         entry.queued = false;
         ++entry.running;
+        appends += std::exchange(entry.awaited, 0);
         logs.push_back({&log, *flush, now});
     }
     journal_queue_.erase(journal_queue_.begin(), next);
@@ -76,7 +72,7 @@ void FlushScheduler::submit_queued() {
     if (logs.empty()) return;
     const std::size_t size = entries.size();
     submitted_bytes_ += size;
-    journal_->submit(std::move(entries), shard_,
+    journal_->submit(std::move(entries), appends, shard_,
                      [this, alive = alive_, logs = std::move(logs), size](const Result<Journal::Pin>& pin) {
                          if (*alive) on_journaled(logs, size, pin);
                      });
@@ -86,7 +82,6 @@ void FlushScheduler::on_journaled(const std::vector<JournaledLog>& logs, std::si
                                   const Result<Journal::Pin>& pin) {
     MOLDAU_ASSERT(submitted_bytes_ >= size_bytes);
     submitted_bytes_ -= size_bytes;
-    linger_.on_written(logs.front().begun_at, shard_.now());
     metrics::ShardMetrics& metrics = shard_.metrics();
     const Result<> outcome = pin ? Result<>() : std::unexpected(pin.error());
     if (pin) {

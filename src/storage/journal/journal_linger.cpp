@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <utility>
 
 #include <moldau/storage/journal_linger.h>
 
@@ -11,15 +10,19 @@ constexpr runtime::Duration linger_step = std::chrono::microseconds(20);
 constexpr runtime::Duration shortest_linger = std::chrono::microseconds(100);
 /// Keeps the wait in proportion on a fast disk.
 constexpr int max_linger_in_writes = 3;
+/// Producers that a write has served get this part of its time to send again.
+constexpr int writes_per_return_time = 5;
 
 }  // namespace
 
-void JournalLinger::on_written(runtime::TimePoint begun, runtime::TimePoint now) {
-    time_ = std::exchange(has_overlap_, false) ? std::min(time_ + linger_step, limit_) : time_ / 2;
+JournalLinger::Wait JournalLinger::on_written(runtime::Duration took, std::size_t written, std::size_t waiting) {
+    under_load_ = waiting > 0 ? std::min(under_load_ + linger_step, limit_) : under_load_ / 2;
     // Appends gather by themselves during a slow write, so it counts against the limit.
-    const runtime::Duration wait = std::min({time_, max_linger_in_writes * (now - begun), limit_ - (now - begun)});
-    is_active_ = wait >= shortest_linger;
-    end_ = is_active_ ? now + wait : now;
+    const runtime::Duration for_load = std::min({under_load_, max_linger_in_writes * took, limit_ - took});
+    const runtime::Duration for_return = std::min(took / writes_per_return_time, limit_);
+    const runtime::Duration time = std::max(for_load, for_return);
+    if (time < shortest_linger || written + waiting < 2) return {};
+    return {time, written + waiting};
 }
 
 }  // namespace moldau::storage

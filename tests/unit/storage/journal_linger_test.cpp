@@ -9,12 +9,9 @@ using namespace std::chrono_literals;
 
 /// Returns the wait after the last of so many writes.
 runtime::Duration wait_after(JournalLinger& linger, int writes, runtime::Duration each, bool overlap) {
-    const runtime::TimePoint begun{};
-    for (int i = 0; i < writes; ++i) {
-        if (overlap) linger.on_overlap();
-        linger.on_written(begun, begun + each);
-    }
-    return linger.end() - (begun + each);
+    JournalLinger::Wait wait;
+    for (int i = 0; i < writes; ++i) wait = linger.on_written(each, 2, overlap ? 1 : 0);
+    return wait.time;
 }
 
 TEST(JournalLinger, GrowsOnlyUnderLastingLoad) {
@@ -22,15 +19,21 @@ TEST(JournalLinger, GrowsOnlyUnderLastingLoad) {
     EXPECT_EQ(wait_after(linger, 100, 300us, false), 0us);
     EXPECT_EQ(wait_after(linger, 3, 300us, true), 0us);
     EXPECT_EQ(wait_after(linger, 100, 300us, true), 700us);
-    EXPECT_TRUE(linger.is_active());
     EXPECT_EQ(wait_after(linger, 4, 300us, false), 0us);
-    EXPECT_FALSE(linger.is_active());
 }
 
-TEST(JournalLinger, AddsLittleToAFastDiskAndNothingToASlowOne) {
+TEST(JournalLinger, AddsLittleToAFastDiskAndAFifthToASlowOne) {
     JournalLinger linger(1ms);
     EXPECT_EQ(wait_after(linger, 100, 40us, true), 120us);
-    EXPECT_EQ(wait_after(linger, 100, 2ms, true), 0us);
+    EXPECT_EQ(wait_after(linger, 100, 2ms, true), 400us);
+    EXPECT_EQ(wait_after(linger, 100, 1s, true), 1ms);
+}
+
+TEST(JournalLinger, WaitsForTheServedProducersButNotWithALoneOne) {
+    JournalLinger linger(1ms);
+    EXPECT_EQ(linger.on_written(2ms, 3, 1).appends, 4U);
+    EXPECT_EQ(linger.on_written(2ms, 4, 0).appends, 4U);
+    EXPECT_EQ(linger.on_written(2ms, 1, 0).time, 0us);
 }
 
 TEST(JournalLinger, LimitOfZeroTurnsItOff) {

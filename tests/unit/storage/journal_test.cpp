@@ -78,30 +78,6 @@ class JournalTest : public LogTest {
         std::make_unique<FlushScheduler>(disk, shard, FlushConfig{}, [](Log&) {});
 };
 
-TEST_F(JournalTest, AppendsLingerAfterWritesThatOverlapped) {
-    scheduler = std::make_unique<FlushScheduler>(disk, shard, FlushConfig{.max_linger = 1ms}, [](Log&) {});
-    scheduler->use_journal(std::make_shared<Journal>(disk, JournalOptions{"/data", 1 << 20}));
-    const auto ask = [this] {
-        ASSERT_TRUE(append());
-        scheduler->flush_now(*log);
-        while (shard.run_ready()) {
-        }
-    };
-    ask();
-    for (int write = 0; write < 10; ++write) {
-        shard.advance(500us);
-        ask();
-        shard.advance(200us);
-        ASSERT_TRUE(disk.run_blocking_work());
-        ask();
-    }
-    settle();
-    EXPECT_LT(log->durable_end(), log->log_end());
-    shard.advance(1ms);
-    settle();
-    EXPECT_EQ(log->durable_end(), log->log_end());
-}
-
 TEST_F(JournalTest, OverlappingFlushesOfALogShareASync) {
     append_durably();
     const std::size_t before = disk.syncs;
@@ -264,7 +240,7 @@ TEST_F(JournalTest, FileGrowsWithTheLogsUpToTheLimit) {
             disk, JournalOptions{.directory = "/data", .max_bytes = max_bytes, .base_bytes = 2 << 20});
         std::vector<Journal::Pin> pins;
         while (!disk.has("/data/.moldau-journal-0")) {
-            journal->submit(Bytes(100'000), shard, [&](const auto& pin) { pins.assign(logs, pin.value()); });
+            journal->submit(Bytes(100'000), 1, shard, [&](const auto& pin) { pins.assign(logs, pin.value()); });
             settle();
         }
         return disk.content("/data/.moldau-journal-1").size();
