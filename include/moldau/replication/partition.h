@@ -60,6 +60,7 @@ class PartitionTools {
     storage::FlushScheduler flusher;
     storage::OpenFiles open_files;
     storage::LogDirectory* directory = nullptr;        ///< set before the first partition is opened
+    std::size_t unreported_bytes = 0;                  ///< for LogDirectory::note_appended()
     std::map<const storage::Log*, Partition*> by_log;  ///< looked up, never walked
 
     // Of the cluster.

@@ -129,6 +129,12 @@ class LogDirectory {
     void note_appended(std::size_t size_bytes) {
         appended_bytes_.fetch_add(static_cast<std::int64_t>(size_bytes), std::memory_order_relaxed);
     }
+    /// The same for a shard, which collects small appends in `unreported_bytes`, because all shards share the counter.
+    void note_appended(std::size_t size_bytes, std::size_t& unreported_bytes) {
+        const std::uint64_t reserve = std::min(max_reserve_bytes, total_bytes_.load() / reserve_share);
+        unreported_bytes += size_bytes;
+        if (unreported_bytes >= reserve / 1024) note_appended(std::exchange(unreported_bytes, 0));
+    }
 
  private:
     LogDirectory(runtime::Disk& disk, std::string path)

@@ -108,7 +108,7 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
         return refuse_for_now(records, refuse(error_of(appended.error()), appended.error().message, log_start));
     }
     if (batch.is_transactional()) guards_.on_append(batch);
-    tools_.directory->note_appended(batch.size_bytes());
+    tools_.directory->note_appended(batch.size_bytes(), tools_.unreported_bytes);
     traffic_.received_bytes += batch.size_bytes();
     traffic_.received_records += static_cast<std::uint64_t>(batch.count());
     const Offset end = log_->log_end();

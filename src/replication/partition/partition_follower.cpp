@@ -108,7 +108,7 @@ Result<> Partition::append_copies(ByteView records, LeaderEpoch last_allowed_epo
     }
     if (auto appended = append(); !appended) return appended;
     if (size_bytes > 0) {
-        tools_.directory->note_appended(size_bytes);
+        tools_.directory->note_appended(size_bytes, tools_.unreported_bytes);
         if (lags_ && config_.throttled_as_follower.contains(log_->name().partition))
             tools_.throttles->as_follower.record(size_bytes, tools_.shard.now());
     }
