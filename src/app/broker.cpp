@@ -35,6 +35,7 @@
 #include "mirror_files.h"
 #include "node_security.h"
 #include "services.h"
+#include "shard_count.h"
 #include "tiered_storage.h"
 
 namespace moldau::app {
@@ -52,7 +53,7 @@ class Broker {
            std::unique_ptr<TieredStorage> tiered)
         : options_(std::move(options)),
           security_(std::move(security)),
-          shards_({.count = options_.shards, .with_control = true}),
+          shards_({.count = shard_count(options_.shards, posix::available_processors()), .with_control = true}),
           disk_(std::move(disk)),
           transport_(options_.sockets),
           world_{*disk_, transport_, shards_.all()},
@@ -200,6 +201,7 @@ Task<void> Broker::live() {
         stop_.notify_all();
     });
     runtime::spawn(shards_[0], security_->run(node_, shards_[0], upkeep_.enter(), stop_, stopping_));
+    runtime::spawn(shards_[0], watch_shard_loads(shards_.all(), posix::available_processors()));
     const Result<> started = co_await start();
     if (!started && !stopping_) {
         tell(fmt::format("moldau: {}", started.error().message));

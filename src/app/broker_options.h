@@ -40,7 +40,7 @@ struct BrokerOptions {
     net::ServerOptions server;
     net::ServerOptions controller_server;  ///< set by run_broker(): `server` with its own share of descriptors
     posix::SocketOptions sockets;
-    unsigned shards = 0;                ///< 0: as many as processors
+    std::optional<unsigned> shards;     ///< moldau.shards
     std::vector<std::string> warnings;  ///< for the operator, one line each
     std::vector<std::string> notes;     ///< the same, of what is as it should be
 };

@@ -1,1 +1,1 @@
-moldau_unit_test(app SOURCES broker_options_test.cpp ASIO)
+moldau_unit_test(app SOURCES broker_options_test.cpp shard_count_test.cpp ASIO)
