@@ -42,6 +42,11 @@ constexpr std::chrono::milliseconds least_wait = std::chrono::seconds(30);
 constexpr std::chrono::milliseconds gap_followers_timeout{500};
 constexpr std::chrono::milliseconds gap_confirmation_timeout{2000};
 
+/// Another shard reports the appends of a request up to this size together with their commits, which saves a hop. If
+/// these take longer than this time it reports at once, because the request holds memory and its timeout has not begun.
+constexpr std::size_t max_held_request_bytes = 16 << 10;
+constexpr std::chrono::milliseconds max_report_delay{20};
+
 /// A partition of a Produce takes several times in memory what its element of the decoded request does.
 constexpr std::size_t max_array_bytes = max_request_array_bytes / 8;
 
@@ -102,6 +107,13 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
         std::size_t part;
         std::shared_ptr<Partition> where;
     };
+    /// The result of appends on another shard, until it is sent home.
+    struct Report {
+        std::vector<Order> orders;
+        std::vector<std::pair<std::size_t, ErrorCode>> commits{};  ///< by part
+        std::size_t awaited = 0;                                   ///< commits
+        runtime::TimerQueue::Id timer{};                           ///< owns the report while it waits
+    };
     struct Topic {
         protocol::Text name;  ///< owned: the frame goes before the answer
         TopicId id;
@@ -121,6 +133,7 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
     void append_confirmed(const Order& order, const TransactionalAppends::Decision& decision);
     /// Goes on at home with orders that were appended or refused.
     void tell_appended(runtime::Shard& there, std::vector<Order> orders);
+    void send_home(Report& report);
     void appended(const std::vector<Order>& orders);
     void wait_for_commit(const Order& order);
     static runtime::Task<void> confirm_gap(std::shared_ptr<ProduceOperation> operation, Order order);
@@ -153,6 +166,7 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
     std::optional<runtime::TimePoint> waits_since_;  ///< when the first part began to wait for its commit
     runtime::TimerQueue::Id timer_;
     bool answered_ = false;
+    const bool is_small_ = raw_.frame.size() <= max_held_request_bytes;
 };
 
 void ProduceOperation::start() {
@@ -359,10 +373,9 @@ void ProduceOperation::append_here(const std::vector<Order>& orders, replication
 }
 
 void ProduceOperation::append_there(runtime::Shard& there, std::vector<Order> orders) {
-    there.post([keep = shared_from_this(), orders = std::move(orders)]() mutable {
+    there.post([keep = shared_from_this(), &there, orders = std::move(orders)]() mutable {
         keep->append_here(orders);
-        runtime::Shard& back = keep->home();
-        back.post([keep = std::move(keep), orders = std::move(orders)] { keep->appended(orders); });
+        keep->tell_appended(there, std::move(orders));
     });
 }
 
@@ -405,7 +418,29 @@ void ProduceOperation::append_confirmed(const Order& order, const TransactionalA
 
 void ProduceOperation::tell_appended(runtime::Shard& there, std::vector<Order> orders) {
     if (&there == &home()) return appended(orders);
-    home().post([keep = shared_from_this(), orders = std::move(orders)] { keep->appended(orders); });
+    const auto keep = shared_from_this();
+    const auto report = std::make_shared<Report>(std::move(orders));
+    const auto on_commit = [keep, &there, held = std::weak_ptr(report)](std::size_t part, ErrorCode error) {
+        const auto unsent = held.lock();
+        if (!unsent) return keep->home().post([keep, part, error] { keep->committed(part, error); });
+        unsent->commits.emplace_back(part, error);
+        if (unsent->commits.size() == unsent->awaited && there.timers().cancel(unsent->timer)) keep->send_home(*unsent);
+    };
+    for (const Order& order : report->orders) {
+        const AppendOutcome& outcome = parts_[order.part].outcome;
+        if (acks_ != acks_of_all || outcome.error != ErrorCode::none) continue;
+        ++report->awaited;
+        order.where->when_acknowledged(outcome.end, std::bind_front(on_commit, order.part));
+    }
+    if (!is_small_ || report->commits.size() == report->awaited) return send_home(*report);
+    report->timer = there.timers().add(there.now() + max_report_delay, [keep, report] { keep->send_home(*report); });
+}
+
+void ProduceOperation::send_home(Report& report) {
+    home().post([keep = shared_from_this(), report = std::move(report)] {
+        keep->appended(report.orders);
+        for (const auto& [part, error] : report.commits) keep->committed(part, error);
+    });
 }
 
 void ProduceOperation::appended(const std::vector<Order>& orders) {
@@ -450,18 +485,9 @@ runtime::Task<void> ProduceOperation::confirm_gap(std::shared_ptr<ProduceOperati
 void ProduceOperation::wait_for_commit(const Order& order) {
     if (!waits_since_) waits_since_ = home().now();
     set_timer(runtime::after(*waits_since_, std::chrono::milliseconds(std::max(timeout_ms_, 0))));
-    const std::size_t index = order.part;
-    const Offset end = parts_[index].outcome.end;
-    if (&order.where->shard() == &home()) {
-        order.where->when_acknowledged(
-            end, [keep = shared_from_this(), index](ErrorCode error) { keep->committed(index, error); });
-        return;
-    }
-    order.where->shard().post([keep = shared_from_this(), where = order.where, end, index] {
-        where->when_acknowledged(end, [keep, index](ErrorCode error) {
-            keep->home().post([keep, index, error] { keep->committed(index, error); });
-        });
-    });
+    if (&order.where->shard() != &home()) return;  // tell_appended() has registered the wait
+    order.where->when_acknowledged(parts_[order.part].outcome.end,
+                                   std::bind_front(&ProduceOperation::committed, shared_from_this(), order.part));
 }
 
 void ProduceOperation::committed(std::size_t index, ErrorCode error) {
