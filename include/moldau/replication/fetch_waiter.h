@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include <moldau/base/ids.h>
 #include <moldau/runtime/shard.h>
 
 namespace moldau::replication {
@@ -20,6 +21,8 @@ class FetchWaiter : public std::enable_shared_from_this<FetchWaiter> {
 
     /// No further call of `on_change`. On the home shard.
     void cancel() { cancelled_.store(true, std::memory_order_relaxed); }
+    /// Returns the last high watermark that was published between the last read and the next change, or no_offset.
+    Offset high_watermark() const { return Offset(high_watermark_.load(std::memory_order_relaxed)); }
 
  private:
     friend class FetchWaiters;
@@ -27,6 +30,7 @@ class FetchWaiter : public std::enable_shared_from_this<FetchWaiter> {
     runtime::Shard& home_;
     std::move_only_function<void()> on_change_;  ///< on the home shard
     std::atomic<bool> cancelled_ = false;
+    std::atomic<std::int64_t> high_watermark_ = no_offset.value();
     bool registered_ = false;  ///< with its one partition; on that partition's shard
     bool armed_ = false;       ///< on the partition's shard
 };
@@ -39,6 +43,8 @@ class FetchWaiters {
 
     /// Something changed: fires all armed waiters.
     void fire(runtime::Shard& here);
+    /// Shows a new high watermark to the armed waiters, without firing them.
+    void publish(Offset high_watermark);
 
  private:
     void forget_cancelled();

@@ -6,6 +6,7 @@ namespace moldau::replication {
 
 void FetchWaiters::arm(const std::shared_ptr<FetchWaiter>& waiter) {
     waiter->armed_ = true;
+    waiter->high_watermark_.store(no_offset.value(), std::memory_order_relaxed);
     if (waiter->registered_) return;
     waiter->registered_ = true;
     if (waiters_.size() >= forget_at_) forget_cancelled();
@@ -33,6 +34,11 @@ void FetchWaiters::fire(runtime::Shard& here) {
         }
     }
     if (any_cancelled) forget_cancelled();
+}
+
+void FetchWaiters::publish(Offset high_watermark) {
+    for (const auto& waiter : waiters_)
+        if (waiter->armed_) waiter->high_watermark_.store(high_watermark.value(), std::memory_order_relaxed);
 }
 
 void FetchWaiters::forget_cancelled() {

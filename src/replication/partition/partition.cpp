@@ -488,7 +488,8 @@ void Partition::on_progress() {
     is_telling_ = false;
     if (told_committed_ == told_before) return;
     fetch_waiters_.fire(tools_.shard);
-    follower_waiters_.fire(tools_.shard);  // they are told with the next records, or when they have waited long enough
+    // Followers learn it with the next records, or at the deadline of their fetch.
+    if (leading_) follower_waiters_.publish(told_committed_);
 }
 
 }  // namespace moldau::replication

@@ -136,6 +136,7 @@ class FetchOperation {
         });
     }
     void take(FetchEntry& entry, ReadOutcome outcome);
+    void mark_if_settled(FetchEntry& entry, const ReadOutcome& outcome);
     node::FoundPartition locate(const FetchKey& key) const;
     NodeId replica() const { return fetching_replica(request_, version_); }
     bool is_follower() const { return replica().value() >= 0; }
@@ -347,12 +348,16 @@ void FetchOperation::take(FetchEntry& entry, ReadOutcome outcome) {
         // A slice ends with its segment: waiting would not make it longer.
         must_answer_ = true;
     }
-    // Told again at each answer: errors. Read again at the next request: what was answered with data, or has some that
-    // found no room in this answer.
+    result->second = std::move(outcome);
+    mark_if_settled(entry, result->second);
+}
+
+// Each response repeats errors. The next request reads again what had records, whether or not they found room. A rising
+// high watermark wakes no follower, so its partitions are also read again until all is committed.
+void FetchOperation::mark_if_settled(FetchEntry& entry, const ReadOutcome& outcome) {
     const bool read_again = outcome.error != ErrorCode::none || outcome.records || outcome.diverging ||
                             outcome.preferred_replica != no_node || outcome.wants_next_fetch ||
-                            readable_end(outcome) > entry.fetch_offset;
-    result->second = std::move(outcome);
+                            readable_end(outcome) > std::min(entry.fetch_offset, outcome.high_watermark);
     // It may have changed while others were checked.
     if (!read_again && !entry.unread) session_->partitions.mark_clean(entry);
 }
@@ -427,7 +432,11 @@ FetchAnswer FetchOperation::answer(const FetchSessions::Begun& begun) {
     result.message.session_id = session_->id;
     auto& topics = result.message.responses;
     for (FetchEntry* entry : order_) {
-        const ReadOutcome& outcome = results_by_entry_[entry];
+        ReadOutcome& outcome = results_by_entry_[entry];
+        if (is_follower() && outcome.error == ErrorCode::none && !outcome.diverging) {
+            outcome.high_watermark = std::max(outcome.high_watermark, entry->waiter->high_watermark());
+            mark_if_settled(*entry, outcome);
+        }
         const bool changed =
             entry->told_high_watermark != outcome.high_watermark || entry->told_log_start != outcome.log_start;
         const bool told = !begun.incremental || outcome.error != ErrorCode::none || outcome.records ||
