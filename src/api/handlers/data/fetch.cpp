@@ -12,6 +12,7 @@
 #include <moldau/node/brokers.h>
 #include <moldau/protocol/messages/fetch.h>
 #include <moldau/replication/partition.h>
+#include <moldau/runtime/all.h>
 
 #include "../../security/quotas.h"
 #include "api_entry.h"
@@ -126,6 +127,20 @@ class FetchOperation {
     runtime::Task<FetchAnswer> run();
 
  private:
+    struct Order {
+        FetchEntry* entry;
+        node::FoundPartition located;
+        std::size_t replaced_bytes = 0;
+        bool is_first_read = true;
+    };
+
+    /// Reads partitions of one shard, as far as the response has room now.
+    runtime::Task<std::vector<ReadOutcome>> read_on_shard(std::span<Order> orders, bool at_least_one);
+    /// Returns how many of the first shards can be read together, because the response has room for all that they may
+    /// return. At least one.
+    std::size_t count_fitting(std::span<const std::vector<Order>> by_shard) const;
+    /// Reads these shards at the same time. Returns true if some records were read that cannot be sent.
+    runtime::Task<bool> read_together(std::span<std::vector<Order>> by_shard);
     /// Whether some that found no room are to be read again, since what took it cannot be sent.
     runtime::Task<bool> read_dirty();
     /// On the I/O pool, from where records that are not cached come.
@@ -143,6 +158,10 @@ class FetchOperation {
     /// Where the records end that this reader may get: followers read what is not committed yet.
     Offset readable_end(const ReadOutcome& outcome) const {
         return is_follower() ? outcome.log_end : outcome.high_watermark;
+    }
+    /// The partition has records for this reader, but the read has returned none.
+    bool lacks_records(const FetchEntry& entry, const ReadOutcome& outcome) const {
+        return outcome.error == ErrorCode::none && !outcome.records && readable_end(outcome) > entry.fetch_offset;
     }
     bool may_read(std::string_view topic) const {
         if (is_follower())
@@ -247,12 +266,6 @@ runtime::Task<FetchAnswer> FetchOperation::run() {
 runtime::Task<bool> FetchOperation::read_dirty() {
     // Those of one shard in one hop, in the order of the session within it, and the shard of the first before others:
     // what found no room is among the first of the next answer.
-    struct Order {
-        FetchEntry* entry;
-        node::FoundPartition located;
-        std::size_t replaced_bytes = 0;
-        bool is_first_read = true;
-    };
     std::vector<std::vector<Order>> by_shard;
     const auto of_shard = [&by_shard](const runtime::Shard& shard) -> std::vector<Order>& {
         const auto found = std::ranges::find_if(
@@ -287,53 +300,78 @@ runtime::Task<bool> FetchOperation::read_dirty() {
         }
     }
     bool room_came_back = false;
-    for (std::vector<Order>& orders : by_shard) {
-        runtime::Shard& there = orders.front().located.partition->shard();
-        for (Order& order : orders) waiter_at(session_, *order.entry, order.located.partition);
-        const auto read_all = [this, &orders] {
-            std::vector<ReadOutcome> outcomes;
-            outcomes.reserve(orders.size());
-            std::int64_t left = budget_ - bytes_;
-            bool nothing_yet = bytes_ == 0;
-            for (Order& order : orders) {
-                ReadRequest wanted = read_request(*order.entry);
-                wanted.max_bytes = static_cast<std::size_t>(
-                    std::clamp<std::int64_t>(order.entry->max_bytes, 0, std::max<std::int64_t>(left, 0)));
-                wanted.at_least_one = nothing_yet;
-                wanted.replaced_bytes = order.replaced_bytes;
-                if (order.is_first_read) order.located.partition->count_fetch_request();
-                outcomes.push_back(order.located.partition->read(wanted, order.entry->waiter));
-                if (outcomes.back().records) {
-                    left -= static_cast<std::int64_t>(outcomes.back().records->size_bytes);
-                    nothing_yet = false;
-                }
-            }
-            return outcomes;
-        };
-        std::vector<ReadOutcome> outcomes = co_await runtime::call_on(shell_.shard, there, read_all);
-        for (std::size_t i = 0; i < orders.size(); ++i) {
-            if (outcomes[i].needs_check()) {
-                const std::size_t wanted_bytes = outcomes[i].records->size_bytes;
-                outcomes[i] = co_await check(std::move(outcomes[i]));
-                // No use to wait for more.
-                if (outcomes[i].records && outcomes[i].records->size_bytes < wanted_bytes) must_answer_ = true;
-                if (!outcomes[i].records) room_came_back = true;
-            }
-            // Apache Kafka counts no other error of a read as a failure.
-            if (outcomes[i].error == ErrorCode::corrupt_message)
-                there.post([partition = orders[i].located.partition] { partition->count_failed_fetch_request(); });
-            take(*orders[i].entry, std::move(outcomes[i]));
-        }
+    for (std::span rest(by_shard); !rest.empty();) {
+        const std::size_t count = count_fitting(rest);
+        if (co_await read_together(rest.first(count))) room_came_back = true;
+        rest = rest.subspan(count);
     }
     if (!room_came_back) co_return false;
     bool is_again = false;
-    for (FetchEntry* entry : pending) {
-        const ReadOutcome& outcome = results_by_entry_.at(entry);
-        if (outcome.error != ErrorCode::none || outcome.records || readable_end(outcome) <= entry->fetch_offset)
-            continue;
-        entry->unread = is_again = true;
-    }
+    for (FetchEntry* entry : pending)
+        if (lacks_records(*entry, results_by_entry_.at(entry))) entry->unread = is_again = true;
     co_return is_again;
+}
+
+std::size_t FetchOperation::count_fitting(std::span<const std::vector<Order>> by_shard) const {
+    std::int64_t room = budget_ - bytes_;
+    for (std::size_t count = 0; count < by_shard.size(); ++count) {
+        for (const Order& order : by_shard[count]) room -= std::max(order.entry->max_bytes, 0);
+        if (room < 0) return std::max<std::size_t>(count, 1);
+    }
+    return by_shard.size();
+}
+
+runtime::Task<std::vector<ReadOutcome>> FetchOperation::read_on_shard(std::span<Order> orders, bool at_least_one) {
+    for (Order& order : orders) waiter_at(session_, *order.entry, order.located.partition);
+    auto read_all = [this, orders, at_least_one, left = budget_ - bytes_]() mutable {
+        std::vector<ReadOutcome> outcomes;
+        outcomes.reserve(orders.size());
+        for (Order& order : orders) {
+            ReadRequest wanted = read_request(*order.entry);
+            wanted.max_bytes = static_cast<std::size_t>(
+                std::clamp<std::int64_t>(order.entry->max_bytes, 0, std::max<std::int64_t>(left, 0)));
+            wanted.at_least_one = at_least_one;
+            wanted.replaced_bytes = order.replaced_bytes;
+            if (std::exchange(order.is_first_read, false)) order.located.partition->count_fetch_request();
+            outcomes.push_back(order.located.partition->read(wanted, order.entry->waiter));
+            if (outcomes.back().records) {
+                left -= static_cast<std::int64_t>(outcomes.back().records->size_bytes);
+                at_least_one = false;
+            }
+        }
+        return outcomes;
+    };
+    return runtime::call_on(shell_.shard, orders.front().located.partition->shard(), read_all);
+}
+
+runtime::Task<bool> FetchOperation::read_together(std::span<std::vector<Order>> by_shard) {
+    std::vector<runtime::Task<std::vector<ReadOutcome>>> reads;
+    for (std::vector<Order>& orders : by_shard) reads.push_back(read_on_shard(orders, reads.empty() && bytes_ == 0));
+    std::vector<std::vector<ReadOutcome>> outcomes = co_await runtime::all(shell_.shard, std::move(reads));
+    bool room_came_back = false;
+    for (std::size_t shard = 0; shard < by_shard.size(); ++shard) {
+        for (std::size_t i = 0; i < by_shard[shard].size(); ++i) {
+            Order& order = by_shard[shard][i];
+            ReadOutcome& outcome = outcomes[shard][i];
+            // The first batch of a response may exceed the limits (KIP-74). Only now is it known which one that is.
+            if (shard > 0 && bytes_ == 0 && lacks_records(*order.entry, outcome))
+                outcome = std::move((co_await read_on_shard({&order, 1}, true)).front());
+            if (bytes_ > 0 && outcome.records && std::cmp_greater(outcome.records->size_bytes, budget_ - bytes_))
+                outcome.records.reset();
+            if (outcome.needs_check()) {
+                const std::size_t wanted_bytes = outcome.records->size_bytes;
+                outcome = co_await check(std::move(outcome));
+                // No use to wait for more.
+                if (outcome.records && outcome.records->size_bytes < wanted_bytes) must_answer_ = true;
+                if (!outcome.records) room_came_back = true;
+            }
+            // Apache Kafka counts no other error of a read as a failure.
+            if (const auto& partition = order.located.partition; outcome.error == ErrorCode::corrupt_message)
+                partition->shard().post([partition] { partition->count_failed_fetch_request(); });
+            take(*order.entry, std::move(outcome));
+        }
+    }
+    co_return room_came_back;
 }
 
 void FetchOperation::take(FetchEntry& entry, ReadOutcome outcome) {
