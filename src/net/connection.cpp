@@ -314,6 +314,8 @@ void Connection::begin_requests() {
             break;
         }
         auto next = core_.next_request();
+        peer_.has_next_request = core_.has_waiting_request();
+        if (peer_.has_next_request && peer_.on_next_request) std::exchange(peer_.on_next_request, {})();
         if (!next) break;
         next->request.peer = &peer_;
         const Begun request{.sequence = next->sequence, .at = now, .api_key = next->request.api_key};

@@ -92,6 +92,7 @@ class ConnectionCore {
     /// The next request that may begin.
     std::optional<Dispatch> next_request();
     void on_answer(std::uint64_t sequence, Response answer);
+    bool has_waiting_request() const { return !ready_.empty(); }
     bool has_requests_in_flight() const { return !in_flight_.empty(); }
 
     // Output.

@@ -64,6 +64,11 @@ struct Peer {
     std::move_only_function<void()> on_input_end;
     /// The same for somebody who watches the peer beyond its requests.
     std::move_only_function<void()> on_lost;
+
+    /// A further request has arrived, and waits for the one that is being served.
+    bool has_next_request = false;
+    /// As on_input_end, for that.
+    std::move_only_function<void()> on_next_request;
 };
 
 /// A request's bytes, header included, without the size before it. Uniquely owned; may be written to until appended.

@@ -23,6 +23,8 @@ constexpr runtime::Duration disk_patience = 10ms;
 constexpr runtime::Duration wait_beside_syncs = 5ms;
 /// Partitions that come to this fetcher wait for the fetch that is under way.
 constexpr runtime::Duration longest_wait = 100ms;
+/// Half of the silence after which a leader without a controller stops serving.
+constexpr runtime::Duration longest_idle_wait = 1500ms;
 /// Without any wait an idle follower would spin.
 constexpr runtime::Duration shortest_fetch_wait = 1ms;
 constexpr runtime::Duration connection_interval = 50ms;
@@ -59,11 +61,11 @@ ReplicaFetcher::ReplicaFetcher(runtime::Transport& transport, runtime::Shard& sh
 void ReplicaFetcher::follow(const PartitionKey& key, std::shared_ptr<Partition> partition, LeaderEpoch epoch) {
     partition->notify_when_kept([this, key] {
         refresh(key);
-        changed_.notify_all();
+        wake();
     });
     followed_.insert_or_assign(key, Followed{std::move(partition), epoch});
     refresh(key);
-    changed_.notify_all();
+    wake();
     if (!std::exchange(is_running_, true)) runtime::spawn(shard_, run(gate_.enter()));
 }
 
@@ -153,14 +155,30 @@ Task<void> ReplicaFetcher::run(runtime::Gate::Hold hold) {
     }
 }
 
+bool ReplicaFetcher::is_idle() const {
+    return !had_news_ && paused_.empty() && unkept_.empty() && std::ranges::all_of(followed_, [](const auto& each) {
+        return each.second.leader_high_watermark == each.second.partition->log().log_end();
+    });
+}
+
+void ReplicaFetcher::wake() {
+    changed_.notify_all();
+    if (std::exchange(waits_long_, false)) runtime::spawn(shard_, end_fetch_wait(channel_, gate_.enter()));
+}
+
+Task<void> ReplicaFetcher::end_fetch_wait(std::shared_ptr<net::Channel> channel, runtime::Gate::Hold hold) {
+    if (hold) co_await channel->end_fetch_wait(runtime::after(shard_.now(), longest_idle_wait + answer_time));
+}
+
 Task<void> ReplicaFetcher::fetch_once(const runtime::Endpoint& endpoint) {
     if (!channel_ || channel_->endpoint() != endpoint) {
         channel_ = std::make_shared<net::Channel>(transport_, shard_, settings_.nodes,
                                                   net::RemoteNode{net::NodeRole::broker, leader_, endpoint});
         session_.reset();
     }
-    const auto wait =
-        std::clamp(settings_.max_wait, shortest_fetch_wait, unkept_.empty() ? longest_wait : wait_beside_syncs);
+    auto wait = std::clamp(settings_.max_wait, shortest_fetch_wait, unkept_.empty() ? longest_wait : wait_beside_syncs);
+    waits_long_ = channel_->serves_idle_fetches() && is_idle();
+    if (waits_long_) wait = std::clamp(settings_.max_idle_wait, wait, longest_idle_wait);
     protocol::FetchRequest request = session_.next_request(settings_.max_partition_bytes);
     request.replica_state = {.replica_id = self_, .replica_epoch = ports_.own_epoch()};
     request.max_wait_ms =
@@ -170,6 +188,8 @@ Task<void> ReplicaFetcher::fetch_once(const runtime::Endpoint& endpoint) {
     const auto channel = channel_;
     const auto reply = co_await channel->call(request, runtime::after(shard_.now(), wait + answer_time),
                                               first_version_with_replica_state);
+    waits_long_ = false;
+    had_news_ = !reply || reply->message.error_code != ErrorCode::none || !reply->message.responses.empty();
     if (closing_) co_return;
     if (!reply && reply.error().code == Errc::timed_out)
         response_bytes_ = std::max(response_bytes_ / 2, std::min(least_response_bytes, settings_.max_response_bytes));
@@ -226,6 +246,7 @@ void ReplicaFetcher::take(const PartitionKey& key, const Answer& answer, std::ve
             return pause(key, followed.rejections * election_interval);
     }
     followed.rejections = 0;
+    followed.leader_high_watermark = answer.high_watermark;
     const auto truncate_at = [&](Offset end, std::string reason) {
         followed.is_busy = true;
         session_.exclude(key);
@@ -281,7 +302,7 @@ Task<void> ReplicaFetcher::save_log_starts(runtime::Gate::Hold hold) {
             found->second.durable_log_start = starts[i];
             refresh(key);
         }
-        changed_.notify_all();
+        wake();
         if (!has_advanced && !closing_ && !unsaved_starts_.empty())
             co_await closed_.wait(runtime::after(shard_.now(), failure_backoff()));
     }
@@ -294,7 +315,7 @@ void ReplicaFetcher::go_on(const PartitionKey& key, LeaderEpoch epoch, runtime::
     if (followed == followed_.end() || followed->second.epoch != epoch) return;
     followed->second.is_busy = false;
     time == runtime::Duration{} ? refresh(key) : pause(key, time);
-    changed_.notify_all();
+    wake();
 }
 
 // As in Apache Kafka: a log that is longer than the leader's is cut, one that ends before the leader's begins anew.

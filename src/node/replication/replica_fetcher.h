@@ -31,6 +31,7 @@ struct FetcherSettings {
     std::int32_t max_partition_bytes = 1 << 20;                   ///< replica.fetch.max.bytes
     std::int32_t max_response_bytes = 10 << 20;                   ///< replica.fetch.response.max.bytes
     runtime::Duration max_wait = std::chrono::milliseconds(500);  ///< replica.fetch.wait.max.ms
+    runtime::Duration max_idle_wait = max_wait;  ///< the same while there is nothing to copy or to learn
     runtime::Duration failure_backoff = std::chrono::seconds(1);  ///< replica.fetch.backoff.ms
     bool has_remote_storage = false;
     std::shared_ptr<net::RemoteNodes> nodes = std::make_shared<net::RemoteNodes>();
@@ -67,12 +68,18 @@ class ReplicaFetcher {
         int rejections = 0;        ///< in a row, by a leader that does not serve the partition yet
         std::string problem = {};  ///< the last one that was logged
         Offset durable_log_start{0};
+        Offset leader_high_watermark = no_offset;
     };
     using Answer = protocol::FetchResponse::PartitionData;
 
     runtime::Task<void> run(runtime::Gate::Hold hold);
     runtime::Task<void> wait_for_disk();
     runtime::Task<void> fetch_once(const runtime::Endpoint& endpoint);
+    /// Returns true if the next fetch can only wait for new records.
+    bool is_idle() const;
+    /// A partition needs another fetch: wakes this fetcher, also from the long wait of an idle one.
+    void wake();
+    runtime::Task<void> end_fetch_wait(std::shared_ptr<net::Channel> channel, runtime::Gate::Hold hold);
     void take(const protocol::FetchResponse& response);
     void take(const PartitionKey& key, const Answer& answer, std::vector<Truncation>& truncations);
     /// Asks for what follows the partition's log, if all of that is kept.
@@ -113,6 +120,8 @@ class ReplicaFetcher {
     std::set<PartitionKey> unsaved_starts_;  ///< their log starts may be above the durable ones
     std::multimap<runtime::TimePoint, PartitionKey> paused_;
     std::int32_t response_bytes_ = settings_.max_response_bytes;  ///< of the next answer, at most
+    bool had_news_ = true;                                        ///< in the last response
+    bool waits_long_ = false;                                     ///< the fetch under way
     bool is_running_ = false;
     bool is_saving_starts_ = false;
     bool closing_ = false;

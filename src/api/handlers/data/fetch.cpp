@@ -386,6 +386,8 @@ void FetchOperation::take(FetchEntry& entry, ReadOutcome outcome) {
         // A slice ends with its segment: waiting would not make it longer.
         must_answer_ = true;
     }
+    // DeleteRecords waits for the followers.
+    if (is_follower() && entry.told_log_start && outcome.log_start > *entry.told_log_start) must_answer_ = true;
     result->second = std::move(outcome);
     mark_if_settled(entry, result->second);
 }
@@ -582,11 +584,17 @@ Answer<net::Response> fetch(Call& call, FetchRequest& request) {
     net::Peer& peer = *call.request.peer;
     patience->is_over = peer.input_has_ended;
     patience->is_throttled = !is_admitted;
-    peer.on_input_end = [patience, where] { where->shard.post([patience] { patience->end(); }); };
+    const auto end_wait = [patience, where] { where->shard.post([patience] { patience->end(); }); };
+    peer.on_input_end = end_wait;
+    if (fetching_replica(request, call.version()).value() >= 0) {  // protocol::idle_fetch_feature
+        if (peer.has_next_request) patience->is_over = true;
+        peer.on_next_request = end_wait;
+    }
     FetchAnswer answer = co_await runtime::run_on(call.shard(), where->shard, [where, &call, &request, &patience] {
         return run_fetch(*where, call, request, *patience);
     });
     peer.on_input_end = {};
+    peer.on_next_request = {};
     peer.fetch_answered_at = call.shard().now();
     quotas.charge(answer);
     co_return encode_response(call.request, answer.message, std::move(answer.slices));
