@@ -33,15 +33,15 @@ std::optional<std::string> advise_on_shards(std::span<const double> loads, unsig
 
 runtime::Task<void> watch_shard_loads(std::span<runtime::Shard* const> shards, unsigned processors) {
     runtime::Shard& home = *shards.front();
-    std::vector<std::uint64_t> busy_ns(shards.size());
+    std::vector<runtime::Duration> totals(shards.size());
     for (runtime::TimePoint silent_until = home.now();;) {
         const runtime::TimePoint begin = home.now();
         co_await runtime::sleep_until(home, begin + std::chrono::minutes(1));
         std::vector<double> loads;
         for (runtime::Shard* shard : shards) {
             const auto total =
-                co_await runtime::call_on(home, *shard, [shard] { return shard->metrics().busy.value(); });
-            const std::chrono::duration<double, std::nano> busy(total - std::exchange(busy_ns[shard->index()], total));
+                co_await runtime::call_on(home, *shard, [shard] { return shard->metrics().busy.total(); });
+            const std::chrono::duration<double> busy(total - std::exchange(totals[shard->index()], total));
             loads.push_back(busy / (home.now() - begin));
         }
         const auto advice = advise_on_shards(loads, processors);

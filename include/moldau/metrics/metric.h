@@ -92,6 +92,7 @@ class TimeCounter final : public Number {
     TimeCounter(MetricList& list, std::string_view name, std::string_view help, Scope scope = Scope::node)
         : Number(list, name, help, Type::counter, scope, true) {}
     void add(std::chrono::nanoseconds time) { value_ += static_cast<std::uint64_t>(time.count()); }
+    std::chrono::nanoseconds total() const { return std::chrono::nanoseconds(value_); }
 };
 
 /// How many there are now. May be raised on one shard and lowered on another: only the sum counts then.
