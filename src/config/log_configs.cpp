@@ -233,7 +233,8 @@ const std::array<ConfigDef, 122> log_config_table{{
     {"replica.fetch.response.max.bytes", integer, "10485760", at_least(0), medium, read_only, works,
      "Bytes that a follower requests of all partitions together at a time. A larger batch is sent whole."},
     {"replica.fetch.wait.max.ms", integer, "500", any, high, read_only, works,
-     "Longest time that a leader waits for new records before it answers a follower."},
+     "Longest time that a leader waits for new records before it answers a follower. Unless it is set, idle "
+     "followers wait for 1500."},
     {"replica.high.watermark.checkpoint.interval.ms", long_integer, "5000", any, high, read_only, works,
      "Pause between checkpoints of high watermarks."},
     {"replica.lag.time.max.ms", long_integer, "30000", any, high, read_only, works,

@@ -56,6 +56,7 @@ void PosixShard::take_mailbox() {
         work->next = oldest;
         oldest = work;
         work = older;
+        metrics().hops.add();
     }
     (first_ == nullptr ? first_ : last_->next) = oldest;
     last_ = newest;

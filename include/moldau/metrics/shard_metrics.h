@@ -39,6 +39,7 @@ struct ShardMetrics : MetricList {
     Counter node_received_bytes{*this, "moldau_network_node_received_bytes_total", "Bytes received from other nodes."};
     Counter node_sent_bytes{*this, "moldau_network_node_sent_bytes_total", "Bytes sent to other nodes."};
 
+    Counter hops{*this, "moldau_shard_hops_total", "Pieces of work that shards got from other threads."};
     TimeCounter busy{*this, "moldau_shard_busy_seconds_total",
                      "Time that a shard spent on work. Its rate is the share of a processor that it uses.",
                      Scope::shard};
