@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""One node with slow disks or many connections. MOLDAU_BEFORE names another binary, which then takes turns."""
+"""Slow disks, many connections and many partitions. MOLDAU_BEFORE names another binary, which then takes turns."""
 
 import contextlib
 import os
@@ -9,6 +9,8 @@ import socket
 import struct
 import subprocess
 import sys
+import tempfile
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 
@@ -16,30 +18,79 @@ import contestants
 import processes
 import wire
 import work
+from clusters import NODES, ClusterContestant
+from counts import counted
+from ext4_disk import Ext4Disk
 from moldau_broker import MoldauBroker
 from rows import run_rows
+
+contestants.before = os.environ.get("MOLDAU_BEFORE")
+BINARIES = {"moldau": None} | ({"before": contestants.before} if contestants.before else {})
+
+
+def imitated_syncs(journal_ms, other_ms):
+    times = f"JOURNAL_SYNC_US={1000 * journal_ms}", f"OTHER_SYNC_US={1000 * other_ms}"
+    return "env", f"LD_PRELOAD={work.LOAD.with_name('libimitated_sync.so')}", *times
 
 
 def nodes(rounds, journal_ms=0, other_ms=0):
     """Yields a new node of each binary in turn. It has one core, and its syncs take these times."""
-    binaries = {"moldau": None} | ({"before": os.environ["MOLDAU_BEFORE"]} if "MOLDAU_BEFORE" in os.environ else {})
-    times = f"JOURNAL_SYNC_US={1000 * journal_ms}", f"OTHER_SYNC_US={1000 * other_ms}"
-    preload = "env", f"LD_PRELOAD={work.LOAD.with_name('libimitated_sync.so')}", *times
-    for name, binary in list(binaries.items()) * rounds:
-        with MoldauBroker(prefix=(*contestants.on_core(contestants.BROKER_CORE), *preload), executable=binary) as node:
+    prefix = *contestants.on_core(contestants.BROKER_CORE), *imitated_syncs(journal_ms, other_ms)
+    for name, binary in list(BINARIES.items()) * rounds:
+        with MoldauBroker(prefix=prefix, executable=binary) as node:
             work.run_load(node.address, "create", partitions=8)
             yield name, node
+
+
+def scratch(stack):
+    return pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
 
 
 def single_records(node, producers, count, **options):
     return work.run_load(node.address, "prepared-lone", partitions=8, producers=producers, count=count, **options)
 
 
+def rates(node, title, count):
+    done = {producers: single_records(node, producers, count) for producers in (1, 4, 32)}
+    return {f"{title}, {n} producers, records/s": work.value_of("records/s", each) for n, each in done.items()}
+
+
 def slow_syncs(_, rounds):
-    for name, node in nodes(rounds, 2, 2):
-        for producers in (1, 4, 32):
-            rate = work.value_of("records/s", single_records(node, producers, 250))
-            yield name, {f"syncs of 2 ms, {producers} producers, records/s": rate}
+    for sync_ms in (1, 2):
+        for name, node in nodes(rounds, sync_ms, sync_ms):
+            yield name, rates(node, f"syncs of {sync_ms} ms", 250)
+
+
+def twelve_producers(stack, name, prefix=()):
+    """Starts three nodes on all cores. Returns a function that runs one round."""
+    stack.callback(setattr, contestants, "pinned", contestants.pinned)
+    contestants.pinned = False
+    contestant = ClusterContestant(name, scratch(stack), prefix)
+    stack.enter_context(contestant.cluster)
+    contestant.load("create", partitions=12, replicas=NODES)
+    contestant.cluster.wait_until_in_sync(work.TOPIC)
+    return lambda count: contestant.load("prepared-lone", partitions=12, producers=12, count=count)
+
+
+def slow_cluster(stack, rounds):
+    for sync_ms in (1, 2):
+        runs = {name: twelve_producers(stack, name, imitated_syncs(sync_ms, sync_ms)) for name in BINARIES}
+        for name, run in list(runs.items()) * rounds:
+            yield name, {f"syncs of {sync_ms} ms, three nodes, p50 ms": run(300)["p50_us"] / 1000}
+        stack.close()
+
+
+def kafka(stack, rounds):
+    """The last two rows for Apache Kafka. It waits for no sync, so their time does not matter."""
+    with contestants.makers(scratch(stack), None)["kafka"][0]() as node:
+        work.run_load(node.address, "create", partitions=8)
+        work.repeat_until_flat(lambda: 1 / single_records(node, 32, 3000)["seconds"])
+        for _ in range(rounds):
+            yield "kafka", rates(node, "no syncs", 1000)
+    run = twelve_producers(stack, "kafka")
+    work.repeat_until_flat(lambda: 1 / run(2000)["seconds"])
+    for _ in range(rounds):
+        yield "kafka", {"no syncs, three nodes, p50 ms": run(500)["p50_us"] / 1000}
 
 
 def beside_bulk(_, rounds):
@@ -80,4 +131,4 @@ def idle_connections(_, rounds):
 
 
 if __name__ == "__main__":
-    run_rows(__doc__, slow_syncs, beside_bulk, idle_connections)
+    run_rows(__doc__, slow_syncs, slow_cluster, kafka, beside_bulk, idle_connections)

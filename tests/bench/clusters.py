@@ -15,12 +15,12 @@ SHIPPED_SESSIONS = {"broker.heartbeat.interval.ms": 500, "broker.session.timeout
 class ClusterContestant:
     """The nodes of one cluster, all on the core of the brokers."""
 
-    def __init__(self, name, directory, prefix=()):
+    def __init__(self, name, directory, prefix=(), overrides=None):
         self.name = name
         binary = contestants.before if name == "before" else None
         program = KafkaProgram(("-Xmx1g", "-XX:+UseG1GC")) if name == "kafka" else MoldauProgram(binary)
         prefix = (*prefix, *contestants.on_core(contestants.BROKER_CORE))
-        settings = SETTINGS if name == "kafka" else {**SETTINGS, **SHIPPED_SESSIONS}
+        settings = SETTINGS if name == "kafka" else {**SETTINGS, **SHIPPED_SESSIONS, **(overrides or {})}
         parent = contestants.fresh(directory / name)
         self.cluster = Cluster(NODES, overrides=settings, program=program, directory=parent, prefix=prefix)
 

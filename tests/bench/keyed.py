@@ -9,12 +9,14 @@ import apache_kafka
 import contestants
 import work
 from clusters import NODES, ClusterContestant
+from counts import counted
 from many_replicas import write_to_each
 
 ROW = "keyed"  # measured only if it is named
 PARTITIONS = (300, 3_000)
 STEADY_RATE = 2_000
 ROUND_S = 5
+COUNTS = (("system calls", "calls/record"), ("syncs", "syncs/s"))
 SLOW_SYNC = work.LOAD.with_name("libslow_sync.so")
 
 
@@ -28,9 +30,9 @@ def disk_writes(path):
 class Racer:
     """A cluster with its producer."""
 
-    def __init__(self, name, directory, stack, prefix=()):
+    def __init__(self, name, directory, stack, prefix=(), overrides=None):
         self.name = name
-        self.contestant = ClusterContestant(name, directory, prefix)
+        self.contestant = ClusterContestant(name, directory, prefix, overrides)
         self.cluster = self.contestant.cluster
         stack.callback(self.cluster.close)
         self.cluster.start()
@@ -56,12 +58,18 @@ class Racer:
         done = json.loads(self.producer.stdout.readline())
         writes, cpu = disk_writes(self.cluster.directory) - writes, self.contestant.cpu_seconds() - cpu
         return {
+            **done,
             "records/s": done["records"] / done["seconds"],
             "writes/record": writes / done["records"],
             "writes/s": writes / done["seconds"],
             "us/record": cpu * 1e6 / done["records"],
             "ms": done["p99_us"] / 1000,
         }
+
+    def count(self, seconds, rate):
+        with counted(node.server for node in self.cluster.nodes) as counts:
+            done = self.run(seconds, rate)
+        return {"calls/record": counts["calls"] / done["records"], "syncs/s": counts["syncs"] / done["seconds"]}
 
     def warm_up(self, seconds):
         length = 2 * seconds if self.name == "kafka" else seconds
@@ -73,13 +81,13 @@ class Racer:
             raise RuntimeError(f"{self.name}: {fenced[0]}")
 
 
-def race(table, title, racers, rounds, seconds, rate, rows):
+def race(table, title, racers, rounds, seconds, rate, rows, run=Racer.run):
     """Lets the racers take turns. Before each round the pages of the one before are written."""
     results = {racer.name: [] for racer in racers}
     for _ in range(rounds):
         for racer in racers:
             os.sync()
-            results[racer.name].append(racer.run(seconds, rate))
+            results[racer.name].append(run(racer, seconds, rate))
     for row, unit in rows:
         figures = {name: [(each[unit], None) for each in done] for name, done in results.items()}
         table.row(f"{title}: {row}", unit, figures)
@@ -98,11 +106,17 @@ def measure(table, names, rounds, directory, quick=False):
             if partitions == PARTITIONS[0]:
                 rows = (("disk", "writes/s"), ("CPU", "us/record"), ("p99", "ms"))
                 race(table, "steady", racers, rounds, seconds, STEADY_RATE, rows)
+                race(table, "steady", racers, rounds, seconds, STEADY_RATE, COUNTS, Racer.count)
                 memory = {each.name: [(each.contestant.resident_bytes() / NODES / 1e6, None)] for each in racers}
                 table.row("steady: resident, one node", "MB", memory)
         for racer in racers:
             racer.check_nobody_was_fenced()
     if "moldau" in names:
+        with contextlib.ExitStack() as stack:
+            racer = Racer("moldau", directory, stack, overrides={"moldau.shards": 16})
+            racer.create(PARTITIONS[0])
+            racer.run(2 * seconds)  # warms the producer up
+            race(table, "steady, 16 shards", [racer], rounds, seconds, STEADY_RATE, COUNTS, Racer.count)
         with contextlib.ExitStack() as stack:
             racer = Racer("moldau", directory, stack, ("env", f"LD_PRELOAD={SLOW_SYNC}"))
             racer.create(PARTITIONS[0])

@@ -21,7 +21,7 @@ LOAD_TIMEOUT_S = 300
 TOPIC = "bench"
 # What is read is read so often in a round: a reading is short.
 READINGS = 3
-BEHIND_S = 5
+BEHIND_S, BEHIND_BYTES_PER_S = 5, 150_000_000
 WARM_GAIN, MAX_WARM_UP_ROUNDS = 1.05, 20
 PRODUCER_PERF, CONSUMER_PERF = "org.apache.kafka.tools.ProducerPerformance", "org.apache.kafka.tools.ConsumerPerformance"
 
@@ -39,6 +39,7 @@ class Row:
     options: dict = field(default_factory=dict)
     contestants: tuple = ("kafka", "moldau", "before")
     limit: object = None  # a function of `machine` that takes its turn beside the brokers
+    fills_cache: bool = True
 
 
 ACKED = ("kafka", "kafka-fsync", "moldau", "before")
@@ -48,6 +49,7 @@ CONSUMER_GROUP = ("join s", "change s", "CPU s", "stable CPU ms")  # the last: i
 ROWS = [
     Row("produce 100 B, acks=1", "produce", 2_000_000, 100, RATE, 4, {"acks": "1"}),
     Row("produce 1 KiB, acks=1", "produce", 500_000, 1024, BANDWIDTH, 4, {"acks": "1"}),
+    Row("produce 1 KiB, acks=1, empty page cache", "produce", 500_000, 1024, BANDWIDTH, 4, {"acks": "1"}, fills_cache=False),
     Row("produce keyed 200 B, 50 producers", "produce", 20_000, 200, RATE, 100, {"producers": 50, "keys": 10_000, "linger": 0}),
     Row("produce 1 KiB, acks=all, idempotent", "produce", 500_000, 1024, BANDWIDTH, 4, {"acks": "all", "idempotent": "true"}, ACKED),
     Row("prepared produce, acks=all", "prepared-produce", 500_000, 1024, BANDWIDTH, 4, {}, ACKED, machine.durable_write),
@@ -62,6 +64,8 @@ ROWS = [
     Row("acks=all, one in flight", "lone", 5_000, 1024, ("p50 us",), 1, {"acks": "all", "producers": 1}, ACKED, machine.one_sync),
     Row("acks=all, one in each of 32 producers", "lone", 1_000, 1024, (*RATE, "p99 us"), 8, {"acks": "all", "producers": 32}, ACKED),
     Row("acks=all, 4 producers with one each", "lone", 2_500, 1024, RATE, 4, {"acks": "all", "producers": 4}, ACKED),
+    Row("prepared records of 32 producers", "prepared-lone", 2_000, 1024, (*RATE, "p99 us"), 8, {"producers": 32}),
+    Row("prepared transactions of 32 producers", "prepared-transactions", 200, 100, TRANSACTIONS, 8, {"producers": 32}),
     Row("transactions of one producer", "transactions", 100, 100, TRANSACTIONS, 1, {"producers": 1}, ACKED),
     Row("transactions of 32 producers", "transactions", 100, 100, TRANSACTIONS, 8, {"producers": 32}, ACKED),
     Row("end to end, 1,000 records/s", "latency", 4_000, 100, LATENCY, 1, {"rate": 1000}),
@@ -219,7 +223,7 @@ def measure_tail(_row, contestant, shape):
 
 
 def measure_behind(_row, contestant, shape):
-    """A producer writes at full speed until a reader that began later has read its count."""
+    """A producer writes at a fixed rate until a reader that began later has read its count."""
 
     def read_later():
         time.sleep(BEHIND_S)
@@ -228,7 +232,7 @@ def measure_behind(_row, contestant, shape):
     with concurrent.futures.ThreadPoolExecutor(1) as thread:
         reader = thread.submit(read_later)
         while not reader.done():
-            load(contestant, "prepared-produce", **{**shape, "count": shape["count"] // 2})
+            load(contestant, "prepared-produce", rate=BEHIND_BYTES_PER_S, **{**shape, "count": shape["count"] // 2})
     return [reader.result()], None
 
 

@@ -96,6 +96,8 @@ void transactions(const Options& options);
 void fetch(const Options& options);
 void produce_prepared(const Options& options);
 void lone_prepared(const Options& options);
+void spread_prepared(const Options& options);
+void transactions_prepared(const Options& options);
 void fetch_prepared(const Options& options);
 void latency(const Options& options);
 

@@ -8,8 +8,8 @@
 // --idempotent true|false --linger MS --producers P (each sends the count) --keys K (random, in place of round robin).
 // lone: each of the producers has one record in flight. transactions: each runs the count, with a record in each.
 // fetch: --partitions N --count N. latency: --rate records/s
-// --broker-core N. prepared-produce, prepared-lone, prepared-fetch: --partitions N --size BYTES --count N, for a broker
-// on loopback.
+// --broker-core N. prepared-produce, -lone, -transactions, -fetch: the same without a library, for brokers on loopback.
+// prepared-spread: a record for each of 100 partitions in a request. It and prepared-produce take --rate bytes/s.
 
 #include <map>
 #include <string_view>
@@ -18,20 +18,23 @@
 
 int main(int count, char** words) {
     using namespace moldau::bench;
-    const std::map<std::string_view, void (*)(const Options&)> commands = {{"create", create},
-                                                                           {"delete", remove},
-                                                                           {"produce", produce},
-                                                                           {"lone", lone},
-                                                                           {"fetch", fetch},
-                                                                           {"latency", latency},
-                                                                           {"transactions", transactions},
-                                                                           {"prepared-produce", produce_prepared},
-                                                                           {"prepared-lone", lone_prepared},
-                                                                           {"prepared-fetch", fetch_prepared}};
+    const std::map<std::string_view, void (*)(const Options&)> commands = {
+        {"create", create},
+        {"delete", remove},
+        {"produce", produce},
+        {"lone", lone},
+        {"fetch", fetch},
+        {"latency", latency},
+        {"transactions", transactions},
+        {"prepared-produce", produce_prepared},
+        {"prepared-lone", lone_prepared},
+        {"prepared-spread", spread_prepared},
+        {"prepared-transactions", transactions_prepared},
+        {"prepared-fetch", fetch_prepared}};
     const auto command = count > 1 ? commands.find(words[1]) : commands.end();
     if (command == commands.end())
         fail(
-            "usage: moldau_bench_load "
-            "create|delete|[prepared-]produce|[prepared-]lone|transactions|[prepared-]fetch|latency [--name value …]");
+            "usage: moldau_bench_load create|delete|latency|prepared-spread|"
+            "[prepared-]{produce|lone|transactions|fetch} [--name value …]");
     command->second(Options(count, words));
 }

@@ -1,86 +1,21 @@
 // Loads without a client library, which cost little beside the broker.
 
-#include <arpa/inet.h>
 #include <deque>
-#include <netinet/tcp.h>
 #include <poll.h>
+#include <sstream>
 #include <thread>
-#include <unistd.h>
-
-#include <fmt/format.h>
 
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/messages/fetch.h>
-#include <moldau/protocol/messages/produce.h>
-#include <moldau/protocol/reader.h>
-#include <moldau/protocol/writer.h>
 
-#include "common.h"
+#include "bare_client.h"
 
 namespace moldau::bench {
 namespace {
 
-/// Both Produce and Fetch have this version, with a header without tags.
-constexpr std::int16_t prepared_version = 8;
 constexpr std::int64_t prepared_batch_bytes = 256 << 10;
 /// As many as an idempotent producer may have.
 constexpr std::int64_t requests_in_flight = 5;
-
-template <class Request>
-Bytes frame_of(const Request& request) {
-    protocol::Writer writer;
-    const auto frame = writer.begin_frame();
-    writer.integer(Request::api_key);
-    writer.integer(prepared_version);
-    writer.integer(std::int32_t{0});
-    writer.text_length(0, false);
-    request.encode(writer, prepared_version);
-    writer.end_frame(frame);
-    return writer.take();
-}
-
-class BrokerSocket {
- public:
-    explicit BrokerSocket(const Options& options) {
-        const std::string broker = options.text("brokers", "127.0.0.1:9092");
-        sockaddr_in address{};
-        address.sin_family = AF_INET;
-        address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-        address.sin_port = htons(std::stoi(broker.substr(broker.rfind(':') + 1)));
-        if (::connect(socket_, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) fail("cannot connect");
-        const int on = 1;
-        ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    }
-    BrokerSocket(const BrokerSocket&) = delete;
-    BrokerSocket& operator=(const BrokerSocket&) = delete;
-    ~BrokerSocket() { ::close(socket_); }
-
-    int descriptor() const { return socket_; }
-
-    void send(ByteView frame) const {
-        if (::send(socket_, frame.data(), frame.size(), MSG_NOSIGNAL) != std::ssize(frame)) fail("cannot send");
-    }
-
-    /// The response is valid until the next call.
-    template <class Response>
-    Response receive() {
-        const auto size = load_big_endian<std::uint32_t>(read(4).data());
-        protocol::Reader reader(read(size).subspan(4));
-        Response response = Response::decode(reader, prepared_version);
-        if (!reader.ok()) fail("a response is malformed");
-        return response;
-    }
-
- private:
-    ByteView read(std::size_t size) {
-        if (buffer_.size() < size) buffer_.resize(size);
-        if (::recv(socket_, buffer_.data(), size, MSG_WAITALL) != static_cast<ssize_t>(size)) fail("cannot receive");
-        return {buffer_.data(), size};
-    }
-
-    const int socket_ = ::socket(AF_INET, SOCK_STREAM, 0);
-    Bytes buffer_;
-};
 
 /// The work of a command. The count of records is rounded up to whole batches.
 struct PreparedShape {
@@ -98,10 +33,6 @@ struct PreparedShape {
     std::int64_t batches;  ///< of each partition
 };
 
-void require_success(protocol::ErrorCode error) {
-    if (error != protocol::ErrorCode::none) fail(fmt::format("the broker responds with {}", error));
-}
-
 protocol::FetchRequest first_fetch(const PreparedShape& shape, PartitionIndex index) {
     protocol::FetchRequest request;
     request.min_bytes = 1;
@@ -113,18 +44,6 @@ protocol::FetchRequest first_fetch(const PreparedShape& shape, PartitionIndex in
     return request;
 }
 
-Bytes produce_frame(const Options& options, PartitionIndex index, ByteView batch) {
-    protocol::ProduceRequest request;
-    request.acks = options.text("acks", "all") == "all" ? -1 : 1;
-    request.timeout_ms = timeout_ms;
-    auto& topic = request.topic_data.emplace_back();
-    topic.name = protocol::Text(options.text("topic", "bench"));
-    auto& partition = topic.partition_data.emplace_back();
-    partition.index = index;
-    partition.records = protocol::Records::borrow(batch);
-    return frame_of(request);
-}
-
 Bytes batch_of(const Payloads& payloads, std::int64_t records) {
     const Timestamp now(std::time(nullptr) * 1000);
     protocol::BatchBuilder builder({});
@@ -132,20 +51,10 @@ Bytes batch_of(const Payloads& payloads, std::int64_t records) {
     return builder.finish();
 }
 
-void await_acknowledgement(BrokerSocket& broker) {
-    require_success(broker.receive<protocol::ProduceResponse>().responses.at(0).partition_responses.at(0).error_code);
-}
-
-/// Apache Kafka confirms a new topic before it serves the partitions.
-void await_partitions(const Options& options, const PreparedShape& shape) {
-    BrokerSocket broker(options);
-    const auto start = Clock::now();
-    for (std::int32_t i = 0; i < shape.partitions;) {
-        broker.send(frame_of(first_fetch(shape, PartitionIndex(i))));
-        const auto error = broker.receive<protocol::FetchResponse>().responses.at(0).partitions.at(0).error_code;
-        if (error == protocol::ErrorCode::none) ++i;
-        if (seconds_since(start) * 1000 > timeout_ms) require_success(error);
-    }
+/// Waits until `bytes` are due at the option `rate`, in bytes a second. Without the option they are due at once.
+void keep_pace(const Options& options, Clock::time_point start, std::int64_t bytes) {
+    if (const std::int64_t rate = options.number("rate", 0); rate > 0)
+        std::this_thread::sleep_until(start + std::chrono::microseconds(bytes * 1'000'000 / rate));
 }
 
 Report run_for_each_partition(const PreparedShape& shape, const std::function<void(PartitionIndex)>& work) {
@@ -159,16 +68,58 @@ Report run_for_each_partition(const PreparedShape& shape, const std::function<vo
 
 }  // namespace
 
+std::vector<std::string> find_leaders(const Options& options) {
+    const PreparedShape shape(options);
+    std::vector<std::string> addresses;
+    std::istringstream list(options.text("brokers", "127.0.0.1:9092"));
+    for (std::string address; std::getline(list, address, ',');) addresses.push_back(address);
+    std::deque<BrokerSocket> brokers(addresses.begin(), addresses.end());
+    std::vector<std::string> leaders;
+    const auto start = Clock::now();
+    for (std::size_t i = 0; std::ssize(leaders) < shape.partitions; i = (i + 1) % brokers.size()) {
+        brokers[i].send(frame_of(first_fetch(shape, PartitionIndex(static_cast<std::int32_t>(leaders.size())))));
+        const auto error = brokers[i].receive<protocol::FetchResponse>().responses.at(0).partitions.at(0).error_code;
+        if (error == protocol::ErrorCode::none) leaders.push_back(addresses[i]);
+        if (seconds_since(start) * 1000 > timeout_ms) require_success(error);
+    }
+    return leaders;
+}
+
+void spread_prepared(const Options& options) {
+    constexpr std::int64_t partitions_in_request = 100;
+    constexpr std::int64_t producers = 6;
+    const PreparedShape shape(options);
+    const std::string leader = find_leaders(options).front();
+    const Bytes batch = batch_of(Payloads(static_cast<std::size_t>(shape.size_bytes)), 1);
+    const std::int64_t count = options.number("count", 1000);
+    const auto start = Clock::now();
+    const auto run = [&](std::int64_t number) {
+        BrokerSocket broker(leader);
+        for (std::int64_t i = number * partitions_in_request; i < count; i += producers * partitions_in_request) {
+            keep_pace(options, start, i * shape.size_bytes);
+            broker.send(frame_of(produce_request(options, batch, i % shape.partitions, partitions_in_request)));
+            await_acknowledgement(broker);
+        }
+    };
+    std::vector<std::jthread> threads;
+    threads.reserve(producers);
+    for (std::int64_t number = 0; number < producers; ++number) threads.emplace_back(run, number);
+    threads.clear();
+    print({.records = count, .bytes = count * shape.size_bytes, .seconds = seconds_since(start)});
+}
+
 void produce_prepared(const Options& options) {
     const PreparedShape shape(options);
-    await_partitions(options, shape);
+    const std::vector<std::string> leaders = find_leaders(options);
     const Payloads payloads(static_cast<std::size_t>(shape.size_bytes));
     const Bytes batch = batch_of(payloads, shape.batch_records);
 
     Report report = run_for_each_partition(shape, [&](PartitionIndex index) {
-        const Bytes frame = produce_frame(options, index, batch);
-        BrokerSocket broker(options);
+        const Bytes frame = frame_of(produce_request(options, batch, index.value()));
+        BrokerSocket broker(leaders.at(index.value()));
+        const auto start = Clock::now();
         for (std::int64_t sent = 0, done = 0; done < shape.batches; ++done) {
+            keep_pace(options, start, done * shape.partitions * prepared_batch_bytes);
             for (; sent < std::min(shape.batches, done + requests_in_flight); ++sent) broker.send(frame);
             await_acknowledgement(broker);
         }
@@ -180,10 +131,10 @@ void produce_prepared(const Options& options) {
 // One thread serves all producers, because switching between threads would cost more than their work.
 void lone_prepared(const Options& options) {
     const PreparedShape shape(options);
-    await_partitions(options, shape);
+    const std::vector<std::string> leaders = find_leaders(options);
     const Bytes batch = batch_of(Payloads(static_cast<std::size_t>(shape.size_bytes)), 1);
     struct Producer {
-        Producer(const Options& options, Bytes request) : broker(options), frame(std::move(request)) {}
+        Producer(const std::string& leader, Bytes request) : broker(leader), frame(std::move(request)) {}
         void send() {
             sent_at = Clock::now();
             ++sent;
@@ -198,7 +149,7 @@ void lone_prepared(const Options& options) {
     std::vector<pollfd> sockets;
     for (std::int64_t i = 0; i < options.number("producers", 1); ++i) {
         const PartitionIndex index(static_cast<std::int32_t>(i % shape.partitions));
-        producers.emplace_back(options, produce_frame(options, index, batch));
+        producers.emplace_back(leaders.at(index.value()), frame_of(produce_request(options, batch, index.value())));
         sockets.push_back({producers.back().broker.descriptor(), POLLIN, 0});
     }
     const std::int64_t count = options.number("count", 1000);
@@ -221,12 +172,12 @@ void lone_prepared(const Options& options) {
 
 void fetch_prepared(const Options& options) {
     const PreparedShape shape(options);
-    await_partitions(options, shape);
+    const std::vector<std::string> leaders = find_leaders(options);
     print(run_for_each_partition(shape, [&](PartitionIndex index) {
         protocol::FetchRequest request = first_fetch(shape, index);
         request.max_wait_ms = 500;
         auto& partition = request.topics.front().partitions.front();
-        BrokerSocket broker(options);
+        BrokerSocket broker(leaders.at(index.value()));
         while (partition.fetch_offset < Offset(shape.batches * shape.batch_records)) {
             broker.send(frame_of(request));
             const auto response = broker.receive<protocol::FetchResponse>();
