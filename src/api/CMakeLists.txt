@@ -40,6 +40,7 @@ moldau_module(api
     handlers/data/offset_for_leader_epoch.cpp
     handlers/data/partition_reads.cpp
     handlers/data/produce.cpp
+    handlers/data/report_synced.cpp
     handlers/groups/consumer_group_describe.cpp
     handlers/groups/consumer_group_heartbeat.cpp
     handlers/groups/delete_groups.cpp

@@ -44,6 +44,7 @@ void FetchPartitions::update(const protocol::FetchRequest& request) {
             entry.current_leader_epoch = partition.current_leader_epoch;
             entry.last_fetched_epoch = partition.last_fetched_epoch;
             entry.log_start_offset = partition.log_start_offset;
+            entry.durable_end = partition.durable_end;
             entry.unread = true;
             mark_dirty(entry);
         }

@@ -35,6 +35,7 @@ struct FetchEntry {
     LeaderEpoch current_leader_epoch = no_leader_epoch;
     LeaderEpoch last_fetched_epoch = no_leader_epoch;
     Offset log_start_offset = no_offset;  ///< the follower's; −1 from consumers
+    Offset durable_end = no_offset;       ///< of a follower that fetches ahead of its disk
 
     std::optional<Offset> told_high_watermark;
     std::optional<Offset> told_log_start;

@@ -63,12 +63,13 @@
 #include "client_telemetry.h"
 #include "consumer_group_handlers.h"
 #include "handlers.h"
-#include "handlers/admin/controller_apis.h"
 #include "handlers/admin/back_up_records.h"
+#include "handlers/admin/controller_apis.h"
 #include "handlers/admin/describe_balance.h"
 #include "handlers/admin/describe_remote_logs.h"
-#include "handlers/admin/restore_records.h"
 #include "handlers/admin/mirror_rules.h"
+#include "handlers/admin/restore_records.h"
+#include "handlers/data/report_synced.h"
 #include "handlers/security/security_apis.h"
 #include "share_handlers.h"
 #include "streams_group_handlers.h"
@@ -170,6 +171,7 @@ std::vector<ServedApi> all_apis() {
         api<protocol::DescribeBalanceRequest, describe_balance>(),
         api<protocol::BackUpRecordsRequest, back_up_records>(),
         api<protocol::RestoreRecordsRequest, restore_records>(),
+        api<protocol::ReportSyncedRequest, report_synced>(),
     };
     for (const auto& more :
          {controller_apis(), acl_apis(), account_apis(), token_apis(), share_apis(), share_state_apis(), telemetry_apis()})

@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 122> log_config_table{{
+const std::array<ConfigDef, 123> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -155,6 +155,8 @@ const std::array<ConfigDef, 122> log_config_table{{
      "How long the objects of deleted records stay in remote storage, so that they can be restored."},
     {"moldau.remote.instance.role", boolean, "false", any, low, read_only, works,
      "Whether the instance metadata service of EC2 may be asked for the store's credentials."},
+    {"moldau.replica.fetch.ahead", string, "auto", one_of("auto, always, never"), low, read_only, works,
+     "Whether a follower fetches while it syncs. auto: while its journal is slow and busy."},
     {"moldau.shards", integer, nullptr, between(0, 1024), medium, read_only, works,
      "Threads that own connections and partitions; 0: as many as processors. Unset: half of that, at most 8."},
     {"num.recovery.threads.per.data.dir", integer, "2", at_least(1), high, cluster_wide, ignored,

@@ -56,12 +56,6 @@ runtime::Task<Result<RawResponse>> Channel::exchange(AnyRequest request, const O
     co_return std::unexpected(std::move(answer).error());
 }
 
-Task<void> Channel::end_fetch_wait(runtime::TimePoint deadline) {
-    const protocol::ApiVersionsRequest request = api_versions_request();
-    // The Fetch reports a failure of the connection.
-    static_cast<void>(co_await exchange(AnyRequest(request), nullptr, deadline));
-}
-
 void Channel::reconnect() {
     if (client_) client_->close();
     expires_at_ = runtime::never;
@@ -97,7 +91,6 @@ Task<Result<>> Channel::connect(runtime::TimePoint deadline) {
     if (!client) co_return std::unexpected(std::move(client).error());
     auto handshake = co_await shake_hands(**client, node_, nodes_->cluster_id(), deadline);
     if (!handshake) co_return std::unexpected(std::move(handshake).error());
-    serves_idle_fetches_ = handshake->serves_idle_fetches;
     served_ = std::move(handshake->served);
     expires_at_ = handshake->is_verified ? runtime::never : shard_.now() + unverified_lifetime;
     client_ = std::move(*client);

@@ -1,7 +1,6 @@
 #include "handshake.h"
 
 #include <moldau/base/version.h>
-#include <moldau/protocol/idle_fetch_feature.h>
 #include <moldau/protocol/messages/api_versions.h>
 #include <moldau/protocol/messages/describe_cluster.h>
 #include <moldau/protocol/messages/describe_configs.h>
@@ -21,6 +20,13 @@ constexpr std::int16_t version_of_describe_configs = 4;
 constexpr std::int16_t version_of_describe_cluster = 1;
 constexpr std::int8_t broker_resource_type = 4;
 constexpr std::int8_t controller_endpoint_type = 2;
+
+protocol::ApiVersionsRequest api_versions_request() {
+    protocol::ApiVersionsRequest request;
+    request.client_software_name = "moldau";
+    request.client_software_version = protocol::Text::borrow(program_version);
+    return request;
+}
 
 /// Each check returns true if it confirms the peer, false if it cannot decide, and an error for a wrong peer.
 struct IdentityCheck {
@@ -91,13 +97,6 @@ struct IdentityCheck {
 
 }  // namespace
 
-protocol::ApiVersionsRequest api_versions_request() {
-    protocol::ApiVersionsRequest request;
-    request.client_software_name = "moldau";
-    request.client_software_version = protocol::Text::borrow(program_version);
-    return request;
-}
-
 Task<Result<Handshake>> shake_hands(Client& client, const RemoteNode& expected, const std::string& cluster_id,
                                     runtime::TimePoint deadline) {
     const protocol::ApiVersionsRequest request = api_versions_request();
@@ -108,8 +107,6 @@ Task<Result<Handshake>> shake_hands(Client& client, const RemoteNode& expected, 
                                                       reply->message.error_code));
     Handshake handshake;
     for (const auto& api : reply->message.api_keys) handshake.served[api.api_key] = {api.min_version, api.max_version};
-    for (const auto& feature : reply->message.supported_features)
-        if (feature.name.view() == protocol::idle_fetch_feature) handshake.serves_idle_fetches = true;
     const IdentityCheck check{client, handshake.served, expected, cluster_id, deadline};
     const Result<bool> verified = co_await check.run();
     if (!verified) co_return std::unexpected(verified.error());

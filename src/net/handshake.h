@@ -5,7 +5,6 @@
 #include <string>
 
 #include <moldau/net/channel.h>
-#include <moldau/protocol/messages/api_versions.h>
 
 namespace moldau::net {
 
@@ -13,10 +12,7 @@ struct Handshake {
     ServedVersions served;
     /// False for a bootstrap server, and for a peer that does not permit the check.
     bool is_verified = false;
-    bool serves_idle_fetches = false;
 };
-
-protocol::ApiVersionsRequest api_versions_request();
 
 /// Fails with Errc::io if the peer is another node, and otherwise as Client::call().
 runtime::Task<Result<Handshake>> shake_hands(Client& client, const RemoteNode& expected, const std::string& cluster_id,

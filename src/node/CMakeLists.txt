@@ -61,6 +61,7 @@ moldau_module(node
     replication/follower_session.cpp
     replication/isr_changes.cpp
     replication/replica_fetcher.cpp
+    replication/replica_fetcher_reports.cpp
     replication/replica_fetcher_tiering.cpp
     replication/replica_fetchers.cpp
     shares/dead_letter_writer.cpp

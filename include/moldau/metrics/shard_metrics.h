@@ -67,6 +67,8 @@ struct ShardMetrics : MetricList {
     Counter flush_failures{*this, "moldau_flush_failures_total", "Flushes of partitions' logs that failed."};
     Counter journal_flushes{*this, "moldau_journal_flushes_total",
                             "Flushes of partitions' logs that shared a sync of the journal."};
+    Counter fetches_ahead{*this, "moldau_replica_fetches_ahead_total",
+                          "Fetches that this follower sent while it synced earlier records."};
     Counter journal_bytes{*this, "moldau_journal_bytes_total", "Bytes that were written to the journal."};
     Counter journal_overflows{*this, "moldau_journal_overflows_total",
                               "Flushes that needed a sync of their own, because the journal had no room."};

@@ -36,10 +36,10 @@ class Channel {
     bool is_refused() const { return is_refused_; }
     /// At least once.
     bool was_connected() const { return client_ != nullptr; }
-    /// Returns whether it is connected to a peer that has protocol::idle_fetch_feature.
-    bool serves_idle_fetches() const { return serves_idle_fetches_ && client_->is_open(); }
-    /// Sends a request without effect, which ends the wait of a Fetch at such a peer.
-    runtime::Task<void> end_fetch_wait(runtime::TimePoint deadline);
+    /// Returns whether a call that begins now goes to a peer that serves this API, without a new connection.
+    bool serves(std::int16_t api_key) const {
+        return client_ && client_->is_open() && expires_at_ == runtime::never && served_.contains(api_key);
+    }
 
     /// Sends `request` and waits for the answer. Errors: as of Client::call(); io if nobody listens; unsupported if the
     /// peer does not serve it in `min_version` or later. A call that times out ends the connection, because a link that
@@ -81,7 +81,6 @@ class Channel {
     runtime::TimePoint retry_at_ = runtime::TimePoint::min();
     std::string last_failure_;
     bool is_refused_ = false;
-    bool serves_idle_fetches_ = false;
     bool connecting_ = false;
     bool closed_ = false;
     runtime::Signal changed_;  ///< an attempt to connect has ended

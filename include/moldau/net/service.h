@@ -47,6 +47,7 @@ struct Peer {
 
     /// When the last Fetch was answered. A follower has built its next one later.
     runtime::TimePoint fetch_answered_at = runtime::TimePoint::min();
+    std::uint64_t fetches = 0;  ///< that have begun
 
     std::unique_ptr<PeerState> login;
     std::unique_ptr<PeerState> quotas;

@@ -46,6 +46,18 @@ struct ReplicaFetch {
     Offset log_start = no_offset;  ///< of its log
     /// The follower has built the request after this time, by the leader's clock.
     runtime::TimePoint built_after = runtime::TimePoint::min();
+    Offset durable_end = no_offset;  ///< no_offset: all before the fetch offset is on its disk
+    std::uint64_t connection = 0;
+    std::uint64_t number = 0;  ///< among the fetches of that connection
+};
+
+/// A follower has synced more of the records that it had at its last fetch.
+struct SyncReport {
+    NodeId replica;
+    std::uint64_t connection = 0;
+    std::uint64_t after_fetch = 0;  ///< the number of the connection's last fetch before the report
+    LeaderEpoch leader_epoch;
+    Offset durable_end;
 };
 
 /// Asks the controller for other in-sync replicas.
@@ -80,8 +92,11 @@ class Followers {
 
     /// The log grows. Requires: called before, with its end until then.
     void on_append(Offset log_end);
-    /// A follower has all records before `position` on disk and asks for the next ones.
-    void on_fetch(const ReplicaFetch& fetch, Offset position, Offset log_end, runtime::TimePoint now);
+    /// A follower has all records before `offset` and asks for the next ones.
+    void on_fetch(const ReplicaFetch& fetch, Offset offset, Offset log_end, runtime::TimePoint now);
+    /// Counts only after the follower's last fetch on the same connection, and up to its offset. That fetch has shown
+    /// that the logs agree so far.
+    void on_synced(const SyncReport& report);
 
     /// Records before it are on every replica that may lead next. The largest offset if there is no other one.
     /// As in Apache Kafka, a replica that has caught up and is about to join the set is waited for, too.
@@ -118,14 +133,18 @@ class Followers {
  private:
     struct Follower {
         NodeId id;
-        Offset position = no_offset;  ///< not known
+        Offset position = no_offset;  ///< all before it is on its disk; no_offset: not known
         BrokerEpoch broker_epoch = no_broker_epoch;
         runtime::TimePoint caught_up_at = runtime::TimePoint::min();
         runtime::TimePoint fetched_at = runtime::TimePoint::min();
-        Offset end_at_fetch = no_offset;  ///< of the log, when it fetched last
+        Offset end_at_fetch = no_offset;  ///< of the log, at `end_seen_at`
         std::shared_ptr<FetchPulse> pulse = nullptr;
         Offset log_start = no_offset;
         runtime::TimePoint confirmed_at = runtime::TimePoint::min();  ///< it still followed in this epoch then
+        runtime::TimePoint end_seen_at = runtime::TimePoint::min();
+        Offset fetch_offset = no_offset;  ///< of its last fetch, as are the next two
+        std::uint64_t connection = 0;
+        std::uint64_t fetch_number = 0;
     };
 
     void set_replicas(const Assignment& assignment);

@@ -202,6 +202,8 @@ struct FollowerPosition {
     Offset high_watermark;
     /// All before `next` counts as kept, so that the leader may be told of it.
     bool is_kept = true;
+    /// Set while it may fetch ahead of its disk: records wait for their sync, but not many.
+    Offset durable_end = no_offset;
 };
 
 /// What a leader sends to a follower beside records.
@@ -279,7 +281,8 @@ class Partition {
     bool mark_tail_unsaved() { return !has_unsaved_tail_.exchange(true); }
     /// How long the follower must not fetch, because it lags and its throttle is used up. Zero if it may.
     runtime::Duration throttle_time() const;
-    /// Calls `on_kept` whenever position().is_kept has become true.
+    bool has_slow_journal() const { return tools_.flusher.has_slow_journal(); }
+    /// Calls `on_kept` whenever more of the log has become durable, or its start has moved.
     void notify_when_kept(std::function<void()> on_kept) { on_kept_ = std::move(on_kept); }
 
     // As the leader of a copy in a mirror. Its log has the leader epochs of the source, all below its own.
@@ -317,6 +320,7 @@ class Partition {
 
     // As a leader.
 
+    void on_follower_synced(const SyncReport& report);
     void on_isr_answer(const IsrAnswer& answer);
     /// Looks for followers that lag. To be called every half of replica.lag.time.max.ms.
     void check_followers();

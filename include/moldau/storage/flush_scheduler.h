@@ -37,6 +37,7 @@ class FlushScheduler {
     /// Without a journal every flush syncs segments. Call it before the first flush, from any thread.
     void use_journal(std::shared_ptr<Journal> journal);
     bool has_journal() const { return journal_ != nullptr; }
+    bool has_slow_journal() const { return journal_ && journal_->is_slow(); }
 
     /// Someone waits for the log's end to become durable: begins now, or as soon as the flush in flight ends.
     void flush_now(Log& log);

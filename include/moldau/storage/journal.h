@@ -3,6 +3,7 @@
 // turn. The node owns it, all shards use it, and it writes on one thread at a time.
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -45,6 +46,9 @@ class Journal : public std::enable_shared_from_this<Journal> {
     std::size_t max_entry_bytes() const;
     /// Returns the limit for the bytes that one shard has submitted and that are not durable yet.
     std::size_t max_pending_bytes() const;
+
+    /// Returns whether most of the recent writes were slow and followed each other closely.
+    bool is_slow() const;
 
     /// `on_switch` is called on `home`.
     void subscribe(runtime::Shard& home, OnSwitch on_switch);
@@ -95,10 +99,12 @@ class Journal : public std::enable_shared_from_this<Journal> {
 
     runtime::Guarded<Shared> shared_;
     runtime::Wakeup gathered_;
+    std::atomic<std::uint32_t> slow_writes_ = 0;  // a bit for each of the last ones
 
     // Only the writer uses the rest.
     std::array<File, journal_file_names.size()> files_;  // by generation modulo 2
     JournalLinger linger_{options_.max_linger};
+    runtime::TimePoint written_at_{};
     JournalGroupId next_;
     Pin current_;  // null before the first group
     std::uint64_t position_ = 0;

@@ -62,12 +62,18 @@ ReplicationSettings Node::Life::replication_settings() const {
     const std::int64_t max_idle_wait_ms = options_.file.contains("replica.fetch.wait.max.ms")
                                               ? config.replica_fetch_wait_max_ms
                                               : config.replica_lag_time_max_ms / 4;
+    const metadata::Image no_image;
+    const metadata::ConfigView settings(no_image, options_.id, options_.file);
+    FetchAhead ahead = FetchAhead::on_slow_disk;
+    if (const auto mode = settings.broker_value("moldau.replica.fetch.ahead"); mode != "auto")
+        ahead = mode == "always" ? FetchAhead::always : FetchAhead::never;
     return {.listener = options_.inter_broker_listener,
             .fetcher = {.max_partition_bytes = config.replica_fetch_max_bytes,
                         .max_response_bytes = config.replica_fetch_response_max_bytes,
                         .max_wait = runtime::duration_of_ms(config.replica_fetch_wait_max_ms),
                         .max_idle_wait = runtime::duration_of_ms(max_idle_wait_ms),
                         .failure_backoff = runtime::duration_of_ms(config.replica_fetch_backoff_ms),
+                        .ahead = ahead,
                         .has_remote_storage = metadata::has_remote_storage(options_.file),
                         .nodes = control_.remote_nodes()},
             .away_since = control_.newest_record_at()};

@@ -42,6 +42,7 @@ protocol::FetchRequest FollowerSession::next_request(std::int32_t max_partition_
         partition.log_start_offset = position.at.log_start;
         partition.partition_max_bytes = max_partition_bytes;
         partition.high_watermark = position.at.high_watermark;
+        partition.durable_end = position.at.durable_end;
         asked_.insert_or_assign(key, position);
     };
     if (epoch_ == 0) {

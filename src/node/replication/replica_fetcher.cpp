@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/log.h>
+#include <moldau/metrics/shard_metrics.h>
 #include <moldau/protocol/messages/list_offsets.h>
 
 namespace moldau::node {
@@ -59,10 +60,7 @@ ReplicaFetcher::ReplicaFetcher(runtime::Transport& transport, runtime::Shard& sh
       gate_(shard) {}
 
 void ReplicaFetcher::follow(const PartitionKey& key, std::shared_ptr<Partition> partition, LeaderEpoch epoch) {
-    partition->notify_when_kept([this, key] {
-        refresh(key);
-        wake();
-    });
+    partition->notify_when_kept([this, key] { on_synced(key); });
     followed_.insert_or_assign(key, Followed{std::move(partition), epoch});
     refresh(key);
     wake();
@@ -75,6 +73,8 @@ void ReplicaFetcher::unfollow(const PartitionKey& key) {
     followed->second.partition->notify_when_kept(nullptr);
     followed_.erase(followed);
     unkept_.erase(key);
+    ahead_.erase(key);
+    unreported_.erase(key);
     unsaved_starts_.erase(key);
     session_.remove(key);
 }
@@ -88,12 +88,14 @@ Task<void> ReplicaFetcher::close() {
 }
 
 void ReplicaFetcher::refresh(const PartitionKey& key) {
+    ahead_.erase(key);
     const auto followed = followed_.find(key);
     if (followed == followed_.end() || followed->second.is_busy) return session_.exclude(key);
     replication::FollowerPosition position = followed->second.partition->position();
     Offset& durable_start = followed->second.durable_log_start;
     durable_start = std::min(durable_start, position.log_start);  // a truncation may have lowered it
-    if (position.is_kept) {
+    const bool is_ahead = position.durable_end != no_offset && fetches_ahead(*followed->second.partition);
+    if (position.is_kept || is_ahead) {
         unkept_.erase(key);
         if (durable_start < position.log_start) unsaved_starts_.insert(key);
         position.log_start = durable_start;
@@ -101,6 +103,7 @@ void ReplicaFetcher::refresh(const PartitionKey& key) {
         const runtime::Duration throttle_time = followed->second.partition->throttle_time();
         if (throttle_time > runtime::Duration{}) return pause(key, std::min(throttle_time, longest_throttle_time));
         session_.include(key, {followed->second.epoch, position});
+        if (is_ahead) ahead_.insert(key);
     } else {
         unkept_.insert(key);
         session_.exclude(key);
@@ -145,39 +148,29 @@ Task<void> ReplicaFetcher::run(runtime::Gate::Hold hold) {
         if (!unsaved_starts_.empty() && !std::exchange(is_saving_starts_, true))
             runtime::spawn(shard_, save_log_starts(gate_.enter()));
         const auto endpoint = ports_.endpoint_of(leader_);
+        if (endpoint && (!channel_ || channel_->endpoint() != *endpoint)) {
+            channel_ = std::make_shared<net::Channel>(transport_, shard_, settings_.nodes,
+                                                      net::RemoteNode{net::NodeRole::broker, leader_, *endpoint});
+            session_.reset();
+        }
+        // Another program may serve the next connection.
+        if (!can_report())
+            for (const PartitionKey& key : std::exchange(ahead_, {})) refresh(key);
         if (session_.is_empty() || !endpoint) {
             auto next = paused_.empty() ? runtime::never : paused_.begin()->first;
             if (!endpoint) next = std::min(next, runtime::after(shard_.now(), connection_interval));
             co_await changed_.wait(next);
             continue;
         }
-        co_await fetch_once(*endpoint);
+        co_await fetch_once();
     }
 }
 
-bool ReplicaFetcher::is_idle() const {
-    return !had_news_ && paused_.empty() && unkept_.empty() && std::ranges::all_of(followed_, [](const auto& each) {
-        return each.second.leader_high_watermark == each.second.partition->log().log_end();
-    });
-}
-
-void ReplicaFetcher::wake() {
-    changed_.notify_all();
-    if (std::exchange(waits_long_, false)) runtime::spawn(shard_, end_fetch_wait(channel_, gate_.enter()));
-}
-
-Task<void> ReplicaFetcher::end_fetch_wait(std::shared_ptr<net::Channel> channel, runtime::Gate::Hold hold) {
-    if (hold) co_await channel->end_fetch_wait(runtime::after(shard_.now(), longest_idle_wait + answer_time));
-}
-
-Task<void> ReplicaFetcher::fetch_once(const runtime::Endpoint& endpoint) {
-    if (!channel_ || channel_->endpoint() != endpoint) {
-        channel_ = std::make_shared<net::Channel>(transport_, shard_, settings_.nodes,
-                                                  net::RemoteNode{net::NodeRole::broker, leader_, endpoint});
-        session_.reset();
-    }
+Task<void> ReplicaFetcher::fetch_once() {
+    MOLDAU_ASSERT(ahead_.empty() || can_report());
+    if (!ahead_.empty()) shard_.metrics().fetches_ahead.add();
     auto wait = std::clamp(settings_.max_wait, shortest_fetch_wait, unkept_.empty() ? longest_wait : wait_beside_syncs);
-    waits_long_ = channel_->serves_idle_fetches() && is_idle();
+    waits_long_ = can_report() && is_idle();
     if (waits_long_) wait = std::clamp(settings_.max_idle_wait, wait, longest_idle_wait);
     protocol::FetchRequest request = session_.next_request(settings_.max_partition_bytes);
     request.replica_state = {.replica_id = self_, .replica_epoch = ports_.own_epoch()};
@@ -186,8 +179,10 @@ Task<void> ReplicaFetcher::fetch_once(const runtime::Endpoint& endpoint) {
     request.min_bytes = 1;
     request.max_bytes = std::min(response_bytes_, largest_response_bytes);
     const auto channel = channel_;
-    const auto reply = co_await channel->call(request, runtime::after(shard_.now(), wait + answer_time),
-                                              first_version_with_replica_state);
+    fetch_deadline_ = runtime::after(shard_.now(), wait + answer_time);
+    unreported_.clear();
+    const auto reply = co_await channel->call(request, fetch_deadline_, first_version_with_replica_state);
+    fetch_deadline_ = runtime::never;
     waits_long_ = false;
     had_news_ = !reply || reply->message.error_code != ErrorCode::none || !reply->message.responses.empty();
     if (closing_) co_return;

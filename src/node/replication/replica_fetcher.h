@@ -1,7 +1,8 @@
 #pragma once
-// Copies the partitions of one shard that one other broker leads. A fetch tells the leader that all records before its
-// offset are kept here, so a partition is left out of it while its last records are being synced. Likewise a fetch
-// reports only a log start that is on disk, because the leader acknowledges DeleteRecords by it.
+// Copies the partitions of one shard that one other broker leads. A leader takes a fetch offset to mean that all
+// earlier records are on disk here. A partition is therefore left out while it syncs, unless the leader accepts the
+// durable end separately (ADR 0009). Likewise a fetch reports only a log start that is on disk, because the leader
+// acknowledges DeleteRecords by it.
 
 #include <functional>
 #include <map>
@@ -27,12 +28,15 @@ struct Truncation {
     std::string reason;  ///< for the log
 };
 
+enum class FetchAhead : std::uint8_t { on_slow_disk, always, never };
+
 struct FetcherSettings {
     std::int32_t max_partition_bytes = 1 << 20;                   ///< replica.fetch.max.bytes
     std::int32_t max_response_bytes = 10 << 20;                   ///< replica.fetch.response.max.bytes
     runtime::Duration max_wait = std::chrono::milliseconds(500);  ///< replica.fetch.wait.max.ms
     runtime::Duration max_idle_wait = max_wait;  ///< the same while there is nothing to copy or to learn
     runtime::Duration failure_backoff = std::chrono::seconds(1);  ///< replica.fetch.backoff.ms
+    FetchAhead ahead = FetchAhead::on_slow_disk;                  ///< moldau.replica.fetch.ahead
     bool has_remote_storage = false;
     std::shared_ptr<net::RemoteNodes> nodes = std::make_shared<net::RemoteNodes>();
 };
@@ -74,12 +78,7 @@ class ReplicaFetcher {
 
     runtime::Task<void> run(runtime::Gate::Hold hold);
     runtime::Task<void> wait_for_disk();
-    runtime::Task<void> fetch_once(const runtime::Endpoint& endpoint);
-    /// Returns true if the next fetch can only wait for new records.
-    bool is_idle() const;
-    /// A partition needs another fetch: wakes this fetcher, also from the long wait of an idle one.
-    void wake();
-    runtime::Task<void> end_fetch_wait(std::shared_ptr<net::Channel> channel, runtime::Gate::Hold hold);
+    runtime::Task<void> fetch_once();
     void take(const protocol::FetchResponse& response);
     void take(const PartitionKey& key, const Answer& answer, std::vector<Truncation>& truncations);
     /// Asks for what follows the partition's log, if all of that is kept.
@@ -97,6 +96,16 @@ class ReplicaFetcher {
     /// The leader's log has no record at this log's end: begins where it has some.
     runtime::Task<void> find_place(PartitionKey key, runtime::Gate::Hold hold);
     runtime::Task<Result<Offset>> leader_offset(const Followed& followed, const PartitionKey& key, Timestamp query);
+
+    // With leaders that serve ReportSynced: replica_fetcher_reports.cpp.
+    bool can_report() const;
+    bool fetches_ahead(const replication::Partition& partition) const;
+    /// Returns true if the next fetch can only wait for new records.
+    bool is_idle() const;
+    void on_synced(const PartitionKey& key);
+    /// Has the next fetch sent soon, even if the current one is the long wait of an idle fetcher.
+    void wake();
+    runtime::Task<void> report(runtime::Gate::Hold hold);
 
     // Tiering: replica_fetcher_tiering.cpp.
     runtime::Task<void> skip_remote_records(PartitionKey key, runtime::Gate::Hold hold);
@@ -117,11 +126,15 @@ class ReplicaFetcher {
     FollowerSession session_;
     std::map<PartitionKey, Followed> followed_;
     std::set<PartitionKey> unkept_;          ///< the disk has not all of their records yet
+    std::set<PartitionKey> ahead_;           ///< the same, but they are fetched
+    std::set<PartitionKey> unreported_;      ///< have synced since the fetch under way was sent
     std::set<PartitionKey> unsaved_starts_;  ///< their log starts may be above the durable ones
     std::multimap<runtime::TimePoint, PartitionKey> paused_;
     std::int32_t response_bytes_ = settings_.max_response_bytes;  ///< of the next answer, at most
     bool had_news_ = true;                                        ///< in the last response
     bool waits_long_ = false;                                     ///< the fetch under way
+    bool has_scheduled_report_ = false;
+    runtime::TimePoint fetch_deadline_ = runtime::never;  ///< never between fetches
     bool is_running_ = false;
     bool is_saving_starts_ = false;
     bool closing_ = false;

@@ -56,7 +56,8 @@ void Followers::set_replicas(const Assignment& assignment) {
 // Such a follower has yet to fetch and catch up. Until then nothing waits for it.
 void Followers::forget_fetches_outside_isr() {
     for (Follower& follower : others_)
-        if (!is_in_sync(follower.id)) follower.caught_up_at = follower.fetched_at = TimePoint::min();
+        if (!is_in_sync(follower.id))
+            follower.caught_up_at = follower.fetched_at = follower.end_seen_at = TimePoint::min();
 }
 
 void Followers::on_append(Offset log_end) {
@@ -67,23 +68,38 @@ void Followers::on_append(Offset log_end) {
 }
 
 // A follower under constant load never has the whole log. It keeps up if it has what was there when it asked before.
-void Followers::on_fetch(const ReplicaFetch& fetch, Offset position, Offset log_end, TimePoint now) {
+void Followers::on_fetch(const ReplicaFetch& fetch, Offset offset, Offset log_end, TimePoint now) {
     const auto found = std::ranges::find(others_, fetch.replica, &Follower::id);
     if (found == others_.end()) return;
     Follower& follower = *found;
+    const Offset position = fetch.durable_end == no_offset ? offset : std::min(offset, fetch.durable_end);
     if (position >= log_end) {
         follower.caught_up_at = std::max(follower.caught_up_at, now);
     } else if (follower.end_at_fetch != no_offset && position >= follower.end_at_fetch) {
-        follower.caught_up_at = std::max(follower.caught_up_at, follower.fetched_at);
+        follower.caught_up_at = std::max(follower.caught_up_at, follower.end_seen_at);
+    }
+    // That end stays its goal while it syncs these records. Otherwise fetching ahead would never reach one.
+    if (position >= follower.end_at_fetch || offset < follower.end_at_fetch) {
+        follower.end_at_fetch = log_end;
+        follower.end_seen_at = now;
     }
     follower.position = position;
+    follower.fetch_offset = offset;
+    follower.connection = fetch.connection;
+    follower.fetch_number = fetch.number;
     follower.log_start = fetch.log_start;
     follower.broker_epoch = fetch.broker_epoch;
     follower.fetched_at = now;
     follower.confirmed_at = std::max(follower.confirmed_at, fetch.built_after);
-    follower.end_at_fetch = log_end;
     if (follower.pulse && follower.pulse != fetch.pulse) follower.pulse->is_overtaken = true;
     follower.pulse = fetch.pulse;
+}
+
+void Followers::on_synced(const SyncReport& report) {
+    const auto found = std::ranges::find(others_, report.replica, &Follower::id);
+    if (found == others_.end() || found->position == no_offset || report.leader_epoch != leader_epoch_) return;
+    if (report.connection != found->connection || report.after_fetch < found->fetch_number) return;
+    found->position = std::clamp(report.durable_end, found->position, found->fetch_offset);
 }
 
 Offset Followers::replicated_end(const ActiveBrokers& brokers, Offset log_end, TimePoint now, Duration max_lag) const {

@@ -161,6 +161,12 @@ void Partition::check_followers() {
     on_progress();
 }
 
+void Partition::on_follower_synced(const SyncReport& report) {
+    if (check_leading(report.leader_epoch) != ErrorCode::none) return;
+    followers_.on_synced(report);
+    on_followers();
+}
+
 void Partition::on_isr_answer(const IsrAnswer& answer) {
     followers_.on_answer(answer);
     on_followers();
@@ -467,7 +473,7 @@ void Partition::answer_waiters(ErrorCode reason) {
 void Partition::on_durable() {
     core_.on_durable(log_->durable_end());
     on_progress();
-    if (on_kept_ && !leading_ && position().is_kept) on_kept_();
+    if (on_kept_ && !leading_) on_kept_();
     if (!log_->failure()) return;
     tools_.directory->set_offline(*log_->failure());
     refuse_all(ErrorCode::kafka_storage_error);

@@ -13,6 +13,9 @@
 namespace moldau::replication {
 namespace {
 
+/// A follower whose disk hangs must stop fetching.
+constexpr std::uint64_t max_bytes_ahead_of_disk = 1 << 20;
+
 /// Takes the first batch of any format from `records`; nullopt if no whole one is left.
 std::optional<storage::StoredBatch> take_stored_batch(ByteView& records) {
     const protocol::ParsedBatch parsed = protocol::parse_batch(records);
@@ -40,11 +43,15 @@ void Partition::follow(LeaderEpoch epoch) {
 
 FollowerPosition Partition::position() const {
     const bool is_synced = !config_.flush_before_commit || log_->durable_end() == log_->log_end();
+    const bool may_fetch_ahead = !is_synced && !log_->failure() && !log_->has_unsynced_truncation() &&
+                                 log_->durable_end() >= log_->active_segment_base() &&
+                                 log_->unflushed_bytes() <= max_bytes_ahead_of_disk;
     return {.next = log_->log_end(),
             .last_epoch = log_->epochs().latest_epoch().value_or(no_leader_epoch),
             .log_start = log_->log_start(),
             .high_watermark = core_.high_watermark(),
-            .is_kept = is_synced && !log_->has_unsynced_truncation()};
+            .is_kept = is_synced && !log_->has_unsynced_truncation(),
+            .durable_end = may_fetch_ahead ? log_->durable_end() : no_offset};
 }
 
 runtime::Duration Partition::throttle_time() const {

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <bit>
 #include <iterator>
 #include <utility>
 
@@ -17,6 +18,9 @@ constexpr std::uint64_t largest_growth_bytes = 1 << 20;
 /// Each log syncs its segment once for each file, so this is the average gain of such a sync.
 constexpr std::uint64_t file_bytes_per_log = 192 << 10;
 constexpr std::size_t zeros_per_write = 4096;
+/// Between the syncs of a local disk and those of a cloud volume.
+constexpr runtime::Duration slow_write_time = std::chrono::microseconds(700);
+constexpr int slow_writes_of_32 = 24;
 
 }  // namespace
 
@@ -35,6 +39,10 @@ std::size_t Journal::max_pending_bytes() const {
 std::uint64_t Journal::allowed_file_bytes() const {
     const auto logs = static_cast<std::uint64_t>(files_[0].pins.use_count() + files_[1].pins.use_count());
     return std::min(std::max(logs * file_bytes_per_log, options_.base_bytes / files_.size()), max_file_bytes());
+}
+
+bool Journal::is_slow() const {
+    return std::popcount(slow_writes_.load(std::memory_order_relaxed)) >= slow_writes_of_32;
 }
 
 void Journal::subscribe(runtime::Shard& home, OnSwitch on_switch) {
@@ -61,11 +69,14 @@ void Journal::write_pending() {
         const runtime::TimePoint begin = clock.now();
         const Result<Pin> pin = failure_ ? std::unexpected(*failure_) : write_group(group);
         if (!pin && !is_shortage(pin.error())) failure_ = pin.error();
+        const runtime::Duration pause = begin - std::exchange(written_at_, clock.now());
+        const runtime::Duration took = written_at_ - begin;
+        slow_writes_ = slow_writes_ << 1 | (took >= std::max(slow_write_time, pause) ? 1U : 0U);
         std::size_t written = 0;
         for (const Submission& each : group) written += each.appends;
         // Before the results are posted, because their producers may return at once.
         const JournalLinger::Wait wait = linger_.on_written(
-            clock.now() - begin, written, shared_.with([](const Shared& shared) { return shared.pending_appends; }));
+            took, written, shared_.with([](const Shared& shared) { return shared.pending_appends; }));
         for (Submission& each : group) each.home->post([done = std::move(each.done), pin]() mutable { done(pin); });
         if (wait.appends > 0) linger(wait);
     }

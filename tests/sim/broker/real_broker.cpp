@@ -268,6 +268,7 @@ metadata::Properties draw_settings(SimRandom& random) {
     set("metadata.max.idle.interval.ms", random.coin() ? 500 : random.between(20, 500));
     // Mostly so small that it is reused and overflows.
     if (random.chance(850)) set("moldau.journal.bytes", random.chance(150) ? 0 : random.between(2'000, 100'000));
+    if (random.chance(500)) settings["moldau.replica.fetch.ahead"] = "always";
     return settings;
 }
 

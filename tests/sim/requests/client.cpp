@@ -25,6 +25,7 @@ Client::Client(Target& target, Outcomes& outcomes)
     ports_["DescribeBalance"].push_back(Port::broker);
     ports_["DescribeRemoteLogs"].push_back(Port::broker);
     ports_["BackUpRecords"].push_back(Port::broker);
+    ports_["ReportSynced"].push_back(Port::broker);
     ports_["RestoreRecords"].push_back(Port::broker);
     refresh();
 }

@@ -80,6 +80,7 @@
 #include <moldau/protocol/messages/push_telemetry.h>
 #include <moldau/protocol/messages/remove_raft_voter.h>
 #include <moldau/protocol/messages/renew_delegation_token.h>
+#include <moldau/protocol/messages/report_synced.h>
 #include <moldau/protocol/messages/restore_records.h>
 #include <moldau/protocol/messages/sasl_authenticate.h>
 #include <moldau/protocol/messages/sasl_handshake.h>
@@ -539,6 +540,7 @@ TEST_F(Authorization, EachApiAsksForWhatApacheKafkaAsksFor) {
 
     EXPECT_EQ(ask(protocol::BackUpRecordsRequest()).error_code, ErrorCode::cluster_authorization_failed);
     EXPECT_EQ(asked(), Asked{"cluster action cluster kafka-cluster"});
+    EXPECT_EQ(ask(protocol::ReportSyncedRequest()).error_code, ErrorCode::cluster_authorization_failed);
     EXPECT_EQ(ask(protocol::RestoreRecordsRequest()).error_code, ErrorCode::cluster_authorization_failed);
     EXPECT_EQ(asked(), Asked{"cluster action cluster kafka-cluster"});
 

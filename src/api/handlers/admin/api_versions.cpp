@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include <moldau/net/channel.h>
 #include <moldau/protocol/conditional_append.h>
-#include <moldau/protocol/idle_fetch_feature.h>
 #include <moldau/protocol/lease_feature.h>
 #include <moldau/protocol/messages/api_versions.h>
 #include <moldau/protocol/messages/describe_mirrors.h>
@@ -72,8 +70,6 @@ Answer<protocol::ApiVersionsResponse> api_versions(Call& call, protocol::ApiVers
         response.supported_features.push_back({protocol::Text::borrow(protocol::registry_feature), 1, 1});
     if (!controller && is_own_client && call.image().brokers.size() > 1 && call.shell.node.lacks_lease(call.shard()))
         response.supported_features.push_back({protocol::Text::borrow(protocol::lease_ended_feature), 1, 1});
-    if (!controller && call.request.client_id == net::node_client_id)
-        response.supported_features.push_back({protocol::Text::borrow(protocol::idle_fetch_feature), 1, 1});
     co_return response;
 }
 

@@ -458,7 +458,10 @@ ReadRequest FetchOperation::read_request(const FetchEntry& entry) const {
                            .broker_epoch = request_.replica_state.replica_epoch,
                            .pulse = session_->pulse,
                            .log_start = entry.log_start_offset,
-                           .built_after = call_.peer().fetch_answered_at};
+                           .built_after = call_.peer().fetch_answered_at,
+                           .durable_end = entry.durable_end,
+                           .connection = call_.peer().id,
+                           .number = call_.peer().fetches};
     } else {
         wanted.isolation = isolation_of(request_.isolation_level);
         wanted.may_follow = version_ >= first_version_with_racks;
@@ -582,11 +585,12 @@ Answer<net::Response> fetch(Call& call, FetchRequest& request) {
     }
     const auto patience = std::make_shared<Patience>();
     net::Peer& peer = *call.request.peer;
+    ++peer.fetches;
     patience->is_over = peer.input_has_ended;
     patience->is_throttled = !is_admitted;
     const auto end_wait = [patience, where] { where->shard.post([patience] { patience->end(); }); };
     peer.on_input_end = end_wait;
-    if (fetching_replica(request, call.version()).value() >= 0) {  // protocol::idle_fetch_feature
+    if (fetching_replica(request, call.version()).value() >= 0) {  // its next request is ReportSynced
         if (peer.has_next_request) patience->is_over = true;
         peer.on_next_request = end_wait;
     }
