@@ -7,6 +7,8 @@
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 
+#include "system_error.h"
+
 namespace moldau::posix {
 
 IoPool::IoPool(const char* name, unsigned max_threads, StartThread start_thread)
@@ -24,7 +26,7 @@ IoPool::~IoPool() {
         stopping_ = true;
         dropped.swap(queues_);
     }
-    changed_.notify_all();
+    for (std::size_t i = 0; i < threads_.size(); ++i) ::sem_post(&posted_.native);
     for (std::thread& thread : threads_) thread.join();
     for (const Queue& queue : dropped)
         for (runtime::Work* work = queue.first; work != nullptr;) std::exchange(work, work->next)->drop();
@@ -48,7 +50,7 @@ void IoPool::post(runtime::Work& work) {
     if (queued_ > idle_ && threads_.size() < max_threads_) start_another();
     // A thread that wakes on this core may run at once, and would block on the mutex.
     lock.unlock();
-    changed_.notify_one();
+    ::sem_post(&posted_.native);
 }
 
 // A limit on threads is no reason to end, nor to lose what was posted: those that are there come to it.
@@ -67,11 +69,11 @@ void IoPool::serve() {
     pthread_setname_np(pthread_self(), name_);
     std::unique_lock lock(mutex_);
     while (true) {
-        while (queues_.empty() && !stopping_) {
-            ++idle_;
-            changed_.wait(lock);
-            --idle_;
-        }
+        ++idle_;
+        lock.unlock();
+        uninterrupted([this] { return ::sem_wait(&posted_.native); });
+        lock.lock();
+        --idle_;
         if (stopping_) return;
         Queue queue = queues_.front();
         queues_.pop_front();

@@ -1,10 +1,10 @@
 #pragma once
 // The threads that wait for devices, so that shards never do. Owned by PosixDisk. Thread-safe.
 
-#include <condition_variable>
 #include <deque>
 #include <functional>
 #include <mutex>
+#include <semaphore.h>
 #include <thread>
 #include <vector>
 
@@ -46,11 +46,20 @@ class IoPool {
         runtime::Work* last;
     };
 
+    /// A condition variable needs a further system call after each wait, and std::counting_semaphore spins.
+    struct Semaphore {
+        Semaphore() { ::sem_init(&native, 0, 0); }
+        Semaphore(const Semaphore&) = delete;
+        Semaphore& operator=(const Semaphore&) = delete;
+        ~Semaphore() { ::sem_destroy(&native); }
+        sem_t native{};
+    };
+
     const char* const name_;
     const unsigned max_threads_;
     const StartThread start_thread_;
-    std::mutex mutex_;  // guards all below
-    std::condition_variable changed_;
+    Semaphore posted_;          // counts the queued works
+    std::mutex mutex_;          // guards all below
     std::deque<Queue> queues_;  // the next to be served comes first
     unsigned queued_ = 0;
     unsigned idle_ = 0;  // threads that wait

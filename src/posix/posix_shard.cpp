@@ -83,7 +83,7 @@ void PosixShard::arm(TimePoint deadline) {
     armed_ = deadline;
     timer_.expires_at(clock_.to_steady(deadline));
     timer_.async_wait([this](boost::system::error_code error) {
-        if (!error) fire_timers();
+        if (!error) turn([this] { fire_timers(); });
     });
 }
 
@@ -93,7 +93,6 @@ void PosixShard::fire_timers() {
     timers_.fire(begin);
     armed_ = never;
     arm(timers_.next_deadline());
-    end_turn(begin, 1);
 }
 
 void PosixShard::end_turn(TimePoint begin, unsigned pieces) {

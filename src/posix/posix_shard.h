@@ -38,12 +38,15 @@ class PosixShard final : public runtime::Shard {
     void mark_ended() { ended_.store(true, std::memory_order_relaxed); }
     void drop_everything();
 
-    /// Runs a completion of the io_context as a turn: long ones are logged.
+    /// Runs a completion of the io_context as a turn, and then the work that it has posted. Long turns are logged.
     template <class F>
     void turn(F callable) {
         const runtime::TimePoint begin = clock_.now();
+        const bool has_backlog = std::exchange(drain_scheduled_, true);
         std::move(callable)();
         end_turn(begin, 1);
+        // A scheduled drain would first cost another poll of the sockets.
+        if (!has_backlog) drain();
     }
 
  private:
