@@ -4,6 +4,7 @@
 #include <chrono>
 #include <iterator>
 #include <limits>
+#include <set>
 #include <unordered_map>
 #include <utility>
 
@@ -561,6 +562,21 @@ void release_frame(Call& call, FetchRequest& request) {
     call.request.budget.release();
 }
 
+/// A follower's session needs fewer hops on the shard of its partitions, if they share one.
+Shell& shell_for_new_session(Call& call, const FetchRequest& request) {
+    if (!is_trusted_follower(call.shell, call, request)) return call.shell;
+    const node::View& view = call.shell.node.view(call.shard());
+    std::set<unsigned> shards;
+    for (const auto& asked : request.topics) {
+        const metadata::TopicPtr topic = view.image->find_topic(asked.topic_id);
+        if (!topic) continue;
+        for (const auto& each : asked.partitions)
+            if (const auto found = view.find(*topic, each.partition, call.shell.node.options().id); found.partition)
+                shards.insert(found.partition->shard().index());
+    }
+    return shards.size() == 1 ? call.shell.on_shard(*shards.begin()) : call.shell;
+}
+
 runtime::Task<FetchAnswer> run_fetch(Shell& shell, Call& call, FetchRequest& request, Patience& patience) {
     FetchOperation operation(shell, call, request, patience);
     co_return co_await operation.run();
@@ -583,6 +599,7 @@ Answer<net::Response> fetch(Call& call, FetchRequest& request) {
         });
         where = &call.shell;
     }
+    if (request.session_epoch == 0 && request.session_id == 0) where = &shell_for_new_session(call, request);
     const auto patience = std::make_shared<Patience>();
     net::Peer& peer = *call.request.peer;
     ++peer.fetches;

@@ -45,7 +45,7 @@ constexpr std::chrono::milliseconds gap_confirmation_timeout{2000};
 /// Another shard reports the appends of a request up to this size together with their commits, which saves a hop. If
 /// these take longer than this time it reports at once, because the request holds memory and its timeout has not begun.
 constexpr std::size_t max_held_request_bytes = 16 << 10;
-constexpr std::chrono::milliseconds max_report_delay{20};
+constexpr std::chrono::milliseconds max_report_delay{100};
 
 /// A partition of a Produce takes several times in memory what its element of the decoded request does.
 constexpr std::size_t max_array_bytes = max_request_array_bytes / 8;
@@ -432,7 +432,8 @@ void ProduceOperation::tell_appended(runtime::Shard& there, std::vector<Order> o
         ++report->awaited;
         order.where->when_acknowledged(outcome.end, std::bind_front(on_commit, order.part));
     }
-    if (!is_small_ || report->commits.size() == report->awaited) return send_home(*report);
+    const bool may_wait = is_small_ && std::chrono::milliseconds(timeout_ms_) >= 10 * max_report_delay;
+    if (!may_wait || report->commits.size() == report->awaited) return send_home(*report);
     report->timer = there.timers().add(there.now() + max_report_delay, [keep, report] { keep->send_home(*report); });
 }
 
