@@ -130,5 +130,31 @@ def idle_connections(_, rounds):
             yield name, {"the same while the budget is spent": rate_of(node) / alone}
 
 
+def many_partitions(stack, rounds):
+    """30 MB/s in batches of 1 kB on a loop device, whose power is then cut. Needs root."""
+    seconds, records_per_s = 40, 30_000
+    shape = {"partitions": 3000, "size": 1000, "rate": 1000 * records_per_s}
+    disk = Ext4Disk(scratch(stack))
+    stack.callback(disk.remove)
+    for name, binary in list(BINARIES.items()) * rounds:
+        disk.insert_new(64 << 30)
+        with MoldauBroker(overrides={"log.dirs": disk.mount / "data"}, executable=binary) as node:
+            work.run_load(node.address, "create", partitions=shape["partitions"])
+            work.run_load(node.address, "prepared-spread", count=10 * records_per_s, **shape)
+            with counted([node.server], without="journal") as counts:
+                done = work.run_load(node.address, "prepared-spread", count=seconds * records_per_s, **shape)
+            node.kill()
+            disk.fail()
+            disk.mount_again()
+            node.start()
+            took = time.monotonic() - node.server.started_at
+            status = pathlib.Path(f"/proc/{node.server.process.pid}/status").read_text()
+            work.run_load(node.address, "fetch", partitions=shape["partitions"], count=(10 + seconds) * records_per_s)
+        disk.remove()
+        yield name, {"3,000 partitions, MB/s": work.value_of("MB/s", done)}
+        yield name, {"syncs/s beside the journal's": counts["syncs"] / done["seconds"]}
+        yield name, {"start after a power cut, s": took, "its MB": int(status.split("VmHWM:")[1].split()[0]) / 1000}
+
+
 if __name__ == "__main__":
-    run_rows(__doc__, slow_syncs, slow_cluster, kafka, beside_bulk, idle_connections)
+    run_rows(__doc__, slow_syncs, slow_cluster, kafka, beside_bulk, idle_connections, many_partitions)

@@ -9,10 +9,15 @@ SYNCS = [f"syscalls:sys_enter_{name}" for name in ("fdatasync", "fsync", "syncfs
 
 
 @contextlib.contextmanager
-def counted(servers):
-    """Yields a dictionary that has "calls" and "syncs" after the block. Counting slows the servers down a little."""
+def counted(servers, without=None):
+    """Yields a dictionary that has "calls" and "syncs" after the block. Counting slows the servers down a little.
+
+    `without` names threads that do not count.
+    """
     pids = ",".join(str(server.process.pid) for server in servers)
     command = ["perf", "stat", "-x", ",", "-e", ",".join([CALLS, *SYNCS]), "-p", pids, "--control", "fd:0,1"]
+    if without:
+        command += ["--filter", f'comm != "{without}"']
     pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
     counts = {}
     with subprocess.Popen(command, text=True, **pipes) as perf:
