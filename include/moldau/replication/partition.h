@@ -526,6 +526,8 @@ class Partition {
     runtime::TimePoint confirmation_since_ = runtime::TimePoint::min();  ///< the latest that was requested
     runtime::Signal followers_changed_{tools_.shard};
     PartitionTraffic traffic_;
+    /// A copy of the last batch, if that is small, until it is committed. It saves each follower a read of the file.
+    storage::LogSlice last_batch_;
     FetchWaiters fetch_waiters_;     ///< for committed records
     FetchWaiters follower_waiters_;  ///< for records
     std::function<void()> on_kept_;

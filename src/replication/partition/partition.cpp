@@ -308,6 +308,12 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
     const auto done = read_records(
         {.from = request.offset, .max_bytes = request.max_bytes, .up_to = end, .at_least_one = request.at_least_one},
         outcome);
+    if (auto& slice = outcome.records; request.follower && slice && !slice->check &&
+                                       slice->first_offset == last_batch_.first_offset &&
+                                       slice->size_bytes == last_batch_.size_bytes) {
+        slice->file = last_batch_.file;
+        slice->position = 0;
+    }
     // If records are read again for the same response, only the growth counts.
     if (!request.follower && outcome.records && outcome.records->size_bytes > request.replaced_bytes)
         traffic_.sent_bytes += outcome.records->size_bytes - request.replaced_bytes;
@@ -463,6 +469,7 @@ void Partition::refuse_all(ErrorCode reason) {
 }
 
 void Partition::answer_waiters(ErrorCode reason) {
+    last_batch_ = {};  // a truncation may follow
     auto waiters = std::exchange(ack_waiters_, {});
     for (auto& [end, done] : waiters) done(reason);
     followers_changed_.notify_all();
@@ -493,6 +500,7 @@ void Partition::on_progress() {
     } while (core_.high_watermark() != told_committed_);
     is_telling_ = false;
     if (told_committed_ == told_before) return;
+    if (told_committed_ > last_batch_.first_offset) last_batch_ = {};
     fetch_waiters_.fire(tools_.shard);
     // Followers learn it with the next records, or at the deadline of their fetch.
     if (leading_) follower_waiters_.publish(told_committed_);

@@ -4,11 +4,24 @@
 
 #include <moldau/base/log.h>
 #include <moldau/replication/partition.h>
+#include <moldau/runtime/file_in_memory.h>
 
 namespace moldau::replication {
 namespace {
 
 using protocol::ErrorCode;
+
+constexpr std::size_t max_copied_batch_bytes = 2048;
+
+class CopiedBatch final : public runtime::FileInMemory {
+ public:
+    explicit CopiedBatch(ByteView batch) : bytes_(batch.begin(), batch.end()) {}
+
+ private:
+    ByteView bytes() const override { return bytes_; }
+
+    const Bytes bytes_;
+};
 
 AppendOutcome refuse(ErrorCode error, std::string message, Offset log_start = no_offset) {
     return {.error = error, .message = std::move(message), .log_start = log_start};
@@ -114,6 +127,12 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
     const Offset end = log_->log_end();
     // A leader that crashed stays eligible, so its disk must hold all that consumers of its successor have seen.
     core_.on_append(first, end, request.acks_all || !followers_.is_alone());
+    last_batch_ = {};
+    if (!followers_.is_alone() && batch.size_bytes() <= max_copied_batch_bytes) {
+        last_batch_.file = std::make_shared<CopiedBatch>(batch.bytes());
+        last_batch_.size_bytes = batch.size_bytes();
+        last_batch_.first_offset = first;
+    }
     follower_waiters_.fire(tools_.shard);
     has_unawaited_tail_ = !core_.wants_flush();
     // As Kafka does: what is not flushed is in a segment or two, whose files stay open until then.
