@@ -135,7 +135,12 @@ void ReplicaFetcher::resume_paused() {
 }
 
 Task<void> ReplicaFetcher::wait_for_disk() {
-    const auto deadline = runtime::after(shard_.now(), disk_patience);
+    // The next records would wait for the journal too, and a short timer costs several system calls.
+    const bool is_journaled = std::ranges::all_of(unkept_, [this](const PartitionKey& key) {
+        Partition& partition = *followed_.at(key).partition;
+        return partition.flusher().can_journal(partition.log());
+    });
+    const auto deadline = runtime::after(shard_.now(), is_journaled ? longest_wait : disk_patience);
     while (!closing_ && !unkept_.empty() && co_await changed_.wait(deadline)) {
     }
 }

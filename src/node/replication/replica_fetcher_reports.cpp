@@ -15,7 +15,7 @@ bool ReplicaFetcher::can_report() const {
 // On a fast or idle disk the further requests would cost more than they gain.
 bool ReplicaFetcher::fetches_ahead(const replication::Partition& partition) const {
     if (settings_.ahead == FetchAhead::never || !can_report()) return false;
-    return settings_.ahead == FetchAhead::always || partition.has_slow_journal();
+    return settings_.ahead == FetchAhead::always || partition.flusher().has_slow_journal();
 }
 
 bool ReplicaFetcher::is_idle() const {

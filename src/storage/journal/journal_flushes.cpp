@@ -27,7 +27,7 @@ void FlushScheduler::use_journal(std::shared_ptr<Journal> journal) {
 }
 
 bool FlushScheduler::may_journal(const Log& log, const Entry& entry) const {
-    return journal_ && !entry.must_sync && !entry.checkpoint_due && log.can_journal(journal_->max_entry_bytes()) &&
+    return !entry.must_sync && !entry.checkpoint_due && can_journal(log) &&
            (entry.pin || pinning_.size() < config_.max_journaled_logs);
 }
 
