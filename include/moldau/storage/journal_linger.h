@@ -20,7 +20,13 @@ class JournalLinger {
     Wait on_written(runtime::Duration took, std::size_t written, std::size_t waiting);
 
  private:
+    /// Returns whether to wait for the producers of this write. Waits that bring few of them back become rare.
+    bool expects_return(std::size_t written, std::size_t waiting);
+
     runtime::Duration limit_;
+    std::size_t worthwhile_appends_ = 0;  ///< in the write after such a wait
+    unsigned failures_ = 0;               ///< of recent such waits
+    unsigned skipped_ = 0;
     runtime::Duration under_load_{};  ///< grows while appends wait at the end of each write, and halves otherwise
 };
 

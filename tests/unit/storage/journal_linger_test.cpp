@@ -25,8 +25,8 @@ TEST(JournalLinger, GrowsOnlyUnderLastingLoad) {
 TEST(JournalLinger, AddsLittleToAFastDiskAndAFifthToASlowOne) {
     JournalLinger linger(1ms);
     EXPECT_EQ(wait_after(linger, 100, 40us, true), 120us);
-    EXPECT_EQ(wait_after(linger, 100, 2ms, true), 400us);
-    EXPECT_EQ(wait_after(linger, 100, 1s, true), 1ms);
+    EXPECT_EQ(wait_after(linger, 100, 2ms, false), 400us);
+    EXPECT_EQ(wait_after(linger, 100, 1s, false), 1ms);
 }
 
 TEST(JournalLinger, WaitsForTheServedProducersButNotWithALoneOne) {
@@ -34,6 +34,14 @@ TEST(JournalLinger, WaitsForTheServedProducersButNotWithALoneOne) {
     EXPECT_EQ(linger.on_written(2ms, 3, 1).appends, 4U);
     EXPECT_EQ(linger.on_written(2ms, 4, 0).appends, 4U);
     EXPECT_EQ(linger.on_written(2ms, 1, 0).time, 0us);
+}
+
+TEST(JournalLinger, WaitsBecomeRareIfNobodyReturnsInTime) {
+    JournalLinger linger(1ms);
+    int waits = 0;
+    for (int write = 0; write < 1000; ++write) waits += linger.on_written(2ms, 6, 6).time > 0us ? 1 : 0;
+    EXPECT_GT(waits, 10);
+    EXPECT_LT(waits, 100);
 }
 
 TEST(JournalLinger, LimitOfZeroTurnsItOff) {
