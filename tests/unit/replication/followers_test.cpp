@@ -71,6 +71,39 @@ TEST_F(FollowersTest, ConsumersReadFromTheReplicaThatHasCopiedMost) {
     EXPECT_EQ(followers.most_advanced(both, Offset(95)), NodeId(2)) << "the other one has deleted that record";
 }
 
+TEST_F(FollowersTest, OnlyTheDurableEndOfAFetchAheadCounts) {
+    followers.lead(three({NodeId(1), NodeId(2)}), log_end, now);
+    followers.on_fetch({.replica = NodeId(2), .durable_end = Offset(90), .connection = 7, .number = 5}, Offset(95),
+                       log_end, now);
+    const auto after = [this](std::uint64_t connection, std::uint64_t fetch_number, int epoch, int end) {
+        followers.on_synced({NodeId(2), connection, fetch_number, LeaderEpoch(epoch), Offset(end)});
+        return replicated();
+    };
+    EXPECT_EQ(after(6, 5, 3, 93), Offset(90)) << "another connection";
+    EXPECT_EQ(after(7, 4, 3, 93), Offset(90)) << "older than the fetch";
+    EXPECT_EQ(after(7, 5, 2, 93), Offset(90)) << "another epoch";
+    EXPECT_EQ(after(7, 5, 3, 93), Offset(93));
+    EXPECT_EQ(after(7, 6, 3, 99), Offset(95)) << "no fetch has shown that the rest agrees";
+    followers.restart(Offset(50));
+    EXPECT_EQ(after(7, 6, 3, 95), no_offset);
+}
+
+TEST_F(FollowersTest, FollowerThatFetchesAheadStaysInSyncUntilItsDiskHangs) {
+    followers.lead(three({NodeId(1), NodeId(2)}), log_end, now);
+    const auto fetch_for_a_minute = [this](Offset durable_limit) {
+        for (int i = 0; i < 60; ++i, now += 1s) {
+            const Offset offset = log_end;
+            append(1);
+            followers.on_fetch({.replica = NodeId(2), .durable_end = std::min(offset - 3, durable_limit)}, offset,
+                               log_end, now);
+        }
+    };
+    fetch_for_a_minute(everywhere);
+    EXPECT_EQ(change(), std::nullopt);
+    fetch_for_a_minute(log_end);
+    EXPECT_EQ(change(), std::vector{NodeId(1)});
+}
+
 TEST_F(FollowersTest, NobodyWaitsForARestartedFollowerThatIsBehind) {
     followers.lead(all(), log_end, now);
     fetch(2, 100);
