@@ -366,7 +366,16 @@ class DrillOperator {
         if (co_await client::switch_roles(at(copy()), at(mirror_.source)))
             mirror_.model.broken("a switch succeeds although the source has created a topic again");
         co_await insist("delete its old copy", [this] { return delete_plain_topic(copy_site()); });
-        co_await await_agreement();
+        co_await insist("verify", [this] { return verify_new_copy(); });
+        co_await check("verify");
+    }
+
+    /// A source's last broker may still list the old topic. Its copy stops, and the manual advises to delete it.
+    Task<Outcome<>> verify_new_copy() {
+        const Outcome<> outcome = co_await obey(verify());
+        if (!outcome && outcome.error().message.contains("created it again"))
+            CLI_CO_CHECK(co_await delete_plain_topic(copy_site()));
+        co_return outcome;
     }
 
     Task<> attach_and_restore() {
