@@ -23,5 +23,5 @@ foreach(test IN LISTS tests)
   add_test(NAME cluster.${name} COMMAND "${Python3_EXECUTABLE}" "${test}")
   set_tests_properties(cluster.${name} PROPERTIES TIMEOUT 300 LABELS cluster SKIP_REGULAR_EXPRESSION "OK \\(skipped="
     RESOURCE_LOCK cluster COST 100  # One at a time, from the start, beside the other tests.
-    ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>;CLUSTER_LOAD=$<TARGET_FILE:cluster_load>")
+    ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>;CLUSTER_LOAD=$<TARGET_FILE:cluster_load>;MOLDAU_SHARDS=2")
 endforeach()

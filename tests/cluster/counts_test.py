@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""System calls of a replicated record. They must not grow with the number of idle partitions."""
+"""System calls and hops of a replicated record. They must not grow with the number of idle partitions."""
 
 import contextlib
+import time
 
 import rig
 
 # isort: split
+import processes
+import prometheus
 import wire
 from cluster import Cluster
 from system_calls import NotPermitted, SystemCalls
@@ -48,7 +51,7 @@ class CountsTest(rig.FaultTest):
         # The bounds leave room for heartbeats and idle fetches.
         for names, subject, most in (
             (WRITES, f"/{TOPIC}-", 3.2),
-            (READS, f"/{TOPIC}-", 2.2),
+            (READS, f"/{TOPIC}-", 0.2),
             (SYNCS, f"/{TOPIC}-", 0.2),
             (WRITES, JOURNAL, 3.2),
             (SYNCS, JOURNAL, 3.2),
@@ -58,6 +61,54 @@ class CountsTest(rig.FaultTest):
             calls = count(names, subject)
             print(f"{names[0]} {subject}: {calls:.2f}")
             self.assertLessEqual(calls, most, f"{names} on {subject}")
+
+    def start_monitored(self, settings):
+        """Returns the cluster, and a function that returns the sum of a series over its nodes."""
+        cluster = Cluster(overrides=settings)
+        addresses = [f"127.0.0.1:{port}" for port in processes.free_ports(len(cluster.nodes))]
+        for node, address in zip(cluster.nodes, addresses, strict=True):
+            node.own_settings = {"moldau.http.listener": address}
+        self.enterContext(cluster).create_topic(TOPIC, 48)
+        return cluster, lambda series: sum(prometheus.scrape(address).get(series, 0) for address in addresses)
+
+    def test_hops_of_one_record_with_16_shards(self):
+        cluster, total = self.start_monitored({"moldau.shards": 16, "moldau.replica.fetch.ahead": "never"})
+        connection = self.enterContext(wire.Connection(cluster.wait_for_leader(TOPIC).port))
+
+        def hops_of_a_record():
+            before = total("moldau_shard_hops_total")
+            for _ in range(RECORDS):
+                rig.produce(connection, TOPIC, b"counted")
+            return (total("moldau_shard_hops_total") - before) / RECORDS
+
+        # Two for the Produce, two for each Fetch and one for each journal; the rest is for timers and scrapes.
+        hops = min(hops_of_a_record() for _ in range(3))
+        print(f"hops: {hops:.2f}")
+        self.assertLessEqual(hops, 12)
+
+    def test_idle_followers_fetch_rarely_and_wake_for_a_new_topic(self):
+        cluster, total = self.start_monitored({"moldau.shards": 16})
+        fetchers, fetches = 3 * 2 * 16, 'moldau_request_duration_seconds_count{api="Fetch"}'
+
+        def is_idle():
+            before, begin = total(fetches), time.monotonic()
+            processes.wait_until(lambda: total(fetches) > before + 2 * fetchers, "two fetches of each fetcher")
+            return time.monotonic() - begin > 1
+
+        processes.wait_until(is_idle, "fewer than two fetches a second from each fetcher")
+        reports = 'moldau_request_duration_seconds_count{api="ReportSynced"}'
+        before = total(reports)
+        cluster.create_topic("new", 48)
+        processes.wait_until(lambda: total(reports) > before, "a follower to end its wait")
+
+    def test_follower_that_fetches_ahead_reports_each_sync_once(self):
+        cluster, total = self.start_monitored({"moldau.replica.fetch.ahead": "always"})
+        connection = self.enterContext(wire.Connection(cluster.wait_for_leader(TOPIC).port))
+        for _ in range(RECORDS):
+            rig.produce(connection, TOPIC, b"counted")
+        self.assertGreater(total("moldau_replica_fetches_ahead_total"), RECORDS)
+        reports = total('moldau_request_duration_seconds_count{api="ReportSynced"}')
+        self.assertTrue(RECORDS < reports < 2.2 * RECORDS, reports)
 
 
 if __name__ == "__main__":

@@ -28,6 +28,8 @@ class MoldauProgram:
         """`executable`: another binary than the one under test."""
         self._executable = executable or moldau_broker.binary()
         self.settings = {"moldau.http.listener": ""}  # its default port is for one node of a machine
+        if "MOLDAU_SHARDS" in os.environ:
+            self.settings["moldau.shards"] = os.environ["MOLDAU_SHARDS"]
 
     def format(self, cluster_id, nodes, *flags):
         for node in nodes:

@@ -16,7 +16,6 @@ DISK_BYTES = 320 << 20  # XFS needs 300 MiB
 # Segments, snapshots, compaction and deletion all happen within minutes.
 SETTINGS = {
     **rig.SHORT_SESSIONS,
-    "moldau.shards": 2,
     "moldau.journal.bytes": 8 << 20,
     "log.cleaner.backoff.ms": 3000,
     "log.retention.check.interval.ms": 10_000,
@@ -53,6 +52,9 @@ class Machines:
             has_initial_controllers=True,
         )
         self.nodes = self.cluster.nodes
+        for node, shards, ahead in zip(self.nodes, (1, 4, 4), ("always", "always", "auto"), strict=True):
+            node.program = cluster.MoldauProgram()
+            node.program.settings |= {"moldau.shards": shards, "moldau.replica.fetch.ahead": ahead}
         self._journal = journal
         self.data_disks = {node: [Ext4Disk(node.directory / f"data-{n}") for n in (1, 2)] for node in self.nodes}
         self.metadata_disk = {node: Ext4Disk(node.directory / "metadata") for node in self.nodes}
