@@ -170,7 +170,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Shard {{ $labels.shard }} of {{ $labels.instance }} is busy {{ $value | humanizePercentage }} of the time"
+          summary: "Shard {{ $labels.shard }} of {{ $labels.instance }} is busy {{ $value | humanizePercentage }} of the time; if all shards are, and processors are idle, raise moldau.shards"
 
       # While a coordinator moves, two nodes may report a partition, or none: `max` counts it once, and `last_over_time` bridges the gap.
       - alert: MoldauConsumerGroupFallsBehind
