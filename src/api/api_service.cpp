@@ -9,6 +9,7 @@
 #include <moldau/protocol/messages/initialize_share_group_state.h>
 #include <moldau/protocol/messages/produce.h>
 #include <moldau/protocol/messages/read_share_group_state_summary.h>
+#include <moldau/protocol/messages/report_synced.h>
 #include <moldau/protocol/messages/write_txn_markers.h>
 
 #include "call.h"
@@ -88,6 +89,7 @@ class ApiService final : public net::Service {
             return true;
         constexpr std::int16_t first_version_of_brokers = 4;
         const bool is_of_broker = request.api_key == protocol::WriteTxnMarkersRequest::api_key ||
+                                  request.api_key == protocol::ReportSyncedRequest::api_key ||
                                   is_share_state_api(request.api_key) ||
                                   (request.api_key == protocol::AddPartitionsToTxnRequest::api_key &&
                                    request.api_version >= first_version_of_brokers);

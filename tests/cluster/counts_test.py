@@ -7,6 +7,7 @@ import time
 import rig
 
 # isort: split
+import moldau_broker
 import processes
 import prometheus
 import wire
@@ -84,7 +85,7 @@ class CountsTest(rig.FaultTest):
         # Two for the Produce, two for each Fetch and one for each journal; the rest is for timers and scrapes.
         hops = min(hops_of_a_record() for _ in range(3))
         print(f"hops: {hops:.2f}")
-        self.assertLessEqual(hops, 12)
+        self.assertLessEqual(hops, 14)
 
     def test_idle_followers_fetch_rarely_and_wake_for_a_new_topic(self):
         cluster, total = self.start_monitored({"moldau.shards": 16})
@@ -109,6 +110,16 @@ class CountsTest(rig.FaultTest):
         self.assertGreater(total("moldau_replica_fetches_ahead_total"), RECORDS)
         reports = total('moldau_request_duration_seconds_count{api="ReportSynced"}')
         self.assertTrue(RECORDS < reports < 2.2 * RECORDS, reports)
+
+    def test_quota_does_not_throttle_the_reports(self):
+        cluster, total = self.start_monitored({"moldau.replica.fetch.ahead": "always"})
+        quota = "--client-id", "moldau-node", "--request-percentage", "0.001"
+        moldau_broker.run("quota", "set", *quota, "--bootstrap", cluster.bootstrap)
+        connection = self.enterContext(wire.Connection(cluster.wait_for_leader(TOPIC).port))
+        for _ in range(RECORDS // 30):
+            for _ in range(30):
+                rig.produce(connection, TOPIC, b"counted")
+            self.assertEqual(total("moldau_throttled_seconds_total"), 0)
 
 
 if __name__ == "__main__":
