@@ -8,7 +8,7 @@
 namespace moldau::replication {
 namespace {
 
-/// Idle followers fetch at least twice a second, and those with a full disk once.
+/// An idle follower may have waited for half of this when the lease ends. One with a full disk fetches once a second.
 constexpr runtime::Duration longest_follower_silence = std::chrono::seconds(3);
 
 }  // namespace

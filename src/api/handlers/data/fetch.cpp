@@ -42,6 +42,9 @@ constexpr std::int16_t first_version_with_leaders = 16;  ///< KIP-951
 /// librdkafka's wait half a second after each error.
 constexpr runtime::Duration time_to_move = std::chrono::milliseconds(50);
 
+/// A leader without its lease serves only while its followers fetch, so it lets none of them wait longer.
+constexpr std::int32_t max_wait_without_lease_ms = 100;
+
 struct FetchAnswer {
     FetchResponse message;
     std::vector<net::FileSlice> slices;
@@ -610,6 +613,8 @@ Answer<net::Response> fetch(Call& call, FetchRequest& request) {
     if (fetching_replica(request, call.version()).value() >= 0) {  // its next request is ReportSynced
         if (peer.has_next_request) patience->is_over = true;
         peer.on_next_request = end_wait;
+        if (call.shell.node.lacks_lease(call.shard()))
+            request.max_wait_ms = std::min(request.max_wait_ms, max_wait_without_lease_ms);
     }
     FetchAnswer answer = co_await runtime::run_on(call.shard(), where->shard, [where, &call, &request, &patience] {
         return run_fetch(*where, call, request, *patience);
