@@ -281,6 +281,7 @@ class Partition {
     bool mark_tail_unsaved() { return !has_unsaved_tail_.exchange(true); }
     /// How long the follower must not fetch, because it lags and its throttle is used up. Zero if it may.
     runtime::Duration throttle_time() const;
+    bool syncs_before_commit() const { return config_.flush_before_commit; }
     const storage::FlushScheduler& flusher() const { return tools_.flusher; }
     /// Calls `on_kept` whenever more of the log has become durable, or its start has moved.
     void notify_when_kept(std::function<void()> on_kept) { on_kept_ = std::move(on_kept); }

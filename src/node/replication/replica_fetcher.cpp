@@ -136,7 +136,7 @@ void ReplicaFetcher::resume_paused() {
 
 Task<void> ReplicaFetcher::wait_for_disk() {
     // The next records would wait for the journal too, and a short timer costs several system calls.
-    const bool is_journaled = std::ranges::all_of(unkept_, [this](const PartitionKey& key) {
+    const bool is_journaled = !has_page_cache_topic_ && std::ranges::all_of(unkept_, [this](const PartitionKey& key) {
         Partition& partition = *followed_.at(key).partition;
         return partition.flusher().can_journal(partition.log());
     });
@@ -263,6 +263,7 @@ void ReplicaFetcher::take(const PartitionKey& key, const Answer& answer, std::ve
     if (!answer.records.view().empty()) session_.on_records(key);
     if (!appended) return back_off(key, appended.error().message);
     followed.problem.clear();
+    if (!partition.syncs_before_commit()) has_page_cache_topic_ = true;
     // Only the high watermark has moved. If the next request named the partition, the leader would read it again.
     if (answer.records.view().empty() && asked->at.log_start == partition.position().log_start) return;
     refresh(key);

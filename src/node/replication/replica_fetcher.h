@@ -135,6 +135,7 @@ class ReplicaFetcher {
     bool waits_long_ = false;                                     ///< the fetch under way
     bool has_scheduled_report_ = false;
     runtime::TimePoint fetch_deadline_ = runtime::never;  ///< never between fetches
+    bool has_page_cache_topic_ = false;                   ///< or had one; it must not wait for the disk
     bool is_running_ = false;
     bool is_saving_starts_ = false;
     bool closing_ = false;
