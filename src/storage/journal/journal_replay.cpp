@@ -203,8 +203,6 @@ class RunWriter {
 
     /// Writes the runs of one log. Returns false if the disk has no room for all.
     Result<bool> write(const MarkedLog& log, const std::vector<ComparedRun>& runs) {
-        MOLDAU_TRY(fits, has_room_for(runs));
-        if (!fits) return false;
         for (const auto& [segment, run, is_present] : runs) {
             MOLDAU_TRY(size, segment->size());
             // A truncation has removed the bytes before the run, or the journal had no room for them.
@@ -224,26 +222,47 @@ class RunWriter {
     }
 
  private:
-    // Half of the room that the spare file lends to a start stays free. Otherwise the node could not register.
-    Result<bool> has_room_for(const std::vector<ComparedRun>& runs) const {
-        std::uint64_t missing_bytes = 0;
-        for (const ComparedRun& each : runs)
-            if (!each.is_present) missing_bytes += each.run->bytes.size();
-        if (missing_bytes == 0) return true;
-        MOLDAU_TRY(space, disk_.space(directory_));
-        const std::uint64_t spare_bytes = std::min(SpareFile::max_size_bytes, space.total_bytes / SpareFile::share);
-        return space.free_bytes >= missing_bytes + spare_bytes / 4;
-    }
-
     runtime::Disk& disk_;
     const std::string& directory_;
     std::set<std::string> unsynced_;
 };
 
+/// Returns the logs for whose entries the disk has no room. It precedes the writes, because a partly restored log stays
+/// offline too. Half of the room that the spare file lends stays free. Otherwise the node could not register.
+Result<std::set<JournalToken>> find_without_room(runtime::Disk& disk, const std::string& directory,
+                                                 ScannedJournal& journal, const std::vector<MarkedLog>& logs) {
+    std::set<JournalToken> without_room;
+    if (logs.empty()) return without_room;
+    MOLDAU_TRY(space, disk.space(directory));
+    const std::uint64_t spare_bytes = std::min(SpareFile::max_size_bytes, space.total_bytes / SpareFile::share);
+    // The recovery of a log writes indexes, epochs and a snapshot: 32 KiB at most, unless the disk is tiny.
+    const std::uint64_t recovery_bytes = spare_bytes / 32;
+    std::uint64_t room = space.free_bytes - std::min(space.free_bytes, spare_bytes / 4);
+    std::uint64_t most_needed = logs.size() * recovery_bytes;
+    for (const JournalFile& file : journal.files) most_needed += file.content.end_position;
+    if (most_needed <= room) return without_room;
+
+    std::map<JournalToken, std::uint64_t> needed;
+    const auto count = [&](const MarkedLog& log, const std::vector<ComparedRun>& runs) {
+        for (const ComparedRun& each : runs)
+            if (!each.is_present) needed.try_emplace(log.token, recovery_bytes).first->second += each.run->bytes.size();
+        return Result<>();
+    };
+    MOLDAU_CHECK(compare_logs(disk, journal, logs, count));
+    for (const MarkedLog& log : logs) {
+        if (needed[log.token] > room) {
+            without_room.insert(log.token);
+        } else {
+            room -= needed[log.token];
+        }
+    }
+    return without_room;
+}
+
 Result<JournalSummary> restore_logs(runtime::Disk& disk, const std::string& directory, ScannedJournal& journal,
                                     const std::vector<MarkedLog>& logs) {
     RunWriter writer(disk, directory);
-    std::set<JournalToken> unrestored;
+    MOLDAU_TRY(unrestored, find_without_room(disk, directory, journal, logs));
     const auto restore = [&](const MarkedLog& log, const std::vector<ComparedRun>& runs) -> Result<> {
         if (unrestored.contains(log.token)) return {};
         MOLDAU_TRY(is_restored, writer.write(log, runs));

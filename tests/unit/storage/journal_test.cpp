@@ -229,6 +229,11 @@ TEST_F(JournalTest, JournalLargerThanAPortionIsReplayedWhole) {
         file.insert(file.end(), entry.begin(), entry.end());
         segment.insert(segment.end(), bytes.begin(), bytes.end());
     }
+    const std::uint64_t used = disk.used_bytes();
+    disk.capacity_bytes = used + (36 << 20);
+    EXPECT_EQ(replay_journal(disk, "/data").value().unrestored.size(), 1U);
+    EXPECT_EQ(disk.used_bytes(), used) << "other logs may need the room";
+    disk.capacity_bytes = UINT64_MAX;
     EXPECT_EQ(replay_journal(disk, "/data").value().partitions, 1U);
     EXPECT_TRUE(text_of(disk.durable(path(0, suffix::log))) == text_of(segment));
 }
