@@ -11,11 +11,14 @@ import subprocess
 import sys
 import tempfile
 import time
+import unittest.mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 
 import contestants
 import processes
+import secured
+import security
 import wire
 import work
 from clusters import NODES, ClusterContestant
@@ -156,5 +159,26 @@ def many_partitions(stack, rounds):
         yield name, {"start after a power cut, s": took, "its MB": int(status.split("VmHWM:")[1].split()[0]) / 1000}
 
 
+def shards(stack, rounds):
+    """One node and its load on all cores, with the default number of shards and with one for each core."""
+    stack.callback(setattr, contestants, "pinned", contestants.pinned)
+    contestants.pinned = False
+    directory = scratch(stack)
+    authority = secured.Authority(directory)
+    stack.enter_context(unittest.mock.patch.dict(os.environ, MOLDAU_BENCH_CA=str(authority.certificate)))
+    brokers = {}
+    for name, settings in (("default", {}), ("all-cores", {"moldau.shards": "0"})):
+        brokers[name] = security.start(name, directory, authority, **settings)
+        stack.callback(brokers[name].close)
+    for name, node in list(brokers.items()) * rounds:
+        work.run_load(node.address, "create", partitions=8)
+        tls = work.run_load(node.address, "produce", partitions=8, producers=4, size=1024, acks=1, count=100_000)
+        small = work.run_load(node.plain_address, "prepared-lone", partitions=8, producers=32, count=2000, acks=1)
+        bulk = work.run_load(node.plain_address, "prepared-produce", partitions=8, count=400_000)
+        work.run_load(node.address, "delete")
+        yield name, {"TLS, MB/s": work.value_of("MB/s", tls), "bulk, MB/s": work.value_of("MB/s", bulk)}
+        yield name, {"single records/s": work.value_of("records/s", small)}
+
+
 if __name__ == "__main__":
-    run_rows(__doc__, slow_syncs, slow_cluster, kafka, beside_bulk, idle_connections, many_partitions)
+    run_rows(__doc__, slow_syncs, slow_cluster, kafka, beside_bulk, idle_connections, many_partitions, shards)
