@@ -113,13 +113,13 @@ class CountsTest(rig.FaultTest):
 
     def test_quota_does_not_throttle_the_reports(self):
         cluster, total = self.start_monitored({"moldau.replica.fetch.ahead": "always"})
-        quota = "--client-id", "moldau-node", "--request-percentage", "0.001"
+        quota = "--client", "moldau-node", "--request-percentage", "0.001"
         moldau_broker.run("quota", "set", *quota, "--bootstrap", cluster.bootstrap)
         connection = self.enterContext(wire.Connection(cluster.wait_for_leader(TOPIC).port))
         for _ in range(RECORDS // 30):
             for _ in range(30):
                 rig.produce(connection, TOPIC, b"counted")
-            self.assertEqual(total("moldau_throttled_seconds_total"), 0)
+            self.assertEqual(total("moldau_quota_throttle_seconds_total"), 0)
 
 
 if __name__ == "__main__":
