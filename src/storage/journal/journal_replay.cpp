@@ -249,6 +249,7 @@ Result<std::set<JournalToken>> find_without_room(runtime::Disk& disk, const std:
         return Result<>();
     };
     MOLDAU_CHECK(compare_logs(disk, journal, logs, count));
+    room -= std::min(room, (logs.size() - needed.size()) * recovery_bytes);  // the others open in any case
     for (const MarkedLog& log : logs) {
         if (needed[log.token] > room) {
             without_room.insert(log.token);
