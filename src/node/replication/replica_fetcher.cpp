@@ -175,6 +175,7 @@ Task<void> ReplicaFetcher::fetch_once() {
     MOLDAU_ASSERT(ahead_.empty() || can_report());
     if (!ahead_.empty()) shard_.metrics().fetches_ahead.add();
     auto wait = std::clamp(settings_.max_wait, shortest_fetch_wait, unkept_.empty() ? longest_wait : wait_beside_syncs);
+    if (!paused_.empty()) wait = std::min(wait, std::max(paused_.begin()->first - shard_.now(), election_interval));
     waits_long_ = can_report() && is_idle();
     if (waits_long_) wait = std::clamp(settings_.max_idle_wait, wait, longest_idle_wait);
     protocol::FetchRequest request = session_.next_request(settings_.max_partition_bytes);
