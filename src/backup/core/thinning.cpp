@@ -74,7 +74,7 @@ bool BackupSeries::precedes_loss(const Summary& before, const Summary& middle, c
         for (const auto& [index, span] : topic.partitions) {
             const Span later = after.span_of(id, index);
             // Regular retention deletes only records that the earlier backup has too.
-            if (later.truncations != span.truncations ||
+            if (later.truncations != span.truncations || later.end < span.end ||
                 later.start > std::max(span.start, before.span_of(id, index).end))
                 return true;
         }

@@ -21,6 +21,7 @@ class ThinningTest : public testing::Test {
             backup.topics["t"] = {thinned_topic,
                                   true,
                                   {{0, {Offset(start_), Offset(start_), no_leader_epoch, {extent}, 0, is_lagging_}}}};
+        if (!holds_records_) backup.topics.at("t").partitions.at(0).extents.clear();
         return backup;
     }
 
@@ -53,6 +54,7 @@ class ThinningTest : public testing::Test {
     std::optional<std::int64_t> retention_minutes_;
     std::string declaration_;
     bool has_topic_ = true;
+    bool holds_records_ = true;
     bool is_lagging_ = false;
 };
 
@@ -88,6 +90,14 @@ TEST_F(ThinningTest, DeletedTopicIsRestorableUntilTheNamedTime) {
     EXPECT_LE(deletions_.at(thinned_topic).until, time_of(100) + day_ms * 11 / 10);
     run(minutes_of_day / 5);
     EXPECT_TRUE(deletions_.empty());
+}
+
+// A round may read the settings before their change, and the records after it.
+TEST_F(ThinningTest, LastBackupWithRecordsStaysAlthoughTheSettingsAreEqual) {
+    run(333);
+    holds_records_ = false;
+    run(minutes_of_day);
+    EXPECT_TRUE(is_restorable(332));
 }
 
 TEST_F(ThinningTest, WithoutADelayOnlyTheNewestAndTheNewestCompleteBackupKeepTheirPacks) {
