@@ -18,7 +18,6 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 import contestants
 import processes
 import secured
-import security
 import wire
 import work
 from clusters import NODES, ClusterContestant
@@ -26,6 +25,8 @@ from counts import counted
 from ext4_disk import Ext4Disk
 from moldau_broker import MoldauBroker
 from rows import run_rows
+
+import security
 
 contestants.before = os.environ.get("MOLDAU_BEFORE")
 BINARIES = {"moldau": None} | ({"before": contestants.before} if contestants.before else {})
