@@ -13,6 +13,7 @@
 #include <moldau/declared/present_state.h>
 #include <moldau/declared/state_writer.h>
 #include <moldau/metadata/topic_name.h>
+#include <moldau/protocol/messages/create_partitions.h>
 #include <moldau/runtime/all.h>
 
 namespace moldau::backup {
@@ -25,6 +26,16 @@ namespace {
 constexpr std::size_t backed_up_groups_at_once = 64;
 constexpr runtime::Duration marker_timeout = std::chrono::seconds(5);
 constexpr runtime::Duration marker_poll_interval = std::chrono::milliseconds(20);
+constexpr std::int32_t trial_timeout_ms = 5000;
+
+std::set<std::string> topics_that_lost_offsets(const Backup& last, const Backup& next) {
+    std::set<std::string> names;
+    for (const auto& [id, group] : last.groups)
+        for (const auto& [name, offsets] : group.offsets)
+            if (next.topics.contains(name) && (!next.groups.contains(id) || !next.groups.at(id).offsets.contains(name)))
+                names.insert(name);
+    return names;
+}
 
 /// A list of groups or transactions would lack those of a coordinator that is away.
 Outcome<> check_coordinators(const client::ClusterInfo& cluster, std::string_view topic) {
@@ -91,12 +102,24 @@ Task<Outcome<client::ClusterInfo>> ClusterReader::read_topics(const RoundOptions
     co_return cluster;
 }
 
-Task<void> ClusterReader::drop_deleted_topics(Backup& backup) {
+Task<void> ClusterReader::drop_deleted_topics(const Backup& last, Backup& backup) {
     if (!co_await session_.refresh(std::nullopt)) co_return;
     std::erase_if(backup.topics, [this](const auto& each) {
         const client::TopicInfo* present = session_.topic(each.first);
         return present == nullptr || present->id != each.second.id;
     });
+    // A coordinator may know of a deletion before this broker does. A trial asks the controller.
+    protocol::CreatePartitionsRequest trial;
+    trial.validate_only = true;
+    trial.timeout_ms = trial_timeout_ms;
+    for (const std::string& name : topics_that_lost_offsets(last, backup))
+        trial.topics.emplace_back().name = protocol::Text(name);
+    if (trial.topics.empty()) co_return;
+    const auto response = co_await session_.call(trial);
+    if (!response) co_return;
+    for (const auto& result : (*response)->results)
+        if (result.error_code == protocol::ErrorCode::unknown_topic_or_partition)
+            backup.topics.erase(result.name.str());
 }
 
 Task<void> ClusterReader::read_groups(const client::ClusterInfo& cluster, const Backup& last, Backup& backup) {

@@ -24,7 +24,7 @@ class ClusterReader {
     /// Returns the cause of the first defect since read_topics().
     const std::string& problem() const { return problem_; }
     /// A topic that was deleted during the round may lack its groups' offsets. An earlier backup has it with them.
-    runtime::Task<void> drop_deleted_topics(Backup& backup);
+    runtime::Task<void> drop_deleted_topics(const Backup& last, Backup& backup);
     void close();
 
  private:

@@ -107,7 +107,7 @@ Task<Outcome<Backup>> Writer::collect(const RoundOptions& options, RoundReport& 
     }
     // Last, so that it has the schema of each record.
     co_await reader_->read_schemas(*last_, next);
-    co_await reader_->drop_deleted_topics(next);
+    co_await reader_->drop_deleted_topics(*last_, next);
     report.has_more = records.has_more();
     report.problem = records.problem().empty() ? reader_->problem() : records.problem();
     co_return next;
