@@ -107,7 +107,9 @@ Result<> Partition::append_copies(ByteView records, LeaderEpoch last_allowed_epo
         if (batch.partition_leader_epoch() > last_epoch) {
             if (auto appended = append(); !appended) return appended;
             last_epoch = batch.partition_leader_epoch();
-            log_->assign_epoch(last_epoch, batch.base_offset());
+            // Compaction may have removed the epoch's first records. A replica that has yet to truncate would then
+            // keep its own records in their place.
+            log_->assign_epoch(last_epoch, next == diverged_at_ ? next : batch.base_offset());
         }
         batches.push_back(stored->bytes());
         size_bytes += stored->bytes().size();
@@ -154,6 +156,7 @@ Result<> Partition::truncate(Offset end, LeaderEpoch epoch) {
         return truncated;
     }
     has_unsaved_tail_ = false;
+    if (config_.access.is_foreign()) diverged_at_ = log_->log_end();
     if (leading_) {
         restart_leadership();
         return {};
