@@ -181,5 +181,21 @@ def shards(stack, rounds):
         yield name, {"single records/s": work.value_of("records/s", small)}
 
 
+def free_memory(stack, rounds):
+    """Keeps the records, so that each round fills memory that was free. Run it on a machine that has been idle."""
+    makers = contestants.makers(scratch(stack), None)
+    brokers = {name: stack.enter_context(makers[name][0]()) for name in ("kafka", "moldau")}
+    shape = {"partitions": 4, "size": 1024, "acks": 1}
+    for node in brokers.values():
+        work.run_load(node.address, "create", partitions=4)
+        work.run_load(node.address, "produce", count=3_000_000, **shape)
+    for name, node in list(brokers.items()) * rounds:
+        cpu = node.server.cpu_seconds()
+        done = work.run_load(node.address, "produce", count=500_000, **shape)
+        cost = (node.server.cpu_seconds() - cpu) / done["bytes"] * 1e9
+        yield name, {"1 KiB, acks=1, into free memory, MB/s": work.value_of("MB/s", done), "its CPU s/GB": cost}
+
+
 if __name__ == "__main__":
-    run_rows(__doc__, slow_syncs, slow_cluster, kafka, beside_bulk, idle_connections, many_partitions, shards)
+    disks = slow_syncs, slow_cluster, kafka, beside_bulk
+    run_rows(__doc__, free_memory, *disks, idle_connections, many_partitions, shards)

@@ -3,7 +3,6 @@
 import os
 import pathlib
 import shutil
-import time
 from dataclasses import dataclass
 
 import apache_kafka
@@ -44,7 +43,7 @@ class FullPageCache:
     find a page, costs more than all that is to be measured.
     """
 
-    STEP, FREE, RETURN_S = 128 << 10, 0.015, 4
+    STEP, FREE = 128 << 10, 0.015
 
     def __init__(self, path):
         self.path, self.size = path, memory("MemTotal")
@@ -61,11 +60,6 @@ class FullPageCache:
         with open(os.devnull, "wb") as nowhere:
             while start < self.end:
                 start += os.sendfile(nowhere.fileno(), self.file.fileno(), start, self.end - start)
-
-    def empty(self):
-        """Frees the pages, and gives the host of a virtual machine time to take them back."""
-        self.end = self.file.truncate(0)
-        time.sleep(self.RETURN_S)
 
     def close(self):
         self.file.close()

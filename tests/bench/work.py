@@ -39,7 +39,6 @@ class Row:
     options: dict = field(default_factory=dict)
     contestants: tuple = ("kafka", "moldau", "before")
     limit: object = None  # a function of `machine` that takes its turn beside the brokers
-    fills_cache: bool = True
 
 
 ACKED = ("kafka", "kafka-fsync", "moldau", "before")
@@ -49,7 +48,6 @@ CONSUMER_GROUP = ("join s", "change s", "CPU s", "stable CPU ms")  # the last: i
 ROWS = [
     Row("produce 100 B, acks=1", "produce", 2_000_000, 100, RATE, 4, {"acks": "1"}),
     Row("produce 1 KiB, acks=1", "produce", 500_000, 1024, BANDWIDTH, 4, {"acks": "1"}),
-    Row("produce 1 KiB, acks=1, empty page cache", "produce", 500_000, 1024, BANDWIDTH, 4, {"acks": "1"}, fills_cache=False),
     Row("produce keyed 200 B, 50 producers", "produce", 20_000, 200, RATE, 100, {"producers": 50, "keys": 10_000, "linger": 0}),
     Row("produce 1 KiB, acks=all, idempotent", "produce", 500_000, 1024, BANDWIDTH, 4, {"acks": "all", "idempotent": "true"}, ACKED),
     Row("prepared produce, acks=all", "prepared-produce", 500_000, 1024, BANDWIDTH, 4, {}, ACKED, machine.durable_write),
