@@ -12,7 +12,7 @@ BARS = (
     ("cluster", "3 nodes: produce 1 KiB, acks=all", "3 nodes: produce 1 KiB, acks=all", True),
     ("cluster", "3 nodes: others lead after a broker fell silent", "3 nodes: failover from a silent broker", False),
     ("cluster", "3 nodes: others lead after kill -9", "3 nodes: failover after kill -9", False),
-    ("keyed", "steady: disk", "3 nodes: disk writes at 2,000 records/s", False),
+    ("keyed", "steady: syncs", "3 nodes: syncs at 2,000 records/s", False),
     ("pinned", "produce 1 KiB, acks=1", "produce 1 KiB, acks=1", True),
     ("pinned", "produce 1 KiB, acks=all, idempotent", "produce 1 KiB, acks=all, librdkafka", True),
     ("pinned", "prepared produce, acks=all", "produce 1 KiB, acks=all, prepared requests", True),

@@ -47,7 +47,7 @@ def update(readme, results):
     phrases = {
         "idles in {:.0f} MB and starts in {:.0f} ms": (figure(*memory, MOLDAU), 1000 * figure(*start, MOLDAU)),
         "Kafka needs {:.0f} MB and {:.1f} s": (figure(*memory, KAFKA), figure(*start, KAFKA)),
-        "{:.0f} times Kafka's disk writes": (figure("keyed", "steady: disk", RATIO),),
+        "{:.0f} times Kafka's syncs": (figure("keyed", "steady: syncs", RATIO),),
         "takes {:.2f} times as long": (figure("pinned", "acks=all, one in flight", RATIO),),
     }
     for phrase, values in phrases.items():
