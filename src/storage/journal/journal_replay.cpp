@@ -218,7 +218,10 @@ class RunWriter {
 
     Result<> sync() {
         if (unsynced_.empty()) return {};
-        return disk_.sync_together(directory_, std::vector(unsynced_.begin(), unsynced_.end()), {});
+        MOLDAU_CHECK(disk_.sync_together(directory_, std::vector(unsynced_.begin(), unsynced_.end()), {}));
+        // That misses directories linked to other disks, and errors before Linux 5.8. The journal is removed next.
+        for (const std::string& path : unsynced_) MOLDAU_CHECK(runtime::sync_file(disk_, path));
+        return {};
     }
 
  private:
