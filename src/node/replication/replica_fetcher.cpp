@@ -19,7 +19,7 @@ using replication::Partition;
 using runtime::Task;
 
 /// How long a fetch waits for the syncs that the last one has caused. Slower ones are left out.
-constexpr runtime::Duration disk_patience = 10ms;
+constexpr runtime::Duration sync_timeout = 10ms;
 /// While partitions are left out, the next fetch must not be far.
 constexpr runtime::Duration wait_beside_syncs = 5ms;
 /// Partitions that come to this fetcher wait for the fetch that is under way.
@@ -140,7 +140,7 @@ Task<void> ReplicaFetcher::wait_for_disk() {
         Partition& partition = *followed_.at(key).partition;
         return partition.flusher().can_journal(partition.log());
     });
-    const auto deadline = runtime::after(shard_.now(), is_journaled ? longest_wait : disk_patience);
+    const auto deadline = runtime::after(shard_.now(), is_journaled ? longest_wait : sync_timeout);
     while (!closing_ && !unkept_.empty() && co_await changed_.wait(deadline)) {
     }
 }

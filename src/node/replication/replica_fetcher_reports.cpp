@@ -1,4 +1,4 @@
-// What a fetcher does only for leaders that serve ReportSynced: it fetches while it syncs, and waits long when idle.
+// Fetches ahead of the disk, and long waits of an idle fetcher. Both need a leader that serves ReportSynced.
 
 #include <algorithm>
 
