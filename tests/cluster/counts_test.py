@@ -63,18 +63,25 @@ class CountsTest(rig.FaultTest):
             print(f"{names[0]} {subject}: {calls:.2f}")
             self.assertLessEqual(calls, most, f"{names} on {subject}")
 
-    def start_monitored(self, settings):
+    def start_monitored(self, settings, partitions=48):
         """Returns the cluster, and a function that returns the sum of a series over its nodes."""
         cluster = Cluster(overrides=settings)
         addresses = [f"127.0.0.1:{port}" for port in processes.free_ports(len(cluster.nodes))]
         for node, address in zip(cluster.nodes, addresses, strict=True):
             node.own_settings = {"moldau.http.listener": address}
-        self.enterContext(cluster).create_topic(TOPIC, 48)
+        self.enterContext(cluster).create_topic(TOPIC, partitions)
         return cluster, lambda series: sum(prometheus.scrape(address).get(series, 0) for address in addresses)
 
     def test_hops_of_one_record_with_16_shards(self):
-        cluster, total = self.start_monitored({"moldau.shards": 16, "moldau.replica.fetch.ahead": "never"})
-        connection = self.enterContext(wire.Connection(cluster.wait_for_leader(TOPIC).port))
+        cluster, total = self.start_monitored({"moldau.shards": 16, "moldau.replica.fetch.ahead": "never"}, 1)
+        leader = cluster.wait_for_leader(TOPIC)
+        # A session that began before the leader had opened the partition may live on another shard.
+        for follower in (node for node in cluster.nodes if node is not leader):
+            follower.stop()
+            follower.start()
+            cluster.wait_until_complete()
+            cluster.wait_until_in_sync()
+        connection = self.enterContext(wire.Connection(leader.port))
 
         def hops_of_a_record():
             before = total("moldau_shard_hops_total")
