@@ -150,6 +150,17 @@ Result<> PosixDisk::rename(const std::string& from, const std::string& to) {
     return {};
 }
 
+// A link is exclusive on NFS too, which lacks RENAME_NOREPLACE.
+Result<> PosixDisk::rename_exclusively(const std::string& from, const std::string& to) {
+    {
+        const DiskCall call(activity_of(to).get());
+        if (uninterrupted([&] { return ::link(from.c_str(), to.c_str()); }) != 0)
+            return system_failure(errno, "link", fmt::format("{} to {}", from, to));
+    }
+    static_cast<void>(remove(from));
+    return {};
+}
+
 Result<> PosixDisk::remove(const std::string& path) {
     const DiskCall call(activity_of(path).get());
     if (uninterrupted([&] { return ::remove(path.c_str()); }) != 0) return system_failure(errno, "remove", path);

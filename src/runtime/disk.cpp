@@ -22,6 +22,13 @@ Result<> File::load(std::uint64_t position, std::uint64_t size) const {
     return {};
 }
 
+// For disks that one thread uses.
+Result<> Disk::rename_exclusively(const std::string& from, const std::string& to) {
+    MOLDAU_TRY(is_taken, exists(to));
+    if (is_taken) return fail(Errc::exists, fmt::format("{} exists", to));
+    return rename(from, to);
+}
+
 Result<> Disk::sync_together(const std::string& root, std::span<const std::string> files,
                              std::span<const std::string> directories) {
     for (const std::string& path : files) MOLDAU_CHECK(sync_file(*this, path));

@@ -36,6 +36,7 @@ class PosixDisk final : public runtime::Disk {
     Result<bool> is_link(const std::string& path) override;
     Result<> create_directories(const std::string& path) override;
     Result<> rename(const std::string& from, const std::string& to) override;
+    Result<> rename_exclusively(const std::string& from, const std::string& to) override;
     Result<> remove(const std::string& path) override;
     Result<> sync_directory(const std::string& directory) override;
     Result<> sync_together(const std::string& root, std::span<const std::string> files,

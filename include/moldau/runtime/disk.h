@@ -95,6 +95,8 @@ class Disk {
     virtual Result<> rename(const std::string& from, const std::string& to) = 0;  ///< replaces `to`
     virtual Result<> remove(const std::string& path) = 0;                         ///< a file or an empty directory
     virtual Result<> sync_directory(const std::string& directory) = 0;
+    /// Renames a file, but fails with Errc::exists if `to` is there. Of several processes only one succeeds.
+    virtual Result<> rename_exclusively(const std::string& from, const std::string& to);
     /// Syncs files and directories below `root`, and `root` itself. It may sync the whole file system instead.
     virtual Result<> sync_together(const std::string& root, std::span<const std::string> files,
                                    std::span<const std::string> directories);

@@ -133,6 +133,15 @@ TEST_F(PosixDiskTest, ListsSortedWithSizes) {
     EXPECT_EQ(disk.list(path("none")).error().code, Errc::not_found);
 }
 
+TEST_F(PosixDiskTest, ExclusiveRenameKeepsExistingFile) {
+    ASSERT_TRUE(runtime::write_atomically(disk, path("a"), bytes_of("first")));
+    ASSERT_TRUE(runtime::write_atomically(disk, path("b"), bytes_of("second")));
+    ASSERT_TRUE(disk.rename_exclusively(path("a"), path("c")));
+    EXPECT_FALSE(disk.exists(path("a")).value());
+    EXPECT_EQ(disk.rename_exclusively(path("b"), path("c")).error().code, Errc::exists);
+    EXPECT_EQ(runtime::read_whole(disk, path("c")).value().size(), 5U);
+}
+
 TEST_F(PosixDiskTest, RenamesRemovesAndTruncates) {
     ASSERT_TRUE(runtime::write_atomically(disk, path("a"), bytes_of("12345")));
     ASSERT_TRUE(disk.rename(path("a"), path("b")));
