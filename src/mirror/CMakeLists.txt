@@ -1,6 +1,7 @@
 moldau_module(mirror
   SOURCES
     core/comparison.cpp
+    core/epoch_gaps.cpp
     core/patterns.cpp
     core/record_comparison.cpp
     core/retention.cpp

@@ -90,6 +90,8 @@ class BatchView {
     bool is_control() const { return has(batch_layout::control_bit); }
     bool has_delete_horizon() const { return has(batch_layout::delete_horizon_bit); }
     bool has_producer_id() const { return producer_id().value() > no_producer_id.value(); }
+    /// Returns whether it only occupies its offsets: it has neither records nor a producer.
+    bool is_placeholder() const { return count() == 0 && !has_producer_id(); }
 
     /// When tombstones and markers in it may go (KIP-534): set by compaction, which keeps it as the base timestamp.
     std::optional<Timestamp> delete_horizon() const {

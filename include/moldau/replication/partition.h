@@ -519,7 +519,6 @@ class Partition {
     protocol::ErrorCode closed_ = protocol::ErrorCode::none;
     NotedOffsets noted_;        ///< by the last take_noted_offsets()
     Offset told_committed_{0};  ///< those who wait were told of it
-    Offset diverged_at_ = no_offset;  ///< the end of a mirrored log after its last truncation
     bool is_telling_ = false;
     bool is_releasing_ = false;
     std::weak_ptr<RemoteLog> remote_;

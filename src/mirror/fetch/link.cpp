@@ -36,6 +36,13 @@ std::string_view obstacle_in(ByteView records) {
                : "the source sends a damaged batch";
 }
 
+/// Only the replicas of a topic that was writable can have records of their own.
+std::vector<EpochGap> epoch_gaps_of(const Copy& copy, ByteView records) {
+    if (!copy.topic.first_own_epoch) return {};
+    const storage::Log& log = copy.partition->log();
+    return find_epoch_gaps(records, {log.epochs().latest_epoch().value_or(no_leader_epoch), log.log_end()});
+}
+
 }  // namespace
 
 Link::Link(std::shared_ptr<Copier> copier, runtime::Endpoint broker)
@@ -172,17 +179,26 @@ Task<Outcome<>> Link::fetch(std::vector<CopyPtr> copies) {
     for (const auto& topic : answer->responses) {
         const std::string_view name = topic.topic.empty() ? names[topic.topic_id] : topic.topic.view();
         for (const Fetched& fetched : topic.partitions) {
-            const auto copy = asked.extract({name, fetched.partition_index.value()});
-            if (copy && copy.mapped()->is_current() && !is_closed_) take(copy.mapped(), fetched, asked_at, has_room);
-            has_room = has_room && fetched.records.view().empty();
+            const auto entry = asked.extract({name, fetched.partition_index.value()});
+            const bool had_room = std::exchange(has_room, has_room && fetched.records.view().empty());
+            if (!entry || !entry.mapped()->is_current()) continue;
+            const CopyPtr& copy = entry.mapped();
+            ByteView records = fetched.records.view();
+            Bytes filled;
+            if (auto gaps = epoch_gaps_of(*copy, records); !gaps.empty()) {
+                CLI_CO_TRY(batches, co_await with_epoch_starts(copy, records, std::move(gaps)));
+                filled = std::move(batches);
+                records = filled;
+            }
+            if (copy->is_current() && !is_closed_) take(copy, fetched, records, asked_at, had_room);
         }
     }
     co_return Outcome<>();
 }
 
-void Link::take(const CopyPtr& copy, const Fetched& fetched, runtime::TimePoint asked_at, bool has_room) {
+void Link::take(const CopyPtr& copy, const Fetched& fetched, ByteView records, runtime::TimePoint asked_at,
+                bool has_room) {
     if (fetched.error_code != ErrorCode::none) return give_back(copy, fetched.error_code);
-    const ByteView records = fetched.records.view();
     if (const std::string_view obstacle = obstacle_in(records); !obstacle.empty())
         return give_back(copy, MirrorPhase::stopped, std::string(obstacle));
     replication::Partition& partition = *copy->partition;

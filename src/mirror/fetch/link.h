@@ -10,6 +10,7 @@
 #include <moldau/protocol/messages/fetch.h>
 
 #include "core/comparison.h"
+#include "core/epoch_gaps.h"
 #include "fetch/copier.h"
 #include "source_offsets.h"
 
@@ -46,6 +47,8 @@ class Link : public std::enable_shared_from_this<Link> {
     void continue_from(const CopyPtr& copy, LogRange source, Offset common_end);
     /// Stops the copy, or truncates it during a restore.
     void diverge_at(const CopyPtr& copy, Offset offset);
+    /// Asks the source about the gaps of `records`, and returns them filled.
+    runtime::Task<Outcome<Bytes>> with_epoch_starts(CopyPtr copy, ByteView records, std::vector<EpochGap> gaps);
     /// Returns false if `records` begin with another batch than the log ends with.
     static bool ends_with_first_of(const Copy& copy, ByteView records);
 
@@ -55,7 +58,8 @@ class Link : public std::enable_shared_from_this<Link> {
     protocol::FetchRequest make_request(const std::vector<CopyPtr>& copies) const;
     runtime::Task<Outcome<>> fetch(std::vector<CopyPtr> copies);
     /// `has_room`: no records precede these in the response.
-    void take(const CopyPtr& copy, const Fetched& fetched, runtime::TimePoint asked_at, bool has_room);
+    void take(const CopyPtr& copy, const Fetched& fetched, ByteView records, runtime::TimePoint asked_at,
+              bool has_room);
 
     const std::shared_ptr<Copier> copier_;
     runtime::Shard& shard_;

@@ -128,6 +128,20 @@ void Link::diverge_at(const CopyPtr& copy, Offset offset) {
     release(copy);
 }
 
+Task<Outcome<Bytes>> Link::with_epoch_starts(CopyPtr copy, ByteView records, std::vector<EpochGap> gaps) {
+    for (EpochGap& gap : gaps) {
+        while (const auto epoch = gap.question()) {
+            const EpochQuestions questions{{copy->name, {copy->source_epoch, *epoch}}};
+            CLI_CO_TRY(responses, co_await ask_epoch_ends(*session_, questions));
+            const SourceOffset& end = responses.at(copy->name);
+            if (end.error != ErrorCode::none)
+                co_return std::unexpected(client::failure_of(end.error, "OffsetForLeaderEpoch"));
+            gap.on_response({end.epoch, end.offset});
+        }
+    }
+    co_return fill_epoch_gaps(records, gaps);
+}
+
 // Sources without topic ids show only by this that a topic was created again.
 bool Link::ends_with_first_of(const Copy& copy, ByteView records) {
     storage::Log& log = copy.partition->log();
@@ -138,6 +152,7 @@ bool Link::ends_with_first_of(const Copy& copy, ByteView records) {
     std::array<std::uint8_t, protocol::batch_layout::header_bytes> header{};
     if (!slice || !slice->file || slice->file->read_at(header, slice->position) != header.size()) return true;
     const protocol::BatchView ours{ByteView(header)};
+    if (ours.is_placeholder() || theirs.is_placeholder()) return true;
     if (ours.base_offset() != theirs.base_offset() || ours.last_offset() != theirs.last_offset()) return false;
     const bool may_be_rewritten = log.config().cleanup_compact || ours.count() != theirs.count() ||
                                   ours.has_delete_horizon() || theirs.has_delete_horizon();

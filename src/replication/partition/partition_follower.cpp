@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <moldau/metrics/shard_metrics.h>
+#include <moldau/protocol/batch_builder.h>
 #include <moldau/replication/partition.h>
 #include <moldau/storage/stored_batch.h>
 
@@ -23,6 +24,15 @@ std::optional<storage::StoredBatch> take_stored_batch(ByteView& records) {
     const storage::StoredBatch batch(records.first(parsed.size_bytes));
     records = records.subspan(parsed.size_bytes);
     return batch;
+}
+
+/// A mirror's empty batch replaces compacted records, some of which this replica may have. Returns the part from `next`
+/// on if it is such a batch and covers that offset; otherwise no bytes.
+Bytes rest_of_placeholder(const storage::StoredBatch& stored, Offset next) {
+    const protocol::BatchView batch = stored.view();
+    if (batch.base_offset() >= next || batch.next_offset() <= next || !batch.is_placeholder()) return {};
+    return protocol::empty_batch({.base_offset = next, .leader_epoch = batch.partition_leader_epoch()},
+                                 batch.last_offset(), no_timestamp);
 }
 
 }  // namespace
@@ -85,7 +95,10 @@ Result<> Partition::append_copies(ByteView records, LeaderEpoch last_allowed_epo
     };
     if (!tools_.directory->has_room(is_internal_, records.size()))
         return fail(Errc::no_space, "the disk is full; free space, and the replica goes on by itself");
-    while (const auto stored = take_stored_batch(records)) {
+    Bytes shortened;
+    while (auto stored = take_stored_batch(records)) {
+        if (batches.empty()) shortened = rest_of_placeholder(*stored, next);
+        if (batches.empty() && !shortened.empty()) stored.emplace(shortened);
         const protocol::BatchView batch = stored->view();
         if (batch.partition_leader_epoch() > last_allowed_epoch) break;
         if (batch.next_offset() <= next) continue;  // the leader sends whole batches
@@ -107,9 +120,7 @@ Result<> Partition::append_copies(ByteView records, LeaderEpoch last_allowed_epo
         if (batch.partition_leader_epoch() > last_epoch) {
             if (auto appended = append(); !appended) return appended;
             last_epoch = batch.partition_leader_epoch();
-            // Compaction may have removed the epoch's first records. A replica that has yet to truncate would then
-            // keep its own records in their place.
-            log_->assign_epoch(last_epoch, next == diverged_at_ ? next : batch.base_offset());
+            log_->assign_epoch(last_epoch, batch.base_offset());
         }
         batches.push_back(stored->bytes());
         size_bytes += stored->bytes().size();
@@ -156,7 +167,6 @@ Result<> Partition::truncate(Offset end, LeaderEpoch epoch) {
         return truncated;
     }
     has_unsaved_tail_ = false;
-    if (config_.access.is_foreign()) diverged_at_ = log_->log_end();
     if (leading_) {
         restart_leadership();
         return {};

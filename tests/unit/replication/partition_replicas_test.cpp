@@ -119,6 +119,19 @@ TEST_F(PartitionReplicasTest, BatchAcrossTheLogEndShowsADivergenceBeforeTheLeade
     settle();
 }
 
+TEST_F(PartitionReplicasTest, FollowerTakesTheRestOfAPlaceholderAcrossItsLogEnd) {
+    partition->follow(leader_epoch);
+    ASSERT_TRUE(append_fetched(Offset(0), Offset(0)));
+    ASSERT_TRUE(append_fetched(Offset(1), Offset(0)));
+    const Bytes placeholder =
+        protocol::empty_batch({.base_offset = Offset(1), .leader_epoch = leader_epoch}, Offset(4), no_timestamp);
+    ASSERT_TRUE(partition->append_fetched(placeholder, leader_epoch, {Offset(0), Offset(0)}));
+    EXPECT_EQ(partition->position().next, Offset(5));
+    ASSERT_TRUE(append_fetched(Offset(5), Offset(0)));
+    settle();
+    partition->check_invariants();
+}
+
 TEST_F(PartitionReplicasTest, FollowerServesConsumersUpToItsHighWatermark) {
     partition->follow(leader_epoch);
     ASSERT_TRUE(append_fetched(Offset(0), Offset(1)));
