@@ -27,7 +27,8 @@ std::vector<CleanSource> Log::closed_segments() const {
 
 Result<Offset> Log::cleanable_limit(Timestamp now, Offset first_dirty, Offset high_watermark) {
     // Before the recovery point all is durable; but a segment may have been closed since.
-    Offset limit = std::min({active_segment_base(), recovery_point_, last_stable_offset(high_watermark)});
+    const Offset limit =
+        std::min({active_segment_base(), recovery_point_, last_stable_offset(high_watermark), config_.held_from()});
     for (std::size_t i = segment_index_of(first_dirty); i + 1 < segments_.size(); ++i) {
         Segment& segment = *segments_[i];
         if (segment.base() >= limit) break;

@@ -28,7 +28,9 @@ Result<> Log::rebuild_producers(Timestamp now, bool replay_without_snapshot, Off
 void Log::set_config(const LogConfig& config) {
     if (has_remote_part(config.tiering) && !has_remote_part(config_.tiering))
         epochs_dirty_ |= restore_first_epochs(epochs_, segments_, log_start_, scratch_);
+    const Offset table_end = config_.has_table ? config_.table_end : Offset(0);
     config_ = config;
+    config_.table_end = table_end;
     // Another replica may still have the records before the first segment, so the leader decides where the log starts.
     if (!has_remote_part(config_.tiering) && config_.has_remote_storage && log_start_ < first_segment_base())
         config_.tiering = Tiering::ending;

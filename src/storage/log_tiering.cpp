@@ -125,6 +125,7 @@ Result<Bytes> Log::snapshot_at_segment(std::size_t index) {
 Result<Offset> Log::locally_expired_end(Timestamp now) {
     LogConfig local = config_;
     local.cleanup_delete = true;
+    local.has_table = false;  // it reads remote segments too
     local.retention_ms = config_.local_retention_ms;
     local.retention_bytes = config_.local_retention_bytes;
     const RetentionScan scan(local, segments_, log_start_, log_end_, scratch_);

@@ -37,7 +37,7 @@ Result<ExpiredSegments> RetentionScan::list_expired(Timestamp now, Offset limit,
         } else if (by_policy && config_.retention_ms >= 0 && age == AgeBy::records_or_file &&
                    now - segment.modified_at > config_.retention_ms) {
             reason = fmt::format("the file was last written at {}", utc(segment.modified_at));
-        } else if (by_policy && config_.retention_ms >= 0) {
+        } else if (by_policy && config_.retention_ms >= 0 && end <= config_.held_from()) {
             MOLDAU_TRY(told, segment.retention_timestamp());
             if (now - told <= config_.retention_ms) break;
             MOLDAU_CHECK(segment.confirm_largest_timestamp(scratch_));

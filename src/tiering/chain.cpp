@@ -76,8 +76,9 @@ std::uint64_t bytes_of_link(const Link& link) {
     return static_cast<std::uint64_t>(static_cast<double>(segment.size_bytes) * share);
 }
 
-bool RetentionRule::has_expired(Timestamp max_timestamp, std::uint64_t later_bytes, Timestamp now) const {
-    return (bytes >= 0 && std::cmp_greater_equal(later_bytes, bytes)) || (ms >= 0 && max_timestamp < now - ms);
+bool RetentionRule::has_expired(Timestamp max_timestamp, Offset end, std::uint64_t later_bytes, Timestamp now) const {
+    if (bytes >= 0 && std::cmp_greater_equal(later_bytes, bytes)) return true;
+    return ms >= 0 && max_timestamp < now - ms && end <= held_from;
 }
 
 Offset expired_end(const Chain& chain, std::uint64_t local_bytes, const RetentionRule& rule, Timestamp now) {
@@ -86,7 +87,7 @@ Offset expired_end(const Chain& chain, std::uint64_t local_bytes, const Retentio
     Offset end(0);
     for (const Link& link : chain) {
         left -= bytes_of_link(link);
-        if (!rule.has_expired(link.segment->max_timestamp, left, now)) break;
+        if (!rule.has_expired(link.segment->max_timestamp, link.end, left, now)) break;
         end = link.end;
     }
     return end;

@@ -119,7 +119,9 @@ class Log {
     const std::string& directory() const { return directory_; }
     const std::optional<TopicId>& topic_id() const { return topic_id_; }
     const LogConfig& config() const { return config_; }
+    /// Keeps table_end while the topic has a table.
     void set_config(const LogConfig& config);
+    void set_table_end(Offset end) { config_.table_end = end; }
 
     Offset log_start() const { return log_start_; }
     Offset log_end() const { return log_end_; }

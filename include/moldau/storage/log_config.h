@@ -45,6 +45,11 @@ struct LogConfig {
     std::int64_t local_retention_bytes = -1;  ///< local.retention.bytes, −1: no bound
     std::int64_t copy_lag_ms = 0;             ///< remote.copy.lag.ms, −1: no bound
     std::int64_t copy_lag_bytes = -1;         ///< remote.copy.lag.bytes, −1: no bound
+    bool has_table = false;                   ///< moldau.table.mode is not off
+    Offset table_end{0};                      ///< the table has the records before it; see Log::set_table_end()
+
+    /// Returns the offset from which retention.ms and compaction spare the records.
+    Offset held_from() const { return has_table ? table_end : Offset(INT64_MAX); }
 
     /// Limits that a test reaches within a few records.
     static LogConfig tiny() {

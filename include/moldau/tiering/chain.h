@@ -49,11 +49,12 @@ bool is_replaced(const RemoteSegment& segment, const Copies& others);
 std::uint64_t bytes_of_link(const Link& link);
 
 struct RetentionRule {
-    std::int64_t ms = -1;     ///< negative: for ever
-    std::int64_t bytes = -1;  ///< negative: no bound
+    std::int64_t ms = -1;         ///< negative: for ever
+    std::int64_t bytes = -1;      ///< negative: no bound
+    Offset held_from{INT64_MAX};  ///< later records do not expire by time
 
-    /// Returns true if the first segment of a log has expired. `later_bytes`: of the log after that segment.
-    bool has_expired(Timestamp max_timestamp, std::uint64_t later_bytes, Timestamp now) const;
+    /// Returns true if the first segment of a log has expired. `later_bytes`: of the log after its `end`.
+    bool has_expired(Timestamp max_timestamp, Offset end, std::uint64_t later_bytes, Timestamp now) const;
 };
 
 /// Returns the end of the links that have expired; 0 if none has. `local_bytes`: of the log after the chain.

@@ -208,9 +208,9 @@ void TieredLog::apply_retention() {
     const storage::LogConfig& config = log().config();
     const tiering::Chain& chain = committed_chain();
     if (!config.cleanup_delete || chain.empty()) return;
+    const tiering::RetentionRule rule{config.retention_ms, config.retention_bytes, config.held_from()};
     const Offset start =
-        tiering::expired_end(chain, log().bytes_from(chain.back().end), {config.retention_ms, config.retention_bytes},
-                             tools_.shard.clock().wall_time());
+        tiering::expired_end(chain, log().bytes_from(chain.back().end), rule, tools_.shard.clock().wall_time());
     if (start <= log().log_start()) return;
     log::info("{}-{}: remote retention deletes the offsets {} to {} (retention.ms={}, retention.bytes={})",
               log().name().topic, key_.second, log().log_start(), start - 1, config.retention_ms,
@@ -238,13 +238,13 @@ void TieredLog::expire_uncopied() {
     Offset start = log().log_start();
     // Older records in remote storage must expire first.
     if (!config.cleanup_delete || start < log().local_start()) return;
-    const tiering::RetentionRule rule{config.retention_ms, config.retention_bytes};
+    const tiering::RetentionRule rule{config.retention_ms, config.retention_bytes, config.held_from()};
     const Timestamp now = tools_.shard.clock().wall_time();
     for (std::size_t count = 0; count < max_expiries_in_round; ++count) {
         const auto segment = log().export_segment(start, log().last_stable_offset(partition_->high_watermark()), now);
         if (!segment || !*segment) break;
         const Offset end = (*segment)->state.end;
-        if (!rule.has_expired((*segment)->max_timestamp, log().bytes_from(end), now)) break;
+        if (!rule.has_expired((*segment)->max_timestamp, end, log().bytes_from(end), now)) break;
         start = end;
     }
     if (start <= log().log_start()) return;

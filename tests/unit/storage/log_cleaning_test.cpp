@@ -142,6 +142,25 @@ TEST_F(CleanerTest, OnlyWhatIsDueIsCleaned) {
     EXPECT_EQ(begin(wall_now + 50), nullptr);
 }
 
+TEST_F(CleanerTest, CompactionWaitsForTheTable) {
+    config.has_table = true;
+    open();
+    for (const char* value : {"1", "2", "3"}) {
+        put("a", value);
+        seal();
+    }
+    EXPECT_EQ(begin(), nullptr);
+    log->set_table_end(Offset(2));
+    log->set_config(config);
+    clean_all();
+    EXPECT_EQ(log->first_dirty(), Offset(2));
+    config.has_table = false;
+    log->set_config(config);
+    config.has_table = true;
+    log->set_config(config);
+    EXPECT_EQ(log->config().held_from(), Offset(0)) << "a table that is turned on again may be another one";
+}
+
 TEST_F(CleanerTest, NothingBehindAnOpenTransactionOrTheHighWatermarkIsCleaned) {
     open();
     put("a", "1");

@@ -79,6 +79,9 @@ TEST_F(ChainTest, RetentionCountsAnOffsetOnce) {
     EXPECT_EQ(expired_end(chain(), 50, {.bytes = 150}, Timestamp(0)), Offset(10));
     EXPECT_EQ(expired_end(chain(), 50, {.ms = 5}, Timestamp(14)), Offset(0));
     EXPECT_EQ(expired_end(chain(), 50, {.ms = 5}, Timestamp(15)), Offset(10));
+    EXPECT_EQ(expired_end(chain(), 50, {.ms = 5, .held_from = Offset(9)}, Timestamp(15)), Offset(0));
+    EXPECT_EQ(expired_end(chain(), 50, {.ms = 5, .held_from = Offset(10)}, Timestamp(15)), Offset(10));
+    EXPECT_EQ(expired_end(chain(), 50, {.bytes = 150, .held_from = Offset(0)}, Timestamp(0)), Offset(10));
 }
 
 TEST_F(ChainTest, LogStartPassesDeletedCopiesButNoGap) {
