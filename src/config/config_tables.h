@@ -19,7 +19,7 @@ extern const std::array<ConfigDef, 111> coordinator_config_table;
 extern const std::array<ConfigDef, 123> log_config_table;
 extern const std::array<ConfigDef, 104> security_config_table;
 extern const std::array<ConfigDef, 96> server_config_table;
-extern const std::array<ConfigDef, 54> topic_config_table;
+extern const std::array<ConfigDef, 57> topic_config_table;
 extern const std::array<ConfigDef, 27> group_config_table;
 extern const std::array<ConfigDef, 3> client_metrics_config_table;
 extern const std::array<BrokerKey, 33> topic_broker_keys;

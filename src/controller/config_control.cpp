@@ -10,6 +10,7 @@
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image_builder.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/tables.h>
 #include <moldau/metadata/tiered_topics.h>
 
 #include "mirror_control.h"
@@ -115,6 +116,8 @@ ApiError check_together(const metadata::Image& image, const metadata::ConfigView
     const bool topic = resource.type == ResourceType::topic;
     const auto errors = topic ? metadata::check_together(config, after, resource.name)
                               : metadata::check_together(after, metadata::Occasion::change);
+    if (const Result<> table = topic ? metadata::check_table_change(image, changed, resource.name) : Result<>(); !table)
+        return {ErrorCode::invalid_config, table.error().message};
     const bool begins_tiering =
         topic && metadata::is_tiered(changed, resource.name) && !metadata::is_tiered(image, resource.name);
     if (errors.empty()) return begins_tiering ? check_brokers_have_stores(image) : ApiError();

@@ -90,6 +90,7 @@ struct TopicConfig {
     std::int64_t local_retention_bytes = -2;
     std::int64_t copy_lag_ms = 0;
     std::int64_t copy_lag_bytes = -1;
+    bool has_table = false;
 
     bool operator==(const TopicConfig&) const = default;
 };

@@ -19,7 +19,12 @@ struct RecordChecks {
     bool is_on() const { return key || value; }
 };
 
+/// Returns an empty text if the key is not set.
+std::string_view trimmed_setting(const ConfigMap& settings, std::string_view key);
+
 /// `settings`: the topic's own.
 RecordChecks record_checks_of(const ConfigMap& settings);
+/// Returns the strategy for values, also if they are not checked.
+SubjectStrategy value_strategy_of(const ConfigMap& settings);
 
 }  // namespace moldau::metadata

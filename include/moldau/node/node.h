@@ -46,6 +46,7 @@ struct NodeOptions {
     std::size_t max_open_files = SIZE_MAX;  ///< of all partitions' logs; more are opened and closed by turns
     net::Credentials broker_credentials{};  ///< for connections to inter_broker_listener
     net::Credentials controller_credentials{};  ///< for connections to controller_listener
+    std::vector<std::string> further_features = {};  ///< that it announces in its registration
 
     /// Returns `log_dirs`, followed by `metadata_dir` unless it is among them.
     std::vector<std::string> directories() const;

@@ -9,6 +9,7 @@
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/setting_warnings.h>
 #include <moldau/metadata/single_node.h>
+#include <moldau/metadata/tables.h>
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/protocol/text.h>
 
@@ -223,6 +224,7 @@ TopicConfig ConfigView::topic(const ConfigMap& own) const {
     set(config.local_retention_bytes, "local.retention.bytes");
     set(config.copy_lag_ms, "remote.copy.lag.ms");
     set(config.copy_lag_bytes, "remote.copy.lag.bytes");
+    config.has_table = table_of("", {}, own).has_value();
     return config;
 }
 

@@ -9,6 +9,7 @@
 
 #include <moldau/base/result.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/tables.h>
 
 namespace re2 {
 class RE2;
@@ -33,7 +34,10 @@ struct Selection {
     static Result<Selection> compile(const metadata::MirrorSettings& settings);
 
     bool has_topic(std::string_view name) const;
-    bool has_group(std::string_view name) const { return groups.match(name) && !other_groups.match(name); }
+    /// The group of a table belongs to the table of its own cluster.
+    bool has_group(std::string_view name) const {
+        return groups.match(name) && !other_groups.match(name) && !name.starts_with(metadata::table_group_prefix);
+    }
     /// Returns whether a copy has this setting of its source.
     bool has_setting(std::string_view key) const { return settings.contains(key); }
 

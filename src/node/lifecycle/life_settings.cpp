@@ -173,6 +173,7 @@ TopicSettings Node::Life::topic_settings(const metadata::Image& image, std::stri
     log.min_compaction_lag_ms = config.min_compaction_lag_ms;
     log.max_compaction_lag_ms = config.max_compaction_lag_ms;
     log.delete_retention_ms = config.delete_retention_ms;
+    log.has_table = config.has_table;
     set_tiering(config, log);
     log.has_remote_storage = metadata::has_remote_storage(options_.file);
     const metadata::MirrorTopic mirror = metadata::mirror_topic_of(image, topic);

@@ -18,6 +18,7 @@
 #include "handlers/refusals.h"
 #include "loggers.h"
 #include "mirror_rules.h"
+#include "table_rights.h"
 
 namespace moldau::api {
 namespace {
@@ -106,6 +107,11 @@ Answer<typename Request::Response> alter(Call& call, Request& request) {
         if (may_alter(call, resource.resource_type, resource.resource_name)) {
             if (!may_set_mirror_keys(call, resource.configs)) {
                 refuse(resource, ErrorCode::cluster_authorization_failed, mirrors_need_alter);
+                return true;
+            }
+            if (resource.resource_type == static_cast<std::int8_t>(metadata::ResourceType::topic) &&
+                !may_set_table_keys(call, resource.resource_name, resource.configs)) {
+                refuse(resource, ErrorCode::topic_authorization_failed, tables_need_read);
                 return true;
             }
             if (const auto topic = forbidden_dead_letter_topic(call, resource)) {

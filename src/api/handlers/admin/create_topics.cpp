@@ -12,6 +12,7 @@
 #include "handlers/refusals.h"
 #include "mirror_rules.h"
 #include "mutation_quota.h"
+#include "table_rights.h"
 
 namespace moldau::api {
 
@@ -35,6 +36,11 @@ Answer<protocol::CreateTopicsResponse> create_topics(Call& call, protocol::Creat
     std::erase_if(request.topics, [&](const auto& topic) {
         if (may_set_mirror_keys(call, topic.configs)) return false;
         refuse(topic.name, ErrorCode::cluster_authorization_failed, mirrors_need_alter);
+        return true;
+    });
+    std::erase_if(request.topics, [&](const auto& topic) {
+        if (may_set_table_keys(call, topic.name, topic.configs)) return false;
+        refuse(topic.name, ErrorCode::topic_authorization_failed, tables_need_read);
         return true;
     });
     constexpr std::int16_t first_strict_version = 6;

@@ -1,0 +1,124 @@
+#include <algorithm>
+#include <tuple>
+
+#include <fmt/format.h>
+
+#include <moldau/base/bytes.h>
+#include <moldau/base/number.h>
+#include <moldau/config/config_def.h>
+#include <moldau/metadata/tables.h>
+#include <moldau/metadata/topic_name.h>
+
+namespace moldau::metadata {
+namespace {
+
+constexpr std::size_t max_table_name_bytes = 255;
+
+std::string default_table_name(std::string topic) {
+    for (char& each : topic) {
+        if (each >= 'A' && each <= 'Z') each = static_cast<char>(each - 'A' + 'a');
+        if (each == '.' || each == '-') each = '_';
+    }
+    return topic;
+}
+
+/// All nodes must compute the same, in every release.
+std::uint64_t writer_rank(const TopicId& topic, NodeId broker) {
+    std::uint64_t rank = load_big_endian<std::uint64_t>(topic.bytes.data() + 8) +
+                         (static_cast<std::uint64_t>(broker.value()) * 0x9e3779b97f4a7c15);
+    for (const std::uint64_t factor : {0xbf58476d1ce4e5b9, 0x94d049bb133111eb}) rank = (rank ^ (rank >> 31)) * factor;
+    return rank;
+}
+
+std::string_view table_directory_of(const std::vector<SupportedFeature>& features) {
+    for (const SupportedFeature& feature : features)
+        if (feature.name.starts_with(table_directory_prefix)) return feature.name;
+    return {};
+}
+
+Result<> check_nodes_hold(const auto& nodes) {
+    for (const auto& [id, node] : nodes)
+        if (!announces(node.features, table_hold_feature))
+            return fail(Errc::unsupported,
+                        fmt::format("node {} runs Apache Kafka or an older Moldau, whose retention would not wait for "
+                                    "the table. Upgrade or unregister that node first",
+                                    id));
+    return {};
+}
+
+Result<> check_new_table(const Image& image, const std::string& topic) {
+    if (is_broker_state(topic)) return fail(Errc::invalid, "an internal topic cannot have a table");
+    MOLDAU_CHECK(check_nodes_hold(image.brokers));
+    MOLDAU_CHECK(check_nodes_hold(image.controllers));
+    return check_table_catalogs(image);
+}
+
+}  // namespace
+
+std::optional<Table> table_of(const std::string& topic, const TopicId& id, const ConfigMap& settings) {
+    const auto text = [&settings](std::string_view key) { return trimmed_setting(settings, key); };
+    const std::string_view mode = text(table_mode_key);
+    if (mode.empty() || mode == "off") return std::nullopt;
+    Table table{.topic = topic,
+                .topic_id = id,
+                .name = text(table_name_key).empty() ? default_table_name(topic) : std::string(text(table_name_key)),
+                .mode = std::string(mode),
+                .strategy = value_strategy_of(settings),
+                .context = record_checks_of(settings).context};
+    if (const auto interval_ms = parse_number<std::int64_t>(text(table_interval_key)))
+        table.interval = std::chrono::milliseconds(*interval_ms);
+    return table;
+}
+
+std::vector<Table> list_tables(const Image& image) {
+    std::vector<Table> tables;
+    for (const auto& [resource, settings] : image.configs) {
+        if (resource.type != ResourceType::topic || settings.find(table_mode_key) == nullptr) continue;
+        const TopicPtr topic = image.find_topic(std::string_view(resource.name));
+        if (!topic) continue;
+        if (auto table = table_of(resource.name, topic->id, settings)) tables.push_back(std::move(*table));
+    }
+    return tables;
+}
+
+NodeId table_writer_of(const Image& image, const TopicId& topic) {
+    std::tuple<bool, std::uint64_t, NodeId> best{false, 0, no_node};
+    for (const auto& [id, broker] : image.brokers)
+        if (broker.active() && announces(broker.features, table_hold_feature))
+            best = std::max(best, {announces(broker.features, tables_feature), writer_rank(topic, id), id});
+    return std::get<NodeId>(best);
+}
+
+Result<> check_table_catalogs(const Image& image) {
+    std::optional<std::pair<NodeId, std::string_view>> first;
+    for (const auto& [id, broker] : image.brokers) {
+        if (!announces(broker.features, tables_feature)) continue;
+        const std::string_view directory = table_directory_of(broker.features);
+        if (!first) first.emplace(id, directory);
+        if (first->second != directory)
+            return fail(Errc::unsupported,
+                        fmt::format("brokers {} and {} do not share their moldau.tables.directory. Give all the same "
+                                    "mount or the same catalog, and restart them (docs/TABLES.md)",
+                                    first->first, id));
+    }
+    if (first) return {};
+    return fail(Errc::unsupported,
+                "no broker has a catalog. Set moldau.tables.catalog.uri or moldau.tables.directory on one, and restart "
+                "it (docs/TABLES.md)");
+}
+
+Result<> check_table_change(const Image& before, const Image& after, const std::string& topic) {
+    const ConfigResource resource{ResourceType::topic, topic};
+    const std::optional<Table> table = table_of(topic, {}, after.configs_of(resource));
+    if (!table) return {};
+    constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
+    if (table->name.size() > max_table_name_bytes || table->name.find_first_not_of(allowed) != std::string::npos)
+        return fail(Errc::invalid, fmt::format("{}: '{:.300}' must consist of at most {} letters, digits and '_'",
+                                               table_name_key, table->name, max_table_name_bytes));
+    if (table_of(topic, {}, before.configs_of(resource))) return {};
+    Result<> allowed_now = check_new_table(after, topic);
+    if (allowed_now) return {};
+    return std::unexpected(std::move(allowed_now).error().within(table_mode_key));
+}
+
+}  // namespace moldau::metadata
