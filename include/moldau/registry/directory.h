@@ -13,8 +13,9 @@
 namespace moldau::registry {
 
 struct ListedSchema {
-    std::set<std::string, std::less<>> subjects{};  ///< without their context; none for an unknown or deleted id
-    schema::SchemaPtr schema{};                     ///< null if it cannot be parsed
+    std::set<std::string, std::less<>> subjects{};         ///< without their context; none for an unknown or deleted id
+    schema::SchemaPtr schema{};                            ///< null if it cannot be parsed
+    std::set<std::string, std::less<>> former_subjects{};  ///< in which its version is soft-deleted
 };
 
 struct Listing {

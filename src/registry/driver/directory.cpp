@@ -40,7 +40,8 @@ class TopicDirectory final : public Directory {
         if (entry == nullptr) return {};
         ListedSchema listed{.schema = replica_.schemas().parse(entry->stored).value_or(nullptr)};
         for (const VersionKey& key : entry->users)
-            if (!replica_.store().find(key)->is_deleted) listed.subjects.emplace(split_subject(key.subject).name);
+            (replica_.store().find(key)->is_deleted ? listed.former_subjects : listed.subjects)
+                .emplace(split_subject(key.subject).name);
         return listed;
     }
 
