@@ -23,6 +23,7 @@ moldau_module(cli
     arguments/setting_values.cpp
     arguments/short_options.cpp
     arguments/storage.cpp
+    arguments/table.cpp
     arguments/times.cpp
     arguments/topic.cpp
     arguments/topic_data.cpp
@@ -151,6 +152,7 @@ moldau_module(cli
     topics/moments.cpp
     topics/rule_commands.cpp
     topics/selection.cpp
+    topics/table_commands.cpp
     topics/topic_alter.cpp
     topics/topic_create.cpp
     topics/topic_delete.cpp

@@ -48,6 +48,7 @@ using CommandTask = runtime::Task<ExitCode>;
 
 CommandTask topic_create(const Context& context, const TopicCreate& asked);
 CommandTask rule_command(const Context& context, const RuleCommand& asked);
+CommandTask table_command(const Context& context, const TableCommand& asked);
 CommandTask topic_list(const Context& context, const TopicList& asked);
 CommandTask topic_describe(const Context& context, const TopicDescribe& asked);
 CommandTask topic_alter(const Context& context, const TopicAlter& asked);

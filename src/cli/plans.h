@@ -382,6 +382,10 @@ struct MigrateStatus {
     std::optional<runtime::Duration> wait;
 };
 
+struct TableCommand {
+    std::optional<std::string> topic{};  ///< to describe; `nullopt` lists all
+};
+
 struct RuleCommand {
     enum class Verb : std::uint8_t { set, remove, list, check };
     Verb verb = Verb::list;
@@ -399,7 +403,8 @@ using Command =
                  TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck,
                  StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand,
                  SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck,
-                 MigrateStatus, SchemaCommand, Apply, Export, MirrorCommand, RemoteCommand, RuleCommand>;
+                 MigrateStatus, SchemaCommand, Apply, Export, MirrorCommand, RemoteCommand, RuleCommand,
+                 TableCommand>;
 
 struct Plan {
     ConnectOptions connect;

@@ -74,6 +74,7 @@ CommandTask begin(const Context& context, const Command& command) {
                                                                                 : remote_orphans(context, asked);
                           },
                           [&](const RuleCommand& asked) { return rule_command(context, asked); },
+                          [&](const TableCommand& asked) { return table_command(context, asked); },
                           [&](const Export&) { return export_state(context); },
                           [&](const SecurityCommand& asked) {
                               return std::visit([&](const auto& each) { return run_command(context, each); }, asked);

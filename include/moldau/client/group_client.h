@@ -31,6 +31,8 @@ struct Committer {
 };
 
 using PartitionErrors = std::map<TopicPartition, protocol::ErrorCode>;
+/// The texts that a group stores with its offsets.
+using OffsetMetadata = std::map<TopicPartition, std::string>;
 
 /// The progress of a share group.
 struct ShareOffsets {
@@ -51,8 +53,9 @@ class GroupClient {
     /// FailureKind::not_found where there is no such group.
     runtime::Task<Outcome<GroupInfo>> describe(std::string group);
     /// What the group has committed, nothing where there is no such group.
-    runtime::Task<Outcome<PartitionOffsets>> committed(std::string group);
-    runtime::Task<Outcome<PartitionErrors>> commit(std::string group, Committer committer, PartitionOffsets offsets);
+    runtime::Task<Outcome<PartitionOffsets>> committed(std::string group, OffsetMetadata* metadata = nullptr);
+    runtime::Task<Outcome<PartitionErrors>> commit(std::string group, Committer committer, PartitionOffsets offsets,
+                                                   OffsetMetadata metadata = {});
     runtime::Task<Outcome<PartitionErrors>> delete_offsets(std::string group, TopicPartitionSet partitions);
     runtime::Task<Outcome<>> remove(std::string group);
 

@@ -226,6 +226,7 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
     define_acls(root, plan);
     define_quotas(root, plan);
     define_rules(root, plan);
+    define_tables(root, plan);
     define_security(root, plan);
     define_log(root, plan);
     define_storage(root, plan);

@@ -34,6 +34,7 @@ void define_users(CLI::App& root, Plan& plan);
 void define_acls(CLI::App& root, Plan& plan);
 void define_quotas(CLI::App& root, Plan& plan);
 void define_rules(CLI::App& root, Plan& plan);
+void define_tables(CLI::App& root, Plan& plan);
 void define_security(CLI::App& root, Plan& plan);
 void define_log(CLI::App& root, Plan& plan);
 void define_storage(CLI::App& root, Plan& plan);

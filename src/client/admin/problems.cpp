@@ -62,6 +62,7 @@ class Search {
         check_partitions();
         problems_.insert(problems_.end(), state_.mirror_problems.begin(), state_.mirror_problems.end());
         problems_.insert(problems_.end(), state_.remote_problems.begin(), state_.remote_problems.end());
+        problems_.insert(problems_.end(), state_.table_problems.begin(), state_.table_problems.end());
         check_internal_topic("__consumer_offsets", "offsets-unreplicated",
                              "the offsets that consumer groups have committed", "groups");
         check_internal_topic("__transaction_state", "transactions-unreplicated", "the state of transactions",
@@ -399,7 +400,7 @@ std::vector<Problem> find_problems(const ClusterState& state) {
 }
 
 std::vector<Problem> find_notices(const ClusterState& state) {
-    std::vector<Problem> notices;
+    std::vector<Problem> notices = state.table_notices;
     const auto add_unknown = [&notices](std::string_view subject, const Failure& failure) {
         notices.push_back({.kind = "unknown",
                            .message = fmt::format("Could not check {}: {}", subject, failure.message),

@@ -7,6 +7,7 @@
 #include <moldau/client/admin/remote_logs.h>
 #include <moldau/client/admin/saved_tails.h>
 #include <moldau/client/admin/survey.h>
+#include <moldau/client/admin/tables.h>
 #include <moldau/client/features.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/quorum_settings.h>
@@ -202,6 +203,22 @@ Task<void> survey_balancer(const Session& origin, ClusterState& state) {
     state.balancer = co_await fetch_balancer_status(*session);
 }
 
+Task<void> survey_tables(const Session& origin, ClusterState& state) {
+    const auto session = probe_session(origin, active_endpoints(state.brokers));
+    Outcome<std::vector<TableStatus>> tables;
+    if (const Outcome<> known = co_await session->refresh(std::nullopt); known) {
+        tables = co_await fetch_tables(*session);
+    } else {
+        tables = std::unexpected(known.error());
+    }
+    if (tables) {
+        state.table_problems = find_table_problems(*tables);
+        state.table_notices = find_table_notices(*tables);
+    } else {
+        state.failed_checks["the tables"] = tables.error().message;
+    }
+}
+
 Task<Outcome<>> survey_topics(Session& session, ClusterState& state) {
     CLI_CO_CHECK(co_await session.refresh(std::nullopt));
     state.metadata = session.cluster();
@@ -240,6 +257,7 @@ Task<Outcome<ClusterState>> survey_cluster(const Session& origin) {
         co_await survey_moves_and_transactions(origin, state);
     if (all_respond && state.has_topics) co_await survey_mirrors(origin, state);
     if (all_respond && state.has_topics) co_await survey_balancer(origin, state);
+    if (all_respond && state.has_topics && !state.metadata.brokers.empty()) co_await survey_tables(origin, state);
     co_return state;
 }
 

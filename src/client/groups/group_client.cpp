@@ -163,7 +163,7 @@ Task<Outcome<std::optional<GroupInfo>>> GroupClient::describe_streams(std::strin
     co_return info_of(answer->groups.front());
 }
 
-Task<Outcome<PartitionOffsets>> GroupClient::committed(std::string group) {
+Task<Outcome<PartitionOffsets>> GroupClient::committed(std::string group, OffsetMetadata* metadata) {
     protocol::OffsetFetchRequest request;
     request.group_id = Text::borrow(group);  // up to version 7
     request.topics = std::nullopt;
@@ -191,6 +191,7 @@ Task<Outcome<PartitionOffsets>> GroupClient::committed(std::string group) {
                     failure = failure_of(partition.error_code, to_text(named));
                 else if (partition.committed_offset >= Offset(0))
                     offsets[named] = partition.committed_offset;
+                if (metadata != nullptr && partition.metadata) (*metadata)[named] = partition.metadata->str();
             }
         }
     };
@@ -199,14 +200,15 @@ Task<Outcome<PartitionOffsets>> GroupClient::committed(std::string group) {
     co_return offsets;
 }
 
-Task<Outcome<PartitionErrors>> GroupClient::commit(std::string group, Committer committer, PartitionOffsets offsets) {
+Task<Outcome<PartitionErrors>> GroupClient::commit(std::string group, Committer committer, PartitionOffsets offsets,
+                                                   OffsetMetadata metadata) {
     protocol::OffsetCommitRequest request;
     request.group_id = Text::borrow(group);
     request.member_id = Text::borrow(committer.member_id);
     request.generation_id_or_member_epoch = committer.generation;
-    fill_topics(request.topics, offsets, [](auto& partition, const auto& entry) {
+    fill_topics(request.topics, offsets, [&metadata](auto& partition, const auto& entry) {
         partition.committed_offset = entry.second;
-        partition.committed_metadata = Text("");
+        partition.committed_metadata = Text::borrow(metadata[entry.first]);
     });
     const auto error_of = [](const protocol::OffsetCommitResponse& response) {
         for (const auto& topic : response.topics)

@@ -4,7 +4,8 @@
 
 namespace moldau::console {
 
-TopicHealth::TopicHealth(const client::MirrorOverview& mirrors, const client::RemoteOverview& remote) {
+TopicHealth::TopicHealth(const client::MirrorOverview& mirrors, const client::RemoteOverview& remote,
+                         const std::vector<client::TableStatus>& tables) {
     for (const auto& [name, topic] : mirrors.topics)
         if (metadata::is_read_only(topic.state)) read_only_.insert(name);
     for (const auto& [mirror, info] : mirrors.mirrors) {
@@ -21,6 +22,7 @@ TopicHealth::TopicHealth(const client::MirrorOverview& mirrors, const client::Re
     std::set<std::string> tiered;
     for (const auto& [partition, replica] : remote.replicas) tiered.insert(partition.topic);
     add(client::find_remote_problems(remote), tiered);
+    add(client::find_table_problems(tables), {});
 }
 
 void TopicHealth::add(std::vector<client::Problem> problems, const std::set<std::string>& topics) {

@@ -1,6 +1,6 @@
 #pragma once
-// Assigns the problems that `cluster health` finds in mirrors and remote storage to their topics and partitions. It
-// judges nothing itself. Pure.
+// Assigns the problems that `cluster health` finds in mirrors, remote storage and tables to their topics and
+// partitions. It judges nothing itself. Pure.
 
 #include <optional>
 #include <set>
@@ -9,12 +9,14 @@
 
 #include <moldau/client/admin/mirrors.h>
 #include <moldau/client/admin/remote_logs.h>
+#include <moldau/client/admin/tables.h>
 
 namespace moldau::console {
 
 class TopicHealth {
  public:
-    TopicHealth(const client::MirrorOverview& mirrors, const client::RemoteOverview& remote);
+    TopicHealth(const client::MirrorOverview& mirrors, const client::RemoteOverview& remote,
+                const std::vector<client::TableStatus>& tables = {});
 
     bool is_read_only(const std::string& topic) const { return read_only_.contains(topic); }
     std::vector<const client::Problem*> problems_of(const std::string& topic) const;

@@ -22,6 +22,7 @@ struct LogFigures {
     std::optional<PartitionSizes> sizes;
     client::RemoteOverview remote;
     client::ReplicationTargets targets;
+    std::vector<client::TableStatus> tables;
     std::optional<TopicHealth> health;  ///< absent if the user may not check it, or the check has failed
 
     std::optional<std::int64_t> records_of(const client::TopicPartition& partition) const {
@@ -51,7 +52,11 @@ runtime::Task<client::Outcome<LogFigures>> read_logs(Call& call, std::optional<s
             co_await client::fetch_remote_logs(call.session, topic ? std::optional(std::vector{*topic}) : std::nullopt);
     if (!logs.sizes) co_return logs;
     logs.targets = co_await client::fetch_move_targets(call.session);
-    if (const auto mirrors = co_await client::fetch_mirrors(call.session)) logs.health.emplace(*mirrors, logs.remote);
+    auto tables = co_await client::fetch_tables(call.session, topic);
+    if (!tables) co_return logs;
+    logs.tables = std::move(*tables);
+    if (const auto mirrors = co_await client::fetch_mirrors(call.session))
+        logs.health.emplace(*mirrors, logs.remote, logs.tables);
     co_return logs;
 }
 
@@ -132,6 +137,7 @@ Reply get_topic(Call& call) {
     Json json;
     write_topic_summary(json.begin_object(), cluster, name, logs);
     json.field("id", cluster.topics.at(name).id.to_string()).field("has_bytes", logs.sizes.has_value());
+    if (!logs.tables.empty()) write_table_status(json.key("table"), logs.tables.front());
     json.key("partitions").begin_array();
     for (const auto& [index, info] : cluster.topics.at(name).partitions) {
         const client::TopicPartition partition{name, index};

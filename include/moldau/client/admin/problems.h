@@ -45,6 +45,8 @@ struct ClusterState {
     std::vector<Problem> certificate_problems{};
     std::vector<Problem> mirror_problems{};
     std::vector<Problem> remote_problems{};
+    std::vector<Problem> table_problems{};
+    std::vector<Problem> table_notices{};
     Outcome<std::set<NodeId>> drained{};
     std::optional<Outcome<BalancerStatus>> balancer{};  ///< absent if the cluster has none, or was not asked
 };

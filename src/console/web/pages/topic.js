@@ -61,6 +61,13 @@ function readers(signal, name) {
   return card('Groups', live(signal, { load: () => get('groups', {}, signal), show, everyMs: 5000, inCard: true }).element);
 }
 
+/** @param {TopicTable} table */
+function tableStats({ table, state, lag, bad_records: badRecords, skipped_offsets: skipped }) {
+  const tone = state === 'running' ? 'good' : state === 'starting' ? 'info' : 'warn';
+  return stats(['Iceberg table', table], ['Table state', badge(state.charAt(0).toUpperCase() + state.slice(1), tone)],
+    ['Table lag', count(lag)], ['Bad records', count(badRecords)], ['Skipped offsets', count(skipped)]);
+}
+
 /** @type {Tab} */
 function overview(signal, name) {
   /** @type {HTMLElement[] | undefined} */
@@ -69,6 +76,7 @@ function overview(signal, name) {
   const show = (topic) => [
     stats(['State', topicState(topic)], ['Partitions', count(topic.partition_count)], ['Replicas', count(topic.replicas)],
       ['Records', count(topic.records)], ['Size', tieredSize(topic)]),
+    topic.table ? tableStats(topic.table) : h('div', { hidden: true }),
     h('div', { class: 'problems', hidden: !topic.is_read_only && !topic.problems.length },
       topic.problems.map(({ message, remedy }) => notice('warn', [message, h('div', { class: 'muted' }, remedy)])),
       topic.is_read_only && notice('info', 'This topic is read-only, because of a mirror or a restore.')),

@@ -27,9 +27,10 @@ export function sizeColumn() {
  * Returns the state of a topic or partition whose replicas are in sync.
  * @param {{ records: number | null }} log without records if the leaders did not report their offsets
  * @param {string | null | undefined} problem the kind of its first problem
- * @param {boolean} isChecked whether mirrors and remote storage were checked
+ * @param {boolean} isChecked whether mirrors, remote storage and tables were checked
  */
 export function inSyncState({ records }, problem, isChecked) {
+  if (problem?.startsWith('table')) return badge('Table problem', 'warn');
   if (problem) return badge(problem.startsWith('mirror') ? 'Mirror problem' : 'Remote storage problem', 'warn');
   if (records === null) return badge('Unknown', 'warn');
   return isChecked ? badge('Healthy', 'good') : badge('In sync');

@@ -1,0 +1,61 @@
+#pragma once
+// The state of the tables of topics. A table's writer stores it with the offsets of the table's group, from where
+// brokers, commands and the console read it (docs/formats/tables.md). On the session's shard.
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <moldau/client/admin/problems.h>
+#include <moldau/client/group_client.h>
+#include <moldau/metadata/tables.h>
+
+namespace moldau::client {
+
+namespace table_state {
+inline constexpr std::string_view starting = "starting";  ///< no writer has reported yet
+inline constexpr std::string_view running = "running";
+inline constexpr std::string_view failing = "failing";  ///< a later round may succeed by itself
+inline constexpr std::string_view paused = "paused";    ///< an operator must act
+inline constexpr std::string_view stalled = "stalled";  ///< the writer's report is overdue
+}  // namespace table_state
+
+struct TableReport {
+    NodeId writer = no_node;
+    Timestamp time = no_timestamp;
+    std::string state{table_state::starting};
+    std::string reason{};  ///< with the remedy, unless it is running
+    std::string location{};
+    std::map<std::int32_t, Offset> offsets{};  ///< the table has the records before them
+    std::int64_t bad_records = 0;
+    std::int64_t skipped_offsets = 0;
+    std::string last_gap{};
+};
+
+/// Leaves out the offsets that no writer of this table has stored.
+runtime::Task<Outcome<TableReport>> fetch_table_report(GroupClient& groups, metadata::Table table);
+/// Requires: the report has an offset for partition 0.
+runtime::Task<Outcome<>> store_table_report(GroupClient& groups, metadata::Table table, TableReport report);
+
+struct TableStatus {
+    metadata::Table table;
+    TableReport report;
+    /// The offsets that the table lacks in each partition. Empty if a partition has no leader.
+    std::map<std::int32_t, std::int64_t> lags{};
+
+    std::optional<std::int64_t> lag() const;
+};
+
+/// Returns the table of `topic`, or those of all topics whose settings the user may see. Requires: the session's
+/// metadata has these topics.
+runtime::Task<Outcome<std::vector<TableStatus>>> fetch_tables(Session& session, std::optional<std::string> topic = {});
+
+std::vector<Problem> find_table_problems(const std::vector<TableStatus>& tables);
+/// Returns one for each table that lacks deleted records.
+std::vector<Problem> find_table_notices(const std::vector<TableStatus>& tables);
+/// Writes an object.
+Json& write_table_status(Json& json, const TableStatus& status);
+
+}  // namespace moldau::client

@@ -1,0 +1,26 @@
+// The commands for the tables of topics.
+
+#include "arguments/definitions.h"
+
+namespace moldau::cli {
+
+void define_tables(CLI::App& root, Plan& plan) {
+    CLI::App& group = *root.add_subcommand("table", "Show the Apache Iceberg tables of topics");
+    group.require_subcommand(1);
+
+    CLI::App& list = *group.add_subcommand("list", "List the tables with their writers, states and lags");
+    add_connect_options(list, plan);
+    list.footer(
+        "A topic gets a table by its setting moldau.table.mode.\n\nExamples:\n"
+        "  moldau topic alter orders --add moldau.table.mode=schema\n  moldau table list");
+    list.callback([&plan] { plan.command = TableCommand(); });
+
+    CLI::App& describe = *group.add_subcommand("describe", "Show a topic's table, and why it does not advance");
+    const auto topic = std::make_shared<std::string>();
+    describe.add_option("TOPIC", *topic, "The table's topic")->required()->option_text(" ");
+    add_connect_options(describe, plan);
+    describe.footer("Examples:\n  moldau table describe orders");
+    describe.callback([topic, &plan] { plan.command = TableCommand{*topic}; });
+}
+
+}  // namespace moldau::cli

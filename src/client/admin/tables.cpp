@@ -1,0 +1,230 @@
+#include <algorithm>
+#include <ranges>
+
+#include <moldau/base/number.h>
+#include <moldau/base/utc.h>
+#include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/tables.h>
+
+namespace moldau::client {
+
+using runtime::Task;
+
+namespace {
+
+/// With these limits a report fits into the default of offset.metadata.max.bytes.
+constexpr std::size_t max_report_text_bytes = 1000;
+/// For the rounds of the writer's other tables, and for a change of the writer.
+constexpr std::int64_t report_grace_ms = 10 * 60'000;
+
+std::string group_of(const metadata::Table& table) {
+    return std::string(metadata::table_group_prefix) + table.topic;
+}
+
+/// Offsets without it belong to a former table or topic, or an operator has reset them.
+std::string tag_of(const metadata::Table& table) {
+    return fmt::format("{} {}\n", table.topic_id, table.name);
+}
+
+std::string report_line(std::string_view key, std::string text) {
+    if (text.size() > max_report_text_bytes) {
+        std::size_t end = max_report_text_bytes;
+        while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0U) == 0x80) --end;
+        text.resize(end);
+    }
+    std::ranges::replace(text, '\n', ' ');
+    return fmt::format("{}={}\n", key, text);
+}
+
+std::string encode_report(const TableReport& report) {
+    return fmt::format("writer={}\ntime={}\nstate={}\nbad={}\nskipped={}\n", report.writer, report.time.value(),
+                       report.state, report.bad_records, report.skipped_offsets) +
+           report_line("location", report.location) + report_line("gap", report.last_gap) +
+           report_line("reason", report.reason);
+}
+
+void decode_report(std::string_view text, TableReport& report) {
+    for (const auto part : std::views::split(text, '\n')) {
+        const std::string_view line(part);
+        const std::string_view key = line.substr(0, line.find('='));
+        const std::string_view value = line.substr(std::min(line.size(), key.size() + 1));
+        const std::int64_t number = parse_number<std::int64_t>(value).value_or(0);
+        if (key == "writer") report.writer = NodeId(static_cast<std::int32_t>(number));
+        if (key == "time") report.time = Timestamp(std::max<std::int64_t>(number, 0));
+        if (key == "state") report.state = value;
+        if (key == "bad") report.bad_records = number;
+        if (key == "skipped") report.skipped_offsets = number;
+        if (key == "location") report.location = value;
+        if (key == "gap") report.last_gap = value;
+        if (key == "reason") report.reason = value;
+    }
+}
+
+Task<Outcome<std::vector<metadata::Table>>> fetch_table_settings(Session& session, std::optional<std::string> only) {
+    std::vector<std::string> names;
+    for (const auto& [name, topic] : session.cluster().topics)
+        if (topic.error == protocol::ErrorCode::none && (!only || name == *only)) names.push_back(name);
+    std::vector<metadata::Table> tables;
+    if (names.empty()) co_return tables;
+    const auto request =
+        configs_request(ConfigEntity::Kind::topic, names,
+                        {metadata::table_mode_key, metadata::table_name_key, metadata::table_interval_key});
+    CLI_CO_TRY(answer, co_await session.call(request));
+    for (const auto& result : answer->results) {
+        const std::string name = result.resource_name.str();
+        const TopicInfo* topic = session.topic(name);
+        metadata::ConfigMap settings;
+        for (const auto& config : result.configs)
+            if (config.value) settings.set(config.name.str(), config.value->str());
+        if (auto table = metadata::table_of(name, topic != nullptr ? topic->id : TopicId(), settings))
+            tables.push_back(std::move(*table));
+    }
+    co_return tables;
+}
+
+Task<void> add_lags(Session& session, std::vector<TableStatus>& tables) {
+    TopicPartitionSet partitions;
+    for (const TableStatus& status : tables) {
+        const TopicInfo* topic = session.topic(status.table.topic);
+        const auto has_leader = [](const auto& each) { return each.second.leader != no_node; };
+        if (topic == nullptr || !std::ranges::all_of(topic->partitions, has_leader)) continue;
+        for (const auto& [index, partition] : topic->partitions) partitions.insert({status.table.topic, index});
+    }
+    Outage outage(session.shard());
+    const auto starts = co_await list_offsets(session, partitions, earliest_offset, false, outage);
+    if (!starts) co_return;
+    const auto ends = co_await list_offsets(session, partitions, latest_offset, true, outage);
+    if (!ends) co_return;
+    for (TableStatus& status : tables) {
+        const std::string& topic = status.table.topic;
+        for (auto end = ends->lower_bound({topic, 0}); end != ends->end() && end->first.topic == topic; ++end) {
+            const auto copied = status.report.offsets.find(end->first.partition);
+            const Offset next =
+                std::max(starts->at(end->first), copied != status.report.offsets.end() ? copied->second : Offset(0));
+            status.lags[end->first.partition] = std::max<std::int64_t>(end->second - next, 0);
+        }
+    }
+}
+
+TopicPartitionSet partitions_of_table(const TableStatus& status) {
+    TopicPartitionSet partitions;
+    for (const auto& [index, offset] : status.report.offsets) partitions.insert({status.table.topic, index});
+    return partitions;
+}
+
+}  // namespace
+
+Task<Outcome<TableReport>> fetch_table_report(GroupClient& groups, metadata::Table table) {
+    OffsetMetadata texts;
+    CLI_CO_TRY(offsets, co_await groups.committed(group_of(table), &texts));
+    const std::string tag = tag_of(table);
+    TableReport report;
+    for (const auto& [name, offset] : offsets) {
+        const std::string_view text = texts[name];
+        if (name.topic != table.topic || !text.starts_with(tag)) continue;
+        report.offsets[name.partition] = offset;
+        decode_report(text.substr(tag.size()), report);
+    }
+    co_return report;
+}
+
+Task<Outcome<>> store_table_report(GroupClient& groups, metadata::Table table, TableReport report) {
+    MOLDAU_ASSERT(report.offsets.contains(0));
+    PartitionOffsets offsets;
+    OffsetMetadata texts;
+    for (const auto& [index, offset] : report.offsets) {
+        offsets[{table.topic, index}] = offset;
+        texts[{table.topic, index}] = tag_of(table) + (index == 0 ? encode_report(report) : "");
+    }
+    CLI_CO_TRY(errors, co_await groups.commit(group_of(table), {}, std::move(offsets), std::move(texts)));
+    for (const auto& [name, error] : errors)
+        if (error != protocol::ErrorCode::none)
+            co_return std::unexpected(failure_of(error, fmt::format("group '{}'", group_of(table))));
+    co_return Outcome<>();
+}
+
+std::optional<std::int64_t> TableStatus::lag() const {
+    if (lags.empty()) return std::nullopt;
+    std::int64_t sum = 0;
+    for (const auto& [index, count] : lags) sum += count;
+    return sum;
+}
+
+Task<Outcome<std::vector<TableStatus>>> fetch_tables(Session& session, std::optional<std::string> topic) {
+    CLI_CO_TRY(settings, co_await fetch_table_settings(session, std::move(topic)));
+    std::vector<TableStatus> tables;
+    GroupClient groups(session, [](const std::string&) {});
+    for (metadata::Table& table : settings) {
+        CLI_CO_TRY(report, co_await fetch_table_report(groups, table));
+        TableStatus& status = tables.emplace_back(std::move(table), std::move(report));
+        const std::int64_t age_ms = session.shard().clock().wall_time() - status.report.time;
+        if (status.report.time == no_timestamp || age_ms <= status.table.interval.count() + report_grace_ms) continue;
+        status.report.state = table_state::stalled;
+        status.report.reason = fmt::format("its writer has not reported since {}; see the log of broker {}",
+                                           utc(status.report.time), status.report.writer);
+    }
+    if (!tables.empty()) co_await add_lags(session, tables);
+    co_return tables;
+}
+
+std::vector<Problem> find_table_problems(const std::vector<TableStatus>& tables) {
+    std::vector<Problem> problems;
+    for (const TableStatus& status : tables) {
+        const std::string& state = status.report.state;
+        if (state == table_state::running || state == table_state::starting) continue;
+        const TopicPartitionSet partitions = partitions_of_table(status);
+        problems.push_back(
+            {.kind = state == table_state::paused ? "table-paused" : "table-failing",
+             .message = fmt::format("The table of topic '{}' is {}: {}.", status.table.topic, visible(state),
+                                    visible(status.report.reason)),
+             .remedy = "It goes on by itself once the cause is removed. Until then retention.ms and compaction keep "
+                       "the records that it lacks, so the topic grows.",
+             .partitions = {partitions.begin(), partitions.end()}});
+    }
+    return problems;
+}
+
+std::vector<Problem> find_table_notices(const std::vector<TableStatus>& tables) {
+    std::vector<Problem> notices;
+    for (const TableStatus& status : tables)
+        if (status.report.skipped_offsets > 0)
+            notices.push_back({.kind = "table-gap",
+                               .message = fmt::format(
+                                   "The table of topic '{}' lacks {} offsets that were deleted before it read "
+                                   "them; the last gap: {}.",
+                                   status.table.topic, status.report.skipped_offsets, visible(status.report.last_gap)),
+                               .remedy = "Raise retention.bytes if that deleted them. Removing the table's property "
+                                         "moldau.skipped.offsets ends this notice."});
+    return notices;
+}
+
+Json& write_table_status(Json& json, const TableStatus& status) {
+    const TableReport& report = status.report;
+    const bool has_report = report.time != no_timestamp;
+    json.begin_object()
+        .field("topic", status.table.topic)
+        .field("table", status.table.name)
+        .field("mode", status.table.mode)
+        .field("interval_ms", status.table.interval.count())
+        .field("writer", has_report ? std::optional(report.writer.value()) : std::nullopt)
+        .field("reported_at", has_report ? std::optional(report.time.value()) : std::nullopt)
+        .field("state", report.state)
+        .field("reason", report.reason)
+        .field("location", report.location)
+        .field("lag", status.lag())
+        .field("bad_records", report.bad_records)
+        .field("skipped_offsets", report.skipped_offsets)
+        .field("last_gap", report.last_gap);
+    json.key("partitions").begin_array();
+    for (const auto& [index, offset] : report.offsets) {
+        const auto lag = status.lags.find(index);
+        json.begin_object()
+            .field("partition", index)
+            .field("next_offset", offset.value())
+            .field("lag", lag != status.lags.end() ? std::optional(lag->second) : std::nullopt)
+            .end_object();
+    }
+    return json.end_array().end_object();
+}
+
+}  // namespace moldau::client
