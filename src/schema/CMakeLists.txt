@@ -34,6 +34,6 @@ moldau_module(schema
     records/protobuf_records.cpp
     schema.cpp
     wire.cpp
-  USES moldau::base moldau_protobuf moldau_re2
+  USES moldau::base moldau::parquet moldau_protobuf moldau_re2
   COLD "^(avro|json|protobuf)/|^[a-z_]+\\.cpp$"
   ALL_CHECKS)
