@@ -58,11 +58,6 @@ Storage storage_of(const Field& field) {
     }
 }
 
-void append_varint(Bytes& to, std::uint64_t number) {
-    std::array<std::uint8_t, max_varlong_bytes> bytes{};
-    to.insert(to.end(), bytes.data(), bytes.data() + write_uvarlong(bytes.data(), number));
-}
-
 void append_little_endian(Bytes& to, std::uint64_t number, unsigned size_bytes) {
     for (unsigned i = 0; i < size_bytes; ++i) to.push_back(static_cast<std::uint8_t>(number >> (8 * i)));
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <span>
 
+#include <moldau/base/append_varint.h>
 #include <moldau/base/bytes.h>
 #include <moldau/parquet/schema.h>
 
@@ -28,7 +29,6 @@ struct Storage {
 /// Follows Iceberg's specification. Requires: the field has no children.
 Storage storage_of(const Field& field);
 
-void append_varint(Bytes& to, std::uint64_t number);
 void append_little_endian(Bytes& to, std::uint64_t number, unsigned size_bytes);
 /// Appends the PLAIN encoding, but a boolean as a whole byte, and bytes without their length. Requires: not null.
 void append_value(Bytes& to, Storage storage, const Value& value);
