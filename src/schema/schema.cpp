@@ -12,12 +12,13 @@ struct FormatEntry {
     std::string_view name;
     decltype(&avro::parse) parse;
     decltype(&avro::can_read) can_read;
+    decltype(&avro::plan_rows) plan_rows;
 };
 
 /// In the order of Format.
-constexpr FormatEntry formats[] = {{"AVRO", avro::parse, avro::can_read},
-                                   {"PROTOBUF", protobuf::parse, protobuf::can_read},
-                                   {"JSON", json::parse, json::can_read}};
+constexpr FormatEntry formats[] = {{"AVRO", avro::parse, avro::can_read, avro::plan_rows},
+                                   {"PROTOBUF", protobuf::parse, protobuf::can_read, protobuf::plan_rows},
+                                   {"JSON", json::parse, json::can_read, json::plan_rows}};
 
 const FormatEntry& entry_of(Format format) {
     return formats[std::to_underlying(format)];
@@ -88,6 +89,10 @@ std::vector<std::string> can_read(const Schema& reader, const Schema& writer, Di
                             comparison.reader(), format_name(reader.format()), comparison.writer(),
                             format_name(writer.format()))};
     return comparison.messages(entry_of(reader.format()).can_read(reader, writer, comparison));
+}
+
+Result<RowPlan> plan_rows(const Schema& schema, const Framed& record) {
+    return entry_of(schema.format()).plan_rows(schema, record);
 }
 
 Result<> Schema::check(const Framed& record) const {

@@ -54,4 +54,8 @@ bool can_read(const Schema& reader, const Schema& writer, Comparison& comparison
     return resolves(*AvroSchema::types_of(reader).root, *AvroSchema::types_of(writer).root, comparison);
 }
 
+Result<RowPlan> plan_rows(const Schema& schema, const Framed& /*record*/) {
+    return plan_type(*AvroSchema::types_of(schema).root);
+}
+
 }  // namespace moldau::schema::avro

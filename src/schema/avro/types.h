@@ -44,12 +44,6 @@ struct Field {
     const JsonNode* source = nullptr;
 };
 
-/// A logical type for dates and times.
-struct TimeType {
-    TimeForm form;
-    std::int64_t ticks_per_second;  ///< unused for a date, which counts days
-};
-
 struct DecimalType {
     int precision;
     int scale;

@@ -63,6 +63,7 @@ class Compiler {
 
     void read_rule(const JsonNode& node, Rule& rule) {
         owner_ = node.key;
+        rule.source = &node;
         if (node.is_boolean() && !node.is_true()) rule.types = 0;
         for (const JsonNode& keyword : node.children) {
             read_general(keyword, rule);

@@ -1,6 +1,7 @@
 #include "formats.h"
 #include "json/inclusion.h"
 #include "json/validator.h"
+#include "records/json_records.h"
 
 namespace moldau::schema::json {
 namespace {
@@ -64,6 +65,10 @@ Result<SchemaPtr> parse(std::string_view text, std::vector<Reference> references
 
 bool can_read(const Schema& reader, const Schema& writer, Comparison& comparison) {
     return includes(JsonSchema::of(reader).root(), JsonSchema::of(writer).root(), comparison);
+}
+
+Result<RowPlan> plan_rows(const Schema& schema, const Framed& /*record*/) {
+    return plan_rule(JsonSchema::of(schema).root());
 }
 
 }  // namespace moldau::schema::json

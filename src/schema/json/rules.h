@@ -77,6 +77,7 @@ using Rules = std::vector<const Rule*>;
 
 /// One schema object. A document must satisfy all of its members.
 struct Rule {
+    const JsonNode* source = nullptr;
     TypeSet types = all_types;
     TypeSet implied_types = 0;                               ///< those that its other keywords apply to
     std::optional<std::map<std::string, TypeSet>> values{};  ///< enum and const, by identity_of()

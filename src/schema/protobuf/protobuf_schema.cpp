@@ -78,4 +78,8 @@ bool can_read(const Schema& reader, const Schema& writer, Comparison& comparison
     return reads_file(ProtobufSchema::file_of(reader), ProtobufSchema::file_of(writer), comparison);
 }
 
+Result<RowPlan> plan_rows(const Schema& schema, const Framed& record) {
+    return plan_message(ProtobufSchema::file_of(schema), record);
+}
+
 }  // namespace moldau::schema::protobuf

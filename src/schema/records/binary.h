@@ -6,9 +6,10 @@
 #include <optional>
 #include <string>
 
+#include <moldau/base/append_varint.h>
 #include <moldau/base/json.h>
 #include <moldau/base/number.h>
-#include <moldau/base/varint.h>
+#include <moldau/parquet/schema.h>
 
 #include "json_tree.h"
 
@@ -43,11 +44,6 @@ std::optional<T> take_fixed(ByteView& input) {
     return value;
 }
 
-inline void append_varint(std::string& out, std::uint64_t value) {
-    std::uint8_t bytes[max_varlong_bytes];
-    out += text_of(ByteView(bytes, write_uvarlong(bytes, value)));
-}
-
 inline void append_zigzag(std::string& out, std::int64_t value) {
     append_varint(out, zigzag(value));
 }
@@ -55,6 +51,12 @@ inline void append_zigzag(std::string& out, std::int64_t value) {
 template <class T>
 void append_fixed(std::string& out, T value) {
     out.append(std::bit_cast<std::array<char, sizeof value>>(value).data(), sizeof value);
+}
+
+/// Requires: the number fits int64_t or uint64_t.
+inline std::string integer_text(parquet::Int128 number) {
+    return number < 0 ? std::to_string(static_cast<std::int64_t>(number))
+                      : std::to_string(static_cast<std::uint64_t>(number));
 }
 
 /// Writes the shortest number that reads as `value` again, or "NaN", "Infinity" or "-Infinity".

@@ -80,6 +80,13 @@ Instant Instant::from_ticks(std::int64_t ticks, std::int64_t ticks_per_second) {
     return {seconds, rest * (nanos_per_second / ticks_per_second)};
 }
 
+bool Instant::is_valid() const {
+    constexpr std::int64_t first_day = -719'528;  // 0000-01-01
+    constexpr std::int64_t last_day = 2'932'896;  // 9999-12-31
+    const std::int64_t day = floor_divide(seconds, seconds_per_day).first;
+    return day >= first_day && day <= last_day && nanos >= 0 && nanos < nanos_per_second;
+}
+
 std::optional<std::int64_t> Instant::ticks(std::int64_t ticks_per_second) const {
     const std::int64_t tick_nanos = nanos_per_second / ticks_per_second;
     const __int128 count = __int128{seconds} * ticks_per_second + nanos / tick_nanos;
@@ -95,11 +102,8 @@ std::string fraction_text(std::int64_t nanos) {
 }
 
 std::optional<std::string> time_text(Instant instant, TimeForm form) {
-    constexpr std::int64_t first_day = -719'528;  // 0000-01-01
-    constexpr std::int64_t last_day = 2'932'896;  // 9999-12-31
     const auto [day, second] = floor_divide(instant.seconds, seconds_per_day);
-    if (day < first_day || day > last_day || (form == TimeForm::time && day != 0)) return std::nullopt;
-    if (instant.nanos < 0 || instant.nanos >= nanos_per_second) return std::nullopt;
+    if (!instant.is_valid() || (form == TimeForm::time && day != 0)) return std::nullopt;
     std::string text;
     if (form != TimeForm::time) {
         const std::chrono::year_month_day date{std::chrono::sys_days(std::chrono::days(day))};

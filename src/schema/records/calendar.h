@@ -14,6 +14,8 @@ struct Instant {
     std::int64_t nanos = 0;  ///< 0 to 999,999,999
 
     static Instant from_ticks(std::int64_t ticks, std::int64_t ticks_per_second);
+    /// Whether the year is 0 to 9999, and `nanos` is in its range.
+    bool is_valid() const;
     /// Returns `nullopt` if the ticks are too coarse for it, or too many.
     std::optional<std::int64_t> ticks(std::int64_t ticks_per_second) const;
 };
@@ -23,6 +25,12 @@ enum class TimeForm {
     time,       ///< 10:20:30.123
     local,      ///< 2026-01-31T10:20:30.123
     universal,  ///< 2026-01-31T10:20:30.123Z
+};
+
+/// One of Avro's logical types for dates and times.
+struct TimeType {
+    TimeForm form;
+    std::int64_t ticks_per_second;  ///< unused for a date, which counts days
 };
 
 inline constexpr std::int64_t seconds_per_day = 86'400;

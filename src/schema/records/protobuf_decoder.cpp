@@ -5,6 +5,7 @@
 #include "records/binary.h"
 #include "records/calendar.h"
 #include "records/decimal.h"
+#include "records/json_printer.h"
 #include "records/protobuf_records.h"
 
 namespace moldau::schema::protobuf {
@@ -94,19 +95,19 @@ Result<const pb::Descriptor*> take_message(const pb::FileDescriptor& file, ByteV
     return message;
 }
 
+/// `Sink` is ValueSink, or JsonPrinter so that decode() and check() need no virtual calls.
+template <class Sink>
 class Decoder {
  public:
-    Result<std::string> run(const pb::Descriptor& message, ByteView data) {
-        const Occurrence whole{.bytes = data};
-        MOLDAU_CHECK(findings_.result(write_message(message, {&whole, 1}, {}) && has_room()));
-        return out_.take();
+    explicit Decoder(Findings& findings) : findings_(findings) {}
+
+    Decoded run(const Payload& payload, Sink& out) {
+        const Occurrence whole{.bytes = payload.data};
+        const bool is_valid = write_message(*payload.message, {&whole, 1}, out, {});
+        return {is_valid, has_unknown_fields_};
     }
 
  private:
-    bool has_room() {
-        return out_.text().size() <= max_record_bytes || findings_.pass_limit("bytes of JSON", max_record_bytes);
-    }
-
     bool malformed(const Path& path) { return findings_.reject(path, "the data ends early, or has another schema"); }
 
     /// A message that occurs several times is the merge of its `parts`.
@@ -120,6 +121,7 @@ class Decoder {
                     !(found->wire_type == WireType::sized && field->is_packable()))
                     return findings_.reject(path.field(field->name()), "the data has another type");
                 if (!findings_.step()) return false;
+                has_unknown_fields_ |= field == nullptr;
                 content.add(*found);
             }
         }
@@ -127,23 +129,24 @@ class Decoder {
         return true;
     }
 
-    bool write_message(const pb::Descriptor& message, Occurrences parts, const Path& path) {
+    bool write_message(const pb::Descriptor& message, Occurrences parts, Sink& out, const Path& path) {
         if (depth_ >= max_protobuf_depth) return findings_.pass_limit("levels", max_protobuf_depth);
         Content content;
         if (!findings_.step(message.field_count() / 8) || !read_content(message, parts, path, content)) return false;
         ++depth_;
-        const bool verdict = write_content(message, content, path);
+        const bool verdict = write_content(message, content, out, path);
         --depth_;
         return verdict;
     }
 
-    bool write_content(const pb::Descriptor& message, const Content& content, const Path& path) {
+    bool write_content(const pb::Descriptor& message, const Content& content, Sink& out, const Path& path) {
         const Special special = special_form(message);
-        if (special == Special::wrapper) return write_field(*message.field(0), content, path);
-        if (special == Special::value) return write_dynamic_value(message, content, path);
-        if (special != Special::none && write_as_text(special, content)) return true;
+        if (special == Special::wrapper) return write_field(*message.field(0), content, out, path);
+        if (special == Special::value) return write_dynamic_value(message, content, out, path);
+        Json* json = out.json();
+        if (special != Special::none && json != nullptr && write_as_text(special, content, *json)) return true;
 
-        out_.begin_object();
+        out.begin_structure();
         std::vector<const Field*> chosen(message.real_oneof_decl_count());
         for (std::size_t i = 0; i < chosen.size(); ++i)
             chosen[i] = last_of(*message.oneof_decl(static_cast<int>(i)), content);
@@ -152,12 +155,10 @@ class Decoder {
             const pb::OneofDescriptor* oneof = field.real_containing_oneof();
             if (oneof != nullptr && chosen[oneof->index()] != &field) continue;
             if (field.has_presence() && content.of(field.number()).empty()) continue;
-            out_.key(field.name());
-            if (!write_field(field, content, path.field(field.name()))) return false;
+            if (!write_field(field, content, out.field(i, field.name()), path.field(field.name()))) return false;
         }
-        write_unknown(message, content);
-        out_.end_object();
-        return true;
+        if (json != nullptr) write_unknown(message, content, *json);
+        return out.end_structure(path);
     }
 
     /// Returns the member that the record sets last; null if it sets none.
@@ -172,26 +173,26 @@ class Decoder {
     }
 
     /// Writes extensions and fields of later versions by their numbers, so that no data is hidden.
-    void write_unknown(const pb::Descriptor& message, const Content& content) {
+    static void write_unknown(const pb::Descriptor& message, const Content& content, Json& out) {
         for (Occurrences rest = content.all(); !rest.empty();) {
             const Occurrences same = content.of(rest[0].number);
             rest = rest.subspan(same.size());
             if (message.FindFieldByNumber(same[0].number) != nullptr) continue;
-            out_.key(std::to_string(same[0].number)).begin_array();
+            out.key(std::to_string(same[0].number)).begin_array();
             for (const Occurrence& each : same) {
                 const bool has_bytes = each.wire_type == WireType::sized || each.wire_type == WireType::group;
-                has_bytes ? out_.value(base64(each.bytes)) : out_.value(each.bits);
+                has_bytes ? out.value(base64(each.bytes)) : out.value(each.bits);
             }
-            out_.end_array();
+            out.end_array();
         }
     }
 
     /// Returns false, and writes nothing, if the value is out of range.
-    bool write_as_text(Special special, const Content& content) {
+    static bool write_as_text(Special special, const Content& content, Json& out) {
         if (special == Special::decimal) {
             const auto number =
                 Decimal::from_bytes(content.last(1).bytes, static_cast<std::int32_t>(content.last(3).bits));
-            if (number) out_.json(number->text());
+            if (number) out.json(number->text());
             return number.has_value();
         }
         const auto seconds = static_cast<std::int64_t>(content.last(1).bits);
@@ -203,121 +204,138 @@ class Decoder {
             text =
                 fmt::format("{}{}{}s", seconds == 0 && nanos < 0 ? "-" : "", seconds, fraction_text(std::abs(nanos)));
         }
-        if (text) out_.value(*text);
+        if (text) out.value(*text);
         return text.has_value();
     }
 
-    bool write_dynamic_value(const pb::Descriptor& message, const Content& content, const Path& path) {
+    bool write_dynamic_value(const pb::Descriptor& message, const Content& content, Sink& out, const Path& path) {
         const Field* kind = message.oneof_decl_count() > 0 ? last_of(*message.oneof_decl(0), content) : nullptr;
-        if (kind != nullptr && kind->enum_type() == nullptr) return write_field(*kind, content, path);
-        out_.null();
+        if (kind != nullptr && kind->enum_type() == nullptr) return write_field(*kind, content, out, path);
+        out.null();
         return true;
     }
 
-    bool write_field(const Field& field, const Content& content, const Path& path) {
+    bool write_field(const Field& field, const Content& content, Sink& out, const Path& path) {
         const Occurrences found = content.of(field.number());
-        if (field.is_map()) return write_map(*field.message_type(), found, path);
-        if (field.is_repeated()) return write_list(field, found, path);
-        if (field.message_type() != nullptr) return write_message(*field.message_type(), found, path);
-        return write_scalar(field, content.last(field.number()), path);
+        if (field.is_map()) return write_map(*field.message_type(), found, out, path);
+        if (field.is_repeated()) return write_list(field, found, out, path);
+        if (field.message_type() != nullptr) return write_message(*field.message_type(), found, out, path);
+        return write_scalar(field, content.last(field.number()), out, path);
     }
 
-    bool write_list(const Field& field, Occurrences found, const Path& path) {
-        out_.begin_array();
+    bool write_list(const Field& field, Occurrences found, Sink& out, const Path& path) {
+        out.begin_list();
         std::size_t index = 0;
         for (const Occurrence& each : found) {
             if (field.message_type() != nullptr) {
-                if (!has_room() || !write_message(*field.message_type(), {&each, 1}, path.item(index++))) return false;
+                if (!write_message(*field.message_type(), {&each, 1}, out.item(), path.item(index++))) return false;
             } else if (each.wire_type == wire_type_of(field)) {
-                if (!write_scalar(field, each, path.item(index++))) return false;
+                if (!write_scalar(field, each, out.item(), path.item(index++))) return false;
             } else {
                 for (ByteView packed = each.bytes; !packed.empty();) {
                     const std::optional<std::uint64_t> bits = take_bits(packed, wire_type_of(field));
                     if (!bits) return malformed(path);
-                    if (!write_scalar(field, {.bits = *bits}, path.item(index++))) return false;
+                    if (!write_scalar(field, {.bits = *bits}, out.item(), path.item(index++))) return false;
                 }
             }
         }
-        out_.end_array();
+        out.end_list();
         return true;
     }
 
-    bool write_map(const pb::Descriptor& entry, Occurrences found, const Path& path) {
+    bool write_map(const pb::Descriptor& entry, Occurrences found, Sink& out, const Path& path) {
         const Field& key_field = *entry.field(0);
-        out_.begin_object();
+        out.begin_map();
         for (const Occurrence& each : found) {
             Content content;
-            if (!has_room() || !read_content(entry, {&each, 1}, path, content)) return false;
+            if (!findings_.step(0) || !read_content(entry, {&each, 1}, path, content)) return false;
             const Occurrence key = content.last(1);
-            const std::string name = key_field.type() == Field::TYPE_STRING ? std::string(text_of(key.bytes))
-                                                                            : integer_text(key_field, key.bits);
+            const std::string name = key_text(key_field, key);
             if (!is_utf8(name)) return findings_.reject(path, "a key is not UTF-8");
-            out_.key(name);
-            if (!write_field(*entry.field(1), content, path.field(name))) return false;
+            Sink& value = out.entry(name, integer_of(key_field, key.bits));
+            if (!write_field(*entry.field(1), content, value, path.field(name))) return false;
         }
-        out_.end_object();
+        out.end_map();
         return true;
+    }
+
+    static std::string key_text(const Field& field, const Occurrence& key) {
+        if (field.type() == Field::TYPE_STRING) return std::string(text_of(key.bytes));
+        if (field.type() == Field::TYPE_BOOL) return key.bits != 0 ? "true" : "false";
+        return integer_text(integer_of(field, key.bits));
     }
 
     /// Also for a bool.
-    static std::string integer_text(const Field& field, std::uint64_t bits) {
+    static Int128 integer_of(const Field& field, std::uint64_t bits) {
         const auto low_bits = static_cast<std::uint32_t>(bits);
-        if (field.type() == Field::TYPE_SINT32) return std::to_string(unzigzag(low_bits));
-        if (field.type() == Field::TYPE_SINT64) return std::to_string(unzigzag(bits));
+        if (field.type() == Field::TYPE_SINT32) return unzigzag(low_bits);
+        if (field.type() == Field::TYPE_SINT64) return unzigzag(bits);
         switch (field.cpp_type()) {
             case Field::CPPTYPE_BOOL:
-                return bits != 0 ? "true" : "false";
+                return bits != 0 ? 1 : 0;
             case Field::CPPTYPE_UINT32:
-                return std::to_string(low_bits);
+                return low_bits;
             case Field::CPPTYPE_UINT64:
-                return std::to_string(bits);
+                return bits;
             case Field::CPPTYPE_INT64:
-                return std::to_string(static_cast<std::int64_t>(bits));
+                return static_cast<std::int64_t>(bits);
             default:
-                return std::to_string(static_cast<std::int32_t>(low_bits));
+                return static_cast<std::int32_t>(low_bits);
         }
     }
 
-    bool write_scalar(const Field& field, const Occurrence& value, const Path& path) {
+    bool write_scalar(const Field& field, const Occurrence& value, Sink& out, const Path& path) {
         const pb::EnumValueDescriptor* symbol =
             field.enum_type() != nullptr ? field.enum_type()->FindValueByNumber(static_cast<int>(value.bits)) : nullptr;
         if (symbol != nullptr) {
-            out_.value(symbol->name());
+            out.text(symbol->name());
         } else if (field.type() == Field::TYPE_STRING) {
             if (!is_utf8(text_of(value.bytes))) return findings_.reject(path, "the string is not UTF-8");
-            out_.value(text_of(value.bytes));
+            out.text(text_of(value.bytes));
         } else if (field.type() == Field::TYPE_BYTES) {
-            out_.value(base64(value.bytes));
+            out.bytes(value.bytes);
         } else if (field.type() == Field::TYPE_FLOAT) {
-            write_real(std::bit_cast<float>(static_cast<std::uint32_t>(value.bits)), out_);
+            out.real(std::bit_cast<float>(static_cast<std::uint32_t>(value.bits)));
         } else if (field.type() == Field::TYPE_DOUBLE) {
-            write_real(std::bit_cast<double>(value.bits), out_);
+            out.real(std::bit_cast<double>(value.bits));
+        } else if (field.type() == Field::TYPE_BOOL) {
+            out.boolean(value.bits != 0);
         } else if (field.cpp_type() == Field::CPPTYPE_INT64 || field.cpp_type() == Field::CPPTYPE_UINT64) {
-            out_.value(integer_text(field, value.bits));
+            out.wide_integer(integer_of(field, value.bits));
         } else {
-            out_.json(integer_text(field, value.bits));
+            out.integer(static_cast<std::int64_t>(integer_of(field, value.bits)));
         }
-        return has_room();
+        return findings_.step(0);
     }
 
-    Json out_;
-    Findings findings_;
+    Findings& findings_;
     std::size_t depth_ = 0;
+    bool has_unknown_fields_ = false;
 };
 
 }  // namespace
 
-std::string message_name(const pb::FileDescriptor& file, const Framed& record) {
-    ByteView path = record.header_rest.value_or(record.data);
-    const auto message = take_message(file, path);
-    return message ? std::string((*message)->full_name()) : "";
-}
-
-Result<std::string> decode_record(const pb::FileDescriptor& file, const Framed& record) {
+Result<Payload> find_payload(const pb::FileDescriptor& file, const Framed& record) {
     ByteView data = record.data;
     ByteView header = record.header_rest.value_or(ByteView());
     MOLDAU_TRY(message, take_message(file, record.header_rest ? header : data));
-    return Decoder().run(*message, data);
+    return Payload{message, data};
+}
+
+std::string message_name(const pb::FileDescriptor& file, const Framed& record) {
+    const Result<Payload> payload = find_payload(file, record);
+    return payload ? std::string(payload->message->full_name()) : "";
+}
+
+Decoded decode_payload(const Payload& payload, ValueSink& out, Findings& findings) {
+    return Decoder<ValueSink>(findings).run(payload, out);
+}
+
+Result<std::string> decode_record(const pb::FileDescriptor& file, const Framed& record) {
+    MOLDAU_TRY(payload, find_payload(file, record));
+    return print_record([&](JsonPrinter& out, Findings& findings) {
+        return Decoder<JsonPrinter>(findings).run(payload, out).is_valid;
+    });
 }
 
 }  // namespace moldau::schema::protobuf

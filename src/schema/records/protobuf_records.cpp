@@ -50,4 +50,9 @@ Special special_form(const pb::Descriptor& message) {
                                                                                        : Special::none;
 }
 
+bool is_date(const pb::Descriptor& message) {
+    return message.full_name() == "google.type.Date" &&
+           has_fields(message, {Field::TYPE_INT32, Field::TYPE_INT32, Field::TYPE_INT32});
+}
+
 }  // namespace moldau::schema::protobuf
