@@ -1,0 +1,97 @@
+#pragma once
+// One round of one table: loads it, turns records into Parquet files, and commits them together with the offsets.
+// One thread uses it at a time. Calls wait for the catalog and the storage.
+//
+// Errc::unsupported from any call pauses the table. Its message names the cause, and a remedy that loses nothing.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <moldau/base/ids.h>
+#include <moldau/lake/catalog.h>
+#include <moldau/lake/surroundings.h>
+#include <moldau/parquet/schema.h>
+
+namespace moldau::lake {
+
+/// The table's properties that a commit sets.
+struct Progress {
+    std::map<std::int32_t, Offset> offsets;  ///< moldau.offsets: the next of each partition; empty in a new table
+    std::int64_t bad_records = 0;            ///< moldau.bad.records, cumulative
+    std::int64_t skipped_offsets = 0;        ///< moldau.skipped.offsets, cumulative
+    std::string last_gap{};                  ///< moldau.last.gap
+
+    friend bool operator==(const Progress&, const Progress&) = default;
+};
+
+struct Header {
+    std::string_view name;  ///< may be invalid UTF-8
+    std::optional<ByteView> value;
+};
+
+struct Record {
+    std::int32_t partition = 0;
+    Offset offset;
+    Timestamp timestamp = no_timestamp;
+    std::optional<ByteView> key{};
+    std::optional<ByteView> value{};
+    std::span<const Header> headers{};
+};
+
+/// How the values of one schema map to the table's columns.
+struct Columns;
+
+struct Commit {
+    enum class Outcome : std::uint8_t {
+        committed,  ///< progress() is `next`. The writer may take more rows
+        overtaken,  ///< another writer has moved the offsets, and progress() has them. Discard the writer
+        /// The files can no longer be committed: they are older than an hour, an upload of rows has failed, or the
+        /// table was replaced or partitioned differently. Discard the writer and start again.
+        expired,
+    };
+
+    Outcome outcome = Outcome::committed;
+    std::optional<Error> upkeep_failure{};  ///< for the log; the next commit tries again
+};
+
+class TableWriter {
+ public:
+    /// Loads the table, or creates it. `catalog` must outlive the writer.
+    static Result<std::unique_ptr<TableWriter>> open(Catalog& catalog, std::string table, std::string topic_id,
+                                                     Surroundings surroundings);
+    virtual ~TableWriter() = default;
+
+    /// Returns it as last loaded from the catalog or confirmed by it. Rows must begin at the offsets that it has after
+    /// open() or after Outcome::committed; add_columns() may load later ones.
+    virtual const Progress& progress() const = 0;
+
+    /// Commits a new schema if `fields` need one. Their ids are ignored. The result stays valid for this writer. After
+    /// an error the earlier rows can still be committed.
+    virtual Result<std::shared_ptr<const Columns>> add_columns(const std::vector<parquet::Field>& fields) = 0;
+
+    /// These three may upload full files. After an error all rows are dropped, and commit() returns Outcome::expired.
+    /// `values` are those of the fields that `columns` was made for; the last may be missing. The record's value is
+    /// kept in _kafka_raw if `keeps_raw`, or if a field without a column has a value.
+    virtual Result<> add_row(const Record& record, const Columns& columns, std::vector<parquet::Value> values,
+                             bool keeps_raw) = 0;
+    virtual Result<> add_tombstone(const Record& record) = 0;
+    virtual Result<> add_bad_row(const Record& record, std::string_view reason) = 0;
+
+    /// Commits the rows and `next` at once, then merges manifests and expires snapshots. Sends nothing if nothing has
+    /// changed. Tries a few times after conflicts and unknown outcomes.
+    /// After an error the writer holds no rows in memory. Add none, and call again later with the same `next`: that
+    /// uploads no data file again.
+    /// Requires: the offsets have changed if rows were added.
+    virtual Result<Commit> commit(Progress next) = 0;
+
+    /// Returns the size of all data files that this writer has uploaded.
+    virtual std::uint64_t written_bytes() const = 0;
+};
+
+}  // namespace moldau::lake
