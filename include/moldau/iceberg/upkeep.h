@@ -1,0 +1,27 @@
+#pragma once
+// Decides which manifests to merge and which snapshots to expire. Pure.
+
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include <moldau/iceberg/manifest_list.h>
+
+namespace moldau::iceberg {
+
+/// The folder, within that of a table's metadata, of the manifests and lists that we write.
+inline constexpr std::string_view own_folder = "moldau";
+inline constexpr std::size_t manifests_per_merge = 100;
+inline constexpr std::int64_t small_manifest_bytes = 512 << 10;
+
+/// Returns whether the location is that of a manifest or a list that we wrote.
+bool is_own_file(std::string_view location);
+
+/// Returns the positions of manifests_per_merge small manifests of ours with the default spec, or none.
+std::vector<std::size_t> plan_merge(const TableMetadata& table, std::span<const ManifestFile> manifests);
+
+/// Returns our snapshots that are older than the table's limit. Keeps those that a tag or branch needs. Also keeps the
+/// parent of each foreign snapshot, because its engine finds the files that it replaced only there.
+std::vector<Snapshot> plan_expiry(const TableMetadata& table, Timestamp now);
+
+}  // namespace moldau::iceberg

@@ -1,0 +1,31 @@
+#include "json_members.h"
+
+#include <utility>
+
+namespace moldau::iceberg {
+
+const JsonValue& member(const JsonValue& object, std::string_view name) {
+    static const JsonValue null;
+    const JsonValue* found = object.is_object() ? object.get_object().if_contains(name) : nullptr;
+    return found != nullptr ? *found : null;
+}
+
+std::span<const JsonValue> array_member(const JsonValue& object, std::string_view name) {
+    const boost::json::array* array = member(object, name).if_array();
+    if (array == nullptr) return {};
+    return {array->begin(), array->end()};
+}
+
+std::span<const boost::json::key_value_pair> object_member(const JsonValue& object, std::string_view name) {
+    const boost::json::object* members = member(object, name).if_object();
+    if (members == nullptr) return {};
+    return {members->begin(), members->end()};
+}
+
+std::optional<std::int32_t> id_member(const JsonValue& object, std::string_view name) {
+    const std::optional<std::int64_t> number = integer_member(object, name);
+    if (!number || *number < 0 || !std::in_range<std::int32_t>(*number)) return std::nullopt;
+    return static_cast<std::int32_t>(*number);
+}
+
+}  // namespace moldau::iceberg
