@@ -1,0 +1,96 @@
+#include "data_files.h"
+
+#include <algorithm>
+
+#include <moldau/base/assert.h>
+
+namespace moldau::lake {
+namespace {
+
+constexpr std::size_t full_manifest_bytes = 4 << 20;
+// Measuring a file takes as long as adding a row. It is done after this many bytes, and a row counts as at least 1/32.
+constexpr std::size_t measuring_interval_bytes = 64 << 10;
+constexpr std::size_t min_row_bytes = measuring_interval_bytes / 32;
+
+}  // namespace
+
+Result<> DataFiles::add(std::span<const parquet::Value> row, std::size_t record_bytes) {
+    has_rows_ = true;
+    if (has_lost_rows_) return fail(Errc::io, "an earlier upload of this round has failed");
+    if (fields_ != table_.fields()) {
+        MOLDAU_CHECK(close_files());
+        adopt_fields();
+    }
+    const iceberg::Partition partition = partition_of(row);
+    if (open_.size() == max_open_files && !open_.contains(partition)) MOLDAU_CHECK(close_files());
+    OpenFile& file = open_.try_emplace(partition, *fields_).first->second;
+    file.writer.add_row(row);
+    file.unmeasured_bytes += std::max(record_bytes, min_row_bytes);
+    if (file.measured_bytes > 0 && file.unmeasured_bytes < measuring_interval_bytes) return {};
+    open_bytes_ -= file.measured_bytes;
+    file.measured_bytes = file.writer.memory_bytes();
+    file.unmeasured_bytes = 0;
+    open_bytes_ += file.measured_bytes;
+    return open_bytes_ >= max_open_bytes ? close_files() : Result<>();
+}
+
+void DataFiles::adopt_fields() {
+    fields_ = table_.fields();
+    if (table_.transform() == iceberg::Transform::none) return;
+    const auto source = std::ranges::find(*fields_, table_.metadata().spec.fields[0].source_id, &parquet::Field::id);
+    MOLDAU_ASSERT(source != fields_->end());
+    partition_source_ = static_cast<std::size_t>(source - fields_->begin());
+}
+
+iceberg::Partition DataFiles::partition_of(std::span<const parquet::Value> row) const {
+    if (table_.transform() == iceberg::Transform::none || row[partition_source_].is_null()) return std::nullopt;
+    const parquet::Int128 timestamp_us = std::get<parquet::Int128>(row[partition_source_].content);
+    return iceberg::apply_transform(table_.transform(), static_cast<std::int64_t>(timestamp_us));
+}
+
+Result<> DataFiles::close_files() {
+    Result<> uploaded;
+    for (; uploaded && !open_.empty(); open_.erase(open_.begin()))
+        uploaded = upload_file(open_.begin()->first, open_.begin()->second.writer);
+    open_bytes_ = 0;
+    if (uploaded) return {};
+    // The log still has the rows. Keeping them for each table while the storage is down would take too much memory.
+    has_lost_rows_ = true;
+    open_.clear();
+    open_manifest_.reset();
+    unsent_manifest_.reset();
+    return uploaded;
+}
+
+Result<> DataFiles::upload_file(iceberg::Partition partition, parquet::FileWriter& writer) {
+    if (!oldest_upload_) oldest_upload_ = table_.now();
+    const parquet::WrittenFile written = std::move(writer).finish();
+    const iceberg::DataFile file = iceberg::describe_file(table_.new_data_location(), partition, *fields_, written);
+    MOLDAU_CHECK(table_.files().put(file.location, written.content));
+    uploaded_ = {uploaded_.files + 1, uploaded_.rows + file.rows, uploaded_.size_bytes + file.size_bytes};
+    if (!open_manifest_) open_manifest_.emplace(table_.metadata().spec, snapshot_id_);
+    open_manifest_->add(file);
+    return open_manifest_->size_bytes() >= full_manifest_bytes ? upload_manifest() : Result<>();
+}
+
+Result<> DataFiles::upload_manifest() {
+    if (open_manifest_) {
+        MOLDAU_ASSERT(!unsent_manifest_);
+        unsent_manifest_ =
+            std::move(*open_manifest_).finish(table_.new_metadata_location("manifest"), table_.metadata().schema);
+        open_manifest_.reset();
+    }
+    if (!unsent_manifest_) return {};
+    MOLDAU_CHECK(table_.files().put(unsent_manifest_->entry.location, unsent_manifest_->content));
+    manifests_.push_back(std::move(unsent_manifest_->entry));
+    unsent_manifest_.reset();
+    return {};
+}
+
+Result<> DataFiles::finish() {
+    if (!oldest_upload_) oldest_upload_ = table_.now();
+    MOLDAU_CHECK(close_files());
+    return upload_manifest();
+}
+
+}  // namespace moldau::lake

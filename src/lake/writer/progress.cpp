@@ -1,0 +1,76 @@
+#include "progress.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <moldau/base/json.h>
+#include <moldau/base/json_reader.h>
+#include <moldau/base/number.h>
+
+namespace moldau::lake {
+namespace {
+
+constexpr const char* offsets_property = "moldau.offsets";
+constexpr const char* bad_records_property = "moldau.bad.records";
+constexpr const char* skipped_offsets_property = "moldau.skipped.offsets";
+constexpr const char* last_gap_property = "moldau.last.gap";
+
+std::optional<std::map<std::int32_t, Offset>> parse_offsets(std::string_view text) {
+    const Result<boost::json::value> json = parse_json(text);
+    if (!json || !json->is_object()) return std::nullopt;
+    std::map<std::int32_t, Offset> offsets;
+    for (const auto& [name, offset] : json->get_object()) {
+        const auto partition = parse_number<std::int32_t>(name);
+        if (!partition || *partition < 0 || !offset.is_int64() || offset.get_int64() < 0) return std::nullopt;
+        offsets[*partition] = Offset(offset.get_int64());
+    }
+    return offsets;
+}
+
+Result<> check_topic(const iceberg::TableMetadata& table, std::string_view topic_id) {
+    const auto owner = table.properties.find(topic_id_property);
+    if (owner == table.properties.end())
+        return fail(Errc::unsupported, fmt::format("the table has no property {}; set moldau.table.name to another "
+                                                   "name, or set the property to {} to append to this table",
+                                                   topic_id_property, topic_id));
+    if (owner->second != topic_id)
+        return fail(Errc::unsupported,
+                    fmt::format("the table belongs to the topic with the id {:?}, not {}: another topic, or an earlier "
+                                "one of this name; set moldau.table.name to another name",
+                                owner->second, topic_id));
+    return {};
+}
+
+}  // namespace
+
+iceberg::Properties properties_of(const Progress& progress) {
+    Json offsets;
+    offsets.begin_object();
+    for (const auto& [partition, offset] : progress.offsets) offsets.field(fmt::to_string(partition), offset.value());
+    return {{offsets_property, offsets.end_object().take()},
+            {bad_records_property, fmt::to_string(progress.bad_records)},
+            {skipped_offsets_property, fmt::to_string(progress.skipped_offsets)},
+            {last_gap_property, progress.last_gap}};
+}
+
+Result<Progress> read_progress(const iceberg::TableMetadata& table, std::string_view topic_id) {
+    MOLDAU_CHECK(check_topic(table, topic_id));
+    const auto text_or = [&table](const char* name, const char* fallback) {
+        const auto found = table.properties.find(name);
+        return found == table.properties.end() ? std::string(fallback) : found->second;
+    };
+    // A user may create the table without offsets. Later their loss would repeat all rows.
+    const bool has_our_rows =
+        std::ranges::any_of(table.snapshots, [](const auto& each) { return each.second.is_ours; });
+    auto offsets = parse_offsets(text_or(offsets_property, has_our_rows ? "" : "{}"));
+    if (!offsets)
+        return fail(Errc::unsupported,
+                    fmt::format("the table's property {} is missing or malformed; set it to each "
+                                "partition's highest _kafka_offset plus 1, as in {{\"0\":42,\"1\":7}}",
+                                offsets_property));
+    return Progress{std::move(*offsets), table.number_property(bad_records_property, 0),
+                    table.number_property(skipped_offsets_property, 0), text_or(last_gap_property, "")};
+}
+
+}  // namespace moldau::lake

@@ -1,0 +1,8 @@
+moldau_unit_test(lake
+  SOURCES altered_table_test.cpp commit_faults_test.cpp directory_catalog_test.cpp table_writer_test.cpp
+  ASIO)
+
+add_executable(write_table write_table.cpp)
+target_include_directories(write_table PRIVATE "${CMAKE_SOURCE_DIR}/tests")
+target_link_libraries(write_table PRIVATE moldau::lake moldau::posix)
+moldau_precompiled(write_table TRUE)
