@@ -1,5 +1,3 @@
-#include "credentials.h"
-
 #include <algorithm>
 #include <ctime>
 
@@ -9,6 +7,7 @@
 #include <moldau/base/log.h>
 #include <moldau/base/percent_encoding.h>
 #include <moldau/config/config_def.h>
+#include <moldau/objects/credentials.h>
 
 #include "s3_errors.h"
 #include "xml.h"
@@ -159,7 +158,7 @@ std::string CredentialChain::variable(const std::string& name, const std::string
 
 Result<Credentials> CredentialChain::obtain() const {
     if (!settings_.access_key_id.empty())
-        return from_origin("storage.aws.access.key.id",
+        return from_origin(std::string(settings_.names.access_key_id),
                            Credentials{settings_.access_key_id, settings_.secret_access_key, settings_.session_token});
     if (!settings_.credentials_file.empty())
         return from_origin("storage.aws.credentials.file", read_credentials_file());
@@ -181,8 +180,9 @@ Result<Credentials> CredentialChain::obtain() const {
     if (settings_.uses_instance_role && variable("AWS_EC2_METADATA_DISABLED") != "true")
         return from_origin("the instance role", ask_instance());
     return fail(Errc::invalid,
-                "there are no credentials for S3; set storage.aws.access.key.id, AWS_ACCESS_KEY_ID, a web or pod "
-                "identity, a task role, or moldau.remote.instance.role=true");
+                fmt::format("there are no credentials for S3; set {}, AWS_ACCESS_KEY_ID, a web or pod identity, a task "
+                            "role, or {}=true",
+                            settings_.names.access_key_id, settings_.names.instance_role));
 }
 
 Result<Credentials> CredentialChain::read_credentials_file() const {

@@ -1,11 +1,13 @@
-#include "http.h"
-
 #include <algorithm>
 #include <optional>
 #include <vector>
 
+#include <fmt/format.h>
+
+#include <moldau/base/percent_encoding.h>
 #include <moldau/config/config_def.h>
 #include <moldau/http/message.h>
+#include <moldau/objects/http.h>
 #include <moldau/runtime/guarded.h>
 #include <moldau/security/curl_library.h>
 
@@ -58,6 +60,8 @@ class Transfer {
         set(CURLOPT_LOW_SPEED_LIMIT, 1L);
         set(CURLOPT_LOW_SPEED_TIME, static_cast<long>(request_.stall_timeout.count()));
         set(CURLOPT_BUFFERSIZE, transfer_buffer_bytes);
+        set(CURLOPT_TIMEOUT, static_cast<long>(request_.timeout.count()));
+        if (request_.is_sent_once) set(CURLOPT_FRESH_CONNECT, 1L);
         if (request_.avoids_proxy) set(CURLOPT_NOPROXY, "*");
         set(CURLOPT_HEADERFUNCTION, &on_header);
         set(CURLOPT_WRITEFUNCTION, &on_body);
@@ -143,7 +147,33 @@ class Transfer {
     std::optional<Error> failure_;
 };
 
+/// A server may quote a secret in part, or encoded as it was sent.
+bool reveals(std::string_view word, std::string_view secret) {
+    const std::size_t part_size = std::min<std::size_t>(secret.size(), 8);
+    const std::string encoded = percent_encoded(secret);
+    for (std::size_t at = 0; part_size > 0 && at + part_size <= word.size(); ++at)
+        if (secret.contains(word.substr(at, part_size)) || encoded.contains(word.substr(at, part_size))) return true;
+    return false;
+}
+
 }  // namespace
+
+std::string without_secrets(std::string_view message, std::initializer_list<std::string_view> secrets) {
+    constexpr std::size_t max_size = 500;
+    const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
+    std::string line;
+    for (auto begin = std::ranges::find_if(message, is_visible); begin != message.end();) {
+        const auto end = std::find_if_not(begin, message.end(), is_visible);
+        const std::string_view word(begin, end);
+        const bool is_hidden = word.size() > max_size || word.contains("Signature=") ||
+                               std::ranges::any_of(secrets, [word](auto secret) { return reveals(word, secret); });
+        const std::string_view shown = is_hidden ? "[hidden]" : word;
+        if (line.size() + shown.size() > max_size) return line + " ...";
+        line += fmt::format("{}{}", line.empty() ? "" : " ", shown);
+        begin = std::find_if(end, message.end(), is_visible);
+    }
+    return line;
+}
 
 std::string Response::header(const std::string& name) const {
     const auto found = headers.find(name);

@@ -6,8 +6,6 @@
 
 #include <fmt/format.h>
 
-#include <moldau/base/percent_encoding.h>
-
 #include "xml.h"
 
 namespace moldau::objects {
@@ -30,32 +28,6 @@ std::string message_in(const Response& response) {
     return parse_xml(response.body).value_or(XmlElement()).find("Message");
 }
 
-/// A server may quote a secret in part, or encoded as it was sent.
-bool reveals(std::string_view word, std::string_view secret) {
-    const std::size_t part_size = std::min<std::size_t>(secret.size(), 8);
-    const std::string encoded = percent_encoded(secret);
-    for (std::size_t at = 0; part_size > 0 && at + part_size <= word.size(); ++at)
-        if (secret.contains(word.substr(at, part_size)) || encoded.contains(word.substr(at, part_size))) return true;
-    return false;
-}
-
-std::string without_secrets(std::string_view message, std::initializer_list<std::string_view> secrets) {
-    constexpr std::size_t max_size = 500;
-    const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
-    std::string line;
-    for (auto begin = std::ranges::find_if(message, is_visible); begin != message.end();) {
-        const auto end = std::find_if_not(begin, message.end(), is_visible);
-        const std::string_view word(begin, end);
-        const bool is_hidden = word.size() > max_size || word.contains("Signature=") ||
-                               std::ranges::any_of(secrets, [word](auto secret) { return reveals(word, secret); });
-        const std::string_view shown = is_hidden ? "[hidden]" : word;
-        if (line.size() + shown.size() > max_size) return line + " ...";
-        line += fmt::format("{}{}", line.empty() ? "" : " ", shown);
-        begin = std::find_if(end, message.end(), is_visible);
-    }
-    return line;
-}
-
 bool concerns_kms(const std::string& code, const std::string& message) {
     // S3 reports a missing right of KMS as its own AccessDenied.
     return code.starts_with("KMS.") || message.contains("kms:Decrypt") || message.contains("kms:GenerateDataKey") ||
@@ -74,17 +46,17 @@ std::string explain_rejection(const Response& response, const std::string& code,
     if (region.empty()) region = word_in(response, "Region");
     const std::int64_t skew = skew_s(response, call.now);
     const std::string& origin = call.credentials.origin;
+    const S3SettingNames& names = call.settings.names;
     if (code == "NoSuchBucket")
-        return fmt::format("there is no bucket '{}'; create it, or correct storage.s3.bucket.name",
-                           call.settings.bucket);
+        return fmt::format("there is no bucket '{}'; create it, or correct {}", call.settings.bucket, names.bucket);
     if (!region.empty() && region != call.settings.region)
-        return fmt::format("the bucket is in region {}, not in {}; correct storage.s3.region", region,
-                           call.settings.region);
+        return fmt::format("the bucket is in region {}, not in {}; correct {}", region, call.settings.region,
+                           names.region);
     if (code == "RequestTimeTooSkewed" || std::abs(skew) > max_skew_s)
         return fmt::format("the clocks of this machine and the store differ{}; synchronise them",
                            skew == 0 ? "" : fmt::format(" by {} s", std::abs(skew)));
     if (code == "AuthorizationHeaderMalformed" || (response.status >= 300 && response.status < 400))
-        return "the bucket is elsewhere; correct storage.s3.region or storage.s3.endpoint.url";
+        return fmt::format("the bucket is elsewhere; correct {} or {}", names.region, names.endpoint);
     if (code == "InvalidAccessKeyId") return fmt::format("it does not know the key id from {}; correct it", origin);
     if (code == "SignatureDoesNotMatch")
         return fmt::format("the secret key is wrong for the key id from {}; correct it", origin);
@@ -98,17 +70,16 @@ std::string explain_rejection(const Response& response, const std::string& code,
     if (concerns_kms(code, message))
         return fmt::format(
             "the KMS key of '{}' cannot be used; enable it, allow kms:GenerateDataKey and kms:Decrypt for the key from "
-            "{}, or correct storage.s3.sse.kms.key.id",
-            call.key, origin);
+            "{}, or correct {}",
+            call.key, origin, names.kms_key_id);
     if (response.status == 403 && message.contains("explicit deny") && call.permission.contains("PutObject"))
-        return fmt::format(
-            "a policy denies {} for '{}'; correct it, or set storage.s3.sse.algorithm if it demands encryption",
-            call.permission, call.key);
+        return fmt::format("a policy denies {} for '{}'; correct it, or set {} if it demands encryption",
+                           call.permission, call.key, names.encryption);
     if (response.status == 401 || response.status == 403)
         return fmt::format("the key from {} is wrong, or lacks {} for '{}'; correct the key or the bucket's policy",
                            origin, call.permission, call.key);
-    if (message.contains("ncryption")) return "it rejects the encryption; correct storage.s3.sse.algorithm";
-    return "check storage.s3.endpoint.url and storage.s3.path.style.access.enabled";
+    if (message.contains("ncryption")) return fmt::format("it rejects the encryption; correct {}", names.encryption);
+    return fmt::format("check {} and {}", names.endpoint, names.path_style);
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 #include <initializer_list>
 #include <string>
 
-#include "credentials.h"
+#include <moldau/objects/credentials.h>
 
 namespace moldau::objects {
 
@@ -13,8 +13,6 @@ std::string error_code_in(const Response& response);
 /// Returns "status 403, AccessDenied: " and the server's message, as one short line. That may quote the request, so
 /// words with a signature or with a part of `secrets` are hidden.
 std::string status_text(const Response& response, std::initializer_list<std::string_view> secrets);
-/// Returns the address of one of Amazon's services.
-std::string amazon_endpoint(std::string_view service, std::string_view region);
 
 struct FailedCall {
     std::string_view permission;  ///< such as "s3:GetObject"

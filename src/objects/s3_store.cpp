@@ -88,6 +88,7 @@ S3Store::S3Store(const S3Settings& settings, const security::Host& host, const E
     const std::size_t host_begin = settings.endpoint.find("://") + 3;
     scheme_ = settings.endpoint.substr(0, host_begin);
     host_ = (settings.is_path_style ? "" : settings.bucket + ".") + settings.endpoint.substr(host_begin);
+    if (!settings.access_key_id.empty()) return;
     renewer_ = std::thread([this] {
         while (pause(renewal_interval)) credentials_.renew_if_due();
     });
@@ -95,7 +96,7 @@ S3Store::S3Store(const S3Settings& settings, const security::Host& host, const E
 
 S3Store::~S3Store() {
     S3Store::cancel();
-    renewer_.join();
+    if (renewer_.joinable()) renewer_.join();
 }
 
 void S3Store::cancel() {
@@ -155,11 +156,10 @@ Result<Response> S3Store::send(const Call& call, const BodyDigests& body, Attemp
     Result<Response> response = exchange_(request);
     if (!response) {
         if (response.error().code != Errc::invalid)
-            response.error().message += settings_.is_path_style ? "; check the network and storage.s3.endpoint.url"
-                                                                : fmt::format(
-                                                                      "; check that {} can be reached, or set "
-                                                                      "storage.s3.path.style.access.enabled=true",
-                                                                      host_);
+            response.error().message +=
+                settings_.is_path_style
+                    ? fmt::format("; check the network and {}", settings_.names.endpoint)
+                    : fmt::format("; check that {} can be reached, or set {}=true", host_, settings_.names.path_style);
         return response;
     }
     // A copy may fail after the server has sent status 200.

@@ -1,12 +1,12 @@
 #pragma once
 // A bucket of S3, or of a server with its protocol. One PUT holds a whole object, so an object has at most 5 GiB. A
-// call is tried several times, and is signed again each time. A thread of its own renews the credentials.
+// call is tried several times, and is signed again each time. A thread of its own renews credentials that can change.
 
 #include <condition_variable>
 #include <thread>
 
-#include "credentials.h"
-#include "signature.h"
+#include <moldau/objects/credentials.h>
+#include <moldau/objects/signature.h>
 
 namespace moldau::objects {
 

@@ -9,7 +9,6 @@
 #include <moldau/objects/settings.h>
 
 #include "directory_store.h"
-#include "s3_errors.h"
 #include "s3_store.h"
 
 namespace moldau::objects {
@@ -167,10 +166,7 @@ class SettingsReader {
             return fail(Errc::unsupported, storage +
                                                "aws.certificate.check.enabled=false: Moldau always checks it; "
                                                "remove the setting, and name the authority's file in AWS_CA_BUNDLE");
-        // As in Amazon's clients: these names cannot be a part of a host name that a certificate covers.
-        const std::string host = endpoint.substr(endpoint.find("://") + 3);
-        const bool is_address = host.starts_with('[') || host.find_first_not_of("0123456789.:") == std::string::npos;
-        is_path_style = is_path_style || is_address || !has_only(bucket, "-") || bucket != http::lower_case(bucket);
+        is_path_style = is_path_style || needs_path_style(bucket, endpoint);
         S3Settings settings{.bucket = std::move(bucket),
                             .region = std::move(region),
                             .endpoint = std::move(endpoint),
@@ -245,7 +241,18 @@ Result<std::unique_ptr<Store>> open_store(const StoreSettings& settings, runtime
     if (const auto* directory = std::get_if<DirectorySettings>(&settings.backend))
         return std::make_unique<DirectoryStore>(disk, directory->root);
     MOLDAU_TRY(exchange, make_exchange(host.variable("AWS_CA_BUNDLE").value_or("")));
-    return std::make_unique<S3Store>(std::get<S3Settings>(settings.backend), host, exchange);
+    return open_bucket(std::get<S3Settings>(settings.backend), host, exchange);
+}
+
+std::unique_ptr<Store> open_bucket(const S3Settings& settings, const security::Host& host, const Exchange& exchange) {
+    return std::make_unique<S3Store>(settings, host, exchange);
+}
+
+bool needs_path_style(std::string_view bucket, std::string_view endpoint) {
+    // The rule of Amazon's clients.
+    const std::string_view host = endpoint.substr(endpoint.find("://") + 3);
+    const bool is_address = host.starts_with('[') || host.find_first_not_of("0123456789.:") == std::string_view::npos;
+    return is_address || !has_only(bucket, "-") || bucket != http::lower_case(bucket);
 }
 
 }  // namespace moldau::objects

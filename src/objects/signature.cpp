@@ -1,5 +1,3 @@
-#include "signature.h"
-
 #include <array>
 #include <ctime>
 #include <memory>
@@ -9,6 +7,7 @@
 
 #include <moldau/base/base64.h>
 #include <moldau/base/percent_encoding.h>
+#include <moldau/objects/signature.h>
 #include <moldau/security/crypto.h>
 
 namespace moldau::objects {
@@ -90,11 +89,12 @@ void sign(const Signed& request, const Credentials& credentials, Headers& header
     }
     const std::string canonical = fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method, request.path,
                                               encoded_query(request.query), lines, names, request.body_sha256_hex);
-    const std::string scope = fmt::format("{}/{}/s3/aws4_request", day, request.region);
+    const std::string scope = fmt::format("{}/{}/{}/aws4_request", day, request.region, request.service);
     const std::string text = fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", time, scope,
                                          hexadecimal(security::hash(Digest::sha256, canonical)));
     std::string key = "AWS4" + credentials.secret_access_key;
-    for (const std::string_view part : std::array<std::string_view, 5>{day, request.region, "s3", "aws4_request", text})
+    for (const std::string_view part :
+         std::array<std::string_view, 5>{day, request.region, request.service, "aws4_request", text})
         key = security::hmac(Digest::sha256, key, part);
     headers["authorization"] = fmt::format("AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders={}, Signature={}",
                                            credentials.access_key_id, scope, names, hexadecimal(key));

@@ -1,7 +1,7 @@
-#include "credentials.h"
-
 #include <fmt/format.h>
 #include <gtest/gtest.h>
+
+#include <moldau/objects/credentials.h>
 
 #include "fake_host.h"
 

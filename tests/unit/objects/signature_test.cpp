@@ -1,6 +1,6 @@
-#include "signature.h"
-
 #include <gtest/gtest.h>
+
+#include <moldau/objects/signature.h>
 
 #include "xml.h"
 

@@ -1,10 +1,11 @@
 #pragma once
-// Signature Version 4 for S3. Pure. libcurl's own signer fails with an unsorted query in Debian 12's version.
+// Signature Version 4 for the services of Amazon. Pure. libcurl's own signer fails with an unsorted query in Debian
+// 12's version.
 
 #include <map>
 #include <string>
 
-#include "credentials.h"
+#include <moldau/objects/credentials.h>
 
 namespace moldau::objects {
 
@@ -24,11 +25,12 @@ Result<BodyDigests> digests_of(const Content& content);
 
 struct Signed {
     std::string_view method;
-    std::string_view path;  ///< encoded
+    std::string_view path;  ///< encoded; twice for other services than S3
     const Query& query;
     std::string_view body_sha256_hex;
     std::string_view region;
     Timestamp now;
+    std::string_view service = "s3";
 };
 
 /// Adds the headers of time, body and token, and a signature over all headers. Requires: "host" is among them.

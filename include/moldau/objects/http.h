@@ -4,6 +4,7 @@
 #include <atomic>
 #include <chrono>
 #include <functional>
+#include <initializer_list>
 #include <map>
 #include <memory>
 #include <string>
@@ -34,7 +35,11 @@ struct Request {
     std::function<bool(const Response& head, ByteView piece)> receive{};
     /// The request fails once it has moved no byte for so long.
     std::chrono::seconds stall_timeout{30};
+    /// The request fails once it has taken so long. Zero: no limit.
+    std::chrono::seconds timeout{0};
     bool avoids_proxy = false;
+    /// Takes a new connection, because libcurl repeats a request that gets no response on a used one.
+    bool is_sent_once = false;
     /// The request fails with Errc::closed within a second after this is set.
     const std::atomic<bool>* is_cancelled = nullptr;
 };
@@ -45,5 +50,9 @@ using Exchange = std::function<Result<Response>(const Request&)>;
 
 /// `authorities_file`: empty for those of the system. Fails if libcurl is missing.
 Result<Exchange> make_exchange(std::string authorities_file);
+
+/// Returns a server's message as one short line. It may quote the request, so words with a signature or with a part of
+/// `secrets` are hidden.
+std::string without_secrets(std::string_view message, std::initializer_list<std::string_view> secrets);
 
 }  // namespace moldau::objects

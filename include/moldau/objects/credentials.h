@@ -6,10 +6,9 @@
 #include <optional>
 #include <string>
 
+#include <moldau/objects/http.h>
 #include <moldau/objects/settings.h>
 #include <moldau/runtime/guarded.h>
-
-#include "http.h"
 
 namespace moldau::objects {
 
