@@ -13,6 +13,7 @@ namespace {
 std::vector<ConfigDef> joined_broker_tables() {
     std::vector<ConfigDef> all;
     all.insert(all.end(), coordinator_config_table.begin(), coordinator_config_table.end());
+    all.insert(all.end(), lake_config_table.begin(), lake_config_table.end());
     all.insert(all.end(), log_config_table.begin(), log_config_table.end());
     all.insert(all.end(), security_config_table.begin(), security_config_table.end());
     all.insert(all.end(), server_config_table.begin(), server_config_table.end());

@@ -16,7 +16,7 @@ NOT_READERS = re.compile(
     r"src/cli|config/(\w+_configs|config_def|config_rules|setting_warnings)\.cpp|(config_checks|tiered_topics)\.cpp"
     r"|mirror/sync/check\.cpp"
 )
-NAME = r"[a-z][a-z0-9.]*"
+NAME = r"[a-z][a-z0-9.-]*"
 
 
 def read_code(path):
