@@ -16,7 +16,7 @@ foreach(header IN ITEMS std asio node client)
   moldau_precompile(moldau_cold_pch ${header} -O0)
 endforeach()
 
-foreach(module IN ITEMS base schema parquet protocol metrics runtime http storage raft config security tls objects tiering metadata telemetry controller replication share coordinator
+foreach(module IN ITEMS base schema parquet protocol metrics runtime http storage raft config security tls objects lake tiering metadata telemetry controller replication share coordinator
         net service node monitor api posix client declared backup mirror remote balance registry validation console cli app)
   add_subdirectory(${module})
 endforeach()

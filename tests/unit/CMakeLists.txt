@@ -20,7 +20,7 @@ function(moldau_unit_test module)
   gtest_discover_tests(${module}_test DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT ${MOLDAU_COMPUTE_TIMEOUT} LABELS ${label})
 endfunction()
 
-foreach(module IN ITEMS base schema parquet protocol metrics runtime http storage raft config security tls objects tiering metadata telemetry controller replication share coordinator
+foreach(module IN ITEMS base schema parquet protocol metrics runtime http storage raft config security tls objects lake tiering metadata telemetry controller replication share coordinator
         net node monitor api posix client declared backup mirror balance registry console cli app)
   add_subdirectory(${module})
 endforeach()

@@ -1,0 +1,51 @@
+#include "addresses.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include <moldau/base/percent_encoding.h>
+#include <moldau/http/message.h>
+
+namespace moldau::lake {
+
+std::optional<HttpUrl> parse_http_url(std::string_view text) {
+    const std::string lower = http::lower_case(text);
+    const std::size_t host_begin = lower.starts_with("http://") ? 7 : lower.starts_with("https://") ? 8 : text.size();
+    const std::size_t host_end = std::min(text.find('/', host_begin), text.size());
+    std::string_view path = text.substr(host_end);
+    if (host_begin == host_end || !is_plain_name(text.substr(host_begin, host_end - host_begin), "-_.:[]") ||
+        safe_path(path) != path)
+        return std::nullopt;
+    while (path.ends_with('/')) path.remove_suffix(1);
+    return HttpUrl{lower.substr(0, host_end), std::string(path)};
+}
+
+std::string safe_path(std::string_view path) {
+    std::string encoded;
+    for (const char c : path) {
+        const std::string_view character(&c, 1);
+        encoded += is_plain_name(character, "/%.:@$=,+") ? std::string(character) : percent_encoded(character);
+    }
+    return encoded;
+}
+
+std::optional<BucketKey> parse_s3_location(std::string_view location) {
+    if (!location.starts_with("s3://") && !location.starts_with("s3a://") && !location.starts_with("s3n://"))
+        return std::nullopt;
+    location.remove_prefix(location.find("://") + 3);
+    const std::string_view bucket = location.substr(0, location.find('/'));
+    // The name becomes a part of a host name or of a path.
+    if (bucket.empty() || bucket.starts_with('.') || !is_plain_name(bucket, "-_.")) return std::nullopt;
+    return BucketKey{std::string(bucket), std::string(location.substr(std::min(bucket.size() + 1, location.size())))};
+}
+
+bool is_plain_name(std::string_view text, std::string_view marks) {
+    return std::ranges::all_of(
+        text, [marks](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || marks.contains(c); });
+}
+
+bool is_printable(std::string_view text) {
+    return std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
+}
+
+}  // namespace moldau::lake
