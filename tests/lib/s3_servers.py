@@ -63,11 +63,21 @@ def seaweedfs(directory):
     return _serve("seaweedfs", command, ports["s3.port"], directory)
 
 
-def create_bucket(url, directory):
+def _run_rclone(url, directory, words, folder=""):
     target = f":s3,provider=Other,endpoint='{url}',access_key_id={KEY_ID},secret_access_key='{SECRET}':{BUCKET}"
     environment = {"AWS_EC2_METADATA_DISABLED": "true", "HOME": directory}
-    command = [rclone_program(), "mkdir", "--quiet", target]
-    subprocess.run(command, env=environment, check=True, timeout=processes.DEADLINE_S)
+    command = [rclone_program(), *words, "--quiet", f"{target}/{folder}" if folder else target]
+    options = {"stdout": subprocess.PIPE, "text": True, "timeout": processes.DEADLINE_S}
+    return subprocess.run(command, env=environment, check=True, **options).stdout
+
+
+def create_bucket(url, directory):
+    _run_rclone(url, directory, ["mkdir"])
+
+
+def list_keys(url, directory, folder):
+    """Returns the keys below `folder`, relative to it."""
+    return sorted(_run_rclone(url, directory, ["lsf", "--recursive", "--files-only"], folder).splitlines())
 
 
 class FaultyProxy(http.server.ThreadingHTTPServer):
