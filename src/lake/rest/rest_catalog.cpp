@@ -83,8 +83,9 @@ Result<RestCatalog::SharedConfiguration> RestCatalog::configuration() {
     if (reply.may_pass() || reply.rejects_login())
         return std::unexpected(rejection(reply, "send its configuration", ""));
     if (reply.status == 403)
-        return fail(Errc::denied, fmt::format("{}: it denies access ({}); {}, or grant access to the warehouse", name(),
-                                              reply.summary, client_.login_remedy()));
+        return fail(Errc::denied,
+                    fmt::format("{}: it denies access ({}); {}, or {}", name(), reply.summary, client_.login_remedy(),
+                                reply.error_type.empty() ? check_catalog_uri : "grant access to the warehouse"));
     if (reply.status >= 400 && !reply.error_type.empty())
         return fail(Errc::invalid, fmt::format("{}: it sends no configuration for the warehouse '{}' ({}); correct "
                                                "moldau.tables.catalog.warehouse, or {}",

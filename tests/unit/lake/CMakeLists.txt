@@ -7,3 +7,7 @@ add_executable(write_table write_table.cpp)
 target_include_directories(write_table PRIVATE "${CMAKE_SOURCE_DIR}/tests")
 target_link_libraries(write_table PRIVATE moldau::lake moldau::posix)
 moldau_precompiled(write_table TRUE)
+
+add_executable(append_rows append_rows.cpp)
+target_link_libraries(append_rows PRIVATE moldau::lake moldau::posix)
+moldau_precompiled(append_rows TRUE)

@@ -93,6 +93,10 @@ TEST_F(RestCatalogTest, WrongUriOrWarehouseIsNoMissingTable) {
     EXPECT_TRUE(fails(catalog().load("t"), Errc::invalid, "check moldau.tables.catalog.uri"));
     reject(404, "NoSuchTableException");
     EXPECT_TRUE(fails(catalog().load("t"), Errc::invalid, "warehouse 'w'"));
+    respond(403, "<Error/>");
+    EXPECT_TRUE(fails(catalog().load("t"), Errc::denied, "check moldau.tables.catalog.uri"));
+    reject(403, "ForbiddenException");
+    EXPECT_TRUE(fails(catalog().load("t"), Errc::denied, "grant access to the warehouse"));
     respond(401, "");
     EXPECT_TRUE(fails(catalog().load("t"), Errc::denied, "set moldau.tables.catalog.token"));
     responses.emplace_back(fail(Errc::io, "no connection"));
