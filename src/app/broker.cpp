@@ -36,6 +36,7 @@
 #include "node_security.h"
 #include "services.h"
 #include "shard_count.h"
+#include "table_service.h"
 #include "tiered_storage.h"
 
 namespace moldau::app {
@@ -50,7 +51,7 @@ constexpr runtime::Duration drain_time = std::chrono::seconds(5);
 class Broker {
  public:
     Broker(BrokerOptions options, std::unique_ptr<runtime::Disk> disk, std::unique_ptr<NodeSecurity> security,
-           std::unique_ptr<TieredStorage> tiered)
+           std::unique_ptr<TieredStorage> tiered, std::unique_ptr<TableService> tables)
         : options_(std::move(options)),
           security_(std::move(security)),
           shards_({.count = shard_count(options_.shards, posix::available_processors()), .with_control = true}),
@@ -68,7 +69,8 @@ class Broker {
           mirrors_(mirror::make_mirrors(
               world_, node_, mirror_options(options_.node.file, security_->host(), security_->for_services().workers))),
           tiered_(std::move(tiered)),
-          remote_(tiered_ ? remote::make_remote_storage(world_, node_, tiered_->options()) : nullptr) {
+          remote_(tiered_ ? remote::make_remote_storage(world_, node_, tiered_->options()) : nullptr),
+          tables_(std::move(tables)) {
         services_.set_balancer(*balancer_);
         monitor_.add_metrics([this] { return further_metrics(); });
     }
@@ -87,7 +89,7 @@ class Broker {
         std::string text = co_await http_services_.metrics();
         text += co_await mirrors_->metrics();
         if (remote_) text += co_await remote_->metrics();
-        co_return text + balancer_->metrics();
+        co_return text + balancer_->metrics() + tables_->metrics();
     }
 
     Task<void> live();
@@ -126,6 +128,7 @@ class Broker {
     std::unique_ptr<TieredStorage> tiered_;          ///< null without tiered storage
     std::unique_ptr<remote::RemoteStorage> remote_;  ///< likewise
     std::unique_ptr<balance::Balancer> balancer_ = balance::make_balancer(shards_[0], node_);
+    std::unique_ptr<TableService> tables_;
 
     std::map<std::string, runtime::Endpoint> bound_;  ///< by the listener's name
 
@@ -147,6 +150,7 @@ int Broker::run() {
     watch_for_stalls();
     signals_.run();
     http_services_.join();
+    tables_->join();
     shards_.stop();
     shards_.join();
     security_->finish();
@@ -215,6 +219,7 @@ Task<void> Broker::live() {
     co_await http_services_.stop();
     co_await mirrors_->stop();
     co_await balancer_->stop();
+    co_await tables_->stop();
     co_await node_.leave();
     if (remote_) co_await remote_->stop();
     co_await http_services_.stop_validation();
@@ -259,6 +264,8 @@ Task<Result<>> Broker::start() {
     http_services_.start_validation(node_);
     if (options_.node.is_broker) mirrors_->start(http_services_.local_transport());
     if (options_.node.is_broker) balancer_->start(http_services_.local_transport());
+    if (options_.node.is_broker)
+        tables_->start(shards_[0], node_, http_services_.local_transport(), http_services_.own_brokers());
     if (remote_) remote_->start_backups({http_services_.local_transport()});
     monitor_.set_phase(monitor::Phase::serving);
     const auto took = std::chrono::duration_cast<std::chrono::microseconds>(shards_[0].now() - began_);
@@ -361,7 +368,14 @@ int run_broker(BrokerOptions options, std::unique_ptr<runtime::Disk> disk) {
         return 1;
     }
     auto tiered = open_tiered_storage(options, *disk, (*security)->host());
-    return std::make_unique<Broker>(std::move(options), std::move(disk), std::move(*security), std::move(tiered))->run();
+    auto tables = TableService::open(options, *disk, (*security)->host());
+    if (!tables) {
+        tell(fmt::format("moldau: {}", tables.error().message));
+        return static_cast<int>(cli::ExitCode::usage);
+    }
+    return std::make_unique<Broker>(std::move(options), std::move(disk), std::move(*security), std::move(tiered),
+                                    std::move(*tables))
+        ->run();
 }
 
 }  // namespace moldau::app

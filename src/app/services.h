@@ -32,6 +32,7 @@ class Services {
 
     /// Returns a transport that reaches this node's listeners at their bound addresses. Requires: start() was called.
     runtime::Transport& local_transport();
+    registry::Brokers own_brokers() const;
 
     /// Returns their part of /metrics.
     runtime::Task<std::string> metrics();
@@ -43,7 +44,6 @@ class Services {
     using Make = std::function<std::unique_ptr<service::Service>(const service::Host&)>;
 
     runtime::Task<Result<>> start(const Kind& kind, const ServiceOptions& options, Make make);
-    registry::Brokers own_brokers() const;
     runtime::Endpoint advertised(const std::string& listener) const;
     service::KafkaListener describe(const std::string& listener) const;
 

@@ -1,6 +1,6 @@
 #include "batch_check.h"
 
-#include <moldau/protocol/record.h>
+#include <moldau/validation/subjects.h>
 
 namespace moldau::validation {
 
@@ -25,7 +25,7 @@ class FieldCheck {
         const std::optional<ByteView>& bytes = is_key_ ? record.key : record.value;
         if (!strategy_ || !bytes) return {};
         detail_.clear();
-        const std::optional<ByteView> header = find_id_header(record);
+        const std::optional<ByteView> header = find_id_header(record, is_key_);
         const std::optional<schema::Framed> framed = schema::read_prefix(*bytes, header);
         if (!framed) return reject("has no schema id; write it with a serializer for the schema registry");
         if (framed->id != accepted_id_) MOLDAU_CHECK(check_subject(*framed));
@@ -72,15 +72,6 @@ class FieldCheck {
         return reject(fmt::format("has schema id {}, which {}", schema::id_text(id), reason));
     }
 
-    /// Deserializers take the last header of that name.
-    std::optional<ByteView> find_id_header(const protocol::RecordView& record) const {
-        std::optional<ByteView> value;
-        protocol::HeaderIterator headers = record.headers();
-        for (protocol::HeaderView header; headers.next(header);)
-            if (header.key == (is_key_ ? schema::key_schema_header : schema::value_schema_header)) value = header.value;
-        return value;
-    }
-
     Result<> check_subject(const schema::Framed& framed) {
         accepted_id_.reset();
         if (findings_.ids.size() == max_schemas_in_batch && !findings_.ids.contains(framed.id))
@@ -94,12 +85,8 @@ class FieldCheck {
         const schema::Schema* parsed = listed_->schema.get();
         const bool is_by_record = strategy_ != SubjectStrategy::topic;
         if (is_by_record && parsed == nullptr) return reject_unparsed(framed.id);
-        // The records of one Protobuf schema may have different messages.
         const bool is_by_message = is_by_record && parsed->format() == schema::Format::protobuf;
-        std::string subject = is_by_message  ? parsed->message_of(framed)
-                              : is_by_record ? parsed->name()
-                                             : std::string(name());
-        if (strategy_ != SubjectStrategy::record) subject = topic_ + "-" + subject;
+        const std::string subject = subject_of(*strategy_, topic_, is_key_, parsed, framed);
         if (!listed_->subjects.contains(subject)) {
             if (!is_by_record) return doubt(framed.id, fmt::format("is not in subject '{}'", subject));
             detail_ = fmt::format(", '{}'", subject);

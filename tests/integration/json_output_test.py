@@ -69,6 +69,9 @@ user list
 token list ?
 acl list
 quota list
+topic create copied -c moldau.table.mode=text
+table list
+table describe copied
 rule set narrow --prefix t --partitions ..100
 rule list
 rule check
@@ -154,6 +157,7 @@ class JsonOutputTest(unittest.TestCase):
         (folder / "cluster.yaml").write_text("topics: [{name: declared, partitions: 1}]")
         registry = f"127.0.0.1:{processes.free_ports(1)[0]}"
         settings = ANY_LOOPBACK_PORT | tiers.NODE | store | {"moldau.registry.listener": registry}
+        settings["moldau.tables.directory"] = folder / "tables"
         settings["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
         node = self.enterContext(integration.broker(**settings, **{"super.users": "User:ANONYMOUS"}))
         source = self.enterContext(integration.broker(**ANY_LOOPBACK_PORT))

@@ -22,10 +22,11 @@ namespace moldau::lake {
 
 /// The table's properties that a commit sets.
 struct Progress {
-    std::map<std::int32_t, Offset> offsets;  ///< moldau.offsets: the next of each partition; empty in a new table
-    std::int64_t bad_records = 0;            ///< moldau.bad.records, cumulative
-    std::int64_t skipped_offsets = 0;        ///< moldau.skipped.offsets, cumulative
-    std::string last_gap{};                  ///< moldau.last.gap
+    std::map<std::int32_t, Offset> offsets;        ///< moldau.offsets: the next of each partition; empty in a new table
+    std::int64_t bad_records = 0;                  ///< moldau.bad.records, cumulative
+    std::int64_t skipped_offsets = 0;              ///< moldau.skipped.offsets, cumulative
+    std::string last_gap{};                        ///< moldau.last.gap
+    std::map<std::int32_t, LeaderEpoch> epochs{};  ///< moldau.epochs: of the batch before the offset, if it is known
 
     friend bool operator==(const Progress&, const Progress&) = default;
 };
@@ -70,6 +71,8 @@ class TableWriter {
     /// Returns it as last loaded from the catalog or confirmed by it. Rows must begin at the offsets that it has after
     /// open() or after Outcome::committed; add_columns() may load later ones.
     virtual const Progress& progress() const = 0;
+
+    virtual const std::string& location() const = 0;
 
     /// Commits a new schema if `fields` need one. Their ids are ignored. The result stays valid for this writer. After
     /// an error the earlier rows can still be committed.

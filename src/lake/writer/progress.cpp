@@ -12,6 +12,7 @@ namespace moldau::lake {
 namespace {
 
 constexpr const char* offsets_property = "moldau.offsets";
+constexpr const char* epochs_property = "moldau.epochs";
 constexpr const char* bad_records_property = "moldau.bad.records";
 constexpr const char* skipped_offsets_property = "moldau.skipped.offsets";
 constexpr const char* last_gap_property = "moldau.last.gap";
@@ -26,6 +27,23 @@ std::optional<std::map<std::int32_t, Offset>> parse_offsets(std::string_view tex
         offsets[*partition] = Offset(offset.get_int64());
     }
     return offsets;
+}
+
+/// The key has the offset, so an epoch no longer counts once a user has changed that.
+std::string epoch_key(std::int32_t partition, Offset offset) {
+    return fmt::format("{}:{}", partition, offset);
+}
+
+std::map<std::int32_t, LeaderEpoch> parse_epochs(std::string_view text, const std::map<std::int32_t, Offset>& offsets) {
+    std::map<std::int32_t, LeaderEpoch> epochs;
+    const Result<boost::json::value> json = parse_json(text);
+    if (!json || !json->is_object()) return epochs;
+    for (const auto& [partition, offset] : offsets) {
+        const boost::json::value* epoch = json->get_object().if_contains(epoch_key(partition, offset));
+        if (epoch != nullptr && epoch->is_int64())
+            epochs[partition] = LeaderEpoch(static_cast<std::int32_t>(epoch->get_int64()));
+    }
+    return epochs;
 }
 
 Result<> check_topic(const iceberg::TableMetadata& table, std::string_view topic_id) {
@@ -48,7 +66,12 @@ iceberg::Properties properties_of(const Progress& progress) {
     Json offsets;
     offsets.begin_object();
     for (const auto& [partition, offset] : progress.offsets) offsets.field(fmt::to_string(partition), offset.value());
+    Json epochs;
+    epochs.begin_object();
+    for (const auto& [partition, epoch] : progress.epochs)
+        epochs.field(epoch_key(partition, progress.offsets.at(partition)), epoch.value());
     return {{offsets_property, offsets.end_object().take()},
+            {epochs_property, epochs.end_object().take()},
             {bad_records_property, fmt::to_string(progress.bad_records)},
             {skipped_offsets_property, fmt::to_string(progress.skipped_offsets)},
             {last_gap_property, progress.last_gap}};
@@ -69,8 +92,10 @@ Result<Progress> read_progress(const iceberg::TableMetadata& table, std::string_
                     fmt::format("the table's property {} is missing or malformed; set it to each "
                                 "partition's highest _kafka_offset plus 1, as in {{\"0\":42,\"1\":7}}",
                                 offsets_property));
+    auto epochs = parse_epochs(text_or(epochs_property, ""), *offsets);
     return Progress{std::move(*offsets), table.number_property(bad_records_property, 0),
-                    table.number_property(skipped_offsets_property, 0), text_or(last_gap_property, "")};
+                    table.number_property(skipped_offsets_property, 0), text_or(last_gap_property, ""),
+                    std::move(epochs)};
 }
 
 }  // namespace moldau::lake

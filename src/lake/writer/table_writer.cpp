@@ -23,6 +23,7 @@ class RoundWriter final : public TableWriter {
           start_(table_.progress()) {}
 
     const Progress& progress() const override { return table_.progress(); }
+    const std::string& location() const override { return table_.metadata().location; }
     std::uint64_t written_bytes() const override {
         return static_cast<std::uint64_t>(committed_bytes_ + files_->uploaded().size_bytes);
     }

@@ -1,0 +1,76 @@
+#include "table_service.h"
+
+#include <moldau/lake/directory_catalog.h>
+#include <moldau/lake/settings.h>
+#include <moldau/metadata/tables.h>
+#include <moldau/posix/workers.h>
+#include <moldau/security/crypto.h>
+
+namespace moldau::app {
+namespace {
+
+std::uint64_t unpredictable_number() {
+    return std::hash<std::string>()(security::random_text());
+}
+
+}  // namespace
+
+Result<std::unique_ptr<TableService>> TableService::open(BrokerOptions& options, runtime::Disk& disk,
+                                                         const security::Host& host) {
+    auto service = std::make_unique<TableService>();
+    node::NodeOptions& node = options.node;
+    const metadata::Image no_image;
+    const metadata::ConfigView config(no_image, node.id, node.file);
+    const auto is_set = [&config](std::string_view key) { return !config.broker_value(key).value_or("").empty(); };
+    if (!node.is_broker || (!is_set("moldau.tables.catalog.uri") && !is_set("moldau.tables.directory"))) return service;
+
+    MOLDAU_TRY(settings, lake::read_catalog_settings(node.file, host));
+    service->surroundings_ = {host.wall_time, unpredictable_number};
+    service->thread_count_ =
+        static_cast<unsigned>(metadata::parse_integer(config.broker_value("moldau.tables.threads").value_or("1")));
+    if (settings.directory.empty()) {
+        MOLDAU_TRY(catalog, lake::open_rest_catalog(settings, disk, host));
+        service->catalog_ = std::move(catalog);
+    } else if (const auto marker = tables::mark_directory(
+                   disk, settings.directory, Uuid::from_halves(unpredictable_number(), unpredictable_number()))) {
+        service->catalog_ =
+            lake::open_directory_catalog(disk, settings.directory, settings.name_space, service->surroundings_);
+        node.further_features.push_back(std::string(metadata::table_directory_prefix) + *marker);
+    } else {
+        options.warnings.push_back(
+            fmt::format("this broker writes no tables until its next start: "
+                        "moldau.tables.directory: {}",
+                        marker.error().message));
+        return service;
+    }
+    node.further_features.emplace_back(metadata::tables_feature);
+    options.notes.push_back(fmt::format("tables go to {}", service->catalog_->name()));
+    return service;
+}
+
+void TableService::start(runtime::Shard& first, node::Node& node, runtime::Transport& transport,
+                         registry::Brokers brokers) {
+    if (catalog_) workers_ = posix::make_workers("table", thread_count_);
+    const auto start_reader = [this]() -> runtime::Shard& {
+        // It parses schemas, and delays no Kafka client.
+        reader_.emplace(posix::ShardsOptions{.count = 1, .slow_turn_limit = std::chrono::seconds(1)}).start();
+        return (*reader_)[0];
+    };
+    tables_ = tables::start_tables(
+        first, node,
+        {catalog_.get(), surroundings_, workers_.get(), thread_count_, start_reader, transport, std::move(brokers)});
+}
+
+runtime::Task<void> TableService::stop() {
+    if (tables_) co_await tables_->stop();
+}
+
+void TableService::join() {
+    if (reader_) {
+        reader_->stop();
+        reader_->join();
+    }
+    workers_.reset();
+}
+
+}  // namespace moldau::app

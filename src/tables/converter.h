@@ -1,0 +1,64 @@
+#pragma once
+// Turns fetched records into the rows of a table, and moves its progress past them. Owned by a round; one worker uses
+// it at a time.
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <moldau/client/consumer.h>
+#include <moldau/lake/table_writer.h>
+#include <moldau/metadata/tables.h>
+#include <moldau/registry/directory.h>
+#include <moldau/schema/rows.h>
+
+namespace moldau::tables {
+
+/// Moves a partition to `start` if its records before that are deleted, and counts the gap.
+void skip_deleted(lake::Progress& progress, std::int32_t partition, Offset start);
+
+/// Returns the error that pauses a table which has other records of a partition than the topic has now.
+std::unexpected<Error> divergence_of(std::int32_t partition, Offset table_end);
+
+class Converter {
+ public:
+    /// All three must outlive it. `progress` has an offset for each partition that is fetched.
+    Converter(const metadata::Table& table, lake::TableWriter& writer, lake::Progress& progress)
+        : table_(table), writer_(writer), progress_(progress) {}
+
+    /// Adds the records from the progress on, up to the first one whose schema must be looked up. Returns the ids for
+    /// `listing` in the next call, or none if all records were added. `listing` must be more recent than the records.
+    /// After an error, too, the progress covers exactly the rows that were added.
+    Result<std::set<schema::SchemaId>> add(const client::FetchedPartition& fetched, const registry::Listing& listing);
+
+ private:
+    /// Of one schema, or of one Protobuf message.
+    struct Layout {
+        std::unique_ptr<schema::RowReader> reader;
+        std::shared_ptr<const lake::Columns> columns;
+    };
+    /// A schema of the topic's subject.
+    struct Accepted {
+        schema::SchemaPtr schema;
+        std::map<std::string, Layout> layouts;  ///< by message
+    };
+
+    Result<> check_continuity(const client::FetchedPartition& fetched);
+    Layout* find_layout(const schema::Framed& framed);
+    /// Errc::corrupt gives the reason for a bad row.
+    Result<Layout*> make_layout(const schema::Framed& framed, const registry::ListedSchema& listed);
+    Result<> add_framed(const lake::Record& record, const schema::Framed& framed, const registry::Listing& listing);
+    Result<> add_unframed(const lake::Record& record);
+    Result<> add_bad(const lake::Record& record, std::string_view reason);
+
+    const metadata::Table& table_;
+    lake::TableWriter& writer_;
+    lake::Progress& progress_;
+    client::RecordsReader records_;
+    std::map<schema::SchemaId, Accepted> accepted_;
+    std::shared_ptr<const lake::Columns> value_column_;
+};
+
+}  // namespace moldau::tables

@@ -1,0 +1,258 @@
+#include "round.h"
+
+#include <moldau/base/log.h>
+#include <moldau/client/offsets.h>
+#include <moldau/client/single_partition.h>
+
+namespace moldau::tables {
+
+using client::Outcome;
+using runtime::Task;
+
+namespace {
+
+constexpr runtime::Duration request_timeout = std::chrono::seconds(10);
+/// Other tables then get their turn.
+constexpr runtime::Duration longest_reading = std::chrono::minutes(1);
+/// A partition that delivers nothing for so long has no leader, or its remote storage fails.
+constexpr runtime::Duration longest_silence = std::chrono::seconds(20);
+constexpr std::int32_t max_fetch_bytes = 8 << 20;
+
+std::unexpected<Error> cluster_error(const client::Failure& failure) {
+    return fail(Errc::io, failure.message);
+}
+
+bool needs_operator(const Error& error) {
+    return error.code == Errc::unsupported || error.code == Errc::invalid || error.code == Errc::denied;
+}
+
+using Offsets = std::map<std::int32_t, Offset>;
+
+}  // namespace
+
+class Round {
+ public:
+    Round(Rounds& rounds, RoundOrder order)
+        : rounds_(rounds),
+          shard_(rounds.shard_),
+          order_(std::move(order)),
+          table_(order_.table),
+          work_(std::move(order_.pending)),
+          session_(shard_, rounds.connector_, {{rounds.options_.brokers.bootstrap}, request_timeout}) {}
+
+    Task<RoundResult> run() {
+        const Result<> done = co_await advance();
+        const Outcome<> stored = co_await store_report(done);
+        if (done && !stored) set_failure(cluster_error(stored.error()).error());
+        session_.close();
+        co_return std::move(result_);
+    }
+
+    void stop() {
+        session_.close();
+        if (consumer_ != nullptr) consumer_->stop();
+    }
+
+ private:
+    template <class Call>
+    auto on_worker(Call call) {
+        return runtime::run_on_worker(rounds_.options_.workers, shard_, std::move(call));
+    }
+
+    Task<Result<>> advance() {
+        if (order_.obstacle) {
+            result_.pending = std::move(work_);
+            co_return std::unexpected(*order_.obstacle);
+        }
+        if (work_.writer) {
+            result_.has_more = true;
+            co_return co_await commit();
+        }
+        const Options& options = rounds_.options_;
+        MOLDAU_ASSERT(options.catalog != nullptr);
+        auto opened = co_await on_worker([&] {
+            return lake::TableWriter::open(*options.catalog, table_.name, table_.topic_id.to_string(),
+                                           options.surroundings);
+        });
+        if (!opened) co_return std::unexpected(std::move(opened).error());
+        work_ = {std::move(*opened)};
+        loaded_ = work_.progress = work_.writer->progress();
+        result_.report.location = work_.writer->location();
+        if (order_.only_reports) co_return Result<>();
+        const Result<> copied = co_await copy();
+        // The rows before a failure are committed too.
+        const Result<> committed = rounds_.is_stopped_ ? Result<>() : co_await commit();
+        co_return copied ? committed : copied;
+    }
+
+    Task<Result<>> copy() {
+        const auto indexes = co_await client::find_partition_indexes(session_, table_.topic, std::nullopt);
+        if (!indexes) co_return cluster_error(indexes.error());
+        if (session_.topic(table_.topic)->id != table_.topic_id)
+            co_return fail(Errc::io, "the topic was created again");
+        client::Outage outage(shard_);
+        const auto starts =
+            co_await client::list_offsets(session_, table_.topic, *indexes, client::earliest_offset, false, outage);
+        if (!starts) co_return cluster_error(starts.error());
+        const auto ends =
+            co_await client::list_offsets(session_, table_.topic, *indexes, client::latest_offset, true, outage);
+        if (!ends) co_return cluster_error(ends.error());
+
+        lake::Progress& progress = work_.progress;
+        if (progress.offsets.empty()) progress.offsets = *starts;
+        Offsets positions;
+        for (const auto& [index, start] : *starts) {
+            const Offset next = progress.offsets.try_emplace(index, 0).first->second;
+            if (next > ends->at(index)) co_return divergence_of(index, next);
+            skip_deleted(progress, index, start);
+            // The last copied batch is read again, because its epoch shows whether the log still has it.
+            if (std::max(next, start) < ends->at(index)) positions[index] = std::max(next - 1, start);
+        }
+        if (positions.empty()) co_return Result<>();
+
+        const auto session = session_.another();
+        if (const auto known = co_await session->refresh(std::vector{table_.topic}); !known)
+            co_return cluster_error(known.error());
+        if (session->topic(table_.topic) == nullptr || session->topic(table_.topic)->id != table_.topic_id)
+            co_return fail(Errc::io, "the topic was created again");
+        client::Consumer consumer(
+            *session, {.topic = table_.topic, .read_committed = true, .max_bytes = max_fetch_bytes}, positions, *ends);
+        consumer_ = &consumer;
+        const Result<> read = co_await read_all();
+        consumer_ = nullptr;
+        co_await consumer.finish();
+        result_.has_more = std::ranges::any_of(
+            *ends, [&progress](const auto& end) { return progress.offsets.at(end.first) < end.second; });
+        co_return read;
+    }
+
+    Task<Result<>> read_all() {
+        Converter converter(table_, *work_.writer, work_.progress);
+        std::string notice = "no records arrive; see 'moldau cluster health'";
+        consumer_->on_notice([&notice](const std::string& line) { notice = line; });
+        const runtime::TimePoint deadline = shard_.now() + longest_reading;
+        Result<> read;
+        bool is_silent = false;
+        while (read && !rounds_.is_stopped_ && shard_.now() < deadline) {
+            const auto timer = shard_.timers().add(shard_.now() + longest_silence, [&] {
+                is_silent = true;
+                consumer_->stop();
+            });
+            const auto fetched = co_await consumer_->next();
+            shard_.timers().cancel(timer);
+            if (!fetched) read = cluster_error(fetched.error());
+            if (!fetched || !*fetched) break;
+            read = co_await convert(converter, **fetched);
+        }
+        consumer_->on_notice([](const std::string&) {});
+        co_return read&& is_silent ? fail(Errc::timed_out, notice) : read;
+    }
+
+    Task<Result<>> convert(Converter& converter, const client::Fetched& fetched) {
+        registry::Listing listing;
+        for (std::span<const client::FetchedPartition> rest = fetched.partitions; !rest.empty();) {
+            const auto unknown = co_await on_worker([&]() -> Result<std::set<schema::SchemaId>> {
+                for (; !rest.empty(); rest = rest.subspan(1))
+                    if (auto ids = converter.add(rest.front(), listing); !ids || !ids->empty()) return ids;
+                return {};
+            });
+            if (!unknown) co_return std::unexpected(unknown.error());
+            if (unknown->empty()) break;
+            if (rounds_.is_stopped_) co_return fail(Errc::closed, "the broker stops");
+            // A schema that was just registered must not make a bad row, so the look-up needs proof.
+            auto found = co_await rounds_.schemas().find(table_.context, *unknown, true);
+            if (!found) co_return fail(Errc::io, "the schemas cannot be read: " + found.error().message);
+            listing.schemas.merge(found->schemas);
+        }
+        co_return Result<>();
+    }
+
+    Task<Result<>> commit() {
+        const lake::Progress before = work_.writer->progress();
+        const Result<lake::Commit> done = co_await on_worker([this] { return work_.writer->commit(work_.progress); });
+        if (!done) {
+            result_.pending = std::move(work_);
+            co_return std::unexpected(done.error());
+        }
+        if (done->upkeep_failure)
+            log::warn("table {}: its old snapshots stay for now: {}", table_.name, done->upkeep_failure->message);
+        result_.written_bytes = work_.writer->written_bytes();
+        if (done->outcome != lake::Commit::Outcome::committed) {
+            result_.has_more = true;
+            co_return Result<>();
+        }
+        result_.has_committed = work_.progress != before;
+        for (const auto& [index, next] : work_.progress.offsets)
+            result_.copied_offsets += next - (before.offsets.contains(index) ? before.offsets.at(index) : Offset(0));
+        if (work_.progress.skipped_offsets > before.skipped_offsets)
+            log::warn("table {}: lacks the {} of topic {}, which were deleted before it read them", table_.name,
+                      work_.progress.last_gap, table_.topic);
+        co_return Result<>();
+    }
+
+    void set_failure(const Error& error) {
+        result_.report.state = needs_operator(error) ? client::table_state::paused : client::table_state::failing;
+        result_.report.reason = error.message;
+    }
+
+    /// Stores the offsets as loaded, not as committed: a faulty catalog may accept two commits and keep the other one.
+    Task<Outcome<>> store_report(Result<> done) {
+        client::GroupClient groups(session_, [](const std::string&) {});
+        client::TableReport& report = result_.report;
+        Outcome<client::TableReport> former = client::TableReport();
+        if (loaded_) {
+            report.offsets = loaded_->offsets;
+            report.bad_records = loaded_->bad_records;
+            report.skipped_offsets = loaded_->skipped_offsets;
+            report.last_gap = loaded_->last_gap;
+        } else if (former = co_await client::fetch_table_report(groups, table_); former) {
+            report = *former;
+        }
+        report.offsets.try_emplace(0, 0);
+        report.writer = order_.broker;
+        report.time = shard_.clock().wall_time();
+        report.state = client::table_state::running;
+        report.reason.clear();
+        if (!done) set_failure(done.error());
+        if (!former) co_return std::unexpected(former.error());
+        co_return co_await client::store_table_report(groups, table_, report);
+    }
+
+    Rounds& rounds_;
+    runtime::Shard& shard_;
+    RoundOrder order_;
+    const metadata::Table& table_;
+    PendingCommit work_;
+    client::Session session_;
+    client::Consumer* consumer_ = nullptr;  ///< while it reads
+    std::optional<lake::Progress> loaded_;
+    RoundResult result_;
+};
+
+Rounds::Rounds(runtime::Shard& shard, const Options& options)
+    : shard_(shard), options_(options), connector_(shard, options.transport, options.brokers.credentials) {
+    connector_.set_client_id("moldau-table");
+}
+
+Task<RoundResult> Rounds::run(RoundOrder order) {
+    if (is_stopped_) co_return RoundResult();
+    Round round(*this, std::move(order));
+    running_.push_back(&round);
+    RoundResult result = co_await round.run();
+    std::erase(running_, &round);
+    co_return result;
+}
+
+Task<void> Rounds::stop() {
+    is_stopped_ = true;
+    for (Round* round : std::vector(running_)) round->stop();
+    if (schemas_) co_await schemas_->stop();
+}
+
+registry::Directory& Rounds::schemas() {
+    MOLDAU_ASSERT(!is_stopped_);
+    if (!schemas_) schemas_ = registry::make_directory(shard_, options_.transport, options_.brokers);
+    return *schemas_;
+}
+
+}  // namespace moldau::tables

@@ -1,0 +1,189 @@
+// Decides which tables this broker writes, and when each has its next round.
+
+#include <moldau/base/log.h>
+#include <moldau/metrics/text_format.h>
+#include <moldau/tables/tables.h>
+
+#include "holds.h"
+#include "round.h"
+
+namespace moldau::tables {
+namespace {
+
+namespace table_state = client::table_state;
+
+/// Of looking at the metadata.
+constexpr runtime::Duration tick = std::chrono::seconds(1);
+constexpr runtime::Duration shortest_pause = std::chrono::seconds(1);
+constexpr runtime::Duration longest_retry_pause = std::chrono::seconds(30);
+
+/// A table that this broker writes.
+struct Written {
+    metadata::Table table;
+    runtime::TimePoint round_at;
+    runtime::TimePoint report_at = runtime::never;  ///< of a round that only reports the last commit
+    runtime::Duration retry_pause = shortest_pause;
+    bool is_running = false;
+    PendingCommit pending{};
+    client::TableReport report{};
+    std::int64_t copied_offsets = 0;
+    std::uint64_t written_bytes = 0;
+
+    runtime::TimePoint due_at() const { return is_running ? runtime::never : std::min(round_at, report_at); }
+};
+
+class BrokerTables final : public Tables {
+ public:
+    BrokerTables(runtime::Shard& shard, node::Node& node, Options options)
+        : shard_(shard), node_(node), options_(std::move(options)) {
+        runtime::spawn(shard_, run(tasks_.enter()));
+    }
+
+    runtime::Task<void> stop() override {
+        is_stopped_ = true;
+        changed_.notify_all();
+        if (options_.catalog != nullptr) options_.catalog->cancel();
+        if (thread_ != nullptr) co_await runtime::run_on(shard_, *thread_, [this] { return rounds().stop(); });
+        if (holds_) co_await holds_->stop();
+        co_await tasks_.close();
+        if (thread_ != nullptr) co_await runtime::call_on(shard_, *thread_, [this] { rounds_.reset(); });
+    }
+
+    std::string metrics() const override {
+        std::string out;
+        if (written_.empty()) return out;
+        constexpr std::string_view state = "moldau_table_state";
+        metrics::write_header(out, state, metrics::Type::gauge, "1 for the state of a table that this broker writes.");
+        for (const auto& [topic, each] : written_)
+            metrics::write_sample(
+                out, state, metrics::label("topic", topic) + "," + metrics::label("state", each->report.state), 1);
+        const auto add = [&](std::string_view name, std::string_view help, std::int64_t (*value_of)(const Written&)) {
+            metrics::write_header(out, name, name.ends_with("_total") ? metrics::Type::counter : metrics::Type::gauge,
+                                  help);
+            for (const auto& [topic, each] : written_)
+                metrics::write_sample(out, name, metrics::label("topic", topic), value_of(*each));
+        };
+        add("moldau_table_copied_offsets_total", "Offsets by which this broker has advanced the table.",
+            [](const Written& each) { return each.copied_offsets; });
+        add("moldau_table_written_bytes_total", "Bytes of the data files that this broker has written.",
+            [](const Written& each) { return static_cast<std::int64_t>(each.written_bytes); });
+        add("moldau_table_bad_records", "Rows of the table that have an error instead of values.",
+            [](const Written& each) { return each.report.bad_records; });
+        add("moldau_table_skipped_offsets", "Offsets that were deleted before the table read them.",
+            [](const Written& each) { return each.report.skipped_offsets; });
+        return out;
+    }
+
+ private:
+    const metadata::Image& image() const { return *node_.view(shard_).image; }
+
+    /// Requires: on `thread_`.
+    Rounds& rounds() {
+        if (!rounds_) rounds_ = std::make_unique<Rounds>(*thread_, options_);
+        return *rounds_;
+    }
+
+    runtime::Task<void> run([[maybe_unused]] runtime::Gate::Hold hold) {
+        while (!is_stopped_) {
+            if (configs_ != image().configs || brokers_ != image().brokers) follow_metadata();
+            co_await changed_.wait(std::min(start_due_rounds(), shard_.now() + tick));
+        }
+    }
+
+    void follow_metadata() {
+        configs_ = image().configs;
+        brokers_ = image().brokers;
+        std::vector<metadata::Table> tables = metadata::list_tables(image());
+        std::map<std::string, std::shared_ptr<Written>> written;
+        for (const metadata::Table& table : tables) {
+            if (metadata::table_writer_of(image(), table.topic_id) != node_.options().id) continue;
+            const auto former = written_.find(table.topic);
+            const bool is_same = former != written_.end() && former->second->table == table;
+            written[table.topic] = is_same ? former->second : std::make_shared<Written>(table, shard_.now());
+        }
+        written_ = std::move(written);
+        if (!holds_ && !tables.empty()) holds_.emplace(shard_, node_, options_);
+        if (holds_) holds_->follow(std::move(tables));
+    }
+
+    /// Returns when the next one is due.
+    runtime::TimePoint start_due_rounds() {
+        while (running_ < options_.max_rounds && !written_.empty() && !node_.lacks_lease(shard_)) {
+            const std::shared_ptr<Written> next =
+                std::ranges::min_element(written_, {}, [](const auto& each) { return each.second->due_at(); })->second;
+            if (next->due_at() > shard_.now()) return next->due_at();
+            next->is_running = true;
+            ++running_;
+            runtime::spawn(shard_, run_round(next, tasks_.enter()));
+        }
+        return runtime::never;
+    }
+
+    std::optional<Error> find_obstacle() const {
+        if (Result<> checked = metadata::check_table_catalogs(image()); !checked) return std::move(checked).error();
+        if (options_.catalog != nullptr) return std::nullopt;
+        return Error{Errc::io, "no broker with a catalog is running; start one"};
+    }
+
+    runtime::Task<void> run_round(std::shared_ptr<Written> written, [[maybe_unused]] runtime::Gate::Hold hold) {
+        if (is_stopped_) co_return;
+        if (thread_ == nullptr) thread_ = &options_.start_thread();
+        const runtime::TimePoint began = shard_.now();
+        const bool only_reports = began < written->round_at;
+        RoundOrder order{written->table, node_.options().id, only_reports, find_obstacle(),
+                         std::move(written->pending)};
+        RoundResult result = co_await runtime::run_on(shard_, *thread_, [&] { return rounds().run(std::move(order)); });
+        --running_;
+        written->is_running = false;
+        if (is_stopped_) co_return;
+        if (!only_reports) written->round_at = began + written->table.interval;
+        take_result(*written, std::move(result));
+        changed_.notify_all();
+    }
+
+    void take_result(Written& written, RoundResult result) {
+        const client::TableReport& report = result.report;
+        const bool has_failed = report.state != table_state::running;
+        if (has_failed && report.reason != written.report.reason) {
+            log::warn("table {} of topic {} is {}: {}", written.table.name, written.table.topic, report.state,
+                      report.reason);
+        } else if (!has_failed && report.state != written.report.state) {
+            log::info("this broker writes table {} of topic {}", written.table.name, written.table.topic);
+        }
+        const runtime::TimePoint soon =
+            shard_.now() + std::min<runtime::Duration>(written.table.interval, shortest_pause);
+        if (has_failed) {
+            written.round_at = shard_.now() + written.retry_pause;
+        } else if (result.has_more) {
+            written.round_at = soon;
+        }
+        written.retry_pause = has_failed ? std::min(2 * written.retry_pause, longest_retry_pause) : shortest_pause;
+        written.report_at = result.has_committed && !has_failed ? soon : runtime::never;
+        written.copied_offsets += result.copied_offsets;
+        written.written_bytes += result.written_bytes;
+        written.pending = std::move(result.pending);
+        written.report = std::move(result.report);
+    }
+
+    runtime::Shard& shard_;
+    node::Node& node_;
+    const Options options_;
+    decltype(metadata::Image::configs) configs_;               ///< as last followed
+    decltype(metadata::Image::brokers) brokers_;               ///< likewise
+    std::map<std::string, std::shared_ptr<Written>> written_;  ///< by topic
+    std::size_t running_ = 0;
+    std::optional<Holds> holds_;  ///< from the first table on
+    runtime::Shard* thread_ = nullptr;
+    std::unique_ptr<Rounds> rounds_;  ///< belongs to `thread_`
+    bool is_stopped_ = false;
+    runtime::Signal changed_{shard_};
+    runtime::Gate tasks_{shard_};
+};
+
+}  // namespace
+
+std::unique_ptr<Tables> start_tables(runtime::Shard& shard, node::Node& node, Options options) {
+    return std::make_unique<BrokerTables>(shard, node, std::move(options));
+}
+
+}  // namespace moldau::tables

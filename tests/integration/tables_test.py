@@ -1,0 +1,226 @@
+#!/usr/bin/env python3
+"""Topics as Iceberg tables in a directory. tests/interop/tables_test.py reads their rows with other engines."""
+
+import json
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+import integration
+from integration import processes
+
+# isort: split
+import console_api
+import secured
+import iceberg_tables as tables
+import wire
+from mirrors import Site
+from schema_registry import Registry, avro_record, framed
+
+SMALL_SEGMENTS = "internal.segment.bytes=200"
+
+
+class NodeTest(unittest.TestCase):
+    def settings(self):
+        return {}
+
+    def setUp(self):
+        self.lake = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "lake"
+        registry_port, self.port = processes.free_ports(2)
+        self.registry = Registry(registry_port)
+        settings = tables.QUICK_RETENTION | {
+            "moldau.tables.directory": self.lake,
+            "moldau.registry.listener": self.registry.address,
+            "moldau.http.listener": f"127.0.0.1:{self.port}",
+            "moldau.console.listener": console_api.ANY_PORT,
+            "offsets.topic.num.partitions": 1,
+            "transaction.state.log.num.partitions": 1,
+        }
+        self.node = self.enterContext(integration.broker(**settings | self.settings()))
+        self.site = Site(self.node.address)
+
+    def tearDown(self):
+        self.node.stop()
+
+    def produce(self, topic, *values):
+        with wire.Connection(self.node.port) as connection:
+            connection.produce(topic, wire.record_batch(values))
+
+
+class RowsTest(NodeTest):
+    def test_table_begins_with_the_oldest_record_and_survives_a_kill(self):
+        self.site.run("topic", "create", "Shop.orders", "--partitions", 3)
+        self.site.write("Shop.orders", range(100))
+        self.site.run("topic", "alter", "Shop.orders", "--add", f"moldau.table.mode=text,{tables.OFTEN}")
+        status = tables.catch_up(self.site, "Shop.orders")
+        self.assertEqual((status["table"], status["writer"]), ("shop_orders", 1))
+        self.assertEqual(tables.row_count(self.lake, "shop_orders"), 100)
+        self.assertEqual(tables.columns(self.lake, "shop_orders"), {"value": "string"})
+        self.assertEqual(integration.metric(self.port, 'moldau_table_copied_offsets_total{topic="Shop.orders"}'), 100)
+        self.assertRegex(self.site.run("table", "list"), r"Shop.orders +shop_orders +text +1 +running +0 +0")
+        self.site.write("Shop.orders", range(50))
+        self.node.kill()
+        self.node.start()
+        self.site.run("topic", "alter", "Shop.orders", "--partitions", 5)
+        self.site.write("Shop.orders", range(7), "--partition", 4)
+        tables.catch_up(self.site, "Shop.orders")
+        self.assertEqual(tables.row_count(self.lake, "shop_orders"), 157)
+
+    def test_only_committed_records_become_rows(self):
+        tables.create(self.site, "t", "bytes")
+        self.site.write("t", range(3), "--transactional", "a")
+        command = ["kcat", "-b", self.node.address, "-P", "-t", "t", "-X", "transactional.id=b"]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL) as writer:
+            try:
+                writer.stdin.write(b"open\n" * 20000)  # kcat reads large pieces
+                writer.stdin.flush()
+                uncommitted = ("-X", "isolation.level=read_uncommitted")
+                processes.wait_until(lambda: "open" in self.site.read("t", *uncommitted), "the open transaction")
+            finally:
+                writer.kill()
+        self.site.write("t", range(2))
+        tables.catch_up(self.site, "t")
+        self.assertEqual(tables.row_count(self.lake, "t"), 3)
+        self.site.run("txn", "force-terminate", "b")
+        processes.wait_until(lambda: tables.row_count(self.lake, "t") == 5, "the rows after the abort")
+        tables.catch_up(self.site, "t")
+
+    def test_schemas_of_the_subject_add_columns_and_other_records_are_bad_rows(self):
+        first = self.registry.register("t-value", avro_record("r", "a"))
+        second = self.registry.register("t-value", avro_record("r", "a", "b"))
+        foreign = self.registry.register("other-value", avro_record("r", "stray"))
+        self.registry.call("DELETE", "/subjects/t-value/versions/1")
+        tables.create(self.site, "t", "schema")
+        bad = [framed(foreign, b"\2"), framed(9999), framed(second, b"\2"), b"text"]
+        self.produce("t", framed(first, b"\2"), *bad, None, framed(second, b"\2\4"))
+        self.assertEqual(tables.catch_up(self.site, "t")["bad_records"], len(bad))
+        self.produce("t", framed(self.registry.register("t-value", avro_record("r", "a", "b", "c")), b"\2\4\6"))
+        self.assertEqual(tables.catch_up(self.site, "t")["bad_records"], len(bad))
+        self.assertEqual(tables.columns(self.lake, "t"), dict.fromkeys("abc", "int"))
+        self.assertEqual(tables.row_count(self.lake, "t"), 8)
+
+    def test_type_that_cannot_be_widened_pauses_the_table_at_its_record(self):
+        self.registry.call("PUT", "/config", {"compatibility": "NONE"})
+        number = self.registry.register("t-value", avro_record("r", "a"))
+        text = json.dumps({"type": "record", "name": "r", "fields": [{"name": "a", "type": "string"}]})
+        tables.create(self.site, "t", "schema")
+        self.produce("t", framed(number, b"\2"), framed(self.registry.register("t-value", text), b"\2x"))
+        status = tables.wait_for(self.site, "t", state="paused", lag=1)
+        self.assertEqual(tables.row_count(self.lake, "t"), 1)
+        health = self.site.attempt("cluster", "health", "-o", "json")
+        (problem,) = json.loads(health.stdout)["problems"]
+        self.assertEqual((health.returncode, problem["kind"]), (1, "table-paused"))
+        self.assertIn(status["reason"], problem["message"])
+        shown = console_api.Console(console_api.url_of(self.node.server)).get("topic", name="t", with_bytes="true")
+        self.assertEqual((shown["table"]["state"], shown["problems"][0]["kind"]), ("paused", "table-paused"))
+        self.assertEqual(integration.metric(self.port, 'moldau_table_state{topic="t",state="paused"}'), 1)
+
+    def test_recreated_topic_and_shared_name_pause_and_leave_the_table(self):
+        tables.create(self.site, "t", "text")
+        self.site.write("t", range(5))
+        tables.catch_up(self.site, "t")
+        tables.create(self.site, "u", "text", "moldau.table.name=t")
+        tables.wait_for(self.site, "u", state="paused")
+        self.site.run("topic", "delete", "t")
+        tables.create(self.site, "t", "text")
+        self.site.write("t", range(9))
+        self.assertIn("moldau.table.name", tables.wait_for(self.site, "t", state="paused", lag=9)["reason"])
+        self.site.run("topic", "alter", "t", "--add", "moldau.table.name=t2")
+        tables.catch_up(self.site, "t")
+        self.assertEqual([tables.row_count(self.lake, name) for name in ("t", "t2")], [5, 9])
+
+
+class HoldTest(NodeTest):
+    def write_segments(self, topic, count=10):
+        for number in range(count):
+            self.produce(topic, b"%100d" % number)
+
+    def wait_for_retention_pass(self):
+        """Returns once retention has deleted records of a topic without a table that were written after this call."""
+        self.site.run("topic", "create", "plain", "-c", "retention.ms=1", "-c", SMALL_SEGMENTS)
+        self.write_segments("plain")
+        processes.wait_until(lambda: not self.site.read("plain"), "the retention of the other topic")
+
+    def lose_the_directory(self, topic):
+        tables.catch_up(self.site, topic)
+        self.lake.rename(self.lake.with_name("away"))
+        tables.wait_for(self.site, topic, state="paused")
+
+    def test_retention_waits_for_the_table_also_after_a_reset_of_its_group(self):
+        tables.create(self.site, "t", "text", "retention.ms=1", SMALL_SEGMENTS)
+        self.lose_the_directory("t")
+        self.write_segments("t")
+        self.site.run("group", "reset-offsets", "moldau-table-t", "--topic", "t", "--to-latest", "--execute")
+        self.wait_for_retention_pass()
+        self.assertEqual(len(self.site.read("t")), 10)
+        self.lake.with_name("away").rename(self.lake)
+        self.assertEqual(tables.catch_up(self.site, "t")["skipped_offsets"], 0)
+        self.assertEqual(tables.row_count(self.lake, "t"), 10)
+        processes.wait_until(lambda: not self.site.read("t"), "the retention after the commit")
+
+    def test_trim_is_reported_as_a_gap(self):
+        tables.create(self.site, "t", "text")
+        self.lose_the_directory("t")
+        self.site.write("t", range(10))
+        self.site.run("topic", "trim", "t", "--before", 4, "--execute")
+        self.lake.with_name("away").rename(self.lake)
+        self.assertEqual(tables.catch_up(self.site, "t")["last_gap"], "offsets 0 to 3 of partition 0")
+        self.assertEqual(tables.row_count(self.lake, "t"), 6)
+        self.assertEqual([each["kind"] for each in self.site.json("cluster", "health")["notices"]], ["table-gap"])
+
+    def test_turning_it_off_ends_the_hold_and_leaves_the_table(self):
+        tables.create(self.site, "t", "text", "retention.ms=1", SMALL_SEGMENTS)
+        self.lose_the_directory("t")
+        self.write_segments("t")
+        self.site.run("topic", "alter", "t", "--add", "moldau.table.mode=off")
+        processes.wait_until(lambda: not self.site.read("t"), "the retention")
+        self.assertEqual(self.site.json("table", "list"), [])
+        self.assertEqual(tables.row_count(self.lake.with_name("away"), "t"), 0)
+
+
+class RightsTest(NodeTest):
+    def settings(self):
+        self.provider = secured.Provider(self.enterContext(tempfile.TemporaryDirectory()))
+        self.addCleanup(self.provider.close)
+        return secured.RIGHTS_BY_GROUP | self.provider.broker_settings()
+
+    def test_mode_needs_read_on_the_topic(self):
+        admin, alice = (
+            Site(self.node.address, "--command-config", self.provider.client_file(user, groups=groups))
+            for user, groups in (("root", ["admins"]), ("alice", []))
+        )
+        rights = ("--operation", "Create", "--operation", "AlterConfigs", "--operation", "Describe")
+        admin.run("acl", "grant", "User:alice", *rights, "--topic", "t")
+        self.assertIn("need Read", alice.rejects("topic", "create", "t", "-c", "moldau.table.mode=text"))
+        alice.run("topic", "create", "t")
+        admin.write("t", range(3))
+        change = ("config", "alter", "--topic", "t", "--add")
+        self.assertIn("need Read", alice.rejects(*change, "moldau.table.mode=text"))
+        alice.run(*change, "moldau.table.mode=off")
+        admin.run("acl", "grant", "User:alice", "--operation", "Read", "--topic", "t")
+        alice.run(*change, f"moldau.table.mode=text,{tables.OFTEN}")
+        tables.catch_up(admin, "t")
+        self.assertEqual(tables.row_count(self.lake, "t"), 3)
+
+
+class SetupTest(unittest.TestCase):
+    def test_node_without_a_catalog_rejects_the_mode(self):
+        with integration.broker() as node:
+            message = Site(node.address).rejects("topic", "create", "t", "-c", "moldau.table.mode=schema")
+        self.assertIn("no broker has a catalog", message)
+
+    def test_catalog_that_is_down_is_reported_and_delays_no_stop(self):
+        uri = f"http://127.0.0.1:{processes.free_ports(1)[0]}"
+        settings = {"moldau.tables.catalog.uri": uri, "moldau.tables.catalog.token": "hush"}
+        with integration.broker(**settings, **{"offsets.topic.num.partitions": 1}) as node:
+            site = Site(node.address)
+            tables.create(site, "t", "text")
+            site.write("t", range(3))
+            self.assertIn(uri, tables.wait_for(site, "t", state="failing", lag=3)["reason"])
+            node.stop()
+            self.assertNotIn("hush", node.log_path.read_text())
+
+
+if __name__ == "__main__":
+    unittest.main()
