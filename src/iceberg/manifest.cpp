@@ -165,7 +165,8 @@ void ManifestWriter::add(const DataFile& file, const std::optional<Origin>& orig
     }
     record.number(0).text(file.location).text("PARQUET");
     if (!spec_.fields.empty()) record.optional_number(file.partition);
-    record.number(file.rows).number(file.size_bytes).null();
+    // The sizes of the columns are empty, because pyiceberg cannot list entries in which they are null.
+    record.number(file.rows).number(file.size_bytes).present().number(0);
     for (const auto* counts : {&file.value_counts, &file.null_counts, &file.nan_counts}) encode_map(record, *counts);
     for (const auto* bounds : {&file.lower_bounds, &file.upper_bounds}) encode_map(record, *bounds);
     container_.add(record.null().null().null().null());

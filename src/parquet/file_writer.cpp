@@ -90,6 +90,8 @@ std::size_t FileWriter::memory_bytes() const {
 WrittenFile FileWriter::finish() && {
     MOLDAU_ASSERT(rows_ > 0);
     WrittenFile file{Bytes(file_magic.begin(), file_magic.end()), rows_, {}};
+    // Growing by steps would hold a large file three times.
+    file.content.reserve(memory_bytes());
     std::vector<Thrift> chunks;
     std::size_t uncompressed_bytes = 0;
     for (ColumnWriter& column : columns_) {

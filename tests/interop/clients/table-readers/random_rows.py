@@ -37,7 +37,8 @@ def draw_leaf(dice, kind):
     if kind == pa.bool_():
         return dice.random() < 0.5
     if pa.types.is_floating(kind):
-        return dice.choice([0.0, -0.0, math.nan, math.inf, -math.inf, *(dice.uniform(-9, 9) for _ in range(9))])
+        value = dice.choice([0.0, -0.0, math.nan, math.inf, -math.inf, *(dice.uniform(-9, 9) for _ in range(9))])
+        return pa.scalar(value, kind).as_py()
     if pa.types.is_decimal(kind):
         return decimal.Decimal(integer(10**kind.precision - 1)).scaleb(-kind.scale)
     if pa.types.is_temporal(kind):
