@@ -197,7 +197,9 @@ class OtherWriters(TableTest):
             deleted |= {end, end + 2}
             self.append(writer, rows=2)
             end += 6
-        self.assert_offsets(offset for offset in range(end) if offset not in deleted)
+            # DuckDB 1.5 aborts at the other engines' manifests with zstd.
+            readers = ("pyiceberg", "spark") if codec == "zstd" else ENGINES
+            self.assert_offsets(sorted(set(range(end)) - deleted), readers)
 
     def test_append_follows_changed_partitioning_and_columns(self):
         writer = self.start_writer()
@@ -284,7 +286,6 @@ class Faults(TableTest):
                 line = self.try_append(writer)
                 self.assertRegex(line, f"^failed .*{remedy}")
                 self.assertEqual(writer.lines(), [line])
-                print(line)
                 self.assertNotIn("wr0ng", line)
                 self.assertNotIn(SECRET, line)
 

@@ -75,7 +75,8 @@ class Engines:
         return pickle.loads(result.read_bytes())
 
     def _ask(self, name, request):
-        if name not in self._servers:
+        # DuckDB may have aborted its process.
+        if name not in self._servers or self._servers[name].process.poll() is not None:
             command, environment = self._spark() if name == "spark" else self._readers()
             log = self._directory / f"{name}.log"
             self._servers[name] = processes.Server(name, command, log, NO_AMAZON | environment, has_input=True)
