@@ -31,7 +31,8 @@ Result<> DataFiles::add(std::span<const parquet::Value> row, std::size_t record_
     file.measured_bytes = file.writer.memory_bytes();
     file.unmeasured_bytes = 0;
     open_bytes_ += file.measured_bytes;
-    return open_bytes_ >= max_open_bytes ? close_files() : Result<>();
+    // Finishing a file copies it, so it counts twice.
+    return open_bytes_ + file.measured_bytes >= max_open_bytes ? close_files() : Result<>();
 }
 
 void DataFiles::adopt_fields() {

@@ -79,9 +79,9 @@ TEST_F(WriterTest, FullFileIsUploadedBeforeTheCommit) {
     std::vector<std::uint64_t> words(1 << 17);
     std::ranges::generate(words, std::ref(dice));
     const ByteView mebibyte(reinterpret_cast<const std::uint8_t*>(words.data()), 1 << 20);
-    for (std::int64_t offset = 0; offset < 129; ++offset)
+    for (std::int64_t offset = 0; offset < 65; ++offset)
         ASSERT_TRUE(writer->add_bad_row({0, Offset(offset), now, {}, mebibyte}, "x"));
-    EXPECT_GT(writer->written_bytes(), 32U << 20);
+    EXPECT_GT(writer->written_bytes(), 16U << 20);
 }
 
 TEST_F(WriterTest, FailedUploadDropsTheRows) {

@@ -129,7 +129,9 @@ class Tables(unittest.TestCase):
     def check_filters(self, subject, expected, name):
         """A reader that trusts partitions and statistics must find the nulls, and the least and the greatest value."""
         column = expected[name].to_pylist()
-        values = [value for value in column if value is not None and not (isinstance(value, float) and math.isnan(value))]
+        values = [
+            value for value in column if value is not None and not (isinstance(value, float) and math.isnan(value))
+        ]
         for value in [None, min(values), max(values)] if values else [None]:
             wanted = [offset for offset, each in zip(expected["_kafka_offset"], column, strict=True) if each == value]
             where = (f'"{name}" is null', []) if value is None else (f'"{name}" = ?', [value])
