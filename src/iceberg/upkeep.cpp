@@ -54,12 +54,17 @@ std::vector<Snapshot> plan_expiry(const TableMetadata& table, Timestamp now) {
             keep_branch(table, reference.snapshot, reference.min_snapshots.value_or(min_snapshots),
                         reference.max_snapshot_age_ms.value_or(max_age_ms), now, kept);
     }
-    for (const auto& [id, snapshot] : table.snapshots)
-        if (!snapshot.is_ours && snapshot.parent) kept.insert(*snapshot.parent);
+    // A gap after a foreign snapshot would make it look rolled back, and some engines then delete the files it added.
+    std::int64_t first_foreign = INT64_MAX;
+    for (const auto& [id, snapshot] : table.snapshots) {
+        if (snapshot.is_ours) continue;
+        first_foreign = std::min(first_foreign, snapshot.sequence_number);
+        if (snapshot.parent) kept.insert(*snapshot.parent);
+    }
 
     std::multimap<std::int64_t, const Snapshot*> by_sequence;
     for (const auto& [id, snapshot] : table.snapshots)
-        if (snapshot.is_ours && now - snapshot.timestamp > max_age_ms && !kept.contains(id))
+        if (snapshot.sequence_number < first_foreign && now - snapshot.timestamp > max_age_ms && !kept.contains(id))
             by_sequence.emplace(snapshot.sequence_number, &snapshot);
     std::vector<Snapshot> expired;
     for (const auto& [sequence_number, snapshot] : by_sequence)

@@ -94,11 +94,12 @@ TEST_F(MetadataTest, ExpiryKeepsWhatReferencesAndOtherEnginesNeed) {
     for (std::int64_t id = 1; id <= 12; ++id) ASSERT_TRUE(apply(append(id)));
     ASSERT_TRUE(point("audit", "tag", 2));
     ASSERT_TRUE(point("side", "branch", 5, R"(,"min-snapshots-to-keep":2)"));
-    table.snapshots.at(SnapshotId(8)).is_ours = false;
-    EXPECT_EQ(expired_at(20), (std::vector<std::int64_t>{1, 3, 6, 9}));
-    EXPECT_EQ(expired_at(99), (std::vector<std::int64_t>{1, 3, 6, 9, 10, 11}));
+    EXPECT_EQ(expired_at(20), (std::vector<std::int64_t>{1, 3, 6, 7, 8, 9}));
+    EXPECT_EQ(expired_at(99), (std::vector<std::int64_t>{1, 3, 6, 7, 8, 9, 10, 11}));
     table.properties["history.expire.min-snapshots-to-keep"] = "3";
-    EXPECT_EQ(expired_at(99), (std::vector<std::int64_t>{1, 3, 6, 9}));
+    EXPECT_EQ(expired_at(99), (std::vector<std::int64_t>{1, 3, 6, 7, 8, 9}));
+    table.snapshots.at(SnapshotId(8)).is_ours = false;
+    EXPECT_EQ(expired_at(99), (std::vector<std::int64_t>{1, 3, 6})) << "the ancestry after it must have no gap";
     table.properties["gc.enabled"] = "False";
     EXPECT_TRUE(expired_at(99).empty());
 }
