@@ -85,7 +85,8 @@ class BrokerTables final : public Tables {
 
     runtime::Task<void> run([[maybe_unused]] runtime::Gate::Hold hold) {
         while (!is_stopped_) {
-            if (configs_ != image().configs || brokers_ != image().brokers) follow_metadata();
+            if (configs_ != image().configs || brokers_ != image().brokers || topics_ != image().topics_by_name)
+                follow_metadata();
             co_await changed_.wait(std::min(start_due_rounds(), shard_.now() + tick));
         }
     }
@@ -93,6 +94,7 @@ class BrokerTables final : public Tables {
     void follow_metadata() {
         configs_ = image().configs;
         brokers_ = image().brokers;
+        topics_ = image().topics_by_name;
         std::vector<metadata::Table> tables = metadata::list_tables(image());
         std::map<std::string, std::shared_ptr<Written>> written;
         for (const metadata::Table& table : tables) {
@@ -170,6 +172,7 @@ class BrokerTables final : public Tables {
     const Options options_;
     decltype(metadata::Image::configs) configs_;               ///< as last followed
     decltype(metadata::Image::brokers) brokers_;               ///< likewise
+    decltype(metadata::Image::topics_by_name) topics_;         ///< likewise
     std::map<std::string, std::shared_ptr<Written>> written_;  ///< by topic
     std::size_t running_ = 0;
     std::optional<Holds> holds_;  ///< from the first table on
