@@ -31,16 +31,16 @@ paths = snapshot.manifest_list, snapshot.manifests(table.io)[0].manifest_path
 result = [fastavro.reader(io.BytesIO(table.io.new_input(path).open().read())).codec for path in paths]
 """
 numbers = itertools.count()
-directory = catalog = engines = None
+directory = catalog = engines = skip_reason = None
 
 
 def setUpModule():
-    global directory, catalog, engines
+    global directory, catalog, engines, skip_reason
     directory = pathlib.Path(unittest.enterModuleContext(tempfile.TemporaryDirectory(prefix="moldau-iceberg-")))
     try:
         catalog = unittest.enterModuleContext(catalog_with_seaweedfs(directory))
     except Unavailable as missing:
-        raise unittest.SkipTest(str(missing)) from missing
+        skip_reason = str(missing)  # A skipped module would count as passed.
     engines = unittest.enterModuleContext(Engines(directory))
 
 
@@ -69,6 +69,8 @@ class TableTest(unittest.TestCase):
     maxDiff = None
 
     def setUp(self):
+        if skip_reason:
+            self.skipTest(skip_reason)
         self.name = f"table_{next(numbers)}"
         self.table = catalog.table(self.name)
 
