@@ -262,3 +262,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The balancer cannot make a necessary move; 'moldau balancer status' names the cause"
+
+      - alert: MoldauTableDoesNotAdvance
+        expr: max without (state) (moldau_table_state{state=~"failing|paused"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The table of {{ $labels.topic }} does not advance, so the topic grows; 'moldau table describe' names the cause"
+
+      - alert: MoldauTableSkippedRecords
+        expr: delta(moldau_table_skipped_offsets[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Records of {{ $labels.topic }} were deleted before its table read them"

@@ -92,6 +92,8 @@ CAUSES = {
     "MoldauRemoteGap": {"moldau_remote_gaps": "1x30"},
     "MoldauRemoteBackupFails": {"moldau_remote_backup_failing_seconds": "0+60x30"},
     "MoldauBalancerBlocked": {"moldau_balancer_state": "1x30"},
+    "MoldauTableDoesNotAdvance": {"moldau_table_state": "1x30"},
+    "MoldauTableSkippedRecords": {"moldau_table_skipped_offsets": "0x20 1x9"},
 }
 LAG_ALERTS = {
     "MoldauConsumerGroupFallsBehind": "moldau_group_lag",
@@ -101,7 +103,7 @@ LAG_ALERTS = {
 
 def node_series(cluster_id, node, values, role="leader"):
     labels = {"moldau_node_info": f', cluster_id="{cluster_id}"', "moldau_quorum_role": f', role="{role}"'}
-    all_labels = labels | {"moldau_balancer_state": ', state="blocked"'}
+    all_labels = labels | {"moldau_balancer_state": ', state="blocked"', "moldau_table_state": ', state="paused"'}
     target = f'job="moldau", instance="{cluster_id}-{node}"'
     return [
         {"series": f"{name}{{{target}{all_labels.get(name, '')}}}", "values": each}

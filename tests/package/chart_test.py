@@ -143,6 +143,12 @@ class RenderingTest(unittest.TestCase):
         key = {"secretKeyRef": {"name": "keys", "key": "AWS_ACCESS_KEY_ID"}}
         self.assertIn({"name": "AWS_ACCESS_KEY_ID", "valueFrom": key}, container["env"])
 
+    def test_tables_give_brokers_the_catalog_and_its_client(self):
+        container = container_of(render("--set", "tables.catalogUri=http://catalog:8181,tables.secretName=lake"))
+        self.assertEqual(variables_of(container)["KAFKA_CFG_MOLDAU_TABLES_CATALOG_URI"], "http://catalog:8181")
+        client = {"secretKeyRef": {"name": "lake", "key": "credential"}}
+        self.assertIn({"name": "KAFKA_CFG_MOLDAU_TABLES_CATALOG_CREDENTIAL", "valueFrom": client}, container["env"])
+
     def test_packaged_chart_has_the_alerts_of_the_project(self):
         self.assertEqual(helm("package", CHART, "--destination", self.root).returncode, 0)
         objects = render("--set", "monitoring.rules=true", chart=next(self.root.glob("*.tgz")))

@@ -93,6 +93,13 @@ tiering:
   # A secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Without it, give serviceAccountName a role.
   secretName: ""
 
+# An Iceberg REST catalog. Topics get a table with moldau.table.mode=schema. Further settings go into `config`.
+tables:
+  catalogUri: ""
+  warehouse: ""
+  # A secret with the key `credential`, an OAuth2 client as ID:SECRET.
+  secretName: ""
+
 registry:
   enabled: false
 console:

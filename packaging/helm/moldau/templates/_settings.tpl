@@ -78,6 +78,13 @@ rsm.config.key.prefix: {{ quote . }}
 {{- end }}
 {{- end }}
 
+{{- if and .pool.isBroker ($values.tables).catalogUri }}
+moldau.tables.catalog.uri: {{ quote $values.tables.catalogUri }}
+{{- with $values.tables.warehouse }}
+moldau.tables.catalog.warehouse: {{ quote . }}
+{{- end }}
+{{- end }}
+
 {{- if and .pool.isBroker ($values.registry).enabled }}
 moldau.registry.listener: ":8081"
 moldau.registry.security: CLIENTS

@@ -76,6 +76,10 @@ spec:
               valueFrom: {secretKeyRef: {name: {{ quote $context.root.Values.tiering.secretName }}, key: {{ . }}}}
             {{- end }}
             {{- end }}
+            {{- if and $pool.isBroker (.Values.tables).secretName }}
+            - name: KAFKA_CFG_MOLDAU_TABLES_CATALOG_CREDENTIAL
+              valueFrom: {secretKeyRef: {name: {{ quote .Values.tables.secretName }}, key: credential}}
+            {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
