@@ -41,7 +41,7 @@ moldau_precompiled(moldau_sim_scenarios ASIO)
 
 add_library(moldau_sim_broker STATIC broker/real_broker.cpp)
 target_link_libraries(moldau_sim_broker PUBLIC moldau_sim_scenarios moldau::api moldau::mirror moldau::net moldau::node
-  moldau::balance moldau::remote)
+  moldau::balance moldau::remote moldau::tables)
 moldau_precompiled(moldau_sim_broker ASIO node)
 
 add_library(moldau_sim_mirror STATIC
@@ -52,9 +52,9 @@ moldau_precompiled(moldau_sim_mirror ASIO)
 moldau_cold(moldau_sim_mirror)
 
 add_library(moldau_sim_operator STATIC
-  operator/audit.cpp operator/clients.cpp operator/desk.cpp operator/ledger.cpp operator/operator.cpp
-  operator/restores.cpp operator/scenario.cpp operator/store.cpp)
-target_link_libraries(moldau_sim_operator PUBLIC moldau_sim_scenarios moldau::backup)
+  operator/audit.cpp operator/clients.cpp operator/desk.cpp operator/lake.cpp operator/ledger.cpp operator/operator.cpp
+  operator/restores.cpp operator/scenario.cpp operator/store.cpp operator/tables.cpp)
+target_link_libraries(moldau_sim_operator PUBLIC moldau_sim_scenarios moldau::backup moldau::lake PkgConfig::ZSTD)
 moldau_precompiled(moldau_sim_operator ASIO)
 moldau_cold(moldau_sim_operator)
 
@@ -92,6 +92,7 @@ if(MOLDAU_SANITIZE)
   run_brokers(mirrors --mirrors --seed 1)
   run_brokers(first_record_of_an_epoch_is_compacted --drills --seed 9800880)
   run_brokers(operator --operator --seed 1)
+  run_brokers(tables --tables --seed 1)
   foreach(seeds IN ITEMS 1..2 3..4)
     run_brokers(cluster_seeds_${seeds} --brokers 3 --seeds ${seeds})
   endforeach()
@@ -121,6 +122,7 @@ else()
   run_brokers(deleted_topic_is_removed_in_part --operator --seed 2064)
   run_brokers(no_backup_during_the_whole_delay --operator --seed 200083)
   run_brokers(restore_is_resumed_with_later_epochs --operator --seed 300103)
+  run_brokers(tables --tables --seeds 1..12)
   run_brokers(balanced --brokers 5 --balanced --seeds 1..6)
   run_brokers(mirrors --mirrors --seeds 1..12)
   run_brokers(drills --drills --seeds 1..6)

@@ -32,6 +32,7 @@ struct Options {
     bool mirrors = false;
     bool drills = false;
     bool has_operator = false;
+    bool tables = false;
     bool tiered = false;
     bool balanced = false;
     bool keep_going = false;
@@ -99,6 +100,7 @@ std::string arguments_of(const Options& options, std::uint64_t seed) {
     if (options.mirrors) arguments += " --mirrors";
     if (options.drills) arguments += " --drills";
     if (options.has_operator) arguments += " --operator";
+    if (options.tables) arguments += " --tables";
     if (options.tiered) arguments += " --tiered";
     if (options.balanced) arguments += " --balanced";
     if (!options.without.empty()) arguments += fmt::format(" --without {}", fmt::join(options.without, ","));
@@ -132,8 +134,10 @@ bool run_seed(sim::Scenario& scenario, const Options& options, std::uint64_t see
 int run(const Options& options) {
     const auto play = options.drills ? sim::MirrorPlay::drills : sim::MirrorPlay::load;
     const bool has_sites = options.mirrors || options.drills;
-    const auto scenario = has_sites              ? sim::mirror_scenario(program_of(options), play)
-                          : options.has_operator ? sim::operator_scenario(program_of(options))
+    const auto scenario = has_sites ? sim::mirror_scenario(program_of(options), play)
+                          : options.has_operator
+                              ? sim::operator_scenario(program_of(options), sim::OperatorPlay::backups)
+                          : options.tables ? sim::operator_scenario(program_of(options), sim::OperatorPlay::tables)
                           : options.brokers == 1 ? sim::single_broker_scenario(program_of(options))
                                                  : sim::cluster_scenario(program_of(options), options.brokers);
     const auto [first, last] = range_of(options);
@@ -166,6 +170,7 @@ int main(int argc, char** argv) {
     app.add_flag("--mirrors", options.mirrors, "Two clusters of three brokers that mirror a topic");
     app.add_flag("--drills", options.drills, "Two mirrored clusters under an operator who makes mistakes");
     app.add_flag("--operator", options.has_operator, "An operator changes, deletes and restores topics with backups");
+    app.add_flag("--tables", options.tables, "Topics with a short retention have tables, among faults");
     app.add_flag("--tiered", options.tiered, "The topics of a cluster are tiered")->needs("--brokers");
     app.add_flag("--balanced", options.balanced, "A cluster balances itself")->needs("--brokers");
     app.add_option("--with", options.with, "Features and faults that every run of a cluster has")

@@ -11,7 +11,10 @@
 #include <vector>
 
 #include <moldau/config/properties.h>
+#include <moldau/lake/catalog.h>
+#include <moldau/lake/surroundings.h>
 #include <moldau/metadata/image.h>
+#include <moldau/runtime/workers.h>
 
 #include "cluster_features.h"
 #include "world/sim_node.h"
@@ -19,6 +22,12 @@
 namespace moldau::sim {
 
 class StoreAccess;
+
+/// How one process reaches the catalog of tables.
+class LakeAccess : public lake::Catalog, public runtime::Workers {
+ public:
+    virtual lake::Surroundings surroundings() = 0;
+};
 
 /// Of every broker. In it a partition has a directory of its name.
 inline constexpr std::string_view data_directory = "/data";
@@ -66,6 +75,7 @@ struct BrokerStart {
     bool has_second_directory = false;
     std::shared_ptr<StoreAccess> store = nullptr;  ///< for tiered storage
     std::size_t max_pack_bytes = 0;                ///< 0: it writes no backups
+    std::shared_ptr<LakeAccess> lake = nullptr;    ///< for tables
 
     bool is_controller() const { return voters.empty() || voters.contains(id); }
 };
@@ -122,7 +132,11 @@ enum class MirrorPlay : std::uint8_t {
 /// Two clusters of three brokers that mirror topics, under an operator who switches, fails over and restores.
 std::unique_ptr<Scenario> mirror_scenario(BrokerProgram program, MirrorPlay play);
 
-/// Three brokers with a store and backups, under an operator who makes mistakes and restores.
-std::unique_ptr<Scenario> operator_scenario(BrokerProgram program);
+enum class OperatorPlay : std::uint8_t {
+    backups,  ///< the operator makes mistakes and restores
+    tables,   ///< topics with a short retention have tables, among faults
+};
+/// Three brokers with a store.
+std::unique_ptr<Scenario> operator_scenario(BrokerProgram program, OperatorPlay play);
 
 }  // namespace moldau::sim

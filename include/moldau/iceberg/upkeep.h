@@ -21,7 +21,8 @@ bool is_own_file(std::string_view location);
 std::vector<std::size_t> plan_merge(const TableMetadata& table, std::span<const ManifestFile> manifests);
 
 /// Returns our snapshots that are older than the table's limit. Keeps those that a tag or branch needs. Also keeps the
-/// parent of each foreign snapshot, because its engine finds the files that it replaced only there.
+/// parent of each foreign snapshot, because its engine finds the files that it replaced only there, and all
+/// after the oldest foreign one.
 std::vector<Snapshot> plan_expiry(const TableMetadata& table, Timestamp now);
 
 }  // namespace moldau::iceberg

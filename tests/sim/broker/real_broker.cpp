@@ -9,12 +9,14 @@
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 #include <moldau/metadata/feature_levels.h>
+#include <moldau/metadata/tables.h>
 #include <moldau/mirror/mirrors.h>
 #include <moldau/net/server.h>
 #include <moldau/node/node.h>
 #include <moldau/protocol/writer.h>
 #include <moldau/raft/format.h>
 #include <moldau/remote/remote_storage.h>
+#include <moldau/tables/tables.h>
 
 #include "tiered/store.h"
 
@@ -92,6 +94,7 @@ class RealBroker final : public BrokerProcess {
           mirrors_(mirror::make_mirrors(world_, node_, {.round_interval = std::chrono::seconds(1)})),
           store_(start.store),
           writes_backups_(start.max_pack_bytes > 0),
+          lake_(start.lake),
           stop_(world_.shard(0)) {
         if (store_)
             remote_ = remote::make_remote_storage(world_, node_,
@@ -135,6 +138,7 @@ class RealBroker final : public BrokerProcess {
             }
         }
         options.file = start.settings;
+        if (start.lake) options.further_features.emplace_back(metadata::tables_feature);
         options.format_if_empty = start.voters.empty();
         return options;
     }
@@ -181,8 +185,16 @@ class RealBroker final : public BrokerProcess {
         if (node_.options().is_broker) mirrors_->start(world_.transport);
         if (node_.options().is_broker && node_.options().file.contains("moldau.balance.enable"))
             balancer_->start(world_.transport);
+        if (lake_ && node_.options().is_broker) start_tables();
         serving_ = true;
         co_return Result<>{};
+    }
+
+    void start_tables() {
+        const auto reader = [this]() -> runtime::Shard& { return *world_.shards.back(); };
+        tables_ = tables::start_tables(
+            world_.shard(0), node_,
+            {lake_.get(), lake_->surroundings(), lake_.get(), 2, reader, world_.transport, {endpoint_, {}}});
     }
 
     static Task<> live(RealBroker& self) {
@@ -199,6 +211,7 @@ class RealBroker final : public BrokerProcess {
         while (!self.stopping_) co_await self.stop_.wait();
         co_await self.mirrors_->stop();
         co_await self.balancer_->stop();
+        if (self.tables_) co_await self.tables_->stop();
         co_await self.node_.leave();
         if (self.remote_) co_await self.remote_->stop();
         co_await self.node_.stop_coordinating();
@@ -229,6 +242,8 @@ class RealBroker final : public BrokerProcess {
     const bool writes_backups_;
     std::unique_ptr<remote::RemoteStorage> remote_;
     std::unique_ptr<balance::Balancer> balancer_ = balance::make_balancer(world_.shard(0), node_);
+    std::shared_ptr<LakeAccess> lake_;
+    std::unique_ptr<tables::Tables> tables_;
     runtime::Signal stop_;
     bool serving_ = false;
     bool stopping_ = false;

@@ -67,6 +67,13 @@ std::shared_ptr<const metadata::Image> Desk::image() const {
     return newest;
 }
 
+Task<Outcome<>> Desk::try_to_create(const client::NewTopic& topic) {
+    CLI_CO_TRY(results, co_await client::create_topics(session(), std::vector{topic}, {.timeout = 3s}));
+    if (results.at(0).is_done() || results.at(0).error == protocol::ErrorCode::topic_already_exists)
+        co_return Outcome<>();
+    co_return std::unexpected(results.at(0).failure());
+}
+
 TopicLedger& Desk::enter(const std::string& name, Timestamp since) {
     const metadata::TopicPtr found = image()->find_topic(name);
     MOLDAU_ASSERT(found != nullptr && !stage_.ledger.topics.contains(found->id));

@@ -6,6 +6,8 @@
 #include <memory>
 #include <set>
 
+#include <moldau/client/admin/topics.h>
+
 #include "stage.h"
 
 namespace moldau::sim {
@@ -31,6 +33,8 @@ class Desk {
     /// Returns the newest metadata that a node has; null if none serves.
     std::shared_ptr<const metadata::Image> image() const;
 
+    /// Succeeds also if the topic exists.
+    runtime::Task<client::Outcome<>> try_to_create(const client::NewTopic& topic);
     /// Enters an existing topic into the ledger, without records. Requires: after settle().
     TopicLedger& enter(const std::string& name, Timestamp since);
     /// Takes the settings and partitions that are in force, and opens the topic to writers. Requires: after settle().

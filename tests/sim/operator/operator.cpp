@@ -201,19 +201,12 @@ class Operator {
         if (random_.chance(250)) topic.configs.emplace_back("retention.ms", number(4'000, 20'000));
         if (random_.chance(800)) topic.configs.emplace_back(backup_key, random_.chance(800) ? "true" : "false");
         desk_.begin_step(fmt::format("create: {} with {} replicas and {}", name, topic.replicas, topic.configs));
-        co_await desk_.insist([&] { return try_to_create(topic); });
+        co_await desk_.insist([&] { return desk_.try_to_create(topic); });
         co_await desk_.settle();
         TopicLedger& entered = desk_.enter(name, stage_.now());
         // An unclean election may lose markers.
         entered.takes_transactions = topic.replicas != 2;
         desk_.take_changes(entered);
-    }
-
-    Task<Outcome<>> try_to_create(const client::NewTopic& topic) {
-        CLI_CO_TRY(results, co_await client::create_topics(desk_.session(), std::vector{topic}, {.timeout = 3s}));
-        if (results.at(0).is_done() || results.at(0).error == protocol::ErrorCode::topic_already_exists)
-            co_return Outcome<>();
-        co_return std::unexpected(results.at(0).failure());
     }
 
     Task<> remove(TopicLedger& topic) {

@@ -5,6 +5,7 @@
 #include <moldau/base/log.h>
 
 #include "incidents.h"
+#include "lake.h"
 #include "stage.h"
 
 namespace moldau::sim {
@@ -12,20 +13,25 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The operator causes all faults itself.
-ForcedFeatures no_features() {
+/// With backups, the operator causes all faults itself.
+ForcedFeatures absent_features(OperatorPlay play) {
     ForcedFeatures forced;
-    for (const Feature feature : features_named("all")) forced[feature] = false;
+    for (const Feature feature : features_named(play == OperatorPlay::tables ? "deployment" : "all"))
+        forced[feature] = false;
+    if (play == OperatorPlay::tables) forced.erase(Feature::cut_off);
     return forced;
 }
 
 class OperatorRun {
  public:
-    OperatorRun(const BrokerProgram& program, const RunOptions& options)
-        : options_(options), simulation_(options.seed), program_(program) {
+    OperatorRun(const BrokerProgram& program, const RunOptions& options, OperatorPlay play)
+        : options_(options), play_(play), simulation_(options.seed), program_(program) {
+        if (play == OperatorPlay::tables) stage_.lake = &lake_.emplace(simulation_);
         program_.start = [this, start = program.start](BrokerStart broker) {
-            broker.store = store_.connect(static_cast<SimShard&>(broker.control).incarnation());
-            broker.max_pack_bytes = max_pack_bytes_;
+            const Incarnation process = static_cast<SimShard&>(broker.control).incarnation();
+            broker.store = store_.connect(process);
+            broker.max_pack_bytes = lake_ ? 0 : max_pack_bytes_;
+            if (lake_) broker.lake = lake_->connect(process);
             return start(broker);
         };
         if (options.on_trace) simulation_.on_trace(options.on_trace);
@@ -41,7 +47,7 @@ class OperatorRun {
         stage_.ledger.backs_up_by_default = random_.chance(300);
         stage_.ledger.delay_ms = random_.chance(150) ? 0 : static_cast<std::int64_t>(random_.between(3'000, 40'000));
         start_cluster("old-");
-        for (const auto act : {operate, write_records, write_in_transactions}) add_client(act);
+        for (const auto act : {lake_ ? operate_tables : operate, write_records, write_in_transactions}) add_client(act);
         while (!stage_.is_done && model_.violation().empty()) {
             if (simulation_.now() >= stage_.step_began + time_to_recover) model_.broken("the step does not end");
             simulation_.run_until([this] { return !model_.violation().empty(); }, simulation_.now() + 250ms,
@@ -137,6 +143,7 @@ class OperatorRun {
     }
 
     const RunOptions& options_;
+    const OperatorPlay play_;
     Simulation simulation_;
     BrokerProgram program_;
     SimRandom random_ = simulation_.split("configuration");
@@ -144,8 +151,9 @@ class OperatorRun {
         random_.coin() ? random_.between(2'000, 8'000) : random_.between(8'000, 100'000);
     Network network_{simulation_, {}};
     Model model_;
-    Features features_{simulation_, no_features()};
+    Features features_{simulation_, absent_features(play_)};
     PlainStore store_{simulation_};
+    std::optional<SimLake> lake_;
     std::vector<std::unique_ptr<Cluster>> clusters_;
     SimNode restorer_{simulation_, network_, NodeOptions{.host = "restorer"}};
     Stage stage_{simulation_, model_, store_, restorer_, [this] { replace_cluster(); }};
@@ -154,18 +162,19 @@ class OperatorRun {
 
 class OperatorScenario final : public Scenario {
  public:
-    explicit OperatorScenario(BrokerProgram program) : program_(std::move(program)) {}
+    OperatorScenario(BrokerProgram program, OperatorPlay play) : program_(std::move(program)), play_(play) {}
     std::string_view name() const override { return "operator"; }
-    Report run(const RunOptions& options) override { return OperatorRun(program_, options).run(); }
+    Report run(const RunOptions& options) override { return OperatorRun(program_, options, play_).run(); }
 
  private:
     BrokerProgram program_;
+    OperatorPlay play_;
 };
 
 }  // namespace
 
-std::unique_ptr<Scenario> operator_scenario(BrokerProgram program) {
-    return std::make_unique<OperatorScenario>(std::move(program));
+std::unique_ptr<Scenario> operator_scenario(BrokerProgram program, OperatorPlay play) {
+    return std::make_unique<OperatorScenario>(std::move(program), play);
 }
 
 }  // namespace moldau::sim

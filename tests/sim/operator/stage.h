@@ -13,6 +13,8 @@
 
 namespace moldau::sim {
 
+class SimLake;
+
 /// Outlives all clients.
 struct Stage {
     Simulation& simulation;
@@ -22,6 +24,7 @@ struct Stage {
     std::function<void()> replace_cluster;  ///< ends all nodes for good, and starts new ones
     Deployment* deployment = nullptr;
     ClusterFaults* faults = nullptr;
+    SimLake* lake = nullptr;  ///< only for tables
     Ledger ledger{};
     bool are_writers_stopped = false;
     Serial last_serial = 0;
@@ -60,5 +63,7 @@ runtime::Task<client::Outcome<>> verify_partition(Stage& stage, client::Session&
 
 /// Gives commands among faults, and checks the promises after each. At last it restores a lost cluster.
 runtime::Task<> operate(Stage& stage, runtime::World world);
+/// Gives topics tables, lets faults happen, and checks that each committed record has one row.
+runtime::Task<> operate_tables(Stage& stage, runtime::World world);
 
 }  // namespace moldau::sim
