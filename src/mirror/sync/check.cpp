@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/client/admin/acls.h>
+#include <moldau/client/offsets.h>
 #include <moldau/protocol/messages/metadata.h>
 
 #include "source_offsets.h"
@@ -123,7 +124,19 @@ Task<Outcome<>> list_source_ends(Sessions& sessions, std::shared_ptr<const metad
     std::erase_if(topics, [&](const std::string& name) {
         return !obstacle_at_source(source->topic(name), copies.at(name)).empty();
     });
+    // A replaced leader still names the end of its epoch. Only ListOffsets makes it confirm that it leads (ADR 0017).
+    std::map<TopicPartition, Timestamp> queries;
+    for (const std::string& name : topics)
+        for (const auto& [index, partition] : source->topic(name)->partitions)
+            queries[{name, index}] = client::latest_offset;
+    CLI_CO_TRY(confirmations, co_await ask_leaders_for_offsets(*source, std::move(queries)));
     CLI_CO_TRY(ends, co_await ask_log_ends(*source, std::move(topics)));
+    for (const auto& [name, confirmation] : confirmations) {
+        std::vector<Offset>& of_topic = ends[name.topic];
+        if (confirmation.error != protocol::ErrorCode::none && std::cmp_less(name.partition, of_topic.size()) &&
+            name.partition >= 0)
+            of_topic[static_cast<std::size_t>(name.partition)] = no_offset;
+    }
     for (auto& [name, offsets] : ends) response.source_topics.push_back({name, std::move(offsets), {}, false});
     co_return Outcome<>();
 }
