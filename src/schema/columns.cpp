@@ -75,20 +75,20 @@ Column ColumnFactory::map(const Column& key, FunctionRef<Column()> make) {
 
 Result<> ColumnFactory::check() const {
     if (leaves_ > max_columns)
-        return fail(Errc::unsupported,
-                    fmt::format("the schema needs more than the limit of {} columns; use one with fewer fields, "
-                                "or copy the records as bytes",
-                                max_columns));
+        return fail(Errc::unsupported, fmt::format("the schema needs more than the limit of {} columns", max_columns));
     if (longest_name_bytes_ > max_name_bytes)
         return fail(Errc::unsupported,
-                    fmt::format("the name of a field has {} bytes, more than the limit of {} for a column; shorten it",
+                    fmt::format("the name of a field has {} bytes, more than the limit of {} for a column",
                                 longest_name_bytes_, max_name_bytes));
     return {};
 }
 
 std::vector<parquet::Field> table_fields(std::span<const Column> columns) {
-    return parquet_fields(columns, {"_kafka_partition", "_kafka_offset", "_kafka_timestamp", "_kafka_key",
-                                    "_kafka_headers", "_kafka_raw", "_kafka_error"});
+    // Spark cannot read a table whose columns have the names of Iceberg's metadata columns.
+    return parquet_fields(
+        columns, {"_file", "_pos", "_deleted", "_spec_id", "_partition", "_row_id", "_last_updated_sequence_number",
+                  "_change_type", "_change_ordinal", "_commit_snapshot_id", "_kafka_partition", "_kafka_offset",
+                  "_kafka_timestamp", "_kafka_key", "_kafka_headers", "_kafka_raw", "_kafka_error"});
 }
 
 }  // namespace moldau::schema

@@ -131,6 +131,7 @@ TEST(RowNames, CollidingNamesGetNumbers) {
               avro_record_of({{"id", number}, {"ID", number}, {"Id", number}, {"id_2", number}, {"_Kafka_Key", inner}}))
             .columns(),
         "id int, ID_3 int, Id_4 int, id_2 int, _Kafka_Key_2 struct<_kafka_key int>");
+    EXPECT_EQ(Table(Format::avro, avro_record_of({{"_deleted", number}})).columns(), "_deleted_2 int");
     EXPECT_EQ(Table(Format::json, R"({"properties":{"a.b":{},"a_b":{},"":{},"\u0000":{}}})").columns(),
               "a_b string, a_b_2 string, _ string, __2 string");
 }
