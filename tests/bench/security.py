@@ -55,7 +55,7 @@ def start(name: str, directory: pathlib.Path, authority: secured.Authority, **mo
     broker = (
         apache_kafka.KafkaBroker(heap="1g", is_quick=False, **common)
         if name == "kafka"
-        else moldau_broker.MoldauBroker(**common)
+        else moldau_broker.MoldauBroker(executable=contestants.before if name == "before" else None, **common)
     )
     broker.start()
     broker.plain_address, broker.address, broker.login_port = broker.address, f"127.0.0.1:{ports[2]}", ports[3]
