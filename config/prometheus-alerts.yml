@@ -264,7 +264,7 @@ groups:
           summary: "The balancer cannot make a necessary move; 'moldau balancer status' names the cause"
 
       - alert: MoldauTableDoesNotAdvance
-        expr: max without (state) (moldau_table_state{state=~"failing|paused"}) > 0
+        expr: max without (state) (moldau_table_state{state=~"failing|paused|stalled"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:

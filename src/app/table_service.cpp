@@ -28,6 +28,7 @@ Result<std::unique_ptr<TableService>> TableService::open(BrokerOptions& options,
     service->surroundings_ = {host.wall_time, unpredictable_number};
     service->thread_count_ =
         static_cast<unsigned>(metadata::parse_integer(config.broker_value("moldau.tables.threads").value_or("1")));
+    std::string place(metadata::table_place_prefix);
     if (settings.directory.empty()) {
         MOLDAU_TRY(catalog, lake::open_rest_catalog(settings, disk, host));
         service->catalog_ = std::move(catalog);
@@ -35,7 +36,8 @@ Result<std::unique_ptr<TableService>> TableService::open(BrokerOptions& options,
                    disk, settings.directory, Uuid::from_halves(unpredictable_number(), unpredictable_number()))) {
         service->catalog_ =
             lake::open_directory_catalog(disk, settings.directory, settings.name_space, service->surroundings_);
-        node.further_features.push_back(std::string(metadata::table_directory_prefix) + *marker);
+        service->check_catalog_ = std::bind_front(tables::check_marker, std::ref(disk), settings.directory, *marker);
+        place += *marker;
     } else {
         options.warnings.push_back(
             fmt::format("this broker writes no tables until its next start: "
@@ -43,7 +45,7 @@ Result<std::unique_ptr<TableService>> TableService::open(BrokerOptions& options,
                         marker.error().message));
         return service;
     }
-    node.further_features.emplace_back(metadata::tables_feature);
+    node.further_features = {std::string(metadata::tables_feature), place + "." + settings.name_space};
     options.notes.push_back(fmt::format("tables go to {}", service->catalog_->name()));
     return service;
 }
@@ -56,9 +58,9 @@ void TableService::start(runtime::Shard& first, node::Node& node, runtime::Trans
         reader_.emplace(posix::ShardsOptions{.count = 1, .slow_turn_limit = std::chrono::seconds(1)}).start();
         return (*reader_)[0];
     };
-    tables_ = tables::start_tables(
-        first, node,
-        {catalog_.get(), surroundings_, workers_.get(), thread_count_, start_reader, transport, std::move(brokers)});
+    tables_ = tables::start_tables(first, node,
+                                   {catalog_.get(), surroundings_, workers_.get(), thread_count_, start_reader,
+                                    transport, std::move(brokers), check_catalog_});
 }
 
 runtime::Task<void> TableService::stop() {

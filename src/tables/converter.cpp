@@ -7,13 +7,35 @@
 namespace moldau::tables {
 namespace {
 
-/// Returns the epoch of the last batch that begins before `end`.
-LeaderEpoch epoch_before(ByteView records, Offset end) {
-    LeaderEpoch epoch = no_leader_epoch;
+// A small compressed batch can hold a record that would take gigabytes as a row.
+constexpr std::size_t max_record_bytes = 32 << 20;
+constexpr std::int32_t max_headers = 10'000;
+constexpr std::size_t max_ids_in_lookup = 10'000;
+
+lake::BatchMark mark_of(const protocol::BatchView& batch) {
+    const bool is_whole = batch.count() == batch.next_offset() - batch.base_offset();
+    return {batch.partition_leader_epoch(), is_whole ? batch.max_timestamp() : no_timestamp};
+}
+
+/// A log that was restored from a copy may use an epoch again, so the time counts too.
+bool may_be_same(const lake::BatchMark& one, const lake::BatchMark& other) {
+    const bool has_times = one.max_timestamp != no_timestamp && other.max_timestamp != no_timestamp;
+    return one.epoch == other.epoch && (!has_times || one.max_timestamp == other.max_timestamp);
+}
+
+/// Returns the mark of the last batch that begins before `end`.
+lake::BatchMark mark_before(ByteView records, Offset end) {
+    lake::BatchMark mark;
     protocol::BatchIterator batches(records);
-    for (protocol::BatchView batch; batches.next(batch) && batch.base_offset() < end;)
-        epoch = batch.partition_leader_epoch();
-    return epoch;
+    for (protocol::BatchView batch; batches.next(batch) && batch.base_offset() < end;) mark = mark_of(batch);
+    return mark;
+}
+
+Error column_error(Error error, std::string_view remedy) {
+    if (error.code == Errc::unsupported) error.message += fmt::format(". {}", remedy);
+    // Otherwise the catalog's error would make a bad row.
+    if (error.code == Errc::corrupt) error.code = Errc::io;
+    return error;
 }
 
 }  // namespace
@@ -23,29 +45,30 @@ void skip_deleted(lake::Progress& progress, std::int32_t partition, Offset start
     if (next >= start) return;
     progress.skipped_offsets += start - next;
     progress.last_gap = fmt::format("offsets {} to {} of partition {}", next, start - 1, partition);
-    progress.epochs.erase(partition);
+    progress.batches.erase(partition);
     next = start;
 }
 
 std::unexpected<Error> divergence_of(std::int32_t partition, Offset table_end) {
     return fail(Errc::unsupported,
                 fmt::format("partition {} no longer has the records that the table has before offset {}, as after an "
-                            "unclean election or a mirror's restore. Set another moldau.table.name, which begins a "
+                            "unclean election or a restore. Set another moldau.table.name, which begins a "
                             "new table and leaves this one",
                             partition, table_end));
 }
 
-// A log that was truncated and has grown again has a batch of another epoch there.
+// A log that was truncated and has grown again has another batch there.
 Result<> Converter::check_continuity(const client::FetchedPartition& fetched) {
     skip_deleted(progress_, fetched.index, fetched.from);
     const Offset next = progress_.offsets.at(fetched.index);
-    const auto epoch = progress_.epochs.find(fetched.index);
-    if (epoch == progress_.epochs.end()) return {};
+    const auto last = progress_.batches.find(fetched.index);
+    if (last == progress_.batches.end()) return {};
     protocol::BatchIterator batches(fetched.records);
     for (protocol::BatchView batch; batches.next(batch);) {
         if (batch.next_offset() < next) continue;
-        const LeaderEpoch found = batch.partition_leader_epoch();
-        if (batch.base_offset() < next ? found == epoch->second : found >= epoch->second) break;
+        const lake::BatchMark found = mark_of(batch);
+        if (batch.base_offset() < next ? may_be_same(found, last->second) : found.epoch >= last->second.epoch) break;
+        has_diverged_ = true;
         return divergence_of(fetched.index, next);
     }
     return {};
@@ -53,35 +76,53 @@ Result<> Converter::check_continuity(const client::FetchedPartition& fetched) {
 
 Result<std::set<schema::SchemaId>> Converter::add(const client::FetchedPartition& fetched,
                                                   const registry::Listing& listing) {
+    if (is_out_of_time_) return {};
     MOLDAU_CHECK(check_continuity(fetched));
     Offset& next = progress_.offsets.at(fetched.index);
     const Offset first = next;
     const bool has_schemas = table_.mode == "schema";
     std::set<schema::SchemaId> unknown;
-    std::vector<lake::Header> headers;
     Result<> added;
     const auto take = [&](Offset offset, Timestamp timestamp, const protocol::RecordView& view) {
+        is_out_of_time_ = !has_time_();
+        if (is_out_of_time_) return false;
         std::optional<schema::Framed> framed;
         if (has_schemas && view.value)
             framed = schema::read_prefix(*view.value, validation::find_id_header(view, false));
-        if (framed && !listing.schemas.contains(framed->id) && find_layout(*framed) == nullptr)
+        if (framed && (!unknown.empty() || !listing.schemas.contains(framed->id)) && find_layout(*framed) == nullptr)
             unknown.insert(framed->id);
-        // The walk goes on, so that one look-up covers all ids.
-        if (!unknown.empty()) return true;
-        headers.clear();
-        protocol::HeaderIterator each = view.headers();
-        for (protocol::HeaderView header; each.next(header);) headers.push_back({header.key, header.value});
-        const lake::Record record{fetched.index, offset, timestamp, view.key, view.value, headers};
-        added = framed ? add_framed(record, *framed, listing) : add_unframed(record);
+        // The walk goes on, so that one look-up covers many ids.
+        if (!unknown.empty()) return unknown.size() < max_ids_in_lookup;
+        added = add_record({fetched.index, offset, timestamp}, view, framed, listing);
         if (added) next = offset + 1;
         return added.has_value();
     };
     const Result<> read = records_.read(fetched.records, first, fetched.aborted, take);
-    if (read && added && unknown.empty()) next = std::max(next, client::end_of_batches(fetched.records, next));
-    if (next > first) progress_.epochs[fetched.index] = epoch_before(fetched.records, next);
+    if (read && added && unknown.empty() && !is_out_of_time_)
+        next = std::max(next, client::end_of_batches(fetched.records, next));
+    if (next > first) progress_.batches[fetched.index] = mark_before(fetched.records, next);
     MOLDAU_CHECK(added);
     if (!read) return fail(Errc::io, fmt::format("partition {}: {}", fetched.index, read.error().message));
+    if (is_out_of_time_) unknown.clear();
     return unknown;
+}
+
+Result<> Converter::add_record(lake::Record record, const protocol::RecordView& view,
+                               const std::optional<schema::Framed>& framed, const registry::Listing& listing) {
+    const std::size_t size =
+        view.key.value_or(ByteView()).size() + view.value.value_or(ByteView()).size() + view.header_bytes.size();
+    if (size > max_record_bytes)
+        return add_bad(record,
+                       fmt::format("the record has more than {} MiB, so none of it is kept", max_record_bytes >> 20));
+    record.key = view.key;
+    record.value = view.value;
+    if (view.header_count > max_headers)
+        return add_bad(record, fmt::format("the record has more than {} headers, which are not kept", max_headers));
+    headers_.clear();
+    protocol::HeaderIterator headers = view.headers();
+    for (protocol::HeaderView header; headers.next(header);) headers_.push_back({header.key, header.value});
+    record.headers = headers_;
+    return framed ? add_framed(record, *framed, listing) : add_unframed(record);
 }
 
 Converter::Layout* Converter::find_layout(const schema::Framed& framed) {
@@ -99,17 +140,16 @@ Result<Converter::Layout*> Converter::make_layout(const schema::Framed& framed, 
     const std::string subject =
         validation::subject_of(table_.strategy, table_.topic, false, listed.schema.get(), framed);
     if (!listed.subjects.contains(subject) && !listed.former_subjects.contains(subject))
-        return fail(Errc::corrupt, fmt::format("schema {} is not in subject '{}'", id, subject));
+        return fail(
+            Errc::corrupt,
+            fmt::format("schema {} is not in subject '{}'; see the topic's confluent.value.subject.name.strategy", id,
+                        subject));
     auto reader = schema::make_row_reader(listed.schema, framed);
     if (!reader && reader.error().code != Errc::unsupported) return fail(Errc::corrupt, reader.error().message);
-    if (!reader)
-        return fail(Errc::unsupported, fmt::format("schema {}: {}; moldau.table.mode=bytes copies such records", id,
-                                                   reader.error().message));
+    constexpr std::string_view remedy = "Another moldau.table.name with moldau.table.mode=bytes takes all records";
+    if (!reader) return std::unexpected(column_error(std::move(reader).error().within("schema " + id), remedy));
     auto columns = writer_.add_columns((*reader)->columns());
-    // The catalog's errors must not make a bad row.
-    if (!columns)
-        return fail(columns.error().code == Errc::corrupt ? Errc::io : columns.error().code,
-                    fmt::format("schema {}: {}", id, columns.error().message));
+    if (!columns) return std::unexpected(column_error(std::move(columns).error().within("schema " + id), remedy));
     Accepted& accepted = accepted_[framed.id];
     accepted.schema = listed.schema;
     return &(accepted.layouts[listed.schema->message_of(framed)] = {std::move(*reader), std::move(*columns)});
@@ -123,8 +163,8 @@ Result<> Converter::add_framed(const lake::Record& record, const schema::Framed&
     if (!layout) return std::unexpected(std::move(layout).error());
     Result<schema::Row> row = (*layout)->reader->read(framed);
     if (row) return writer_.add_row(record, *(*layout)->columns, std::move(row->values), !row->is_exact);
-    return add_bad(record, fmt::format("the value does not fit schema {}: {:.300}", schema::id_text(framed.id),
-                                       row.error().message));
+    return add_bad(record, fmt::format("the value does not fit schema {}", schema::id_text(framed.id)),
+                   row.error().message);
 }
 
 Result<> Converter::add_unframed(const lake::Record& record) {
@@ -132,9 +172,11 @@ Result<> Converter::add_unframed(const lake::Record& record) {
     if (table_.mode == "schema") return add_bad(record, "the value has no schema id");
     const bool is_text = table_.mode == "text";
     if (!value_column_) {
-        MOLDAU_TRY(columns,
-                   writer_.add_columns({{"value", 0, is_text ? parquet::Kind::string : parquet::Kind::binary}}));
-        value_column_ = std::move(columns);
+        auto columns = writer_.add_columns({{"value", 0, is_text ? parquet::Kind::string : parquet::Kind::binary}});
+        if (!columns)
+            return std::unexpected(
+                column_error(columns.error(), "Or set the former moldau.table.mode, or another moldau.table.name"));
+        value_column_ = std::move(*columns);
     }
     const std::string_view value = text_of(*record.value);
     if (is_text && !is_utf8(value)) return add_bad(record, "the value is not UTF-8");
@@ -143,8 +185,9 @@ Result<> Converter::add_unframed(const lake::Record& record) {
     return writer_.add_row(record, *value_column_, std::move(values), false);
 }
 
-Result<> Converter::add_bad(const lake::Record& record, std::string_view reason) {
-    MOLDAU_CHECK(writer_.add_bad_row(record, reason));
+Result<> Converter::add_bad(const lake::Record& record, std::string_view reason, std::string_view detail) {
+    MOLDAU_CHECK(writer_.add_bad_row(record, fmt::format("{}{}{:.300}", reason, detail.empty() ? "" : ": ", detail)));
+    last_bad_record_ = reason;
     ++progress_.bad_records;
     return {};
 }

@@ -2,6 +2,7 @@
 // Turns fetched records into the rows of a table, and moves its progress past them. Owned by a round; one worker uses
 // it at a time.
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -24,12 +25,20 @@ std::unexpected<Error> divergence_of(std::int32_t partition, Offset table_end);
 
 class Converter {
  public:
-    /// All three must outlive it. `progress` has an offset for each partition that is fetched.
-    Converter(const metadata::Table& table, lake::TableWriter& writer, lake::Progress& progress)
-        : table_(table), writer_(writer), progress_(progress) {}
+    /// The references must outlive it. `progress` has an offset for each partition that is fetched. It adds no more
+    /// records once `has_time` has returned false.
+    Converter(const metadata::Table& table, lake::TableWriter& writer, lake::Progress& progress,
+              std::function<bool()> has_time)
+        : table_(table), writer_(writer), progress_(progress), has_time_(std::move(has_time)) {}
+
+    /// Returns whether an error was that of divergence_of().
+    bool has_diverged() const { return has_diverged_; }
+    bool is_out_of_time() const { return is_out_of_time_; }
+    /// Returns its reason without anything of its content; an empty text if there was none.
+    const std::string& last_bad_record() const { return last_bad_record_; }
 
     /// Adds the records from the progress on, up to the first one whose schema must be looked up. Returns the ids for
-    /// `listing` in the next call, or none if all records were added. `listing` must be more recent than the records.
+    /// `listing` in the next call, or none if no record needs them. `listing` must be more recent than the records.
     /// After an error, too, the progress covers exactly the rows that were added.
     Result<std::set<schema::SchemaId>> add(const client::FetchedPartition& fetched, const registry::Listing& listing);
 
@@ -49,13 +58,20 @@ class Converter {
     Layout* find_layout(const schema::Framed& framed);
     /// Errc::corrupt gives the reason for a bad row.
     Result<Layout*> make_layout(const schema::Framed& framed, const registry::ListedSchema& listed);
+    Result<> add_record(lake::Record record, const protocol::RecordView& view,
+                        const std::optional<schema::Framed>& framed, const registry::Listing& listing);
     Result<> add_framed(const lake::Record& record, const schema::Framed& framed, const registry::Listing& listing);
     Result<> add_unframed(const lake::Record& record);
-    Result<> add_bad(const lake::Record& record, std::string_view reason);
+    Result<> add_bad(const lake::Record& record, std::string_view reason, std::string_view detail = {});
 
     const metadata::Table& table_;
     lake::TableWriter& writer_;
     lake::Progress& progress_;
+    std::function<bool()> has_time_;
+    bool has_diverged_ = false;
+    bool is_out_of_time_ = false;
+    std::string last_bad_record_;
+    std::vector<lake::Header> headers_;
     client::RecordsReader records_;
     std::map<schema::SchemaId, Accepted> accepted_;
     std::shared_ptr<const lake::Columns> value_column_;

@@ -2,10 +2,21 @@
 #include <moldau/tables/tables.h>
 
 namespace moldau::tables {
+namespace {
+
+constexpr std::string_view marker_file = ".moldau-tables";
+
+Result<std::string> read_marker(runtime::Disk& disk, const std::string& path) {
+    constexpr std::uint64_t max_marker_bytes = 100;
+    MOLDAU_TRY(content, runtime::read_whole(disk, path, max_marker_bytes));
+    if (const auto marker = Uuid::parse(metadata::trimmed(text_of(content)))) return marker->to_string();
+    return fail(Errc::invalid, fmt::format("{} is damaged; remove it, and restart all brokers that use it", path));
+}
+
+}  // namespace
 
 Result<std::string> mark_directory(runtime::Disk& disk, const std::string& directory, const Uuid& new_marker) {
-    constexpr std::uint64_t max_marker_bytes = 100;
-    const std::string path = runtime::join_path(directory, ".moldau-tables");
+    const std::string path = runtime::join_path(directory, marker_file);
     MOLDAU_TRY(is_marked, disk.exists(path));
     if (!is_marked) {
         const std::string draft = fmt::format("{}.{}", path, new_marker);
@@ -18,9 +29,16 @@ Result<std::string> mark_directory(runtime::Disk& disk, const std::string& direc
         }
         MOLDAU_CHECK(disk.sync_directory(directory));
     }
-    MOLDAU_TRY(content, runtime::read_whole(disk, path, max_marker_bytes));
-    if (const auto marker = Uuid::parse(metadata::trimmed(text_of(content)))) return marker->to_string();
-    return fail(Errc::invalid, fmt::format("{} is damaged; remove it, and restart all brokers that use it", path));
+    return read_marker(disk, path);
+}
+
+Result<> check_marker(runtime::Disk& disk, const std::string& directory, const std::string& marker) {
+    const Result<std::string> found = read_marker(disk, runtime::join_path(directory, marker_file));
+    if (found == marker) return {};
+    if (!found && found.error().code != Errc::not_found) return std::unexpected(found.error());
+    return fail(Errc::invalid, fmt::format("{} is not the directory that the broker had at its start, because its file "
+                                           "{} is missing or differs; mount it again",
+                                           directory, marker_file));
 }
 
 }  // namespace moldau::tables

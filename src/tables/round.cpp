@@ -12,8 +12,9 @@ using runtime::Task;
 namespace {
 
 constexpr runtime::Duration request_timeout = std::chrono::seconds(10);
-/// Other tables then get their turn.
+/// Of a round, from its first records on.
 constexpr runtime::Duration longest_reading = std::chrono::minutes(1);
+constexpr runtime::Duration longest_reading_beside_others = std::chrono::seconds(5);
 /// A partition that delivers nothing for so long has no leader, or its remote storage fails.
 constexpr runtime::Duration longest_silence = std::chrono::seconds(20);
 constexpr std::int32_t max_fetch_bytes = 8 << 20;
@@ -37,13 +38,26 @@ class Round {
           shard_(rounds.shard_),
           order_(std::move(order)),
           table_(order_.table),
-          work_(std::move(order_.pending)),
           session_(shard_, rounds.connector_, {{rounds.options_.brokers.bootstrap}, request_timeout}) {}
 
     Task<RoundResult> run() {
-        const Result<> done = co_await advance();
-        const Outcome<> stored = co_await store_report(done);
-        if (done && !stored) set_failure(cluster_error(stored.error()).error());
+        client::GroupClient groups(session_, [](const std::string&) {});
+        client::TableReport& report = result_.report;
+        const auto former = co_await client::fetch_table_report(groups, table_);
+        if (former) {
+            report = *former;
+            // The evidence of a divergence may be deleted later, so the pause lasts.
+            if (!report.has_diverged) set_state(co_await advance());
+            // Partition 0 holds the report.
+            report.offsets.try_emplace(0, 0);
+            report.writer = order_.broker;
+            report.time = shard_.clock().wall_time();
+            const Outcome<> stored = co_await client::store_table_report(groups, table_, report);
+            if (!stored && report.reason.empty()) set_state(cluster_error(stored.error()));
+        } else {
+            set_state(cluster_error(former.error()));
+        }
+        result_.pending = std::move(order_.pending);
         session_.close();
         co_return std::move(result_);
     }
@@ -60,29 +74,60 @@ class Round {
     }
 
     Task<Result<>> advance() {
-        if (order_.obstacle) {
-            result_.pending = std::move(work_);
-            co_return std::unexpected(*order_.obstacle);
+        if (order_.obstacle) co_return std::unexpected(*order_.obstacle);
+        if (order_.pending.writer) {
+            work_ = std::move(order_.pending);
+            if (Result<> committed = co_await commit(); !committed) co_return committed;
         }
-        if (work_.writer) {
-            result_.has_more = true;
-            co_return co_await commit();
-        }
-        const Options& options = rounds_.options_;
-        MOLDAU_ASSERT(options.catalog != nullptr);
-        auto opened = co_await on_worker([&] {
-            return lake::TableWriter::open(*options.catalog, table_.name, table_.topic_id.to_string(),
-                                           options.surroundings);
-        });
-        if (!opened) co_return std::unexpected(std::move(opened).error());
-        work_ = {std::move(*opened)};
-        loaded_ = work_.progress = work_.writer->progress();
-        result_.report.location = work_.writer->location();
+        if (Result<> opened = co_await on_worker([this] { return open_table(); }); !opened) co_return opened;
+        // The report has the offsets as loaded, not as committed: a faulty catalog may accept two commits and keep the
+        // other one.
+        client::TableReport& report = result_.report;
+        report.uuid = work_.writer->uuid();
+        report.location = work_.writer->location();
+        report.offsets = work_.progress.offsets;
+        report.bad_records = work_.progress.bad_records;
+        report.skipped_offsets = work_.progress.skipped_offsets;
+        report.last_gap = work_.progress.last_gap;
         if (order_.only_reports) co_return Result<>();
         const Result<> copied = co_await copy();
         // The rows before a failure are committed too.
         const Result<> committed = rounds_.is_stopped_ ? Result<>() : co_await commit();
         co_return copied ? committed : copied;
+    }
+
+    /// Retention has gone on for the table of the last report, so no other one may take its place unnoticed.
+    Result<> open_table() {
+        const Options& options = rounds_.options_;
+        MOLDAU_ASSERT(options.catalog != nullptr);
+        MOLDAU_CHECK(options.check_catalog());
+        const client::TableReport& former = result_.report;
+        const bool must_exist = !former.uuid.empty();
+        auto opened = lake::TableWriter::open(*options.catalog, table_.name, table_.topic_id.to_string(),
+                                              options.surroundings, must_exist);
+        if (must_exist && (opened ? (*opened)->uuid() != former.uuid : opened.error().code == Errc::not_found))
+            return fail(Errc::unsupported,
+                        fmt::format("{} no longer has the table that was at {}. Bring it back, or correct the settings "
+                                    "of broker {}. To begin again with the records that the topic still has, run "
+                                    "'moldau group delete {}{}'",
+                                    options.catalog->name(), former.location, order_.broker,
+                                    metadata::table_group_prefix, table_.topic));
+        if (!opened) return std::unexpected(std::move(opened).error());
+        work_.writer = std::move(*opened);
+        work_.progress = work_.writer->progress();
+        return {};
+    }
+
+    /// A diverged log has other records than the table before its offsets, and a new table will need them.
+    void hold_all_records() {
+        result_.report.has_diverged = true;
+        for (auto& [index, offset] : result_.report.offsets) offset = Offset(0);
+    }
+
+    /// Also on a worker.
+    bool has_time() const {
+        const runtime::Duration limit = *order_.should_yield ? longest_reading_beside_others : longest_reading;
+        return !rounds_.is_stopped_ && (!reading_since_ || shard_.now() - *reading_since_ < limit);
     }
 
     Task<Result<>> copy() {
@@ -103,9 +148,12 @@ class Round {
         Offsets positions;
         for (const auto& [index, start] : *starts) {
             const Offset next = progress.offsets.try_emplace(index, 0).first->second;
-            if (next > ends->at(index)) co_return divergence_of(index, next);
+            if (next > ends->at(index)) {
+                hold_all_records();
+                co_return divergence_of(index, next);
+            }
             skip_deleted(progress, index, start);
-            // The last copied batch is read again, because its epoch shows whether the log still has it.
+            // The last copied batch is read again, to see whether the log still has it.
             if (std::max(next, start) < ends->at(index)) positions[index] = std::max(next - 1, start);
         }
         if (positions.empty()) co_return Result<>();
@@ -127,13 +175,12 @@ class Round {
     }
 
     Task<Result<>> read_all() {
-        Converter converter(table_, *work_.writer, work_.progress);
+        Converter converter(table_, *work_.writer, work_.progress, [this] { return has_time(); });
         std::string notice = "no records arrive; see 'moldau cluster health'";
         consumer_->on_notice([&notice](const std::string& line) { notice = line; });
-        const runtime::TimePoint deadline = shard_.now() + longest_reading;
         Result<> read;
         bool is_silent = false;
-        while (read && !rounds_.is_stopped_ && shard_.now() < deadline) {
+        while (read && !converter.is_out_of_time() && has_time()) {
             const auto timer = shard_.timers().add(shard_.now() + longest_silence, [&] {
                 is_silent = true;
                 consumer_->stop();
@@ -142,8 +189,11 @@ class Round {
             shard_.timers().cancel(timer);
             if (!fetched) read = cluster_error(fetched.error());
             if (!fetched || !*fetched) break;
+            reading_since_ = reading_since_.value_or(shard_.now());
             read = co_await convert(converter, **fetched);
         }
+        if (converter.has_diverged()) hold_all_records();
+        if (!converter.last_bad_record().empty()) result_.report.last_bad_record = converter.last_bad_record();
         consumer_->on_notice([](const std::string&) {});
         co_return read&& is_silent ? fail(Errc::timed_out, notice) : read;
     }
@@ -162,7 +212,7 @@ class Round {
             // A schema that was just registered must not make a bad row, so the look-up needs proof.
             auto found = co_await rounds_.schemas().find(table_.context, *unknown, true);
             if (!found) co_return fail(Errc::io, "the schemas cannot be read: " + found.error().message);
-            listing.schemas.merge(found->schemas);
+            listing = std::move(*found);
         }
         co_return Result<>();
     }
@@ -171,12 +221,12 @@ class Round {
         const lake::Progress before = work_.writer->progress();
         const Result<lake::Commit> done = co_await on_worker([this] { return work_.writer->commit(work_.progress); });
         if (!done) {
-            result_.pending = std::move(work_);
+            order_.pending = std::move(work_);
             co_return std::unexpected(done.error());
         }
         if (done->upkeep_failure)
             log::warn("table {}: its old snapshots stay for now: {}", table_.name, done->upkeep_failure->message);
-        result_.written_bytes = work_.writer->written_bytes();
+        result_.written_bytes += work_.writer->written_bytes();
         if (done->outcome != lake::Commit::Outcome::committed) {
             result_.has_more = true;
             co_return Result<>();
@@ -190,32 +240,12 @@ class Round {
         co_return Result<>();
     }
 
-    void set_failure(const Error& error) {
-        result_.report.state = needs_operator(error) ? client::table_state::paused : client::table_state::failing;
-        result_.report.reason = error.message;
-    }
-
-    /// Stores the offsets as loaded, not as committed: a faulty catalog may accept two commits and keep the other one.
-    Task<Outcome<>> store_report(Result<> done) {
-        client::GroupClient groups(session_, [](const std::string&) {});
-        client::TableReport& report = result_.report;
-        Outcome<client::TableReport> former = client::TableReport();
-        if (loaded_) {
-            report.offsets = loaded_->offsets;
-            report.bad_records = loaded_->bad_records;
-            report.skipped_offsets = loaded_->skipped_offsets;
-            report.last_gap = loaded_->last_gap;
-        } else if (former = co_await client::fetch_table_report(groups, table_); former) {
-            report = *former;
-        }
-        report.offsets.try_emplace(0, 0);
-        report.writer = order_.broker;
-        report.time = shard_.clock().wall_time();
-        report.state = client::table_state::running;
-        report.reason.clear();
-        if (!done) set_failure(done.error());
-        if (!former) co_return std::unexpected(former.error());
-        co_return co_await client::store_table_report(groups, table_, report);
+    void set_state(const Result<>& outcome) {
+        namespace state = client::table_state;
+        result_.report.state = outcome                           ? state::running
+                               : needs_operator(outcome.error()) ? state::paused
+                                                                 : state::failing;
+        result_.report.reason = outcome ? "" : outcome.error().message;
     }
 
     Rounds& rounds_;
@@ -225,7 +255,7 @@ class Round {
     PendingCommit work_;
     client::Session session_;
     client::Consumer* consumer_ = nullptr;  ///< while it reads
-    std::optional<lake::Progress> loaded_;
+    std::optional<runtime::TimePoint> reading_since_;
     RoundResult result_;
 };
 

@@ -2,6 +2,7 @@
 // One round of a table: loads it, copies the new records, commits them, and stores a report. On the thread of the
 // tables. Workers convert the records and call the catalog.
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <set>
@@ -26,6 +27,8 @@ struct RoundOrder {
     bool only_reports = false;
     std::optional<Error> obstacle{};  ///< to report, instead of using the catalog
     PendingCommit pending{};
+    /// Set while another table waits for its round, or once this broker no longer writes this one.
+    std::shared_ptr<const std::atomic<bool>> should_yield;
 };
 
 struct RoundResult {
@@ -58,7 +61,7 @@ class Rounds {
     client::NetConnector connector_;
     std::unique_ptr<registry::Directory> schemas_;  ///< null until a record has a schema
     std::vector<Round*> running_;
-    bool is_stopped_ = false;
+    std::atomic<bool> is_stopped_ = false;  ///< workers read it
 };
 
 }  // namespace moldau::tables

@@ -16,6 +16,7 @@ namespace table_state = client::table_state;
 constexpr runtime::Duration tick = std::chrono::seconds(1);
 constexpr runtime::Duration shortest_pause = std::chrono::seconds(1);
 constexpr runtime::Duration longest_retry_pause = std::chrono::seconds(30);
+constexpr runtime::Duration longest_round = std::chrono::minutes(10);
 
 /// A table that this broker writes.
 struct Written {
@@ -24,7 +25,9 @@ struct Written {
     runtime::TimePoint report_at = runtime::never;  ///< of a round that only reports the last commit
     runtime::Duration retry_pause = shortest_pause;
     bool is_running = false;
+    runtime::TimePoint began_at{};  ///< of the last round
     PendingCommit pending{};
+    std::shared_ptr<std::atomic<bool>> should_yield = std::make_shared<std::atomic<bool>>();
     client::TableReport report{};
     std::int64_t copied_offsets = 0;
     std::uint64_t written_bytes = 0;
@@ -87,6 +90,7 @@ class BrokerTables final : public Tables {
         while (!is_stopped_) {
             if (configs_ != image().configs || brokers_ != image().brokers || topics_ != image().topics_by_name)
                 follow_metadata();
+            report_stalls();
             co_await changed_.wait(std::min(start_due_rounds(), shard_.now() + tick));
         }
     }
@@ -103,18 +107,36 @@ class BrokerTables final : public Tables {
             const bool is_same = former != written_.end() && former->second->table == table;
             written[table.topic] = is_same ? former->second : std::make_shared<Written>(table, shard_.now());
         }
+        for (const auto& [topic, former] : written_)
+            if (!written.contains(topic) || written.at(topic) != former) *former->should_yield = true;
         written_ = std::move(written);
         if (!holds_ && !tables.empty()) holds_.emplace(shard_, node_, options_);
         if (holds_) holds_->follow(std::move(tables));
     }
 
+    void report_stalls() {
+        for (const auto& [topic, each] : written_) {
+            if (!each->is_running || shard_.now() - each->began_at < longest_round) continue;
+            if (std::exchange(each->report.state, table_state::stalled) == table_state::stalled) continue;
+            log::warn("table {} of topic {} is stalled: a call to its catalog or storage hangs, and other tables wait",
+                      each->table.name, topic);
+        }
+    }
+
     /// Returns when the next one is due.
     runtime::TimePoint start_due_rounds() {
-        while (running_ < options_.max_rounds && !written_.empty() && !node_.lacks_lease(shard_)) {
+        while (!written_.empty() && !node_.lacks_lease(shard_)) {
             const std::shared_ptr<Written> next =
                 std::ranges::min_element(written_, {}, [](const auto& each) { return each.second->due_at(); })->second;
             if (next->due_at() > shard_.now()) return next->due_at();
+            if (running_ == options_.max_rounds) {
+                for (const auto& [topic, each] : written_)
+                    if (each->is_running) *each->should_yield = true;
+                break;
+            }
             next->is_running = true;
+            next->began_at = shard_.now();
+            *next->should_yield = false;
             ++running_;
             runtime::spawn(shard_, run_round(next, tasks_.enter()));
         }
@@ -130,15 +152,14 @@ class BrokerTables final : public Tables {
     runtime::Task<void> run_round(std::shared_ptr<Written> written, [[maybe_unused]] runtime::Gate::Hold hold) {
         if (is_stopped_) co_return;
         if (thread_ == nullptr) thread_ = &options_.start_thread();
-        const runtime::TimePoint began = shard_.now();
-        const bool only_reports = began < written->round_at;
-        RoundOrder order{written->table, node_.options().id, only_reports, find_obstacle(),
-                         std::move(written->pending)};
+        const bool only_reports = written->began_at < written->round_at;
+        RoundOrder order{written->table,  node_.options().id,          only_reports,
+                         find_obstacle(), std::move(written->pending), written->should_yield};
         RoundResult result = co_await runtime::run_on(shard_, *thread_, [&] { return rounds().run(std::move(order)); });
         --running_;
         written->is_running = false;
         if (is_stopped_) co_return;
-        if (!only_reports) written->round_at = began + written->table.interval;
+        if (!only_reports) written->round_at = written->began_at + written->table.interval;
         take_result(*written, std::move(result));
         changed_.notify_all();
     }

@@ -3,9 +3,11 @@
 
 import json
 import pathlib
+import shutil
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 
 import integration
 from integration import processes
@@ -80,7 +82,8 @@ class RowsTest(NodeTest):
             finally:
                 writer.kill()
         self.site.write("t", range(2))
-        tables.catch_up(self.site, "t")
+        waiting = {"partition": 0, "next_offset": 4, "lag": unittest.mock.ANY}
+        self.assertGreater(tables.wait_for(self.site, "t", partitions=[waiting])["lag"], 2)
         self.assertEqual(tables.row_count(self.lake, "t"), 3)
         self.site.run("txn", "force-terminate", "b")
         processes.wait_until(lambda: tables.row_count(self.lake, "t") == 5, "the rows after the abort")
@@ -131,6 +134,25 @@ class RowsTest(NodeTest):
         self.assertEqual([tables.row_count(self.lake, name) for name in ("t", "t2")], [5, 9])
 
 
+class NeighbourTest(NodeTest):
+    def test_costly_records_delay_neither_another_table_nor_the_stop(self):
+        tables.create(self.site, "good", "text")
+        tables.create(self.site, "costly", "text")
+        day_ms, count = 86_400_000, 2000
+        with wire.Connection(self.node.port) as connection:
+            for _ in range(100):  # each record needs a file of its own
+                connection.produce("costly", wire.record_batch([b""] * count, timestamp_step=day_ms))
+        processes.wait_until((self.lake / "moldau/costly/data").exists, "the costly round")
+        self.site.write("good", range(3))
+        tables.catch_up(self.site, "good")
+        self.assertGreater(tables.wait_for(self.site, "costly")["lag"], 0)
+
+    def test_record_with_too_many_headers_is_a_bad_row(self):
+        tables.create(self.site, "t", "bytes")
+        integration.kcat(self.node, "-P", "-t", "t", *["-Ha"] * 10_001, stdin=b"value\n")
+        self.assertIn("10000 headers", tables.wait_for(self.site, "t", bad_records=1)["last_bad_record"])
+
+
 class HoldTest(NodeTest):
     def write_segments(self, topic, count=10):
         for number in range(count):
@@ -145,7 +167,8 @@ class HoldTest(NodeTest):
     def lose_the_directory(self, topic):
         tables.catch_up(self.site, topic)
         self.lake.rename(self.lake.with_name("away"))
-        tables.wait_for(self.site, topic, state="paused")
+        self.lake.mkdir()  # as the mount point of a share
+        self.assertIn("mount it again", tables.wait_for(self.site, topic, state="paused")["reason"])
 
     def test_retention_waits_for_the_table_also_after_a_reset_of_its_group(self):
         tables.create(self.site, "t", "text", "retention.ms=1", SMALL_SEGMENTS)
@@ -168,6 +191,68 @@ class HoldTest(NodeTest):
         self.assertEqual(tables.catch_up(self.site, "t")["last_gap"], "offsets 0 to 3 of partition 0")
         self.assertEqual(tables.row_count(self.lake, "t"), 6)
         self.assertEqual([each["kind"] for each in self.site.json("cluster", "health")["notices"]], ["table-gap"])
+
+    def test_lost_table_is_not_replaced_until_its_group_is_deleted(self):
+        tables.create(self.site, "t", "text")
+        self.site.write("t", range(3))
+        tables.catch_up(self.site, "t")
+        self.node.stop()
+        shutil.rmtree(self.lake / "moldau")
+        self.node.start()
+        self.assertIn("group delete moldau-table-t", tables.wait_for(self.site, "t", state="paused")["reason"])
+        self.assertFalse((self.lake / "moldau/t").exists())
+
+        def has_begun_again():
+            self.site.attempt("group", "delete", "moldau-table-t")  # a round in progress may store it again
+            return (self.lake / "moldau/t").exists()
+
+        processes.wait_until(has_begun_again, "a new table")
+        tables.catch_up(self.site, "t")
+        self.assertEqual(tables.row_count(self.lake, "t"), 3)
+
+    def test_node_restored_from_a_copy_pauses_the_table_although_the_log_has_grown_again(self):
+        def write_and_stop(time_ms):
+            with wire.Connection(self.node.port) as connection:
+                connection.produce("t", wire.record_batch([b"v"] * 5, time_ms))
+            tables.catch_up(self.site, "t")
+            self.node.stop()
+
+        tables.create(self.site, "t", "text", "retention.ms=-1")
+        write_and_stop(1000)
+        copy = shutil.copytree(self.node.data, self.node.directory / "copy")
+        self.node.start()
+        write_and_stop(2000)
+        shutil.rmtree(self.node.data)
+        copy.rename(self.node.data)
+        self.node.start()
+        with wire.Connection(self.node.port) as connection:
+            connection.produce("t", wire.record_batch([b"v"] * 20, 3000))
+        self.assertIn("before offset 10", tables.wait_for(self.site, "t", state="paused", lag=25)["reason"])
+        self.site.run("topic", "trim", "t", "--before", 15, "--execute")
+        paused_at = tables.wait_for(self.site, "t")["reported_at"]
+        processes.wait_until(lambda: tables.wait_for(self.site, "t")["reported_at"] > paused_at, "another round")
+        self.assertEqual(tables.wait_for(self.site, "t")["state"], "paused")
+        self.assertEqual(tables.row_count(self.lake, "t"), 10)
+
+    def test_table_whose_uploads_fail_never_reads_running(self):
+        tables.create(self.site, "t", "text")
+        tables.catch_up(self.site, "t")
+        obstacle = self.lake / "moldau/t/data"
+        obstacle.touch()
+        self.site.write("t", range(3))
+        reports = {}
+
+        def has_failed_thrice():
+            status = tables.wait_for(self.site, "t")
+            if reports or status["state"] != "running":
+                reports[status["reported_at"]] = status["state"]
+            return len(reports) >= 3
+
+        processes.wait_until(has_failed_thrice, "three rounds")
+        self.assertNotIn("running", reports.values())
+        obstacle.unlink()
+        tables.catch_up(self.site, "t")
+        self.assertEqual(tables.row_count(self.lake, "t"), 3)
 
     def test_turning_it_off_ends_the_hold_and_leaves_the_table(self):
         tables.create(self.site, "t", "text", "retention.ms=1", SMALL_SEGMENTS)

@@ -20,13 +20,21 @@
 
 namespace moldau::lake {
 
+/// Shows whether a log still has a batch.
+struct BatchMark {
+    LeaderEpoch epoch = no_leader_epoch;
+    Timestamp max_timestamp = no_timestamp;  ///< none if compaction has removed records of it
+
+    friend bool operator==(const BatchMark&, const BatchMark&) = default;
+};
+
 /// The table's properties that a commit sets.
 struct Progress {
-    std::map<std::int32_t, Offset> offsets;        ///< moldau.offsets: the next of each partition; empty in a new table
-    std::int64_t bad_records = 0;                  ///< moldau.bad.records, cumulative
-    std::int64_t skipped_offsets = 0;              ///< moldau.skipped.offsets, cumulative
-    std::string last_gap{};                        ///< moldau.last.gap
-    std::map<std::int32_t, LeaderEpoch> epochs{};  ///< moldau.epochs: of the batch before the offset, if it is known
+    std::map<std::int32_t, Offset> offsets;       ///< moldau.offsets: the next of each partition; empty in a new table
+    std::int64_t bad_records = 0;                 ///< moldau.bad.records, cumulative
+    std::int64_t skipped_offsets = 0;             ///< moldau.skipped.offsets, cumulative
+    std::string last_gap{};                       ///< moldau.last.gap
+    std::map<std::int32_t, BatchMark> batches{};  ///< moldau.batches: the one before each offset, if it is known
 
     friend bool operator==(const Progress&, const Progress&) = default;
 };
@@ -63,9 +71,9 @@ struct Commit {
 
 class TableWriter {
  public:
-    /// Loads the table, or creates it. `catalog` must outlive the writer.
+    /// Loads the table, or creates it unless it `must_exist`: then Errc::not_found. `catalog` must outlive the writer.
     static Result<std::unique_ptr<TableWriter>> open(Catalog& catalog, std::string table, std::string topic_id,
-                                                     Surroundings surroundings);
+                                                     Surroundings surroundings, bool must_exist = false);
     virtual ~TableWriter() = default;
 
     /// Returns it as last loaded from the catalog or confirmed by it. Rows must begin at the offsets that it has after
@@ -73,6 +81,7 @@ class TableWriter {
     virtual const Progress& progress() const = 0;
 
     virtual const std::string& location() const = 0;
+    virtual const std::string& uuid() const = 0;
 
     /// Commits a new schema if `fields` need one. Their ids are ignored. The result stays valid for this writer. After
     /// an error the earlier rows can still be committed.

@@ -23,8 +23,8 @@ inline constexpr std::string_view table_interval_key = "moldau.table.interval.ms
 inline constexpr std::string_view table_hold_feature = "moldau.tables.hold";
 /// The broker has a catalog.
 inline constexpr std::string_view tables_feature = "moldau.tables";
-/// Its catalog is the directory whose marker follows this prefix.
-inline constexpr std::string_view table_directory_prefix = "moldau.tables.directory.";
+/// The place of its tables follows this prefix: the marker of its directory, if it has one, and the namespace.
+inline constexpr std::string_view table_place_prefix = "moldau.tables.in.";
 
 /// The group with a table's offsets and state has this prefix and the topic's name.
 inline constexpr std::string_view table_group_prefix = "moldau-table-";
@@ -50,7 +50,7 @@ std::vector<Table> list_tables(const Image& image);
 /// there is none either.
 NodeId table_writer_of(const Image& image, const TopicId& topic);
 
-/// Fails if no broker has a catalog, or if the brokers have different directories.
+/// Fails if no broker has a catalog, or if running brokers have different places for tables.
 Result<> check_table_catalogs(const Image& image);
 /// Checks a change of the topic's settings, which leads from `before` to `after`.
 Result<> check_table_change(const Image& before, const Image& after, const std::string& topic);

@@ -46,6 +46,7 @@ std::string table_description(const client::TableStatus& status) {
     if (report.writer != no_node) add("Writer", fmt::format("broker {}, as of {}", report.writer, utc(report.time)));
     add("Lag", lag_text(status));
     add("Bad records", fmt::to_string(report.bad_records));
+    add("Last bad one", report.last_bad_record);
     if (report.skipped_offsets > 0)
         add("Skipped", fmt::format("{} deleted offsets; the last gap: {}", report.skipped_offsets, report.last_gap));
     Table partitions({{"PARTITION", Align::right}, {"NEXT OFFSET", Align::right}, {"LAG", Align::right}});

@@ -13,7 +13,7 @@ using runtime::Task;
 namespace {
 
 /// With these limits a report fits into the default of offset.metadata.max.bytes.
-constexpr std::size_t max_report_text_bytes = 1000;
+constexpr std::size_t max_report_text_bytes = 800;
 /// For the rounds of the writer's other tables, and for a change of the writer.
 constexpr std::int64_t report_grace_ms = 10 * 60'000;
 
@@ -37,9 +37,11 @@ std::string report_line(std::string_view key, std::string text) {
 }
 
 std::string encode_report(const TableReport& report) {
-    return fmt::format("writer={}\ntime={}\nstate={}\nbad={}\nskipped={}\n", report.writer, report.time.value(),
-                       report.state, report.bad_records, report.skipped_offsets) +
+    return fmt::format("writer={}\ntime={}\nstate={}\nbad={}\nskipped={}\ndiverged={:d}\n", report.writer,
+                       report.time.value(), report.state, report.bad_records, report.skipped_offsets,
+                       report.has_diverged) +
            report_line("location", report.location) + report_line("gap", report.last_gap) +
+           report_line("uuid", report.uuid) + report_line("error", report.last_bad_record) +
            report_line("reason", report.reason);
 }
 
@@ -55,6 +57,9 @@ void decode_report(std::string_view text, TableReport& report) {
         if (key == "bad") report.bad_records = number;
         if (key == "skipped") report.skipped_offsets = number;
         if (key == "location") report.location = value;
+        if (key == "diverged") report.has_diverged = number != 0;
+        if (key == "uuid") report.uuid = value;
+        if (key == "error") report.last_bad_record = value;
         if (key == "gap") report.last_gap = value;
         if (key == "reason") report.reason = value;
     }
@@ -87,13 +92,14 @@ Task<void> add_lags(Session& session, std::vector<TableStatus>& tables) {
     for (const TableStatus& status : tables) {
         const TopicInfo* topic = session.topic(status.table.topic);
         const auto has_leader = [](const auto& each) { return each.second.leader != no_node; };
+        if (status.report.state == table_state::unknown) continue;
         if (topic == nullptr || !std::ranges::all_of(topic->partitions, has_leader)) continue;
         for (const auto& [index, partition] : topic->partitions) partitions.insert({status.table.topic, index});
     }
     Outage outage(session.shard());
     const auto starts = co_await list_offsets(session, partitions, earliest_offset, false, outage);
     if (!starts) co_return;
-    const auto ends = co_await list_offsets(session, partitions, latest_offset, true, outage);
+    const auto ends = co_await list_offsets(session, partitions, latest_offset, false, outage);
     if (!ends) co_return;
     for (TableStatus& status : tables) {
         const std::string& topic = status.table.topic;
@@ -155,8 +161,12 @@ Task<Outcome<std::vector<TableStatus>>> fetch_tables(Session& session, std::opti
     std::vector<TableStatus> tables;
     GroupClient groups(session, [](const std::string&) {});
     for (metadata::Table& table : settings) {
-        CLI_CO_TRY(report, co_await fetch_table_report(groups, table));
-        TableStatus& status = tables.emplace_back(std::move(table), std::move(report));
+        Outcome<TableReport> report = co_await fetch_table_report(groups, table);
+        if (!report) {
+            report = TableReport{.state = std::string(table_state::unknown), .reason = report.error().message};
+            groups.set_patience({});  // further groups of that coordinator would wait as long
+        }
+        TableStatus& status = tables.emplace_back(std::move(table), std::move(*report));
         const std::int64_t age_ms = session.shard().clock().wall_time() - status.report.time;
         if (status.report.time == no_timestamp || age_ms <= status.table.interval.count() + report_grace_ms) continue;
         status.report.state = table_state::stalled;
@@ -171,7 +181,7 @@ std::vector<Problem> find_table_problems(const std::vector<TableStatus>& tables)
     std::vector<Problem> problems;
     for (const TableStatus& status : tables) {
         const std::string& state = status.report.state;
-        if (state == table_state::running || state == table_state::starting) continue;
+        if (state == table_state::running || state == table_state::starting || state == table_state::unknown) continue;
         const TopicPartitionSet partitions = partitions_of_table(status);
         problems.push_back(
             {.kind = state == table_state::paused ? "table-paused" : "table-failing",
@@ -186,15 +196,28 @@ std::vector<Problem> find_table_problems(const std::vector<TableStatus>& tables)
 
 std::vector<Problem> find_table_notices(const std::vector<TableStatus>& tables) {
     std::vector<Problem> notices;
-    for (const TableStatus& status : tables)
-        if (status.report.skipped_offsets > 0)
-            notices.push_back({.kind = "table-gap",
-                               .message = fmt::format(
-                                   "The table of topic '{}' lacks {} offsets that were deleted before it read "
-                                   "them; the last gap: {}.",
-                                   status.table.topic, status.report.skipped_offsets, visible(status.report.last_gap)),
-                               .remedy = "Raise retention.bytes if that deleted them. Removing the table's property "
-                                         "moldau.skipped.offsets ends this notice."});
+    for (const auto& [table, report, lags] : tables) {
+        if (report.state == table_state::unknown)
+            notices.push_back(
+                {.kind = "unknown",
+                 .message = fmt::format("Could not check the table of topic '{}': {}.", table.topic, report.reason),
+                 .remedy = fmt::format("Run the command again, with Describe on the group {}.", group_of(table))});
+        if (report.state == table_state::starting)
+            notices.push_back(
+                {.kind = "table-starting",
+                 .message = fmt::format("No writer has reported on the table of topic '{}' yet.", table.topic),
+                 .remedy = fmt::format(
+                     "If that lasts, see the brokers' logs. Their user needs Read on the topic and on the group {}.",
+                     group_of(table))});
+        if (report.skipped_offsets > 0)
+            notices.push_back(
+                {.kind = "table-gap",
+                 .message = fmt::format("The table of topic '{}' lacks {} offsets that were deleted before it read "
+                                        "them; the last gap: {}.",
+                                        table.topic, report.skipped_offsets, visible(report.last_gap)),
+                 .remedy = "Trims and retention.bytes do not wait for a table, nor does retention.ms while its mode is "
+                           "off. Removing the table's property moldau.skipped.offsets with an engine ends this note."});
+    }
     return notices;
 }
 
@@ -213,6 +236,7 @@ Json& write_table_status(Json& json, const TableStatus& status) {
         .field("location", report.location)
         .field("lag", status.lag())
         .field("bad_records", report.bad_records)
+        .field("last_bad_record", report.last_bad_record)
         .field("skipped_offsets", report.skipped_offsets)
         .field("last_gap", report.last_gap);
     json.key("partitions").begin_array();

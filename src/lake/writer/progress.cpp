@@ -12,7 +12,7 @@ namespace moldau::lake {
 namespace {
 
 constexpr const char* offsets_property = "moldau.offsets";
-constexpr const char* epochs_property = "moldau.epochs";
+constexpr const char* batches_property = "moldau.batches";
 constexpr const char* bad_records_property = "moldau.bad.records";
 constexpr const char* skipped_offsets_property = "moldau.skipped.offsets";
 constexpr const char* last_gap_property = "moldau.last.gap";
@@ -29,21 +29,23 @@ std::optional<std::map<std::int32_t, Offset>> parse_offsets(std::string_view tex
     return offsets;
 }
 
-/// The key has the offset, so an epoch no longer counts once a user has changed that.
-std::string epoch_key(std::int32_t partition, Offset offset) {
+/// The key has the offset, so a mark no longer counts once a user has changed that.
+std::string batch_key(std::int32_t partition, Offset offset) {
     return fmt::format("{}:{}", partition, offset);
 }
 
-std::map<std::int32_t, LeaderEpoch> parse_epochs(std::string_view text, const std::map<std::int32_t, Offset>& offsets) {
-    std::map<std::int32_t, LeaderEpoch> epochs;
+std::map<std::int32_t, BatchMark> parse_batches(std::string_view text, const std::map<std::int32_t, Offset>& offsets) {
+    std::map<std::int32_t, BatchMark> batches;
     const Result<boost::json::value> json = parse_json(text);
-    if (!json || !json->is_object()) return epochs;
+    if (!json || !json->is_object()) return batches;
     for (const auto& [partition, offset] : offsets) {
-        const boost::json::value* epoch = json->get_object().if_contains(epoch_key(partition, offset));
-        if (epoch != nullptr && epoch->is_int64())
-            epochs[partition] = LeaderEpoch(static_cast<std::int32_t>(epoch->get_int64()));
+        const boost::json::value* entry = json->get_object().if_contains(batch_key(partition, offset));
+        const boost::json::array* pair = entry != nullptr ? entry->if_array() : nullptr;
+        if (pair == nullptr || pair->size() != 2 || !pair->front().is_int64() || !pair->back().is_int64()) continue;
+        batches[partition] = {LeaderEpoch(static_cast<std::int32_t>(pair->front().get_int64())),
+                              Timestamp(pair->back().get_int64())};
     }
-    return epochs;
+    return batches;
 }
 
 Result<> check_topic(const iceberg::TableMetadata& table, std::string_view topic_id) {
@@ -53,10 +55,12 @@ Result<> check_topic(const iceberg::TableMetadata& table, std::string_view topic
                                                    "name, or set the property to {} to append to this table",
                                                    topic_id_property, topic_id));
     if (owner->second != topic_id)
-        return fail(Errc::unsupported,
-                    fmt::format("the table belongs to the topic with the id {:?}, not {}: another topic, or an earlier "
-                                "one of this name; set moldau.table.name to another name",
-                                owner->second, topic_id));
+        return fail(
+            Errc::unsupported,
+            fmt::format("the table belongs to the topic with the id {:?}, not {:?}: another topic, or an earlier "
+                        "one of this name; set moldau.table.name to another name. If this topic was restored "
+                        "from that one's backup, set the table's property moldau.topic.id to the new id instead",
+                        owner->second, topic_id));
     return {};
 }
 
@@ -66,12 +70,14 @@ iceberg::Properties properties_of(const Progress& progress) {
     Json offsets;
     offsets.begin_object();
     for (const auto& [partition, offset] : progress.offsets) offsets.field(fmt::to_string(partition), offset.value());
-    Json epochs;
-    epochs.begin_object();
-    for (const auto& [partition, epoch] : progress.epochs)
-        epochs.field(epoch_key(partition, progress.offsets.at(partition)), epoch.value());
+    Json batches;
+    batches.begin_object();
+    for (const auto& [partition, batch] : progress.batches) {
+        batches.key(batch_key(partition, progress.offsets.at(partition)));
+        batches.begin_array().value(batch.epoch.value()).value(batch.max_timestamp.value()).end_array();
+    }
     return {{offsets_property, offsets.end_object().take()},
-            {epochs_property, epochs.end_object().take()},
+            {batches_property, batches.end_object().take()},
             {bad_records_property, fmt::to_string(progress.bad_records)},
             {skipped_offsets_property, fmt::to_string(progress.skipped_offsets)},
             {last_gap_property, progress.last_gap}};
@@ -92,10 +98,10 @@ Result<Progress> read_progress(const iceberg::TableMetadata& table, std::string_
                     fmt::format("the table's property {} is missing or malformed; set it to each "
                                 "partition's highest _kafka_offset plus 1, as in {{\"0\":42,\"1\":7}}",
                                 offsets_property));
-    auto epochs = parse_epochs(text_or(epochs_property, ""), *offsets);
+    auto batches = parse_batches(text_or(batches_property, ""), *offsets);
     return Progress{std::move(*offsets), table.number_property(bad_records_property, 0),
                     table.number_property(skipped_offsets_property, 0), text_or(last_gap_property, ""),
-                    std::move(epochs)};
+                    std::move(batches)};
 }
 
 }  // namespace moldau::lake

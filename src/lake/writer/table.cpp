@@ -51,9 +51,9 @@ Table::Table(Catalog& catalog, std::string name, std::string topic_id, Surroundi
       topic_id_(std::move(topic_id)),
       surroundings_(std::move(surroundings)) {}
 
-Result<> Table::load_or_create() {
+Result<> Table::load_or_create(bool must_exist) {
     Result<LoadedTable> loaded = catalog_.load(name_);
-    if (!loaded && loaded.error().code == Errc::not_found) {
+    if (!loaded && loaded.error().code == Errc::not_found && !must_exist) {
         MOLDAU_TRY(request, new_table_request(name_, topic_id_));
         loaded = catalog_.create(name_, request);
         if (!loaded && loaded.error().code == Errc::exists) loaded = catalog_.load(name_);

@@ -26,7 +26,7 @@ class Table {
 
     Table(Catalog& catalog, std::string name, std::string topic_id, Surroundings surroundings);
 
-    Result<> load_or_create();
+    Result<> load_or_create(bool must_exist);
     /// Loads the table again if it is stale.
     Result<> refresh();
     /// After an error the table is stale.

@@ -24,6 +24,7 @@ class RoundWriter final : public TableWriter {
 
     const Progress& progress() const override { return table_.progress(); }
     const std::string& location() const override { return table_.metadata().location; }
+    const std::string& uuid() const override { return table_.metadata().uuid; }
     std::uint64_t written_bytes() const override {
         return static_cast<std::uint64_t>(committed_bytes_ + files_->uploaded().size_bytes);
     }
@@ -158,9 +159,9 @@ class RoundWriter final : public TableWriter {
 }  // namespace
 
 Result<std::unique_ptr<TableWriter>> TableWriter::open(Catalog& catalog, std::string table, std::string topic_id,
-                                                       Surroundings surroundings) {
+                                                       Surroundings surroundings, bool must_exist) {
     Table loaded(catalog, std::move(table), std::move(topic_id), std::move(surroundings));
-    MOLDAU_CHECK(loaded.load_or_create());
+    MOLDAU_CHECK(loaded.load_or_create(must_exist));
     MOLDAU_TRY(kafka_columns, loaded.add_columns(kafka_fields()));
     return std::make_unique<RoundWriter>(std::move(loaded), std::move(kafka_columns));
 }

@@ -30,9 +30,9 @@ std::uint64_t writer_rank(const TopicId& topic, NodeId broker) {
     return rank;
 }
 
-std::string_view table_directory_of(const std::vector<SupportedFeature>& features) {
+std::string_view table_place_of(const std::vector<SupportedFeature>& features) {
     for (const SupportedFeature& feature : features)
-        if (feature.name.starts_with(table_directory_prefix)) return feature.name;
+        if (feature.name.starts_with(table_place_prefix)) return feature.name;
     return {};
 }
 
@@ -47,7 +47,8 @@ Result<> check_nodes_hold(const auto& nodes) {
 }
 
 Result<> check_new_table(const Image& image, const std::string& topic) {
-    if (is_broker_state(topic)) return fail(Errc::invalid, "an internal topic cannot have a table");
+    if (is_broker_state(topic) || topic == registry_topic)
+        return fail(Errc::invalid, "an internal topic cannot have a table");
     MOLDAU_CHECK(check_nodes_hold(image.brokers));
     MOLDAU_CHECK(check_nodes_hold(image.controllers));
     return check_table_catalogs(image);
@@ -90,18 +91,22 @@ NodeId table_writer_of(const Image& image, const TopicId& topic) {
 }
 
 Result<> check_table_catalogs(const Image& image) {
+    bool has_catalog = false;
     std::optional<std::pair<NodeId, std::string_view>> first;
     for (const auto& [id, broker] : image.brokers) {
         if (!announces(broker.features, tables_feature)) continue;
-        const std::string_view directory = table_directory_of(broker.features);
-        if (!first) first.emplace(id, directory);
-        if (first->second != directory)
-            return fail(Errc::unsupported,
-                        fmt::format("brokers {} and {} do not share their moldau.tables.directory. Give all the same "
-                                    "mount or the same catalog, and restart them (docs/TABLES.md)",
-                                    first->first, id));
+        has_catalog = true;
+        if (broker.fenced) continue;
+        const std::string_view place = table_place_of(broker.features);
+        if (!first) first.emplace(id, place);
+        if (first->second != place)
+            return fail(
+                Errc::unsupported,
+                fmt::format("brokers {} and {} do not share their moldau.tables.directory, or have different "
+                            "values of moldau.tables.namespace. Correct that, and restart them (docs/TABLES.md)",
+                            first->first, id));
     }
-    if (first) return {};
+    if (has_catalog) return {};
     return fail(Errc::unsupported,
                 "no broker has a catalog. Set moldau.tables.catalog.uri or moldau.tables.directory on one, and restart "
                 "it (docs/TABLES.md)");

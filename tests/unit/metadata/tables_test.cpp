@@ -55,13 +55,15 @@ TEST_F(TablesTest, ModeNeedsACatalogAndNodesThatHoldRecords) {
 }
 
 TEST_F(TablesTest, BrokersMustShareTheirDirectory) {
-    add_broker(1, {table_hold_feature, tables_feature, "moldau.tables.directory.a"});
-    add_broker(2, {table_hold_feature, tables_feature, "moldau.tables.directory.a"});
+    add_broker(1, {table_hold_feature, tables_feature, "moldau.tables.in.a"});
+    add_broker(2, {table_hold_feature, tables_feature, "moldau.tables.in.a"});
     EXPECT_EQ(rejection("t", text_mode), "");
-    add_broker(3, {table_hold_feature, tables_feature, "moldau.tables.directory.b"});
+    add_broker(3, {table_hold_feature, tables_feature, "moldau.tables.in.b"});
     EXPECT_TRUE(rejection("t", text_mode).contains("brokers 1 and 3 do not share"));
     add_broker(3, {table_hold_feature, tables_feature});
     EXPECT_FALSE(check_table_catalogs(image)) << "one has a REST catalog";
+    add_broker(3, {table_hold_feature, tables_feature}, true);
+    EXPECT_TRUE(check_table_catalogs(image)) << "it is stopped";
 }
 
 TEST_F(TablesTest, WritersShareTheTablesAndOnlyThoseOfALostOneMove) {

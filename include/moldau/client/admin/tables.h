@@ -20,6 +20,7 @@ inline constexpr std::string_view running = "running";
 inline constexpr std::string_view failing = "failing";  ///< a later round may succeed by itself
 inline constexpr std::string_view paused = "paused";    ///< an operator must act
 inline constexpr std::string_view stalled = "stalled";  ///< the writer's report is overdue
+inline constexpr std::string_view unknown = "unknown";  ///< the report cannot be read
 }  // namespace table_state
 
 struct TableReport {
@@ -28,10 +29,13 @@ struct TableReport {
     std::string state{table_state::starting};
     std::string reason{};  ///< with the remedy, unless it is running
     std::string location{};
+    std::string uuid{};                        ///< of the table that has the offsets
     std::map<std::int32_t, Offset> offsets{};  ///< the table has the records before them
     std::int64_t bad_records = 0;
+    std::string last_bad_record{};  ///< its reason, without anything of its content
     std::int64_t skipped_offsets = 0;
     std::string last_gap{};
+    bool has_diverged = false;  ///< the topic has lost records of the table; the offsets are then 0
 };
 
 /// Leaves out the offsets that no writer of this table has stored.
@@ -53,7 +57,7 @@ struct TableStatus {
 runtime::Task<Outcome<std::vector<TableStatus>>> fetch_tables(Session& session, std::optional<std::string> topic = {});
 
 std::vector<Problem> find_table_problems(const std::vector<TableStatus>& tables);
-/// Returns one for each table that lacks deleted records.
+/// Returns one for each table that lacks deleted records, or whose state is unknown.
 std::vector<Problem> find_table_notices(const std::vector<TableStatus>& tables);
 /// Writes an object.
 Json& write_table_status(Json& json, const TableStatus& status);
