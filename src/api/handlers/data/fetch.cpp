@@ -138,7 +138,9 @@ class FetchOperation {
         bool is_first_read = true;
     };
 
-    /// Reads partitions of one shard, as far as the response has room now.
+    /// Reads partitions of the calling shard, up to `left` bytes. Requires: their entries have waiters.
+    std::vector<ReadOutcome> read_here(std::span<Order> orders, bool at_least_one, std::int64_t left);
+    /// The same on their shard, as far as the response has room now.
     runtime::Task<std::vector<ReadOutcome>> read_on_shard(std::span<Order> orders, bool at_least_one);
     /// Returns how many of the first shards can be read together, because the response has room for all that they may
     /// return. At least one.
@@ -325,33 +327,44 @@ std::size_t FetchOperation::count_fitting(std::span<const std::vector<Order>> by
     return by_shard.size();
 }
 
-runtime::Task<std::vector<ReadOutcome>> FetchOperation::read_on_shard(std::span<Order> orders, bool at_least_one) {
-    for (Order& order : orders) waiter_at(session_, *order.entry, order.located.partition);
-    auto read_all = [this, orders, at_least_one, left = budget_ - bytes_]() mutable {
-        std::vector<ReadOutcome> outcomes;
-        outcomes.reserve(orders.size());
-        for (Order& order : orders) {
-            ReadRequest wanted = read_request(*order.entry);
-            wanted.max_bytes = static_cast<std::size_t>(
-                std::clamp<std::int64_t>(order.entry->max_bytes, 0, std::max<std::int64_t>(left, 0)));
-            wanted.at_least_one = at_least_one;
-            wanted.replaced_bytes = order.replaced_bytes;
-            if (std::exchange(order.is_first_read, false)) order.located.partition->count_fetch_request();
-            outcomes.push_back(order.located.partition->read(wanted, order.entry->waiter));
-            if (outcomes.back().records) {
-                left -= static_cast<std::int64_t>(outcomes.back().records->size_bytes);
-                at_least_one = false;
-            }
+std::vector<ReadOutcome> FetchOperation::read_here(std::span<Order> orders, bool at_least_one, std::int64_t left) {
+    std::vector<ReadOutcome> outcomes;
+    outcomes.reserve(orders.size());
+    for (Order& order : orders) {
+        ReadRequest wanted = read_request(*order.entry);
+        wanted.max_bytes = static_cast<std::size_t>(
+            std::clamp<std::int64_t>(order.entry->max_bytes, 0, std::max<std::int64_t>(left, 0)));
+        wanted.at_least_one = at_least_one;
+        wanted.replaced_bytes = order.replaced_bytes;
+        if (std::exchange(order.is_first_read, false)) order.located.partition->count_fetch_request();
+        outcomes.push_back(order.located.partition->read(wanted, order.entry->waiter));
+        if (outcomes.back().records) {
+            left -= static_cast<std::int64_t>(outcomes.back().records->size_bytes);
+            at_least_one = false;
         }
-        return outcomes;
-    };
-    return runtime::call_on(shell_.shard, orders.front().located.partition->shard(), read_all);
+    }
+    return outcomes;
+}
+
+runtime::Task<std::vector<ReadOutcome>> FetchOperation::read_on_shard(std::span<Order> orders, bool at_least_one) {
+    return runtime::call_on(
+        shell_.shard, orders.front().located.partition->shard(),
+        [this, orders, at_least_one, left = budget_ - bytes_] { return read_here(orders, at_least_one, left); });
 }
 
 runtime::Task<bool> FetchOperation::read_together(std::span<std::vector<Order>> by_shard) {
-    std::vector<runtime::Task<std::vector<ReadOutcome>>> reads;
-    for (std::vector<Order>& orders : by_shard) reads.push_back(read_on_shard(orders, reads.empty() && bytes_ == 0));
-    std::vector<std::vector<ReadOutcome>> outcomes = co_await runtime::all(shell_.shard, std::move(reads));
+    for (std::vector<Order>& orders : by_shard)
+        for (Order& order : orders) waiter_at(session_, *order.entry, order.located.partition);
+    std::vector<std::vector<ReadOutcome>> outcomes;
+    // Coroutines cost more than a read that finds no records, so the usual case needs none.
+    if (by_shard.size() == 1 && &by_shard.front().front().located.partition->shard() == &shell_.shard) {
+        outcomes.push_back(read_here(by_shard.front(), bytes_ == 0, budget_ - bytes_));
+    } else {
+        std::vector<runtime::Task<std::vector<ReadOutcome>>> reads;
+        for (std::vector<Order>& orders : by_shard)
+            reads.push_back(read_on_shard(orders, reads.empty() && bytes_ == 0));
+        outcomes = co_await runtime::all(shell_.shard, std::move(reads));
+    }
     bool room_came_back = false;
     for (std::size_t shard = 0; shard < by_shard.size(); ++shard) {
         for (std::size_t i = 0; i < by_shard[shard].size(); ++i) {
@@ -616,9 +629,8 @@ Answer<net::Response> fetch(Call& call, FetchRequest& request) {
         if (call.shell.node.lacks_lease(call.shard()))
             request.max_wait_ms = std::min(request.max_wait_ms, max_wait_without_lease_ms);
     }
-    FetchAnswer answer = co_await runtime::run_on(call.shard(), where->shard, [where, &call, &request, &patience] {
-        return run_fetch(*where, call, request, *patience);
-    });
+    const auto run = [where, &call, &request, &patience] { return run_fetch(*where, call, request, *patience); };
+    FetchAnswer answer = co_await (where == &call.shell ? run() : runtime::run_on(call.shard(), where->shard, run));
     peer.on_input_end = {};
     peer.on_next_request = {};
     peer.fetch_answered_at = call.shard().now();
