@@ -14,8 +14,8 @@ from integration import processes
 
 # isort: split
 import console_api
-import secured
 import iceberg_tables as tables
+import secured
 import wire
 from mirrors import Site
 from schema_registry import Registry, avro_record, framed

@@ -18,10 +18,10 @@ import interop
 import client_packages
 import iceberg_catalog
 import iceberg_readers
+import iceberg_tables as tables
 import moldau_broker
 import processes
 import soak
-import iceberg_tables as tables
 from cluster import Cluster
 from mirrors import Site
 from schema_registry import Registry
@@ -30,7 +30,11 @@ KILLS, BYTES = (20, 2_000_000_000) if soak.IS_SOAK else (4, 50_000_000)
 PARTITIONS, RETENTION_S, INTERVAL_S = 6, 3, 1
 WAIT_S = 300
 FIELDS = [{"name": "serial", "type": "long"}, {"name": "text", "type": "string"}]
-EXTRAS = {1: [], 2: [{"name": "extra", "type": "int", "default": 0}], 3: [{"name": "extra", "type": "long", "default": 0}]}
+EXTRAS = {
+    1: [],
+    2: [{"name": "extra", "type": "int", "default": 0}],
+    3: [{"name": "extra", "type": "long", "default": 0}],
+}
 ROWS = "SELECT _kafka_partition p, _kafka_offset o, serial s, md5(text) t, extra e, md5(_kafka_raw) r FROM t"
 
 
@@ -60,7 +64,9 @@ class ClusterTest(unittest.TestCase):
         node.start()
         node.server.wait_for_line(moldau_broker.START_LINE)
         self.cluster.wait_until_complete()
-        schemas = {n: json.dumps({"type": "record", "name": "r", "fields": FIELDS + more}) for n, more in EXTRAS.items()}
+        schemas = {
+            n: json.dumps({"type": "record", "name": "r", "fields": FIELDS + more}) for n, more in EXTRAS.items()
+        }
         return {version: registry.register("t-value", text) for version, text in schemas.items()}
 
     def writer(self):
@@ -76,9 +82,21 @@ class ClusterTest(unittest.TestCase):
 
     def test_three_engines_find_each_committed_offset_once(self):
         ids = self.register_schemas()
-        limits = f"retention.ms={RETENTION_S * 1000}", "segment.ms=1000", f"moldau.table.interval.ms={INTERVAL_S * 1000}"
-        self.site.run("topic", "create", "t", "--partitions", PARTITIONS, "-c", "moldau.table.mode=schema",
-                      *(f"--config={each}" for each in limits))
+        limits = (
+            f"retention.ms={RETENTION_S * 1000}",
+            "segment.ms=1000",
+            f"moldau.table.interval.ms={INTERVAL_S * 1000}",
+        )
+        self.site.run(
+            "topic",
+            "create",
+            "t",
+            "--partitions",
+            PARTITIONS,
+            "-c",
+            "moldau.table.mode=schema",
+            *(f"--config={each}" for each in limits),
+        )
         ledger = self.directory / "ledger"
         script = client_packages.CLIENTS / "librdkafka/table_writer.py"
         command = [client_packages.python("librdkafka"), script, self.cluster.bootstrap, "t", str(PARTITIONS), ledger]
@@ -113,7 +131,12 @@ class ClusterTest(unittest.TestCase):
 
     def test_truncated_log_pauses_the_table_although_it_has_grown_again(self):
         self.has_faults = False
-        settings = "unclean.leader.election.enable=true", "min.insync.replicas=1", "moldau.table.mode=text", tables.OFTEN
+        settings = (
+            "unclean.leader.election.enable=true",
+            "min.insync.replicas=1",
+            "moldau.table.mode=text",
+            tables.OFTEN,
+        )
         self.site.run("topic", "create", "t", "--replication-factor", 2, *(f"--config={each}" for each in settings))
         self.cluster.wait_until_in_sync("t")
         replicas = self.site.json("topic", "describe", "t")[0]["partitions"][0]["replicas"]
