@@ -120,7 +120,7 @@ class Versions {
     }
 
     Result<std::string> write_draft(std::int64_t number, std::string_view content) {
-        const std::string path = path_of(fmt::format("v{}.{:016x}{}", number, surroundings_.random(), draft_suffix));
+        std::string path = path_of(fmt::format("v{}.{:016x}{}", number, surroundings_.random(), draft_suffix));
         MOLDAU_TRY(file, disk_.open(path, runtime::OpenMode::create_new));
         Result<> written = file->write_at(std::array{bytes_of(content)}, 0);
         if (written) written = file->sync();

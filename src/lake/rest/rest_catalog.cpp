@@ -94,7 +94,7 @@ Result<RestCatalog::SharedConfiguration> RestCatalog::configuration() {
         (reply_member(reply.body, "defaults") == nullptr && reply_member(reply.body, "overrides") == nullptr))
         return fail(Errc::invalid, fmt::format("{}: it is no Iceberg REST catalog ({}); {}", name(), reply.summary,
                                                check_catalog_uri));
-    const auto fresh = std::make_shared<const Configuration>(parse_configuration(reply.body));
+    auto fresh = std::make_shared<const Configuration>(parse_configuration(reply.body));
     configuration_.with([&fresh](SharedConfiguration& each) { each = fresh; });
     return fresh;
 }

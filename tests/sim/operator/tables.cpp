@@ -2,6 +2,7 @@
 
 #include <moldau/client/admin/tables.h>
 #include <moldau/client/admin/topics.h>
+#include <moldau/client/offsets.h>
 
 #include "desk.h"
 #include "lake.h"

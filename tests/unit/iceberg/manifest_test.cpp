@@ -26,7 +26,8 @@ std::string compress_block(const std::string& codec, const Bytes& block) {
         output.resize(ZSTD_compress(output.data(), output.size(), block.data(), block.size(), 1));
     }
     if (codec == "snappy") {
-        snappy::Compress(text_of(block).data(), block.size(), &output);
+        const std::string input(text_of(block));
+        snappy::Compress(input.data(), input.size(), &output);
         const auto checksum = static_cast<std::uint32_t>(crc32_z(0, block.data(), block.size()));
         for (const int shift : {24, 16, 8, 0}) output += static_cast<char>(checksum >> shift);
     }

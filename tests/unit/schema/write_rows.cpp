@@ -30,8 +30,7 @@ Result<SchemaPtr> read_schema(const boost::json::value& request) {
 }
 
 Result<Bytes> write_rows(const std::string& input) {
-    MOLDAU_TRY(object, parse_json(input));
-    const boost::json::value request = object;
+    MOLDAU_TRY(request, parse_json(input));
     MOLDAU_TRY(schema, read_schema(request));
     std::vector<std::string> records;
     for (const auto& text : request.at("records").as_array())
