@@ -108,7 +108,8 @@ class DelayTest(Deleting):
 
 class LeftoversTest(Deleting):
     def test_objects_of_a_deleted_topic_are_a_finding_only_if_no_broker_will_remove_them(self):
-        self.start(**{DELAY: HOUR_MS})
+        # A kill during a backup would leave a temporary file, which is a finding too.
+        self.start(**{DELAY: HOUR_MS, "moldau.remote.backup.interval.ms": 0})
         for topic in ("t", "pending", "kept"):
             self.fill(topic)
         self.site.run("topic", "delete", "pending")
