@@ -153,7 +153,7 @@ class MetadataEditor {
         const auto is_removed = [this](const JsonValue& element) {
             return removed_.contains(integer_member(element, "snapshot-id").value_or(-1));
         };
-        // No requirement can say that there is no new tag.
+        // Another engine may have added a tag since the table was loaded. Iceberg's requirements cannot detect that.
         for (const auto& [name, reference] : object_member(json_, "refs"))
             if (is_removed(reference)) return conflict("a branch or tag names an expired snapshot");
         for (const char* name : {"snapshots", "statistics", "partition-statistics"}) {
