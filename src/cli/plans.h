@@ -81,6 +81,7 @@ struct TopicAlter {
     KeyValues add;
     std::vector<std::string> remove;
     bool dry_run = false;
+    bool accepts_loss = false;  ///< of the records that a table lacks when its mode is turned off
 };
 
 struct TopicDelete {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <moldau/client/admin/acls.h>
+#include <moldau/client/admin/table_losses.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/config/rule_keys.h>
 #include <moldau/declared/broker_requests.h>
@@ -99,6 +100,16 @@ class ChangeSender {
 
     Task<Outcome<>> change_settings() { return alter(select_settings(changes_.settings, false)); }
     Task<Outcome<>> change_rules() { return alter(select_settings(changes_.settings, true)); }
+
+    Task<Outcome<>> check_tables() {
+        for (const SettingsChange& change : changes_.settings) {
+            KeyValues added;
+            for (const auto& [key, setting] : change.set) added.emplace_back(key, setting.value.value_or(""));
+            const Outcome<> checked = co_await check_table_release(session_, change.entity, added, change.removed);
+            if (!checked) refuse(change.place, checked.error());
+        }
+        co_return Outcome<>();
+    }
 
     Task<Outcome<>> alter(std::vector<SettingsChange> settings) {
         const auto records_of = [](const SettingsChange& each) {
@@ -262,7 +273,7 @@ class ChangeSender {
 Task<Outcome<std::vector<Failure>>> validate_changes(Session& session, const BrokerChanges& changes) {
     ChangeSender sender(session, changes, true);
     std::vector steps{&ChangeSender::change_settings, &ChangeSender::create_topics, &ChangeSender::grow_topics,
-                      &ChangeSender::change_quotas, &ChangeSender::change_rules};
+                      &ChangeSender::change_quotas,   &ChangeSender::change_rules,  &ChangeSender::check_tables};
     co_return co_await sender.run(std::move(steps));
 }
 

@@ -186,11 +186,15 @@ class HoldTest(NodeTest):
         tables.create(self.site, "t", "text")
         self.lose_the_directory("t")
         self.site.write("t", range(10))
-        self.site.run("topic", "trim", "t", "--before", 4, "--execute")
+        for flags in ((), ("--execute",)):
+            done = self.site.attempt("topic", "trim", "t", "--before", 4, *flags)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertIn("table of topic 't' lacks up to 4 of these records", done.stderr)
         self.lake.with_name("away").rename(self.lake)
         self.assertEqual(tables.catch_up(self.site, "t")["last_gap"], "offsets 0 to 3 of partition 0")
         self.assertEqual(tables.row_count(self.lake, "t"), 6)
         self.assertEqual([each["kind"] for each in self.site.json("cluster", "health")["notices"]], ["table-gap"])
+        self.assertEqual(self.site.attempt("topic", "trim", "t", "--before", 10).stderr, "")
 
     def test_lost_table_is_not_replaced_until_its_group_is_deleted(self):
         tables.create(self.site, "t", "text")
@@ -254,14 +258,37 @@ class HoldTest(NodeTest):
         tables.catch_up(self.site, "t")
         self.assertEqual(tables.row_count(self.lake, "t"), 3)
 
-    def test_turning_it_off_ends_the_hold_and_leaves_the_table(self):
+    def test_turning_it_off_needs_a_flag_while_it_holds_records_and_leaves_the_table(self):
         tables.create(self.site, "t", "text", "retention.ms=1", SMALL_SEGMENTS)
         self.lose_the_directory("t")
         self.write_segments("t")
-        self.site.run("topic", "alter", "t", "--add", "moldau.table.mode=off")
+        declared = self.lake.with_name("topics.yaml")
+        declared.write_text("topics: [{name: t, config: {retention.ms: 1}}]")
+        off = ("--add", "moldau.table.mode=off")
+        for command in (
+            ("topic", "alter", "t", *off),
+            ("topic", "alter", "t", "--add", "moldau.table.mode= off,retention.ms=-1,cleanup.policy=compact"),
+            ("config", "alter", "--topic", "t", "--delete", "moldau.table.mode"),
+            ("apply", "-f", declared, "--prune", "--execute"),
+        ):
+            self.assertRegex(self.site.rejects(*command), "lacks up to 10 records.*--accept-loss")
+        console = console_api.Console(console_api.url_of(self.node.server))
+        with self.assertRaisesRegex(console_api.RejectedError, "lacks up to 10 records"):
+            console.post("configs/change", kind="topic", name="t", key="moldau.table.mode")
+        self.site.run("topic", "alter", "t", "--add", "moldau.table.mode=off,retention.ms=-1", "--dry-run")
+        self.wait_for_retention_pass()
+        self.assertEqual(len(self.site.read("t")), 10)
+        self.site.run("topic", "alter", "t", *off, "--accept-loss")
         processes.wait_until(lambda: not self.site.read("t"), "the retention")
         self.assertEqual(self.site.json("table", "list"), [])
         self.assertEqual(tables.row_count(self.lake.with_name("away"), "t"), 0)
+
+    def test_table_that_lacks_only_records_within_the_retention_is_turned_off_without_a_flag(self):
+        tables.create(self.site, "t", "text")
+        self.lose_the_directory("t")
+        self.site.write("t", range(10))
+        self.site.run("topic", "alter", "t", "--delete", "moldau.table.mode")
+        self.assertEqual(self.site.json("table", "list"), [])
 
 
 class RightsTest(NodeTest):
@@ -287,6 +314,7 @@ class RightsTest(NodeTest):
         alice.run(*change, f"moldau.table.mode=text,{tables.OFTEN}")
         tables.catch_up(admin, "t")
         self.assertEqual(tables.row_count(self.lake, "t"), 3)
+        self.assertRegex(alice.rejects(*change, "moldau.table.mode=off"), "cannot be checked.*moldau-table-t")
 
 
 class SetupTest(unittest.TestCase):

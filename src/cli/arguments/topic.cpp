@@ -80,6 +80,8 @@ void define_alter(CLI::App& topic, Plan& plan) {
         ->check(whole_number(1));
     add_changes(command, asked->add, asked->remove);
     command.add_flag("--dry-run", asked->dry_run, "Check only, change nothing");
+    command.add_flag("--accept-loss", asked->accepts_loss,
+                     "Turn off a table although retention or compaction may then remove records that it lacks");
     auto replication = std::make_shared<TopicReplication>();
     auto* factor = command
                        .add_option("-r,--replication-factor", replication->factor,

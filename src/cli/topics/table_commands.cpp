@@ -52,7 +52,7 @@ std::string table_description(const client::TableStatus& status) {
     Table partitions({{"PARTITION", Align::right}, {"NEXT OFFSET", Align::right}, {"LAG", Align::right}});
     for (const auto& [index, offset] : report.offsets)
         partitions.add({fmt::to_string(index), fmt::to_string(offset),
-                        status.lags.contains(index) ? fmt::to_string(status.lags.at(index)) : "-"});
+                        status.lacking.contains(index) ? fmt::to_string(status.lacking.at(index).count()) : "-"});
     return partitions.empty() ? text : text + "\n" + partitions.text();
 }
 

@@ -1,5 +1,6 @@
 #include <moldau/base/json.h>
 #include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/table_losses.h>
 #include <moldau/client/admin/topics.h>
 
 #include "../commands.h"
@@ -13,6 +14,8 @@ namespace {
 /// All changes to one topic, or none.
 runtime::Task<Outcome<>> alter_one(Session& session, const TopicAlter& asked, std::string name) {
     const bool changes_settings = !asked.add.empty() || !asked.remove.empty();
+    if (!asked.accepts_loss)
+        CLI_CO_CHECK(co_await check_table_release(session, {ConfigEntity::Kind::topic, name}, asked.add, asked.remove));
     // What is refused then leaves the settings as they are.
     if (changes_settings && asked.partitions)
         CLI_CO_CHECK(co_await add_partitions(session, name, *asked.partitions, true));

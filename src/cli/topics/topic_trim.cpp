@@ -1,6 +1,7 @@
 #include <moldau/base/json.h>
 #include <moldau/client/admin/delete_records.h>
 #include <moldau/client/admin/log_offsets.h>
+#include <moldau/client/admin/table_losses.h>
 #include <moldau/client/offsets.h>
 #include <moldau/runtime/disk.h>
 
@@ -121,10 +122,14 @@ CommandTask topic_trim(const Context& context, const TopicTrim& asked) {
     auto steps = co_await find_steps(context, asked, outage);
     if (!steps) co_return context.report(steps.error());
     ExitCode code = refuse_out_of_range(context, *steps);
+    PartitionOffsets new_starts;
+    for (const TrimStep& step : *steps)
+        if (step.records() > 0) new_starts[step.partition] = step.new_start;
+    for (const auto& [topic, count] : co_await count_trimmed_rows(context.session, new_starts))
+        context.note(
+            "moldau: warning: the table of topic '{}' lacks up to {} of these records, and skips them after the trim",
+            topic, count);
     if (asked.execute) {
-        PartitionOffsets new_starts;
-        for (const TrimStep& step : *steps)
-            if (step.records() > 0) new_starts[step.partition] = step.new_start;
         const auto failures = co_await delete_records(context.session, std::move(new_starts), outage);
         for (const auto& [partition, failure] : failures) code = first_failure(code, context.report(failure));
         std::erase_if(*steps, [&failures](const TrimStep& step) { return failures.contains(step.partition); });

@@ -107,7 +107,7 @@ Task<void> add_lags(Session& session, std::vector<TableStatus>& tables) {
             const auto copied = status.report.offsets.find(end->first.partition);
             const Offset next =
                 std::max(starts->at(end->first), copied != status.report.offsets.end() ? copied->second : Offset(0));
-            status.lags[end->first.partition] = std::max<std::int64_t>(end->second - next, 0);
+            status.lacking.insert({end->first.partition, {next, std::max(next, end->second)}});
         }
     }
 }
@@ -150,9 +150,9 @@ Task<Outcome<>> store_table_report(GroupClient& groups, metadata::Table table, T
 }
 
 std::optional<std::int64_t> TableStatus::lag() const {
-    if (lags.empty()) return std::nullopt;
+    if (lacking.empty()) return std::nullopt;
     std::int64_t sum = 0;
-    for (const auto& [index, count] : lags) sum += count;
+    for (const auto& [index, offsets] : lacking) sum += offsets.count();
     return sum;
 }
 
@@ -196,7 +196,7 @@ std::vector<Problem> find_table_problems(const std::vector<TableStatus>& tables)
 
 std::vector<Problem> find_table_notices(const std::vector<TableStatus>& tables) {
     std::vector<Problem> notices;
-    for (const auto& [table, report, lags] : tables) {
+    for (const auto& [table, report, lacking] : tables) {
         if (report.state == table_state::unknown)
             notices.push_back(
                 {.kind = "unknown",
@@ -241,11 +241,11 @@ Json& write_table_status(Json& json, const TableStatus& status) {
         .field("last_gap", report.last_gap);
     json.key("partitions").begin_array();
     for (const auto& [index, offset] : report.offsets) {
-        const auto lag = status.lags.find(index);
+        const auto lacking = status.lacking.find(index);
         json.begin_object()
             .field("partition", index)
             .field("next_offset", offset.value())
-            .field("lag", lag != status.lags.end() ? std::optional(lag->second) : std::nullopt)
+            .field("lag", lacking != status.lacking.end() ? std::optional(lacking->second.count()) : std::nullopt)
             .end_object();
     }
     return json.end_array().end_object();

@@ -44,10 +44,17 @@ runtime::Task<Outcome<TableReport>> fetch_table_report(GroupClient& groups, meta
 runtime::Task<Outcome<>> store_table_report(GroupClient& groups, metadata::Table table, TableReport report);
 
 struct TableStatus {
+    /// The offsets that a log has and the table lacks.
+    struct Lacking {
+        Offset begin;
+        Offset end;  ///< exclusive, and not before `begin`
+
+        std::int64_t count() const { return end - begin; }
+    };
+
     metadata::Table table;
     TableReport report;
-    /// The offsets that the table lacks in each partition. Empty if a partition has no leader.
-    std::map<std::int32_t, std::int64_t> lags{};
+    std::map<std::int32_t, Lacking> lacking{};  ///< by partition; empty if one has no leader
 
     std::optional<std::int64_t> lag() const;
 };
