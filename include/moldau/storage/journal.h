@@ -85,10 +85,10 @@ class Journal : public std::enable_shared_from_this<Journal> {
     /// Returns the size to which a file may grow now.
     std::uint64_t allowed_file_bytes() const;
     void write_pending();
-    /// Returns the submissions of the next group; none when the writer is to end.
-    std::vector<Submission> take_group();
+    /// Moves the submissions of the next group into `group_`. Returns false when the writer is to end.
+    bool take_group();
     void linger(const JournalLinger::Wait& wait);
-    Result<Pin> write_group(const std::vector<Submission>& group);
+    Result<Pin> write_group();
     /// Writes zeros until the file has at least `size_bytes`, because a sync of overwritten blocks changes no metadata.
     Result<> grow(File& file, std::uint64_t size_bytes);
     /// Begins the next generation in the other file, with room for a group of `group_bytes`.
@@ -103,6 +103,8 @@ class Journal : public std::enable_shared_from_this<Journal> {
 
     // Only the writer uses the rest.
     std::array<File, journal_file_names.size()> files_;  // by generation modulo 2
+    std::vector<Submission> group_;                      // a member, so that its memory is reused
+    std::vector<ByteView> parts_;                        // of the group's write; likewise
     JournalLinger linger_{options_.max_linger};
     runtime::TimePoint written_at_{};
     JournalGroupId next_;

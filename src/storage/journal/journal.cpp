@@ -64,20 +64,21 @@ void Journal::submit(Bytes entries, std::size_t appends, runtime::Shard& home, D
 }
 
 void Journal::write_pending() {
-    for (auto group = take_group(); !group.empty(); group = take_group()) {
-        const runtime::Clock& clock = group.front().home->clock();
+    while (take_group()) {
+        const runtime::Clock& clock = group_.front().home->clock();
         const runtime::TimePoint begin = clock.now();
-        const Result<Pin> pin = failure_ ? std::unexpected(*failure_) : write_group(group);
+        const Result<Pin> pin = failure_ ? std::unexpected(*failure_) : write_group();
         if (!pin && !is_shortage(pin.error())) failure_ = pin.error();
         const runtime::Duration pause = begin - std::exchange(written_at_, clock.now());
         const runtime::Duration took = written_at_ - begin;
         slow_writes_ = slow_writes_ << 1 | (took >= std::max(slow_write_time, pause) ? 1U : 0U);
         std::size_t written = 0;
-        for (const Submission& each : group) written += each.appends;
+        for (const Submission& each : group_) written += each.appends;
         // Before the results are posted, because their producers may return at once.
         const JournalLinger::Wait wait = linger_.on_written(
             took, written, shared_.with([](const Shared& shared) { return shared.pending_appends; }));
-        for (Submission& each : group) each.home->post([done = std::move(each.done), pin]() mutable { done(pin); });
+        for (Submission& each : group_) each.home->post([done = std::move(each.done), pin]() mutable { done(pin); });
+        group_.clear();
         if (wait.appends > 0) linger(wait);
     }
 }
@@ -90,30 +91,29 @@ void Journal::linger(const JournalLinger::Wait& wait) {
     if (lacks_appends) disk_.pause_journal_write(gathered_, wait.time);
 }
 
-std::vector<Journal::Submission> Journal::take_group() {
+bool Journal::take_group() {
     return shared_.with([this](Shared& shared) {
-        MOLDAU_ASSERT(shared.has_writer);
-        std::vector<Submission> group;
+        MOLDAU_ASSERT(shared.has_writer && group_.empty());
         std::uint64_t size = journal_file_header_bytes + journal_group_header_bytes;
         for (Submission& each : shared.pending) {
             size += each.entries.size();
-            if (!group.empty() && size > allowed_file_bytes()) break;
+            if (!group_.empty() && size > allowed_file_bytes()) break;
             shared.pending_appends -= each.appends;
-            group.push_back(std::move(each));
+            group_.push_back(std::move(each));
         }
-        shared.pending.erase(shared.pending.begin(), shared.pending.begin() + std::ssize(group));
+        shared.pending.erase(shared.pending.begin(), shared.pending.begin() + std::ssize(group_));
         shared.awaited_appends = 0;
-        shared.has_writer = !group.empty();
-        return group;
+        shared.has_writer = !group_.empty();
+        return shared.has_writer;
     });
 }
 
-Result<Journal::Pin> Journal::write_group(const std::vector<Submission>& group) {
-    MOLDAU_ASSERT(!group.empty() && !failure_);
-    std::vector<ByteView> parts(1);  // the header comes first
+Result<Journal::Pin> Journal::write_group() {
+    MOLDAU_ASSERT(!group_.empty() && !failure_);
+    parts_.assign(1, {});  // the header comes first
     std::uint64_t size = journal_group_header_bytes;
-    for (const Submission& each : group) {
-        parts.emplace_back(each.entries);
+    for (const Submission& each : group_) {
+        parts_.emplace_back(each.entries);
         size += each.entries.size();
     }
     const Result<> room = current_ ? grow(files_[next_.generation % 2], position_ + size) : Result<>();
@@ -123,10 +123,10 @@ Result<Journal::Pin> Journal::write_group(const std::vector<Submission>& group) 
     MOLDAU_ASSERT(current_ && *current_ == next_.generation);
     MOLDAU_ASSERT(position_ >= journal_file_header_bytes);
     MOLDAU_ASSERT(position_ + size <= files_[next_.generation % 2].size_bytes);
-    const auto header = encode_journal_group_header(next_, std::span(parts).subspan(1));
-    parts.front() = header;
+    const auto header = encode_journal_group_header(next_, std::span(parts_).subspan(1));
+    parts_.front() = header;
     runtime::File& file = *files_[next_.generation % 2].handle;
-    MOLDAU_CHECK(file.write_at(parts, position_));
+    MOLDAU_CHECK(file.write_at(parts_, position_));
     MOLDAU_CHECK(file.sync());
     position_ += size;
     ++next_.sequence;
