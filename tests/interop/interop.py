@@ -12,12 +12,13 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 
 import apache_kafka  # noqa: E402
+import kafka_connect  # noqa: E402
 import moldau_broker  # noqa: E402
 import processes  # noqa: E402
 
 SKIPPED = 77
 # Folders whose pom.xml names jars of their own.
-CONNECT = apache_kafka.INTEROP / "connect"
+CONNECT = kafka_connect.SOURCES
 FLINK = apache_kafka.INTEROP / "flink"
 DEBEZIUM = apache_kafka.INTEROP / "debezium"
 TARGETS = {"moldau": moldau_broker.MoldauBroker, "kafka": apache_kafka.KafkaBroker}
@@ -37,11 +38,7 @@ def tool(broker, main_class, *arguments, **options):
 
 def start_connect(main_class, settings, directory):
     """Starts a program of Kafka Connect's jars with a file of `settings`; its log is in `directory`."""
-    properties = directory / "connect.properties"
-    properties.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-    jars = apache_kafka.jars(CONNECT / "pom.xml")
-    command = apache_kafka.java_command(main_class, properties, classes=f"{jars}/*")
-    return processes.Server(main_class, command, directory / "connect.log")
+    return kafka_connect.start(kafka_connect.java_command(main_class), settings, directory)
 
 
 class BrokerTest(unittest.TestCase):
