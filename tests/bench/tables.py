@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Measures Iceberg tables in a directory: `tables.py [--rounds N] [row …]`."""
+"""Measures Iceberg tables, also beside Iceberg's sink for Kafka Connect: `tables.py [--rounds N] [row …]`."""
 
 import json
 import pathlib
 import random
+import shutil
 import sys
 import tempfile
 import time
@@ -14,6 +15,8 @@ import iceberg_tables
 import processes
 import wire
 from cluster import Cluster
+from connect_sink import Sink
+from iceberg_catalog import ReferenceCatalog
 from mirrors import Site
 from moldau_broker import MoldauBroker
 from rows import run_rows
@@ -21,6 +24,8 @@ from schema_registry import Registry, framed
 
 WAIT_S = 600
 PARTITIONS = 4
+# Name, records, and bytes of each note.
+TOPICS = (("small", 2_000_000, 0), ("large", 500_000, 960))
 ITEM = {
     "type": "record",
     "name": "item",
@@ -82,10 +87,12 @@ def fill(port, topic, count, note_bytes, encode):
 
 
 class Node:
-    def __init__(self, stack):
+    def __init__(self, stack, overrides=None):
+        """`overrides` replace the setting that puts the tables into `lake`."""
         self.lake = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.registry = Registry(processes.free_ports(1)[0])
-        settings = {"moldau.tables.directory": self.lake, "moldau.registry.listener": self.registry.address}
+        settings = overrides or {"moldau.tables.directory": self.lake}
+        settings = {**settings, "moldau.registry.listener": self.registry.address}
         self.broker = stack.enter_context(MoldauBroker(overrides=settings))
         self.site = Site(self.broker.address)
 
@@ -115,13 +122,62 @@ class Node:
 
 def rates(stack, rounds):
     node = Node(stack)
-    for topic, count, note_bytes in (("small", 2_000_000, 0), ("large", 500_000, 960)):
+    for topic, count, note_bytes in TOPICS:
         size = node.fill(topic, count, note_bytes)
         for number in range(rounds):
             seconds, cpu = node.backfill(topic, f"{topic}{number}", count)
             title = f"records of {size // count} bytes"
             yield "moldau", {f"{title}, records/s": count / seconds, f"{title}, MB/s": size / seconds / 1e6}
             yield "moldau", {f"{title}, CPU us/record": cpu / count * 1e6}
+
+
+def beside_sink(stack, rounds):
+    """Moldau's writer and Iceberg's sink copy the same topics into the reference catalog, in turns."""
+    directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+    catalog = stack.enter_context(ReferenceCatalog(directory))
+    # The delay lets the sink's tasks join their group in one rebalance.
+    node = Node(stack, {**catalog.node_settings(), "group.initial.rebalance.delay.ms": 300})
+    sink = stack.enter_context(Sink(node.broker, catalog, directory, ORDER))
+
+    def rows(name):
+        return iceberg_tables.total_records(catalog.metadata(name) or {})
+
+    def check_and_delete(name, count):
+        if rows(name) != count:
+            raise RuntimeError(f"the table {name} has {rows(name)} rows instead of {count}")
+        # Otherwise the kernel writes the sink's files back during the next copy.
+        shutil.rmtree(directory / "warehouse/moldau" / name / "data")
+
+    def by_moldau(topic, name, count):
+        cpu = node.broker.server.cpu_seconds()
+        node.begin_table(topic, name)
+        processes.wait_until((directory / "warehouse/moldau" / name).exists, "the table", poll_s=0.005)
+        began = time.monotonic()
+        processes.wait_until(lambda: rows(name) >= count, "the rows", WAIT_S)
+        seconds, cpu = time.monotonic() - began, node.broker.server.cpu_seconds() - cpu
+        node.site.run("topic", "alter", topic, "--add", "moldau.table.mode=off")
+        check_and_delete(name, count)
+        return count / seconds, cpu / count
+
+    def by_sink(topic, name, count, tasks):
+        result = sink.copy(topic, name, count, tasks)
+        check_and_delete(name, count)
+        return result
+
+    titles = {topic: f"records of {node.fill(topic, count, note) // count} bytes" for topic, count, note in TOPICS}
+    # One task, because the catalog fails if two create the namespace at once.
+    for topic, count, _ in TOPICS:
+        by_sink(topic, f"{topic}_warm_up", count, tasks=1)
+    for number in range(rounds):
+        for topic, count, _ in TOPICS:
+            name, title = f"{topic}{number}", titles[topic]
+            rate, cpu = by_moldau(topic, name, count)
+            sinks = {f"sink, tasks.max={tasks}": by_sink(topic, f"{name}_{tasks}", count, tasks) for tasks in (1, 2)}
+            for contestant, (own_rate, own_cpu) in {"moldau": (rate, cpu), **sinks}.items():
+                yield contestant, {f"{title}, records/s": own_rate, f"{title}, CPU us/record": own_cpu * 1e6}
+            sink_rates, sink_cpus = zip(*sinks.values(), strict=True)
+            yield "moldau", {f"{title}, rate / the sink's best (goal: 3 or more)": rate / max(sink_rates)}
+            yield "moldau", {f"{title}, CPU / the sink's best (goal: 0.25 or less)": cpu / min(sink_cpus)}
 
 
 def beside_producer(stack, rounds):
@@ -188,4 +244,4 @@ def failover(stack, rounds):
 
 
 if __name__ == "__main__":
-    run_rows(__doc__, rates, beside_producer, many_tables, failover)
+    run_rows(__doc__, rates, beside_sink, beside_producer, many_tables, failover)

@@ -36,7 +36,13 @@ def metadata(directory, table):
 
 
 def row_count(directory, table):
-    content = metadata(directory, table)
+    return total_records(metadata(directory, table))
+
+
+def total_records(content):
+    """Returns the number of rows by a table's metadata."""
+    if not content.get("snapshots"):
+        return 0
     (current,) = (each for each in content["snapshots"] if each["snapshot-id"] == content["current-snapshot-id"])
     return int(current["summary"]["total-records"])
 
