@@ -17,7 +17,8 @@ constexpr runtime::Duration longest_reading = std::chrono::minutes(1);
 constexpr runtime::Duration longest_reading_beside_others = std::chrono::seconds(5);
 /// A partition that delivers nothing for so long has no leader, or its remote storage fails.
 constexpr runtime::Duration longest_silence = std::chrono::seconds(20);
-constexpr std::int32_t max_fetch_bytes = 8 << 20;
+/// A larger response holds the shard of the producers longer, and its buffers would be fresh memory each time.
+constexpr std::int32_t max_fetch_bytes = 1 << 20;
 
 std::unexpected<Error> cluster_error(const client::Failure& failure) {
     return fail(Errc::io, failure.message);
