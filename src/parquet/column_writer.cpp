@@ -3,6 +3,7 @@
 #include "column_writer.h"
 
 #include <bit>
+#include <memory>
 
 #include <zstd.h>
 
@@ -46,15 +47,16 @@ ColumnWriter::ColumnWriter(const Field& field, std::vector<std::string> path, Le
 
 void ColumnWriter::add(const Value& value, Levels levels) {
     MOLDAU_ASSERT(value.is_null() == (levels.definition < highest_.definition));
-    if (levels.repetition == 0 && (plain_.size() >= max_page_bytes || definitions_.size() >= max_page_values))
-        end_page();
+    if (levels.repetition == 0 && (page_bytes_ >= max_page_bytes || definitions_.size() >= max_page_values)) end_page();
     if (highest_.repetition > 0) repetitions_.push_back(levels.repetition);
     definitions_.push_back(levels.definition);
     statistics_.add(value);
     if (value.is_null()) return;
-    if (storage_.type != PhysicalType::bytes) return append_value(plain_, storage_, value);
+    if (storage_.type == PhysicalType::fixed) return append_value(plain_, storage_, value);
+    if (storage_.type != PhysicalType::bytes) return numbers_.push_back(bits_of(storage_, value));
     const auto& text = std::get<std::string>(value.content);
-    append_sized(plain_, bytes_of(text));
+    page_bytes_ += sizeof(std::uint32_t) + text.size();
+    if (!uses_dictionary_ || pages_.empty()) append_sized(plain_, bytes_of(text));
     if (uses_dictionary_) add_to_dictionary(text);
 }
 
@@ -65,16 +67,17 @@ void ColumnWriter::add_to_dictionary(const std::string& text) {
 }
 
 std::size_t ColumnWriter::memory_bytes() const {
-    return pages_.capacity() + plain_.capacity() + 2 * dictionary_page_.size() +
-           dictionary_.size() * dictionary_entry_overhead_bytes +
+    return pages_bytes_ + plain_.capacity() + numbers_.capacity() * sizeof(std::uint64_t) +
+           2 * dictionary_page_.size() + dictionary_.size() * dictionary_entry_overhead_bytes +
            (repetitions_.capacity() + definitions_.capacity() + indexes_.capacity()) * sizeof(std::uint32_t);
 }
 
 std::int32_t ColumnWriter::encode_values(Bytes& body) {
     if (storage_.type == PhysicalType::boolean) {
-        append_packed(body, std::vector<std::uint32_t>(plain_.begin(), plain_.end()), 1);
+        append_packed(body, std::vector<std::uint32_t>(numbers_.begin(), numbers_.end()), 1);
         return plain_encoding;
     }
+    append_numbers(body, numbers_, storage_.size_bytes);
     // The first page decides: values that seldom repeat compress better without a dictionary.
     if (pages_.empty() && 10 * dictionary_page_.size() >= 9 * plain_.size()) {
         uses_dictionary_ = false;
@@ -99,21 +102,25 @@ void ColumnWriter::end_page() {
     append_levels(body, definitions_, highest_.definition);
     Thrift details;
     details.i32(1, definitions_.size()).i32(2, encode_values(body)).i32(3, rle_encoding).i32(4, rle_encoding);
-    append_page(pages_, false, details, body);
+    append_page(pages_.emplace_back(), false, details, body);
+    pages_bytes_ += pages_.back().capacity();
     for (auto* numbers : {&repetitions_, &definitions_, &indexes_}) numbers->clear();
+    numbers_.clear();
     plain_.clear();
-    if (!uses_dictionary_) dictionary_.clear();
+    page_bytes_ = 0;
+    if (!uses_dictionary_) dictionary_ = decltype(dictionary_)();
 }
 
 void ColumnWriter::append_page(Bytes& to, bool is_dictionary, const Thrift& details, ByteView body) {
-    Bytes compressed(ZSTD_compressBound(body.size()));
-    const std::size_t size = ZSTD_compress(compressed.data(), compressed.size(), body.data(), body.size(), zstd_level);
+    const std::size_t bound = ZSTD_compressBound(body.size());
+    const auto compressed = std::make_unique_for_overwrite<std::uint8_t[]>(bound);
+    const std::size_t size = ZSTD_compress(compressed.get(), bound, body.data(), body.size(), zstd_level);
     MOLDAU_ASSERT(ZSTD_isError(size) == 0);
     Thrift header;
     header.i32(1, is_dictionary ? dictionary_page_type : data_page_type).i32(2, body.size()).i32(3, size);
     header.structure(is_dictionary ? 7 : 5, details);
     uncompressed_bytes_ += header.append_to(to) + body.size();
-    to.insert(to.end(), compressed.data(), compressed.data() + size);
+    to.insert(to.end(), compressed.get(), compressed.get() + size);
 }
 
 Thrift ColumnWriter::encode_statistics() const {
@@ -140,8 +147,7 @@ Thrift ColumnWriter::finish(Bytes& file) {
         append_page(file, true, Thrift().i32(1, dictionary_entries_).i32(2, plain_encoding), dictionary_page_);
     }
     const std::size_t data_start = file.size();
-    file.insert(file.end(), pages_.begin(), pages_.end());
-    pages_ = Bytes();
+    for (const Bytes& page : std::exchange(pages_, {})) file.insert(file.end(), page.begin(), page.end());
 
     Thrift metadata;
     metadata.i32(1, std::to_underlying(storage_.type)).list(2, encodings).list(3, path_).i32(4, zstd_codec);

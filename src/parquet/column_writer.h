@@ -2,8 +2,9 @@
 // Turns the values of one column into compressed pages of version 1. Pure; owned by a FileWriter.
 
 #include <string>
-#include <unordered_map>
 #include <vector>
+
+#include <boost/unordered/unordered_flat_map.hpp>
 
 #include <moldau/parquet/statistics.h>
 
@@ -48,14 +49,17 @@ class ColumnWriter {
     std::vector<std::uint32_t> repetitions_;
     std::vector<std::uint32_t> definitions_;
     std::vector<std::uint32_t> indexes_;  ///< into the dictionary
-    Bytes plain_;
+    std::vector<std::uint64_t> numbers_;  ///< the bits of values that have at most eight bytes
+    Bytes plain_;                         ///< other values, unless they are sure to be in the dictionary
+    std::size_t page_bytes_ = 0;          ///< of its strings or binaries, as if they were all plain
 
     bool uses_dictionary_;  ///< for the open page
-    std::unordered_map<std::string, std::uint32_t> dictionary_;
+    boost::unordered_flat_map<std::string, std::uint32_t> dictionary_;
     Bytes dictionary_page_;
     std::size_t dictionary_entries_ = 0;  ///< in that page, once a data page refers to it
 
-    Bytes pages_;
+    std::vector<Bytes> pages_;  ///< separate, because a growing buffer would be copied
+    std::size_t pages_bytes_ = 0;
     std::size_t uncompressed_bytes_ = 0;
 };
 

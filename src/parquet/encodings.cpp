@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cstring>
 
 #include <moldau/base/assert.h>
 #include <moldau/base/varint.h>
@@ -62,18 +63,34 @@ void append_little_endian(Bytes& to, std::uint64_t number, unsigned size_bytes) 
     for (unsigned i = 0; i < size_bytes; ++i) to.push_back(static_cast<std::uint8_t>(number >> (8 * i)));
 }
 
+void append_numbers(Bytes& to, std::span<const std::uint64_t> numbers, unsigned size_bytes) {
+    static_assert(std::endian::native == std::endian::little);
+    MOLDAU_ASSERT(numbers.empty() || size_bytes == 4 || size_bytes == 8);
+    std::size_t position = to.size();
+    to.resize(position + numbers.size() * size_bytes);
+    for (const std::uint64_t number : numbers) {
+        // A constant size makes each copy one instruction.
+        size_bytes == 4 ? std::memcpy(&to[position], &number, 4) : std::memcpy(&to[position], &number, 8);
+        position += size_bytes;
+    }
+}
+
+std::uint64_t bits_of(Storage storage, const Value& value) {
+    if (storage.type == PhysicalType::float32)
+        return std::bit_cast<std::uint32_t>(static_cast<float>(std::get<double>(value.content)));
+    if (storage.type == PhysicalType::float64) return std::bit_cast<std::uint64_t>(std::get<double>(value.content));
+    return static_cast<std::uint64_t>(std::get<Int128>(value.content));
+}
+
 void append_value(Bytes& to, Storage storage, const Value& value) {
     if (storage.type == PhysicalType::bytes) {
         const ByteView bytes = bytes_of(std::get<std::string>(value.content));
         to.insert(to.end(), bytes.begin(), bytes.end());
-    } else if (storage.type == PhysicalType::float32) {
-        append_little_endian(to, std::bit_cast<std::uint32_t>(static_cast<float>(std::get<double>(value.content))), 4);
-    } else if (storage.type == PhysicalType::float64) {
-        append_little_endian(to, std::bit_cast<std::uint64_t>(std::get<double>(value.content)), 8);
-    } else if (const Int128 integer = std::get<Int128>(value.content); storage.type == PhysicalType::fixed) {
+    } else if (storage.type == PhysicalType::fixed) {
+        const Int128 integer = std::get<Int128>(value.content);
         for (unsigned i = storage.size_bytes; i-- > 0;) to.push_back(static_cast<std::uint8_t>(integer >> (8 * i)));
     } else {
-        append_little_endian(to, static_cast<std::uint64_t>(integer), storage.size_bytes);
+        append_little_endian(to, bits_of(storage, value), storage.size_bytes);
     }
 }
 

@@ -30,6 +30,10 @@ struct Storage {
 Storage storage_of(const Field& field);
 
 void append_little_endian(Bytes& to, std::uint64_t number, unsigned size_bytes);
+/// Appends the low `size_bytes` of each number. Requires: there are no numbers, or the size is 4 or 8.
+void append_numbers(Bytes& to, std::span<const std::uint64_t> numbers, unsigned size_bytes);
+/// Returns the PLAIN encoding as a number. Requires: not null, and the storage is neither fixed nor bytes.
+std::uint64_t bits_of(Storage storage, const Value& value);
 /// Appends the PLAIN encoding, but a boolean as a whole byte, and bytes without their length. Requires: not null.
 void append_value(Bytes& to, Storage storage, const Value& value);
 /// Packs `width` bits of each number, and pads to a multiple of eight numbers.
