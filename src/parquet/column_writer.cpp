@@ -50,20 +50,24 @@ void ColumnWriter::add(const Value& value, Levels levels) {
     if (levels.repetition == 0 && (page_bytes_ >= max_page_bytes || definitions_.size() >= max_page_values)) end_page();
     if (highest_.repetition > 0) repetitions_.push_back(levels.repetition);
     definitions_.push_back(levels.definition);
+    if (storage_.type == PhysicalType::bytes && !value.is_null()) return add_text(value);
     statistics_.add(value);
     if (value.is_null()) return;
     if (storage_.type == PhysicalType::fixed) return append_value(plain_, storage_, value);
-    if (storage_.type != PhysicalType::bytes) return numbers_.push_back(bits_of(storage_, value));
+    numbers_.push_back(bits_of(storage_, value));
+}
+
+void ColumnWriter::add_text(const Value& value) {
     const auto& text = std::get<std::string>(value.content);
     page_bytes_ += sizeof(std::uint32_t) + text.size();
     if (!uses_dictionary_ || pages_.empty()) append_sized(plain_, bytes_of(text));
-    if (uses_dictionary_) add_to_dictionary(text);
-}
-
-void ColumnWriter::add_to_dictionary(const std::string& text) {
-    const auto [entry, is_new] = dictionary_.try_emplace(text, static_cast<std::uint32_t>(dictionary_.size()));
-    if (is_new) append_sized(dictionary_page_, bytes_of(text));
-    indexes_.push_back(entry->second);
+    if (uses_dictionary_) {
+        const auto [entry, is_new] = dictionary_.try_emplace(text, static_cast<std::uint32_t>(dictionary_.size()));
+        indexes_.push_back(entry->second);
+        if (!is_new) return statistics_.add_repeated();
+        append_sized(dictionary_page_, bytes_of(text));
+    }
+    statistics_.add(value);
 }
 
 std::size_t ColumnWriter::memory_bytes() const {

@@ -32,7 +32,7 @@ class ColumnWriter {
     std::size_t memory_bytes() const;
 
  private:
-    void add_to_dictionary(const std::string& text);
+    void add_text(const Value& value);
     void end_page();
     /// Appends the page's values to `body`, and returns their encoding.
     std::int32_t encode_values(Bytes& body);

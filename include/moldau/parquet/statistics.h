@@ -15,6 +15,8 @@ class Statistics {
     explicit Statistics(Kind kind) : kind_(kind) {}
 
     void add(const Value& value);
+    /// Counts a value that is not null and was added before.
+    void add_repeated() { ++values_; }
 
     std::int64_t values() const { return values_; }  ///< with nulls and NaNs
     std::int64_t nulls() const { return nulls_; }
