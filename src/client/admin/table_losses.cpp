@@ -53,6 +53,8 @@ Task<Outcome<std::int64_t>> count_old_lacking(Session& session, std::string topi
     const TableStatus& status = tables.front();
     if (status.report.state == table_state::unknown) co_return failed(FailureKind::other, status.report.reason);
     if (!status.lag()) co_return failed(FailureKind::other, "a partition does not respond");
+    // Compaction without a lag also takes records whose timestamps are in the future.
+    if (age_ms == 0) co_return status.lag().value_or(0);
     TopicPartitionSet partitions;
     for (const auto& [index, lacking] : status.lacking) partitions.insert({topic, index});
     const Timestamp time(std::max<std::int64_t>(session.shard().clock().wall_time().value() - age_ms, 0));
