@@ -125,6 +125,11 @@ void SimLake::begin_faults() {
                                EventKind::world, {}, [this] { begin_faults(); });
 }
 
+void SimLake::heal() {
+    is_healed_ = true;
+    longest_delay_ = std::min<Duration>(longest_delay_, std::chrono::milliseconds(200));
+}
+
 Result<TableRows> SimLake::read(const std::string& table) {
     TableRows rows;
     const Result<lake::LoadedTable> loaded = catalog_->load(table);

@@ -24,7 +24,8 @@ class SimLake {
 
     std::shared_ptr<LakeAccess> connect(Incarnation process);
     void begin_faults();
-    void heal() { is_healed_ = true; }
+    /// Also ends long delays, with which a table of tiny segments would need many minutes to catch up.
+    void heal();
 
     /// Returns no rows for a missing table. Fails if a file of the snapshot is missing or damaged.
     Result<TableRows> read(const std::string& table);
@@ -39,7 +40,7 @@ class SimLake {
     Simulation& simulation_;
     SimClock clock_{simulation_};
     SimRandom random_ = simulation_.split("lake");
-    const Duration longest_delay_ = std::chrono::milliseconds(random_.coin() ? 20 : 2'000);
+    Duration longest_delay_ = std::chrono::milliseconds(random_.coin() ? 20 : 2'000);
     runtime::MemoryDisk disk_;
     std::unique_ptr<lake::Catalog> catalog_;
     unsigned failures_per_mille_ = 0;

@@ -68,8 +68,11 @@ std::string compare_table(Stage& stage, const TopicLedger& topic) {
 Task<Outcome<>> check_table_state(Stage& stage, client::Session& session, const TopicLedger& topic) {
     CLI_CO_CHECK(co_await session.refresh(std::vector{topic.name}));
     CLI_CO_TRY(tables, co_await client::fetch_tables(session, topic.name));
-    if (tables.size() != 1 || tables[0].report.state != client::table_state::running || tables[0].lag() != 0)
-        co_return client::failed(client::FailureKind::other, tables.empty() ? "no table" : tables[0].report.reason);
+    if (tables.size() != 1) co_return client::failed(client::FailureKind::other, "no table");
+    if (tables[0].report.state != client::table_state::running || tables[0].lag() != 0) {
+        Json status;
+        co_return client::failed(client::FailureKind::other, client::write_table_status(status, tables[0]).take());
+    }
     const client::TableReport& report = tables[0].report;
     if (report.skipped_offsets > 0) stage.expect(fmt::format("table {} skips the {}", topic.name, report.last_gap));
     if (topic.has("cleanup.policy", "compact")) co_return Outcome<>();
