@@ -6,6 +6,7 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
+import time
 import unittest
 import unittest.mock
 
@@ -289,6 +290,15 @@ class HoldTest(NodeTest):
         self.site.write("t", range(10))
         self.site.run("topic", "alter", "t", "--delete", "moldau.table.mode")
         self.assertEqual(self.site.json("table", "list"), [])
+
+    def test_records_from_the_future_count_as_due_for_compaction(self):
+        tables.create(self.site, "t", "text")
+        self.lose_the_directory("t")
+        soon_ms = int(time.time() + 1800) * 1000
+        with wire.Connection(self.node.port) as connection:
+            connection.produce("t", wire.record_batch([b"v"] * 3, first_timestamp=soon_ms, keys=[b"k"] * 3))
+        rejection = self.site.rejects("topic", "alter", "t", "--add", "moldau.table.mode=off,cleanup.policy=compact")
+        self.assertIn("lacks up to 3 records", rejection)
 
 
 class RightsTest(NodeTest):
