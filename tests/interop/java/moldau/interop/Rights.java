@@ -29,7 +29,7 @@ public final class Rights {
     private record Case(ApiKeys api, int version, String name, Object... values) {}
 
     private static final int NEWEST = -1;
-    private static final long DEADLINE_MS = 90_000;
+    private static final int DEADLINE_MS = 90_000;
     private static final List<ResourceType> TYPES = List.of(ResourceType.TOPIC, ResourceType.GROUP,
         ResourceType.TRANSACTIONAL_ID, ResourceType.CLUSTER, ResourceType.DELEGATION_TOKEN, ResourceType.USER);
     private static final Object[] BY_NAME = {"topicId", DEFAULT};
@@ -96,7 +96,7 @@ public final class Rights {
         int version = wanted == NEWEST ? api.latestVersion(false) : wanted;
         String key = address + user;
         if (!wires.containsKey(key)) {
-            wires.put(key, new Wire(address));
+            wires.put(key, new Wire(address, DEADLINE_MS));
             ask(address, user, SASL_HANDSHAKE, 1, "mechanism", "PLAIN");
             ask(address, user, SASL_AUTHENTICATE, 2, "authBytes", ("\0" + user + "\0p").getBytes(StandardCharsets.UTF_8));
         }

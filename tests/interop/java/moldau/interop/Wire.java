@@ -28,10 +28,14 @@ public final class Wire implements Closeable {
     private int correlationId = 0;
 
     public Wire(String address) throws IOException {
+        this(address, TIMEOUT_MS);
+    }
+
+    public Wire(String address, int responseTimeoutMs) throws IOException {
         int colon = address.lastIndexOf(':');
         socket = new Socket();
         socket.connect(new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))), TIMEOUT_MS);
-        socket.setSoTimeout(TIMEOUT_MS);
+        socket.setSoTimeout(responseTimeoutMs);
         socket.setTcpNoDelay(true);
         in = new DataInputStream(socket.getInputStream());
     }
