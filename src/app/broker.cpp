@@ -36,6 +36,7 @@
 #include "node_security.h"
 #include "services.h"
 #include "shard_count.h"
+#include "storage_stop.h"
 #include "table_service.h"
 #include "tiered_storage.h"
 
@@ -139,6 +140,8 @@ class Broker {
     runtime::Guarded<bool> is_serving_{};
     runtime::Signal stop_{shards_[0]};
     runtime::Gate upkeep_{shards_[0]};
+    StorageStop tables_stop_{shards_[0], "the tables"};
+    StorageStop remote_stop_{shards_[0], "remote storage"};
     bool stopping_ = false;  // on the first shard
     std::atomic<int> status_ = 0;
 };
@@ -150,10 +153,12 @@ int Broker::run() {
     watch_for_stalls();
     signals_.run();
     http_services_.join();
-    tables_->join();
+    const bool has_hung_threads = tables_stop_.is_abandoned() || remote_stop_.is_abandoned();
+    if (!has_hung_threads) tables_->join();
     shards_.stop();
     shards_.join();
     security_->finish();
+    if (has_hung_threads) ::_exit(status_);
     if (tiered_) {
         tiered_->uploads.reset();
         tiered_->requests.reset();
@@ -219,9 +224,9 @@ Task<void> Broker::live() {
     co_await http_services_.stop();
     co_await mirrors_->stop();
     co_await balancer_->stop();
-    co_await tables_->stop();
+    co_await tables_stop_.await(tables_->stop());
     co_await node_.leave();
-    if (remote_) co_await remote_->stop();
+    if (remote_) co_await remote_stop_.await(remote_->stop());
     co_await http_services_.stop_validation();
     co_await node_.stop_coordinating();
     const bool drained = co_await server_.stop(runtime::after(shards_[0].now(), drain_time));

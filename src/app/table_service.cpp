@@ -1,16 +1,40 @@
 #include "table_service.h"
 
+#include <future>
+#include <thread>
+
 #include <moldau/lake/directory_catalog.h>
 #include <moldau/lake/settings.h>
 #include <moldau/metadata/tables.h>
+#include <moldau/posix/disk.h>
 #include <moldau/posix/workers.h>
 #include <moldau/security/crypto.h>
+
+#include "storage_stop.h"
 
 namespace moldau::app {
 namespace {
 
 std::uint64_t unpredictable_number() {
     return std::hash<std::string>()(security::random_text());
+}
+
+/// A call to a hung share cannot be cancelled. So it gets a thread that refers to nothing of the broker.
+Result<std::string> mark_in_time(const std::string& directory) {
+    const Uuid new_marker = Uuid::from_halves(unpredictable_number(), unpredictable_number());
+    std::packaged_task<Result<std::string>()> mark([directory, new_marker] {
+        posix::PosixDisk disk;
+        return tables::mark_directory(disk, directory, new_marker);
+    });
+    std::future<Result<std::string>> marker = mark.get_future();
+    std::thread thread(std::move(mark));
+    if (marker.wait_for(storage_timeout) == std::future_status::ready) {
+        thread.join();
+        return marker.get();
+    }
+    thread.detach();
+    return fail(Errc::timed_out,
+                fmt::format("{} has not responded within {} s; check its mount", directory, storage_timeout.count()));
 }
 
 }  // namespace
@@ -32,8 +56,7 @@ Result<std::unique_ptr<TableService>> TableService::open(BrokerOptions& options,
     if (settings.directory.empty()) {
         MOLDAU_TRY(catalog, lake::open_rest_catalog(settings, disk, host));
         service->catalog_ = std::move(catalog);
-    } else if (const auto marker = tables::mark_directory(
-                   disk, settings.directory, Uuid::from_halves(unpredictable_number(), unpredictable_number()))) {
+    } else if (const auto marker = mark_in_time(settings.directory)) {
         service->catalog_ =
             lake::open_directory_catalog(disk, settings.directory, settings.name_space, service->surroundings_);
         service->check_catalog_ = std::bind_front(tables::check_marker, std::ref(disk), settings.directory, *marker);

@@ -14,8 +14,8 @@ namespace moldau::app {
 
 class TableService {
  public:
-    /// Adds the catalog's features to `options`. Errc::invalid names a wrong setting. A directory that cannot be
-    /// written only gives a warning, because the broker can still serve its topics.
+    /// Adds the catalog's features to `options`. Errc::invalid names a wrong setting. A directory that hangs or
+    /// cannot be written only gives a warning, because the broker can still serve its topics.
     static Result<std::unique_ptr<TableService>> open(BrokerOptions& options, runtime::Disk& disk,
                                                       const security::Host& host);
 

@@ -23,6 +23,10 @@ using Replicas = std::map<PartitionKey, std::shared_ptr<replication::Partition>>
 constexpr int max_warnings_a_minute = 10;
 constexpr std::string_view delete_delay_key = "moldau.remote.delete.delay.ms";
 
+Task<void> run_holding(Task<void> task, [[maybe_unused]] runtime::Gate::Hold hold) {
+    co_await std::move(task);
+}
+
 /// The tiered replicas of one shard. Used on it alone.
 class ShardLogs {
  public:
@@ -141,18 +145,24 @@ class BrokerStorage final : public RemoteStorage {
     Task<void> stop() override {
         if (!std::exchange(is_running_, false)) co_return;
         bucket_.cancel();
-        if (backups_) co_await backups_->close();
-        co_await packer_.close();
+        // All parts close at once. Otherwise one that waits for a hung share would keep the later ones running.
+        runtime::Gate closing(first_);
+        const auto close = [&](Task<void> part) {
+            runtime::spawn(first_, run_holding(std::move(part), closing.enter()));
+        };
+        if (backups_) close(backups_->close());
+        close(packer_.close());
         co_await updates_.close();
         applied_ = {};
         replicas_.clear();
-        co_await feed_->close();
-        co_await store_check_->close();
-        co_await sweeper_->close();
-        co_await remover_->close();
-        co_await survey_->close();
+        close(feed_->close());
+        close(store_check_->close());
+        close(sweeper_->close());
+        close(remover_->close());
+        close(survey_->close());
         for (const auto& each : shards_)
-            co_await runtime::run_on(first_, each->shard(), [&each] { return each->stop(); });
+            close(runtime::run_on(first_, each->shard(), [&each] { return each->stop(); }));
+        co_await closing.close();
     }
 
     void on_views() override {

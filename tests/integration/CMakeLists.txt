@@ -35,7 +35,7 @@ if(TARGET moldau)
         continue()
       endif()
       # These take long. `./dev soak asan` runs them with a sanitizer.
-      if(name MATCHES "^(tiering|restore|undo|backup|deletion|store_access|mirror_drill|sign_on_recipes|apply_strimzi)_test$" AND (shards EQUAL 1 OR MOLDAU_SANITIZE STREQUAL "address"))
+      if(name MATCHES "^(tiering|restore|undo|backup|deletion|store_access|mirror_drill|hung_share|sign_on_recipes|apply_strimzi)_test$" AND (shards EQUAL 1 OR MOLDAU_SANITIZE STREQUAL "address"))
         continue()
       endif()
       if(name MATCHES "^(rules|sign_on|tenants)_test$" AND shards EQUAL 1)
