@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tiered topics of one node: reading both tiers, deleting copies, and a store that fails."""
 
+import glob
 import json
 import pathlib
 import subprocess
@@ -49,7 +50,8 @@ class OneNode(unittest.TestCase):
         tiers.wait_until_released(self.node.data / f"{topic}-0")
 
     def objects(self, suffix="", topic="t"):
-        return sorted(self.root.glob(f"{topic}-*/0/*{suffix}"))
+        # Unlike pathlib, this allows that the broker removes a folder meanwhile.
+        return sorted(self.root / name for name in glob.glob(f"{topic}-*/0/*{suffix}", root_dir=self.root, include_hidden=True))
 
     def metric(self, name):
         return integration.metric(self.metrics_port, name)
