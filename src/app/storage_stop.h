@@ -1,6 +1,6 @@
 #pragma once
-// Limits the wait for a part of the broker that may call a hung share, because such a call cannot be cancelled. Owned by
-// the broker; on the first shard.
+// Limits the wait for a part of the broker that may call a hung share, because such a call cannot be cancelled. Owned
+// by the broker; on the first shard.
 
 #include <chrono>
 #include <string_view>
