@@ -119,6 +119,9 @@ class Node {
 
     /// Of the calling shard.
     const View& view(const runtime::Shard& shard) const { return views_[shard.index()]; }
+    /// Partitions learn of a change before the views show it. Waits a short while until the view of `home` has caught up.
+    /// Requires: start() has succeeded.
+    runtime::Task<void> await_view(runtime::Shard& home);
 
     /// Returns the metadata whose users may log in. Until a view is published that is the log or the bootstrap file as
     /// of the start, because controllers must log in to each other to elect a leader. Requires: start() has succeeded.

@@ -48,6 +48,7 @@ class Node::Life final {
     MirrorPort* mirrors() const { return mirrors_; }
     BrokerLinks& links(const runtime::Shard& shard) { return *links_[shard.index()]; }
     Shares& shares() { return *shares_; }
+    MetadataPublisher& publisher() { return *publisher_; }
 
     /// Whether start() has succeeded.
     bool has_started() const { return producer_ids_ != nullptr; }

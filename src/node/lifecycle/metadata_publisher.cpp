@@ -1,8 +1,19 @@
 #include "metadata_publisher.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace moldau::node {
+namespace {
+
+/// An update may also open thousands of logs, or meet a hung disk. Clients then get the former view.
+constexpr runtime::Duration longest_wait_for_view = std::chrono::milliseconds(500);
+
+bool changes_known_topic(const metadata::Delta& delta) {
+    return std::ranges::any_of(delta.topics, [](const auto& each) { return each.second.before != nullptr; });
+}
+
+}  // namespace
 
 MetadataPublisher::MetadataPublisher(const runtime::World& world, runtime::Shard& control_shard, Parts parts)
     : shard_(world.shard(0)),
@@ -10,6 +21,12 @@ MetadataPublisher::MetadataPublisher(const runtime::World& world, runtime::Shard
       parts_(std::move(parts)),
       work_(shard_) {
     if (&control_shard != &shard_) shards_.push_back(&control_shard);
+    for (runtime::Shard* shard : shards_) lags_.try_emplace(shard->index(), *shard);
+}
+
+runtime::Task<void> MetadataPublisher::await_view(runtime::Shard& home) {
+    Lag& lag = lags_.at(home.index());
+    if (const runtime::TimePoint deadline = lag.deadline; home.now() < deadline) co_await lag.ended.wait(deadline);
 }
 
 void MetadataPublisher::on_commit() {
@@ -43,6 +60,8 @@ runtime::Task<void> MetadataPublisher::publish() {
     parts_.on_update(update);
     ReplicaStore& partitions = parts_.partitions;
     if (!delta.empty() || partitions.retry_due() || kraft_version != view.kraft_version) {
+        if (changes_known_topic(delta))
+            for (auto& [index, lag] : lags_) lag.deadline = shard_.now() + longest_wait_for_view;
         co_await partitions.apply(delta, *image);
         co_await parts_.groups.apply(delta, *image, partitions.table());
         co_await parts_.transactions.apply(*image, partitions.table());
@@ -56,8 +75,14 @@ runtime::Task<void> MetadataPublisher::publish() {
 }
 
 runtime::Task<void> MetadataPublisher::replace_views(View view) {
-    for (runtime::Shard* shard : shards_)
-        co_await runtime::call_on(shard_, *shard, [this, shard, view] { parts_.views[shard->index()] = view; });
+    for (runtime::Shard* shard : shards_) {
+        co_await runtime::call_on(shard_, *shard, [this, shard, view] {
+            parts_.views[shard->index()] = view;
+            Lag& lag = lags_.at(shard->index());
+            lag.deadline = runtime::TimePoint::min();
+            lag.ended.notify_all();
+        });
+    }
 }
 
 }  // namespace moldau::node

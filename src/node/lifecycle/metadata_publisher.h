@@ -2,8 +2,10 @@
 // Applies committed metadata to partitions and coordinators, and then replaces the views of all shards. Owned by the
 // node, on the first shard.
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <vector>
 
 #include <moldau/node/shares.h>
@@ -41,6 +43,9 @@ class MetadataPublisher {
     /// Partitions that could not be opened are due for another attempt.
     void on_retry_due() { work_.notify_all(); }
 
+    /// See Node::await_view(). On every shard.
+    runtime::Task<void> await_view(runtime::Shard& home);
+
     /// Returns the number of calls of on_commit().
     std::uint64_t commits() const { return commits_; }
     /// Returns the end of the metadata log that the views show.
@@ -50,11 +55,19 @@ class MetadataPublisher {
     Offset changed_end() const { return changed_end_; }
 
  private:
+    /// Lets requests of one shard wait while its view is older than the state of the partitions.
+    struct Lag {
+        explicit Lag(runtime::Shard& shard) : ended(shard) {}
+        std::atomic<runtime::TimePoint> deadline = runtime::TimePoint::min();  ///< in the past if the view is current
+        runtime::Signal ended;
+    };
+
     runtime::Task<void> publish();
     runtime::Task<void> replace_views(View view);
 
     runtime::Shard& shard_;
     std::vector<runtime::Shard*> shards_;  ///< all that have a view
+    std::map<unsigned, Lag> lags_;         ///< by their indexes
     const Parts parts_;
     runtime::Signal work_;
     std::uint64_t commits_ = 0;

@@ -82,6 +82,10 @@ std::size_t Node::count_cut_off() const {
     return life_->count_cut_off();
 }
 
+Task<void> Node::await_view(runtime::Shard& home) {
+    return life_->publisher().await_view(home);
+}
+
 bool Node::has_lost(const runtime::Shard& shard, const TopicId& topic, const metadata::Partition& partition,
                     PartitionIndex index) const {
     if (partition.leader != options_.id) return false;

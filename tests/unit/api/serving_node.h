@@ -50,6 +50,14 @@ class ServingNode {
     /// As begin(), but nothing is synced until the next call of another function.
     template <class Request>
     Answer begin_with_stalled_disk(const Request& request, std::int16_t version) {
+        Answer answer = send(request, version, [] {});
+        while (machine_.shard().run_ready()) {
+        }
+        return answer;
+    }
+    /// Does not turn the node. `on_answer` runs where a connection would begin its next request.
+    template <class Request, class OnAnswer>
+    Answer send(const Request& request, std::int16_t version, OnAnswer on_answer) {
         protocol::Writer writer;
         request.encode(writer, version);
         net::Request raw;
@@ -60,10 +68,10 @@ class ServingNode {
         raw.budget = net::RequestBudget::Charge(budget_);
         raw.budget.add(raw.frame.size());
         auto answer = std::make_shared<std::optional<net::Response>>();
-        services_.on_shard(0).serve(std::move(raw),
-                                    [answer](net::Response response) { *answer = std::move(response); });
-        while (machine_.shard().run_ready()) {
-        }
+        services_.on_shard(0).serve(std::move(raw), [answer, on_answer](net::Response response) {
+            *answer = std::move(response);
+            on_answer();
+        });
         return answer;
     }
     /// The message, which borrows from the answer until the next call. Requires: its records, if any, are empty.

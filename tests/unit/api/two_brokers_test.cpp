@@ -58,11 +58,17 @@ class TwoBrokers : public testing::Test {
                                        .min_supported_version = feature.min_version,
                                        .max_supported_version = feature.max_version});
         serving_.use_listener("CONTROLLER");
+        other_epoch_ = serving_.ask(broker, 4).broker_epoch;
+        set_other_fenced(false);
+    }
+    void set_other_fenced(bool is_fenced) {
+        serving_.use_listener("CONTROLLER");
         protocol::BrokerHeartbeatRequest heartbeat;
         heartbeat.broker_id = other;
-        heartbeat.broker_epoch = serving_.ask(broker, 4).broker_epoch;
+        heartbeat.broker_epoch = other_epoch_;
         heartbeat.current_metadata_offset = Offset(1'000'000);
-        ASSERT_FALSE(serving_.ask(heartbeat, 1).is_fenced);
+        heartbeat.want_fence = is_fenced;
+        ASSERT_EQ(serving_.ask(heartbeat, 1).is_fenced, is_fenced);
         serving_.use_listener("PLAINTEXT");
     }
     void create(const std::string& name, const std::vector<NodeId>& replicas) {
@@ -112,6 +118,7 @@ class TwoBrokers : public testing::Test {
     }
 
     Bytes batch_;
+    BrokerEpoch other_epoch_;
     AllowAll authorizer_;
     ServingNode serving_{
         authorizer_,
@@ -133,6 +140,24 @@ TEST_F(TwoBrokers, ProduceWithoutFollowersWaitsForTheDiskAfterItsTimeout) {
     serving_.advance(2s);
     const auto response = serving_.read<protocol::ProduceRequest>(pending, produce_version);
     EXPECT_EQ(response.responses.at(0).partition_responses.at(0).error_code, ErrorCode::none);
+}
+
+TEST_F(TwoBrokers, MetadataAfterAProduceShowsTheChangeThatEndedItsWait) {
+    constexpr std::int16_t version_without_epochs = 4;
+    protocol::MetadataRequest all_topics;
+    all_topics.topics = std::nullopt;
+    ServingNode::Answer next;
+    serving_.send(produce_request({"replicated"}), produce_version, [&] {
+        serving_.use_listener("PLAINTEXT");
+        next = serving_.send(all_topics, version_without_epochs, [] {});
+    });
+    serving_.advance(1ms);
+    ASSERT_EQ(next, nullptr);
+    set_other_fenced(true);
+    ASSERT_NE(next, nullptr);
+    const auto response = serving_.read<protocol::MetadataRequest>(next, version_without_epochs);
+    EXPECT_EQ(response.brokers.size(), 1U);
+    for (const auto& topic : response.topics) EXPECT_NE(topic.partitions.at(0).leader_id, other) << topic.name->view();
 }
 
 TEST_F(TwoBrokers, ProduceToTheWrongBrokerNamesTheLeaderOnce) {

@@ -160,6 +160,9 @@ runtime::Task<std::map<std::string, ErrorCode>> create_missing(Call& call, const
 }  // namespace
 
 Answer<net::Response> metadata(Call& call, MetadataRequest& request) {
+    // A fenced follower ends the wait of a Produce, and the requests after it begin. They must not name that broker as a
+    // leader, because the client may already have the new one from another broker; see withhold_leaders().
+    co_await call.shell.node.await_view(call.shard());
     MetadataResponse response;
     const node::View first = call.shell.node.view(call.shard());
     response.cluster_id = protocol::Text(call.shell.node.cluster_id());
