@@ -51,7 +51,8 @@ class OneNode(unittest.TestCase):
 
     def objects(self, suffix="", topic="t"):
         # Unlike pathlib, this allows that the broker removes a folder meanwhile.
-        return sorted(self.root / name for name in glob.glob(f"{topic}-*/0/*{suffix}", root_dir=self.root, include_hidden=True))
+        names = glob.glob(f"{topic}-*/0/*{suffix}", root_dir=self.root, include_hidden=True)
+        return sorted(self.root / name for name in names)
 
     def metric(self, name):
         return integration.metric(self.metrics_port, name)
