@@ -16,6 +16,7 @@ import integration
 from integration import processes
 
 # isort: split
+import soak
 import tiering_test
 import tiers
 import wire
@@ -170,7 +171,7 @@ class ManySegmentsTest(Deleting):
         folder = self.record_copies()
         began = time.monotonic()
         self.site.run(*command)
-        processes.wait_until(lambda: not folder.exists(), "the removal", timeout_s=10 + SEGMENTS / 1000)
+        processes.wait_until(lambda: not folder.exists(), "the removal", soak.speed_limit_s(10 + SEGMENTS / 1000))
         print(f"{' '.join(command)}: {1e6 * (time.monotonic() - began) / SEGMENTS:.0f} µs for each segment")
 
     def test_topic_is_deleted_in_linear_time(self):
