@@ -1,18 +1,12 @@
 #include "storage_stop.h"
 
 #include <moldau/base/log.h>
+#include <moldau/runtime/holding.h>
 
 namespace moldau::app {
-namespace {
-
-runtime::Task<void> run_holding(runtime::Task<void> task, [[maybe_unused]] runtime::Gate::Hold hold) {
-    co_await std::move(task);
-}
-
-}  // namespace
 
 runtime::Task<void> StorageStop::await(runtime::Task<void> stop) {
-    runtime::spawn(shard_, run_holding(std::move(stop), stopping_.enter()));
+    runtime::spawn(shard_, runtime::run_holding(std::move(stop), stopping_.enter()));
     const bool has_stopped = co_await stopping_.close(runtime::after(shard_.now(), storage_timeout));
     if (has_stopped) co_return;
     is_abandoned_ = true;

@@ -3,6 +3,7 @@
 #include <moldau/protocol/messages/back_up_records.h>
 #include <moldau/protocol/messages/describe_remote_logs.h>
 #include <moldau/remote/remote_storage.h>
+#include <moldau/runtime/holding.h>
 
 #include "backup/backups.h"
 #include "backup/packer.h"
@@ -22,10 +23,6 @@ using Replicas = std::map<PartitionKey, std::shared_ptr<replication::Partition>>
 /// One cause may concern every partition.
 constexpr int max_warnings_a_minute = 10;
 constexpr std::string_view delete_delay_key = "moldau.remote.delete.delay.ms";
-
-Task<void> run_holding(Task<void> task, [[maybe_unused]] runtime::Gate::Hold hold) {
-    co_await std::move(task);
-}
 
 /// The tiered replicas of one shard. Used on it alone.
 class ShardLogs {
@@ -148,7 +145,7 @@ class BrokerStorage final : public RemoteStorage {
         // All parts close at once. Otherwise one that waits for a hung share would keep the later ones running.
         runtime::Gate closing(first_);
         const auto close = [&](Task<void> part) {
-            runtime::spawn(first_, run_holding(std::move(part), closing.enter()));
+            runtime::spawn(first_, runtime::run_holding(std::move(part), closing.enter()));
         };
         if (backups_) close(backups_->close());
         close(packer_.close());
