@@ -107,7 +107,7 @@ class ClusterRun {
         workload_.converging = true;
         until("every consumer has read what is committed", [this] { return caught_up_ == consumers_; });
         await_health();
-        until("all replicas hold the same", [this] { return find_difference().empty(); });
+        await_equal_replicas();
         verify();
         if (queue_) verify_queue();
         if (tiers_) verify_tiers();
@@ -440,6 +440,16 @@ class ClusterRun {
                                        content.size());
         }
         return "";
+    }
+
+    /// A comparison reads all logs. If it followed each event, replicas that stay different would not be reported.
+    void await_equal_replicas() {
+        TimePoint next = simulation_.now();
+        until("all replicas hold the same", [&] {
+            if (simulation_.now() < next) return false;
+            next = simulation_.now() + milliseconds(500);
+            return find_difference().empty();
+        });
     }
 
     void verify() {
