@@ -51,6 +51,7 @@ class Operator {
         for (std::uint64_t steps = random_.between(8, 16); steps > 0; --steps) co_await take_step();
         co_await heal();
         for (std::uint64_t steps = random_.below(3); steps > 0; --steps) co_await take_step();
+        co_await outlast_tombstones();
         co_await lose_cluster();
         stage_.is_done = true;
         co_await runtime::sleep_until(desk_.session().shard(), runtime::never);
@@ -510,6 +511,20 @@ class Operator {
         if (const std::string key = find_needless_object(ledger_, stage_.store, excused); !key.empty())
             co_return untidy("nobody needs " + key);
         co_return Outcome<>();
+    }
+
+    /// The store is down for so long that the cleaner removes tombstones which no backup has.
+    Task<> outlast_tombstones() {
+        const auto forgets_soon = [this](const TopicLedger* topic) {
+            return topic->has("cleanup.policy", "compact") && topic->settings.contains("delete.retention.ms") &&
+                   ledger_.backs_up(*topic);
+        };
+        if (std::ranges::none_of(existing_topics(), forgets_soon)) co_return;
+        desk_.begin_step("wait for the store");
+        const Duration time = random_.duration(8s, 20s);
+        stage_.simulation.count("store: outages longer than tombstones");
+        stage_.store.fail_for(time, 1000);
+        co_await desk_.sleep(time + 3s);
     }
 
     Task<> lose_cluster() {
