@@ -52,13 +52,17 @@ class LogDirectoriesTest(rig.FaultTest):
 
         self.run_faults(move_back_and_forth, prepare=add_second_directories, overrides=rig.SHORT_SESSIONS)
 
-    def test_other_disk_serves_while_one_has_failed(self):
+    def mount_disk(self):
         disk = Ext4Disk(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="second-disk-"))))
         self.addCleanup(disk.remove)
         try:
             disk.insert_new()
         except (OSError, subprocess.CalledProcessError) as error:
             self.skipTest(f"no file system can be mounted here: {error}")
+        return disk
+
+    def test_other_disk_serves_while_one_has_failed(self):
+        disk = self.mount_disk()
 
         def prepare(cluster):
             cluster.node(1).further_log_dirs = [disk.mount / "data"]
@@ -98,6 +102,23 @@ class LogDirectoriesTest(rig.FaultTest):
 
         # For the returning leaders, see full_disk_test.py.
         self.run_faults(fail_and_replace, prepare=prepare, overrides={"auto.leader.rebalance.enable": "false"})
+
+    def test_failed_disk_without_replicas_gets_no_further_ones(self):
+        disk = self.mount_disk()
+        cluster = rig.Cluster(1)
+        node = cluster.node(1)
+        node.further_log_dirs = [disk.mount / "data"]
+        with cluster:
+            cluster.create_topic("before", 1)
+            self.assertEqual(node.find_replica("before-0").parent, node.data)
+            checkpoint = disk.mount / "data" / "replication-offset-checkpoint"
+            rig.processes.wait_until(checkpoint.exists, "the last write of an idle directory")
+            disk.fail()
+            moldau_broker.run("topic", "create", "unlucky", "--bootstrap", cluster.bootstrap)
+            rig.processes.wait_until(lambda: "disk-failed" in find_problems(cluster), "the report of the disk")
+            cluster.create_topic("after", 1)
+            with rig.wire.Connection(node.port, host=node.host) as connection:
+                self.assertEqual(rig.produce(connection, "after", b"record"), 0)
 
     def test_mistakes_in_log_dirs_lose_nothing(self):
         cluster = rig.Cluster(1)

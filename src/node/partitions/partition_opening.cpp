@@ -34,6 +34,12 @@ constexpr runtime::Duration telling_interval = std::chrono::seconds(5);
 /// A restart does not copy a topic again, however short its delete.retention.ms is.
 constexpr std::chrono::milliseconds shortest_absence = std::chrono::hours(1);
 
+Result<> try_writing(runtime::Disk& disk, const std::string& directory) {
+    const std::string path = runtime::join_path(directory, ".moldau-probe");
+    MOLDAU_CHECK(runtime::write_atomically(disk, path, {}));
+    return disk.remove(path);
+}
+
 }  // namespace
 
 /// Tells how far it is where it takes long: a recovery reads all that was written since the last checkpoint.
@@ -75,6 +81,7 @@ Task<void> PartitionManager::open_all(std::vector<Wanted> wanted, const metadata
             co_await runtime::run_blocking(world_.disk, shard_, [this] { return kept_journal_.replay(); });
         if (!replayed && !is_shortage(replayed.error())) directory_.set_offline(replayed.error());
     }
+    if (wanted.empty()) co_return;
     Progress progress(shard_, wanted.size());
     co_await create_directories(wanted, image);
     const std::size_t size =
@@ -87,6 +94,13 @@ Task<void> PartitionManager::open_all(std::vector<Wanted> wanted, const metadata
     co_await at_once(shard_, opened_at_once, std::move(batches), [this, &image, &settings, &progress](auto next) {
         return open_batch(std::move(next), image, settings, progress);
     });
+    // The error may be that of one file or of the whole device. An idle directory has no other write that would tell,
+    // and would get further replicas.
+    const auto is_unreadable = [](const auto& each) { return each.second.why == Errc::io; };
+    if (directory_.is_offline() || std::ranges::none_of(offline_, is_unreadable)) co_return;
+    const Result<> written = co_await runtime::run_blocking(
+        world_.disk, shard_, [this] { return try_writing(world_.disk, directory_.path()); });
+    if (!written && written.error().code == Errc::io) directory_.set_offline(written.error());
 }
 
 Task<void> PartitionManager::create_directories(std::vector<Wanted>& wanted, const metadata::Image& image) {

@@ -207,6 +207,32 @@ TEST_F(PartitionManagerTest, ASyncThatFailsWhileALogIsOpenedIsNotTriedAgain) {
     EXPECT_EQ(find(old_orders), nullptr);
 }
 
+TEST_F(PartitionManagerTest, UnreadableFileLeavesItsDirectoryOnline) {
+    die_with_two_old_orders();
+    start();
+    put(old_orders, "orders");
+    disk.fail_open_of = "/data/orders-0/partition.metadata";
+    publish();
+    advance(40s);
+    EXPECT_EQ(find(old_orders), nullptr);
+    EXPECT_EQ(offline, "");
+    EXPECT_FALSE(runtime::read_whole(disk, "/data/.moldau-probe"));
+    disk.fail_open_of.clear();
+    publish();
+    EXPECT_NE(find(old_orders), nullptr);
+}
+
+TEST_F(PartitionManagerTest, IdleDirectoryGoesOfflineIfItCannotCreateAPartition) {
+    start();
+    publish();
+    advance(6s);
+    disk.fail_open = true;
+    put(old_orders, "orders");
+    publish();
+    advance(2s);
+    EXPECT_NE(offline, "");
+}
+
 TEST_F(PartitionManagerTest, ManyPartitionsLeaveUnderOneWriteOfTheCheckpoints) {
     start();
     put(old_orders, "orders", 60);
@@ -274,6 +300,7 @@ TEST_F(PartitionManagerTest, AReplicaThatWentElsewhereLeaves) {
 TEST_F(PartitionManagerTest, APartitionThatCouldNotBeOpenedIsTriedAgainWhileItIsThisNodes) {
     times.checkpoint_interval = 1h;
     start();
+    disk.open_failure = Errc::no_descriptors;
     disk.fail_open = true;
     put(old_orders, "orders");
     put(payments, "payments");
