@@ -237,12 +237,36 @@ class MirrorOperator {
 
     Task<> attach_and_restore() {
         co_await rest(shard_, random_, 3s);
+        const std::string visitor = fmt::format("visitor{}", ++visitors_);
+        const auto visited = co_await visit_end(visitor);
         co_await insist("attach", [this] { return client::attach_topics(at(copy())); });
         const auto tails = co_await client::find_diverged_tails(at(copy()));
         const auto before = co_await committed_at(copy());
         co_await insist("restore", [this] { return client::restore_copies(at(copy())); });
         if (tails && before) static_cast<void>(co_await check_group_left_tails(*tails, *before));
+        if (tails && visited) static_cast<void>(co_await check_visitor_left_tails(*tails, visitor));
         set_copy_read_only(true);
+    }
+
+    /// Commits the end of partition 0 for a group that the source does not know, so that no copied offset replaces it.
+    Task<Outcome<>> visit_end(const std::string& group) {
+        CLI_CO_TRY(overview, co_await client::fetch_mirrors(sites_[copy()]));
+        const client::MirrorPartition* partition = overview.topics[mirrored_topic_name].find(0);
+        if (partition == nullptr) co_return client::failed(client::FailureKind::other, "the copy has no leader");
+        client::GroupClient groups(sites_[copy()], [](const std::string&) {});
+        groups.set_patience({});
+        const client::PartitionOffsets offsets{{{mirrored_topic_name, 0}, partition->high_watermark}};
+        CLI_CO_CHECK(co_await groups.commit(group, {}, offsets));
+        co_return Outcome<>();
+    }
+
+    Task<Outcome<>> check_visitor_left_tails(const client::DivergedTails& tails, const std::string& group) {
+        client::GroupClient groups(sites_[copy()], [](const std::string&) {});
+        CLI_CO_TRY(offsets, co_await groups.committed(group));
+        for (const auto& [name, offset] : offsets)
+            if (const auto tail = tails.find(name); tail != tails.end() && offset > tail->second.first)
+                mirror_.model.broken(fmt::format("group {} is still at {} in a removed tail", group, offset));
+        co_return Outcome<>();
     }
 
     Task<Outcome<client::PartitionOffsets>> committed_at(unsigned site) {
@@ -364,6 +388,7 @@ class MirrorOperator {
     Sites sites_;
     SimRandom random_;
     std::string command_;
+    unsigned visitors_ = 0;
 };
 
 }  // namespace
