@@ -214,7 +214,10 @@ class Producer {
 
     void judge(ErrorCode error, const Batch& batch, Model::Life life) {
         const bool is_too_large = batch.bytes.size() > session_.workload().segment_bytes(life);
-        if (is_too_large && error == ErrorCode::record_list_too_large)
+        // The response to a gap in the sequence, if the disk fails while the broker confirms that it leads.
+        const bool is_unconfirmed =
+            error == ErrorCode::not_leader_or_follower && plan_.idempotent && session_.workload().disk_refused(life);
+        if (is_unconfirmed || (is_too_large && error == ErrorCode::record_list_too_large))
             session_.judge("produce", error, life, {error});
         else if (plan_.idempotent && !plan_.is_like_librdkafka)  // that the front does not get it is seen to below
             session_.judge("produce", error, life,
