@@ -206,6 +206,25 @@ TEST_F(JournalTest, ReusedSpaceLosesNothing) {
     EXPECT_EQ(log->log_end(), end);
 }
 
+TEST_F(JournalTest, PinnedFileIsNotReused) {
+    ASSERT_TRUE(disk.create_directories("/other"));
+    const auto journal = std::make_shared<Journal>(disk, JournalOptions{"/other", journal_bytes});
+    const auto fill_a_file = [&] {
+        Result<Journal::Pin> result;
+        journal->submit(Bytes(journal_bytes / 3, 1), 1, shard, [&](const Result<Journal::Pin>& pin) { result = pin; });
+        settle();
+        return result;
+    };
+    Result<Journal::Pin> oldest = fill_a_file();
+    ASSERT_TRUE(oldest);
+    ASSERT_TRUE(fill_a_file());
+    const Result<Journal::Pin> rejected = fill_a_file();
+    ASSERT_FALSE(rejected);
+    EXPECT_EQ(rejected.error().code, Errc::no_space);
+    oldest->reset();
+    EXPECT_TRUE(fill_a_file());
+}
+
 TEST_F(JournalTest, JournalLargerThanAPortionIsReplayedWhole) {
     replace_journal({"", 128 << 20});
     const JournalToken token = [this] {
