@@ -40,7 +40,13 @@ void Log::set_config(const LogConfig& config) {
 
 // A log without a mirror keeps them, as in Apache Kafka, because its coordinator ends each transaction.
 void Log::forget_deleted_transactions() {
-    if (config_.foreign_end > LeaderEpoch(0)) producers_.forget_deleted_transactions(log_start_);
+    if (config_.foreign_end == LeaderEpoch(0)) return;
+    Offset end = log_start_;
+    // Own transactions stay, so that their aborts are indexed: a restore may bring their records back.
+    if (epochs_.epoch_of(log_start_) >= config_.foreign_end)
+        for (const auto& [id, producer] : producers_.producers())
+            if (producer.in_transaction() && producer.count > 0) end = std::min(end, producer.current_txn_first_offset);
+    producers_.forget_deleted_transactions(end);
 }
 
 Offset Log::last_stable_offset(Offset high_watermark) const {

@@ -80,6 +80,16 @@ TEST_F(MirroredPartition, NextLeaderKeepsOwnTransactionWhoseFirstRecordIsDeleted
     EXPECT_EQ(partition->mirror_position().value().open_transactions, 1);
 }
 
+TEST_F(MirroredPartition, PromotedLogKeepsOwnTransactionWhoseRecordsAreDeleted) {
+    open_as(metadata::MirrorState::promoted);
+    ASSERT_TRUE(append(
+        1, {.producer_id = ProducerId(1), .base_sequence = 0, .leader_epoch = own_epoch, .transactional = true}));
+    flush();
+    log->on_high_watermark(Offset(1));
+    ASSERT_TRUE(log->advance_log_start(Offset(1)));
+    EXPECT_EQ(log->producers().first_unstable_offset(), Offset(0));
+}
+
 TEST_F(MirroredPartition, CopyForgetsOpenTransactionOnceAllItsRecordsAreDeleted) {
     open_as(metadata::MirrorState::mirroring);
     write_in_transaction(ProducerId(1));
