@@ -116,7 +116,8 @@ class LogDirectoriesTest(rig.FaultTest):
             disk.fail()
             moldau_broker.run("topic", "create", "unlucky", "--bootstrap", cluster.bootstrap)
             rig.processes.wait_until(lambda: "disk-failed" in find_problems(cluster), "the report of the disk")
-            cluster.create_topic("after", 1)
+            moldau_broker.run("topic", "create", "after", "--bootstrap", cluster.bootstrap)
+            cluster.wait_for_leader("after")
             with rig.wire.Connection(node.port, host=node.host) as connection:
                 self.assertEqual(rig.produce(connection, "after", b"record"), 0)
 
