@@ -217,6 +217,8 @@ TEST_F(PartitionManagerTest, UnreadableFileLeavesItsDirectoryOnline) {
     EXPECT_EQ(find(old_orders), nullptr);
     EXPECT_EQ(offline, "");
     EXPECT_FALSE(runtime::read_whole(disk, "/data/.moldau-probe"));
+    EXPECT_TRUE(manager->retry_due());
+    EXPECT_GT(retries, 0);
     disk.fail_open_of.clear();
     publish();
     EXPECT_NE(find(old_orders), nullptr);
