@@ -40,10 +40,12 @@ class NetConnection final : public Connection {
 Task<Result<std::shared_ptr<Connection>>> NetConnector::connect(runtime::Endpoint endpoint,
                                                                 runtime::TimePoint deadline) {
     net::ClientOptions options{.client_id = client_id_, .credentials = credentials_};
+    // The connector may be destroyed during the wait.
     const bool has_login = credentials_.login != nullptr;
+    const Advisor advisor = advisor_;
     auto client = co_await net::Client::connect(transport_, shard_, std::move(endpoint), std::move(options), deadline);
     if (!client) co_return std::unexpected(std::move(client).error());
-    co_return std::make_shared<NetConnection>(std::move(*client), has_login, advisor_);
+    co_return std::make_shared<NetConnection>(std::move(*client), has_login, advisor);
 }
 
 }  // namespace moldau::cli

@@ -4,6 +4,7 @@ moldau_unit_test(client
     assignor_test.cpp
     consumer_test.cpp
     failure_test.cpp
+    net_connector_test.cpp
     partitioner_test.cpp
     producer_test.cpp
     records_reader_test.cpp
