@@ -356,6 +356,14 @@ Result<> LogDirectory::keep_spare_file() {
     return change([&] { return spare_file_.keep(); });
 }
 
+Result<> LogDirectory::try_writing() {
+    return change([&]() -> Result<> {
+        const std::string path = path_of(".moldau-probe");
+        MOLDAU_CHECK(runtime::write_atomically(disk_, path, {}));
+        return disk_.remove(path);
+    });
+}
+
 std::shared_ptr<Journal> LogDirectory::make_journal(std::optional<std::uint64_t> size_bytes,
                                                     runtime::Duration max_linger, std::uint64_t random) {
     constexpr std::uint64_t base_bytes = 128 << 20;

@@ -117,6 +117,8 @@ class LogDirectory {
     void lend_spare_file();
     /// Makes the spare file where it is missing and there is room. Every second or so. Waits.
     Result<> keep_spare_file();
+    /// Writes and removes an empty file, so that a failed device takes the directory offline. Waits.
+    Result<> try_writing();
 
     /// Measures the free space. Every second or so, on any thread. Waits.
     Result<> refresh_free_space();

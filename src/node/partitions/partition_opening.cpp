@@ -34,12 +34,6 @@ constexpr runtime::Duration telling_interval = std::chrono::seconds(5);
 /// A restart does not copy a topic again, however short its delete.retention.ms is.
 constexpr std::chrono::milliseconds shortest_absence = std::chrono::hours(1);
 
-Result<> try_writing(runtime::Disk& disk, const std::string& directory) {
-    const std::string path = runtime::join_path(directory, ".moldau-probe");
-    MOLDAU_CHECK(runtime::write_atomically(disk, path, {}));
-    return disk.remove(path);
-}
-
 }  // namespace
 
 /// Tells how far it is where it takes long: a recovery reads all that was written since the last checkpoint.
@@ -98,9 +92,7 @@ Task<void> PartitionManager::open_all(std::vector<Wanted> wanted, const metadata
     // and would get further replicas.
     const auto is_unreadable = [](const auto& each) { return each.second.why == Errc::io; };
     if (directory_.is_offline() || std::ranges::none_of(offline_, is_unreadable)) co_return;
-    const Result<> written = co_await runtime::run_blocking(
-        world_.disk, shard_, [this] { return try_writing(world_.disk, directory_.path()); });
-    if (!written && written.error().code == Errc::io) directory_.set_offline(written.error());
+    static_cast<void>(co_await runtime::run_blocking(world_.disk, shard_, [this] { return directory_.try_writing(); }));
 }
 
 Task<void> PartitionManager::create_directories(std::vector<Wanted>& wanted, const metadata::Image& image) {
