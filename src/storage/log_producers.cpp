@@ -21,7 +21,7 @@ Result<> Log::rebuild_producers(Timestamp now, bool replay_without_snapshot, Off
     if (loaded || had_snapshot || replay_without_snapshot) MOLDAU_CHECK(replay_producers(producers_.end_offset()));
     producers_.set_end_offset(log_end_);
     producers_.on_recovered(now, config_.producer_id_expiration_ms);
-    forget_deleted_transactions();
+    set_deleted_transactions_aside();
     return {};
 }
 
@@ -35,18 +35,12 @@ void Log::set_config(const LogConfig& config) {
     if (!has_remote_part(config_.tiering) && config_.has_remote_storage && log_start_ < first_segment_base())
         config_.tiering = Tiering::ending;
     if (!has_remote_part(config_.tiering)) static_cast<void>(advance_log_start(first_segment_base()));
-    forget_deleted_transactions();
+    set_deleted_transactions_aside();
 }
 
 // A log without a mirror keeps them, as in Apache Kafka, because its coordinator ends each transaction.
-void Log::forget_deleted_transactions() {
-    if (config_.foreign_end == LeaderEpoch(0)) return;
-    Offset end = log_start_;
-    // Own transactions stay, so that their aborts are indexed: a restore may bring their records back.
-    if (epochs_.epoch_of(log_start_) >= config_.foreign_end)
-        for (const auto& [id, producer] : producers_.producers())
-            if (producer.in_transaction() && producer.count > 0) end = std::min(end, producer.current_txn_first_offset);
-    producers_.forget_deleted_transactions(end);
+void Log::set_deleted_transactions_aside() {
+    if (config_.foreign_end > LeaderEpoch(0)) producers_.set_deleted_transactions_aside(log_start_);
 }
 
 Offset Log::last_stable_offset(Offset high_watermark) const {

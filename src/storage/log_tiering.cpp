@@ -222,7 +222,7 @@ Result<> Log::restart_at(const LogState& state, Timestamp now) {
     epochs_dirty_ = epochs_.truncate_from_start(log_start_);
     producers_ = std::move(producers);
     producers_.on_recovered(now, config_.producer_id_expiration_ms);
-    forget_deleted_transactions();
+    set_deleted_transactions_aside();
     return {};
 }
 

@@ -174,7 +174,7 @@ bool Log::advance_log_start(Offset offset) {
     log_start_ = offset;
     if (config_.tiering == Tiering::ending && log_start_ >= first_segment_base()) config_.tiering = Tiering::ended;
     if (epochs_.truncate_from_start(offset)) epochs_dirty_ = true;
-    forget_deleted_transactions();
+    set_deleted_transactions_aside();
     return true;
 }
 

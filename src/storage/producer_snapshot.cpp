@@ -37,6 +37,20 @@ std::int32_t foreign_span(const ProducerEntry& entry) {
     return std::in_range<std::int32_t>(span) ? static_cast<std::int32_t>(span) : 0;
 }
 
+void add_entries(ProducerSnapshot& snapshot, ProducerId id, const ProducerEntry& entry) {
+    const std::span<const ProducerBatch> batches = entry.batches();
+    if (batches.empty())
+        snapshot.producer_entries.emplace_back(base_entry(id, entry)).offset_delta = foreign_span(entry);
+    for (std::size_t i = 0; i < batches.size(); ++i) {
+        ProducerSnapshot::ProducerEntry& out = snapshot.producer_entries.emplace_back(base_entry(id, entry));
+        out.last_sequence = batches[i].last_sequence;
+        out.last_offset = batches[i].last_offset;
+        out.offset_delta = batches[i].offset_delta;
+        // The last entry's is the producer's own, which a marker may have moved on.
+        if (i + 1 < batches.size()) out.timestamp = batches[i].timestamp;
+    }
+}
+
 void restore(ProducerEntry& entry, const ProducerSnapshot::ProducerEntry& from, Offset end) {
     entry.take_epoch(from.epoch);
     entry.coordinator_epoch = from.coordinator_epoch;
@@ -61,18 +75,13 @@ void restore(ProducerEntry& entry, const ProducerSnapshot::ProducerEntry& from, 
 
 Bytes ProducerState::encode_snapshot() const {
     ProducerSnapshot snapshot;
-    for (const auto& [id, entry] : producers_) {
-        const std::span<const ProducerBatch> batches = entry.batches();
-        if (batches.empty())
-            snapshot.producer_entries.emplace_back(base_entry(id, entry)).offset_delta = foreign_span(entry);
-        for (std::size_t i = 0; i < batches.size(); ++i) {
-            ProducerSnapshot::ProducerEntry& out = snapshot.producer_entries.emplace_back(base_entry(id, entry));
-            out.last_sequence = batches[i].last_sequence;
-            out.last_offset = batches[i].last_offset;
-            out.offset_delta = batches[i].offset_delta;
-            // The last entry's is the producer's own, which a marker may have moved on.
-            if (i + 1 < batches.size()) out.timestamp = batches[i].timestamp;
-        }
+    for (const auto& [id, entry] : producers_)
+        if (!set_aside_.contains(id)) add_entries(snapshot, id, entry);
+    for (const auto& [id, deleted] : set_aside_) {
+        const ProducerEntry* later = find(id);
+        ProducerEntry entry = later != nullptr ? *later : deleted;
+        entry.current_txn_first_offset = deleted.current_txn_first_offset;
+        add_entries(snapshot, id, entry);
     }
     protocol::Writer writer;
     writer.integer(version);
@@ -83,7 +92,7 @@ Bytes ProducerState::encode_snapshot() const {
 }
 
 std::uint64_t ProducerState::max_snapshot_bytes() const {
-    return without_entries_bytes + producers_.size() * ProducerEntry::retained_batches * entry_bytes;
+    return without_entries_bytes + (producers_.size() + set_aside_.size()) * ProducerEntry::retained_batches * entry_bytes;
 }
 
 Result<> ProducerState::decode_snapshot(ByteView file, Offset end) {

@@ -156,6 +156,7 @@ std::optional<CompletedTransaction> ProducerState::apply_own(const BatchView& ba
     if (batch.is_control()) return end_transaction(batch, used_at);
     ProducerEntry& entry = producers_[batch.producer_id()];
     entry.last_used = used_at;
+    if (!batch.is_transactional()) set_aside_.erase(batch.producer_id());
     if (note_data(entry, batch)) open_transactions_[batch.base_offset()] = batch.producer_id();
     return std::nullopt;
 }
@@ -166,12 +167,17 @@ std::optional<CompletedTransaction> ProducerState::end_transaction(const BatchVi
     const ProducerId id = batch.producer_id();
     ProducerEntry& entry = producers_[id];
     entry.last_used = used_at;
-    const Offset first = entry.current_txn_first_offset;
+    Offset first = entry.current_txn_first_offset;
     note_marker(entry, batch, *marker);
+    if (first != no_offset) {
+        open_transactions_.erase(first);
+        unreplicated_[first] = {batch.base_offset()};
+    }
+    if (const auto deleted = set_aside_.extract(id)) first = deleted.mapped().current_txn_first_offset;
     if (first == no_offset) return std::nullopt;
-    open_transactions_.erase(first);
-    unreplicated_[first] = {batch.base_offset()};
-    const Offset stable = open_transactions_.empty() ? batch.base_offset() + 1 : open_transactions_.begin()->first;
+    // A search for aborted transactions ends at an entry whose stable offset is beyond its range.
+    Offset stable = open_transactions_.empty() ? batch.base_offset() + 1 : open_transactions_.begin()->first;
+    for (const auto& [other, deleted] : set_aside_) stable = std::min(stable, deleted.current_txn_first_offset);
     return CompletedTransaction{id, first, batch.base_offset(), stable, !marker->content.commit};
 }
 
@@ -184,9 +190,10 @@ void ProducerState::remove_expired(Timestamp now, std::int64_t expiration_ms) {
     std::erase_if(producers_, [&](const auto& item) {
         return !item.second.in_transaction() && now - item.second.last_used >= expiration_ms;
     });
+    std::erase_if(set_aside_, [&](const auto& item) { return now - item.second.last_used >= expiration_ms; });
 }
 
-void ProducerState::forget_deleted_transactions(Offset log_start) {
+void ProducerState::set_deleted_transactions_aside(Offset log_start) {
     for (auto open = open_transactions_.begin(); open != open_transactions_.end() && open->first < log_start;) {
         const auto producer = producers_.find(open->second);
         ProducerEntry& entry = producer->second;
@@ -194,6 +201,7 @@ void ProducerState::forget_deleted_transactions(Offset log_start) {
             ++open;
             continue;
         }
+        set_aside_.try_emplace(producer->first, entry);
         entry.current_txn_first_offset = no_offset;
         if (entry.count == 0) producers_.erase(producer);
         open = open_transactions_.erase(open);
@@ -221,6 +229,7 @@ void ProducerState::clear(Offset end) {
     producers_.clear();
     open_transactions_.clear();
     unreplicated_.clear();
+    set_aside_.clear();
     end_offset_ = end;
 }
 

@@ -339,7 +339,7 @@ class Log {
     /// `indexed_end`: before it each aborted transaction is in its segment's index.
     Result<> rebuild_producers(Timestamp now, bool replay_without_snapshot, Offset indexed_end);
     Result<> replay_producers(Offset from);
-    void forget_deleted_transactions();
+    void set_deleted_transactions_aside();
     Result<> replay_segment(Segment& segment, Offset from, ProducerState& producers);
     Result<> remove_segments_from(std::size_t index);
     Result<> remove_all_batches(Offset start, Timestamp now);

@@ -105,9 +105,10 @@ class ProducerState {
     /// Forgets producers without open transaction that have been silent for `expiration_ms`, whatever times their
     /// records bear: those of old records (a mirror's, a backfill's) are still there for a retry.
     void remove_expired(Timestamp now, std::int64_t expiration_ms);
-    /// Forgets the open transactions whose records are all before `log_start`. Another cluster writes no marker for a
-    /// transaction that it has never seen.
-    void forget_deleted_transactions(Offset log_start);
+    /// Lets the transactions whose records are all before `log_start` no longer count as open. Another cluster writes
+    /// no marker for a transaction that it has never seen. If a marker comes, apply() still returns the transaction,
+    /// and until then snapshots list it as open, because a restore may bring its records back.
+    void set_deleted_transactions_aside(Offset log_start);
     /// Keeps only what apply() keeps of foreign batches. For a snapshot that another cluster has written.
     void make_foreign();
     /// After snapshots and batches were read, which tell the times of records alone: a producer counts as used when its
@@ -142,6 +143,7 @@ class ProducerState {
     std::map<ProducerId, ProducerEntry> producers_;
     std::map<Offset, ProducerId> open_transactions_;    // by first offset
     std::map<Offset, ClosedTransaction> unreplicated_;  // by first offset; marker not below the high watermark
+    std::map<ProducerId, ProducerEntry> set_aside_;     // as they were while their transactions counted as open
     Offset end_offset_{0};
 };
 

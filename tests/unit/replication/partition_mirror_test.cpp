@@ -80,14 +80,30 @@ TEST_F(MirroredPartition, NextLeaderKeepsOwnTransactionWhoseFirstRecordIsDeleted
     EXPECT_EQ(partition->mirror_position().value().open_transactions, 1);
 }
 
-TEST_F(MirroredPartition, PromotedLogKeepsOwnTransactionWhoseRecordsAreDeleted) {
+TEST_F(MirroredPartition, NextLeaderDoesNotAbortOwnTransactionWhoseRecordsAreDeleted) {
     open_as(metadata::MirrorState::promoted);
     ASSERT_TRUE(append(
         1, {.producer_id = ProducerId(1), .base_sequence = 0, .leader_epoch = own_epoch, .transactional = true}));
     flush();
     log->on_high_watermark(Offset(1));
     ASSERT_TRUE(log->advance_log_start(Offset(1)));
-    EXPECT_EQ(log->producers().first_unstable_offset(), Offset(0));
+    lead();
+    EXPECT_EQ(partition->log().log_end(), Offset(1));
+}
+
+TEST_F(MirroredPartition, CopyIndexesTheAbortOfDeletedRecordsAfterARestart) {
+    open_as(metadata::MirrorState::mirroring);
+    write_in_transaction(ProducerId(1));
+    ASSERT_TRUE(append(3));
+    flush();
+    ASSERT_TRUE(log->advance_log_start(Offset(1)));
+    ASSERT_TRUE(log->close());
+    open();
+    ASSERT_TRUE(log->advance_log_start(Offset(1)));
+    EXPECT_EQ(log->last_stable_offset(Offset(4)), Offset(4));
+    abort(ProducerId(1));
+    lead();
+    EXPECT_EQ(read(1).aborted, (std::vector<storage::AbortedTransaction>{{ProducerId(1), Offset(0)}}));
 }
 
 TEST_F(MirroredPartition, CopyForgetsOpenTransactionOnceAllItsRecordsAreDeleted) {

@@ -128,6 +128,34 @@ TEST_F(ProducerStateTest, SnapshotsKeepAllFiveBatchesAndOpenTransactions) {
     EXPECT_EQ(copy.encode_snapshot(), file);
 }
 
+TEST_F(ProducerStateTest, TransactionThatWasSetAsideEndsWithItsFirstOffset) {
+    apply(by(0, 0, true));
+    state.set_deleted_transactions_aside(Offset(1));
+    EXPECT_EQ(state.first_unstable_offset(), std::nullopt);
+    id = ProducerId(6);
+    apply(by(0, 0, true));
+    EXPECT_EQ(state.apply(BatchView(marker(false, 0, 0)), wall_now).value().last_stable_offset, Offset(0));
+    state.on_high_watermark(Offset(3));
+    id = ProducerId(5);
+    apply(by(1, 0, true));
+    EXPECT_EQ(state.first_unstable_offset(), Offset(3));
+    ProducerState copy;
+    ASSERT_TRUE(copy.decode_snapshot(state.encode_snapshot(), state.end_offset()));
+    const Bytes abort = marker(false, 0, 0);
+    for (ProducerState* each : {&state, &copy}) {
+        const CompletedTransaction completed = each->apply(BatchView(abort), wall_now).value();
+        EXPECT_EQ(completed.first_offset, Offset(0));
+        EXPECT_EQ(completed.last_stable_offset, Offset(5));
+    }
+}
+
+TEST_F(ProducerStateTest, TransactionThatWasSetAsideExpires) {
+    apply(by(0, 0, true));
+    state.set_deleted_transactions_aside(Offset(1));
+    state.remove_expired(wall_now + 10, 10);
+    EXPECT_EQ(state.encode_snapshot(), ProducerState().encode_snapshot());
+}
+
 TEST_F(ProducerStateTest, DamagedSnapshotsChangeNothing) {
     apply(by(0));
     const Bytes file = state.encode_snapshot();
