@@ -224,10 +224,7 @@ class MirrorOperator {
         const client::MirrorPartition* partition = overview.topics[mirrored_topic_name].find(0);
         // The mirror leaves a group alone that the source does not know.
         if (partition == nullptr || at_source.empty()) co_return Outcome<>();
-        client::GroupClient groups(sites_[copy()], [](const std::string&) {});
-        groups.set_patience({});
-        const client::PartitionOffsets offsets{{{mirrored_topic_name, 0}, partition->high_watermark}};
-        if (co_await groups.commit(mirrored_group, {}, offsets)) {
+        if (co_await commit_at_copy(mirrored_group, partition->high_watermark)) {
             mirror_.simulation.count("mirror: commit in a drill");
         } else {
             mirror_.unanswered_commits.at(copy()).emplace(0, partition->high_watermark.value());
@@ -253,9 +250,14 @@ class MirrorOperator {
         CLI_CO_TRY(overview, co_await client::fetch_mirrors(sites_[copy()]));
         const client::MirrorPartition* partition = overview.topics[mirrored_topic_name].find(0);
         if (partition == nullptr) co_return client::failed(client::FailureKind::other, "the copy has no leader");
+        co_return co_await commit_at_copy(group, partition->high_watermark);
+    }
+
+    /// Commits for partition 0, without a retry.
+    Task<Outcome<>> commit_at_copy(std::string group, Offset offset) {
         client::GroupClient groups(sites_[copy()], [](const std::string&) {});
         groups.set_patience({});
-        const client::PartitionOffsets offsets{{{mirrored_topic_name, 0}, partition->high_watermark}};
+        const client::PartitionOffsets offsets{{{mirrored_topic_name, 0}, offset}};
         CLI_CO_CHECK(co_await groups.commit(group, {}, offsets));
         co_return Outcome<>();
     }
