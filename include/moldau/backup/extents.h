@@ -20,6 +20,7 @@ struct LogSurvey {
     Offset high_watermark;
     std::uint64_t local_bytes = 0;  ///< of the segments from `copied_end` on
     bool is_diverged = false;       ///< the log lacks the last record of the extents
+    std::vector<storage::EpochStart> later_epochs{};
 };
 
 /// Drops the extents that the log no longer needs, and all of them if they do not continue its remote segments.

@@ -10,6 +10,7 @@
 
 #include <moldau/backup/names.h>
 #include <moldau/base/result.h>
+#include <moldau/storage/leader_epoch_cache.h>
 
 namespace moldau::backup {
 
@@ -31,11 +32,12 @@ struct Extent {
 /// The records that a backup promises for a partition: remote segments first, then extents.
 struct PartitionBackup {
     Offset start{0};
-    Offset copied_end{0};                        ///< of the remote segments; `start` if there are none
-    LeaderEpoch copied_epoch = no_leader_epoch;  ///< of their last record
-    std::vector<Extent> extents{};               ///< without gaps; the first one holds `copied_end`
-    std::int32_t truncations = 0;                ///< how often the log has lost records that were backed up
-    bool is_lagging = false;                     ///< the extents lack committed records
+    Offset copied_end{0};                             ///< of the remote segments; `start` if there are none
+    LeaderEpoch copied_epoch = no_leader_epoch;       ///< of their last record
+    std::vector<Extent> extents{};                    ///< without gaps; the first one holds `copied_end`
+    std::int32_t truncations = 0;                     ///< how often the log has lost records that were backed up
+    bool is_lagging = false;                          ///< the extents lack committed records
+    std::vector<storage::EpochStart> later_epochs{};  ///< of a tiered log, those that begin at `copied_end` or later
 
     Offset end() const { return extents.empty() ? copied_end : extents.back().end; }
     bool operator==(const PartitionBackup&) const = default;

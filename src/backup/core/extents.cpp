@@ -33,6 +33,7 @@ void follow_log(PartitionBackup& partition, const LogSurvey& log) {
     partition.start = log.start;
     partition.copied_end = log.copied_end;
     partition.copied_epoch = log.copied_epoch;
+    partition.later_epochs = log.later_epochs;
     partition.truncations += log.is_diverged ? 1 : 0;
     std::vector<Extent>& extents = partition.extents;
     std::erase_if(extents, [&log](const Extent& each) { return each.end <= log.copied_end; });

@@ -96,6 +96,12 @@ void write_partition(Json& json, std::int32_t index, const PartitionBackup& part
     json.field("copied_end", partition.copied_end.value()).field("copied_epoch", partition.copied_epoch.value());
     json.field("truncations", partition.truncations);
     if (partition.is_lagging) json.field("lagging", true);
+    if (!partition.later_epochs.empty()) {
+        json.key("later_epochs").begin_array();
+        for (const auto& [epoch, start] : partition.later_epochs)
+            json.begin_array().value(epoch.value()).value(start.value()).end_array();
+        json.end_array();
+    }
     json.key("extents").begin_array();
     for (const Extent& each : partition.extents) {
         json.begin_array().value(each.start.value()).value(each.end.value()).value(each.last_epoch.value());
@@ -123,6 +129,12 @@ Result<PartitionBackup> read_partition(const boost::json::value& object, std::sp
                                      Timestamp(max_timestamp), packs[static_cast<std::size_t>(pack)],
                                      static_cast<std::uint64_t>(position), static_cast<std::uint64_t>(size_bytes),
                                      static_cast<std::uint32_t>(crc)});
+    }
+    if (!object.get_object().contains("later_epochs")) return partition;
+    MOLDAU_TRY(epochs, rows_in<2>(object, "later_epochs"));
+    for (const auto& [epoch, start] : epochs) {
+        if (!std::in_range<std::int32_t>(epoch) || start < copied_end) return invalid_member("later_epochs");
+        partition.later_epochs.push_back({LeaderEpoch(static_cast<std::int32_t>(epoch)), Offset(start)});
     }
     return partition;
 }

@@ -32,6 +32,14 @@ bool agrees_with(const PartitionBackup& promised, const LeaderEpochCache& epochs
            (promised.extents.empty() || agrees_at(promised.end(), promised.extents.back().last_epoch));
 }
 
+/// Returns true if a newer leader than that of the segment's last record had begun to write before the segment's end.
+/// An unclean election has then discarded these records.
+bool is_discarded(const PartitionBackup& promised, const Manifest& segment) {
+    return !segment.epochs.empty() && std::ranges::any_of(promised.later_epochs, [&](const storage::EpochStart& each) {
+        return each.epoch > segment.epochs.back().epoch && each.start_offset < segment.end;
+    });
+}
+
 tiering::Chain chain_in(std::span<const Manifest> segments, const History& history, Offset start) {
     if (!history.epochs.earliest()) return {};
     tiering::Copies stored;
@@ -85,6 +93,7 @@ Result<History> find_history(std::span<const Manifest> segments, const Partition
         const std::optional<storage::EpochStart> first = history.epochs.earliest();
         if (first && first->start_offset <= promised.start) break;
         if (first && segment->epochs.front().start_offset >= first->start_offset) continue;
+        if (!first && is_discarded(promised, *segment)) continue;
         // The extents have its records, and nothing shows whether it agrees with them.
         if (!first && segment->end > promised.copied_end && segment->end < promised.end()) continue;
         MOLDAU_TRY(indexed, read_epochs(*segment));
@@ -143,6 +152,7 @@ LeftOut find_left_out(std::span<const Manifest> segments, const PartitionBackup&
         add_if_any(left.deleted, each.segment.start, std::min(each.end, promised.start));
         const Offset start = std::max(each.segment.start, promised.start);
         const bool is_in_extents = each.end > chosen.history.end && each.end <= chosen.offsets.end &&
+                                   !is_discarded(promised, each) &&
                                    agrees_with(promised, join_epochs(each.epochs, {}), each.end);
         if (is_in_extents || !chain_in(std::span(&each, 1), chosen.history, promised.start).empty()) {
             add_unchosen(start, each.end);

@@ -110,6 +110,7 @@ Task<bool> RecordRound::survey_at(NodeId leader, Items items) {
                     state.high_watermark,
                     static_cast<std::uint64_t>(state.local_bytes),
                     state.is_diverged};
+        for (const auto& each : state.later_epochs) item.log->later_epochs.push_back({each.epoch, each.start_offset});
         if (state.is_diverged && !item.partition->extents.empty())
             log::warn(
                 "{}-{} has lost records that the last backup holds, so it is backed up again; earlier backups "

@@ -99,6 +99,8 @@ class PartitionPacker {
             if (!copied_end) return ErrorCode::offset_not_available;
             // The later segments of a tiering that ends are being deleted.
             state_.copied_end = log_.config().tiering == storage::Tiering::ending ? log_.local_start() : *copied_end;
+            for (const auto& [epoch, start] : log_.epochs().entries())
+                if (start >= state_.copied_end) state_.later_epochs.push_back({epoch, start});
         }
         if (state_.copied_end > state_.log_start)
             state_.copied_epoch = log_.epochs().epoch_of(state_.copied_end - 1).value_or(no_leader_epoch);

@@ -36,6 +36,15 @@ TEST(Backup, Version2IsReadAndWrittenAgain) {
     EXPECT_EQ(write_backup(backup), backup_of_version_2);
 }
 
+TEST(Backup, LaterEpochsAreReadAndWrittenAgain) {
+    std::string text(backup_of_version_2);
+    text.insert(text.find(R"("extents")"), R"("later_epochs":[[3,12]],)");
+    const Backup backup = parse_backup(text).value();
+    const storage::EpochStart epoch{LeaderEpoch(3), Offset(12)};
+    EXPECT_EQ(backup.topics.at("t").partitions.at(1).later_epochs, std::vector{epoch});
+    EXPECT_EQ(write_backup(backup), text);
+}
+
 TEST(Backup, CutOrLaterOneIsRejected) {
     for (const std::string_view text : {backup_of_version_1, backup_of_version_2})
         for (std::size_t size = 0; size + 1 < text.size(); ++size)

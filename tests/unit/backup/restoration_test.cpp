@@ -52,6 +52,19 @@ TEST_F(RestorationTest, NewestEpochWinsOverLongerHistoryUnlessTheBackupHasThatOn
     EXPECT_EQ(left_out_.other_history, Ranges{range(10, 20)});
 }
 
+TEST_F(RestorationTest, SegmentThatAnUncleanElectionDiscardedIsLeftOut) {
+    store({{0, 0}}, 10, {{0, 0}});
+    store({{0, 10}}, 20, {{0, 0}});
+    PartitionBackup promised{Offset(0), Offset(10), LeaderEpoch(0)};
+    promised.later_epochs = {{LeaderEpoch(1), Offset(20)}};
+    EXPECT_EQ(choose(promised).offsets, range(0, 20));
+    promised.later_epochs = {{LeaderEpoch(1), Offset(10)}, {LeaderEpoch(2), Offset(25)}};
+    EXPECT_EQ(choose(promised).offsets, range(0, 10));
+    EXPECT_EQ(left_out_.other_history, Ranges{range(10, 20)});
+    store({{1, 10}}, 15, {{0, 0}, {1, 10}});
+    EXPECT_EQ(choose(promised).offsets, range(0, 15));
+}
+
 TEST_F(RestorationTest, TakesOneSideOfAGapAndListsTheOthers) {
     for (const std::int64_t start : {0, 20, 40}) store({{0, start}}, start + 10, {{0, 0}});
     EXPECT_EQ(choose({}).offsets, range(0, 10));
