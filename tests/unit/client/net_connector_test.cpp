@@ -15,9 +15,8 @@ class NetConnectorTest : public testing::Test {
     /// Connects to a listener that closes at the first request.
     runtime::Task<void> call_once() {
         const auto connection = co_await connector_->connect(endpoint_, runtime::never);
-        shard_.post([this] {
-            listener_->async_accept(shard_, [](Result<std::unique_ptr<runtime::Stream>> /*dropped*/) {});
-        });
+        shard_.post(
+            [this] { listener_->async_accept(shard_, [](Result<std::unique_ptr<runtime::Stream>> /*dropped*/) {}); });
         Call call{.api_key = 18, .body = {}};
         const auto answer = co_await connection.value()->call(std::move(call));
         if (!answer) message_ = answer.error().message;
