@@ -41,14 +41,13 @@ std::size_t block_bytes_of(ByteView input) {
 
 class Lz4Decoder final : public Decoder {
  public:
-    Lz4Decoder() {
-        LZ4F_dctx* created = nullptr;
-        MOLDAU_ASSERT(LZ4F_isError(LZ4F_createDecompressionContext(&created, LZ4F_VERSION)) == 0);
-        context_.reset(created);
-    }
-
     void start(ByteView input) override {
-        LZ4F_resetDecompressionContext(context_.get());
+        // liblz4 1.9 does not reset the content size of an unfinished frame, and then rejects all frames without one.
+        if (!std::exchange(is_finished_, false)) {
+            LZ4F_dctx* created = nullptr;
+            MOLDAU_ASSERT(LZ4F_isError(LZ4F_createDecompressionContext(&created, LZ4F_VERSION)) == 0);
+            context_.reset(created);
+        }
         input_ = input;
         begun_ = false;
     }
@@ -66,7 +65,8 @@ class Lz4Decoder final : public Decoder {
         if (LZ4F_isError(hint) != 0) return damaged_input(Codec::lz4, LZ4F_getErrorName(hint));
         if (!output.commit(produced)) return too_much_output(Codec::lz4, output);
         input_ = input_.subspan(consumed);
-        if (hint == 0) return false;  // bytes after the frame are ignored, as Java's clients do
+        is_finished_ = hint == 0;
+        if (is_finished_) return false;  // bytes after the frame are ignored, as Java's clients do
         if (produced == 0 && consumed == 0) return damaged_input(Codec::lz4, "it ends in the middle of a frame");
         return true;
     }
@@ -82,6 +82,7 @@ class Lz4Decoder final : public Decoder {
     std::unique_ptr<LZ4F_dctx, Free> context_;
     ByteView input_;
     bool begun_ = false;
+    bool is_finished_ = false;  // the context has read its last frame to the end
     std::size_t largest_block_bytes_ = 0;
 };
 

@@ -271,5 +271,14 @@ TEST(Lz4, FramesThatJavaClientsCannotReadAreRefused) {
     EXPECT_TRUE(decompressor.decompress(Codec::lz4, frame, plenty));
 }
 
+TEST(Lz4, CutFrameWithAContentSizeDoesNotAffectLaterOnes) {
+    // Only the header, which announces 1000 bytes.
+    const Bytes cut{0x04, 0x22, 0x4d, 0x18, 0x68, 0x40, 0xe8, 0x03, 0, 0, 0, 0, 0, 0, 0xf1};
+    Decompressor decompressor;
+    EXPECT_TRUE(decompressor.decompress(Codec::lz4, cut, plenty).error().message.ends_with("in the middle of a frame"));
+    const auto next = decompressor.decompress(Codec::lz4, Compressor().compress(Codec::lz4, sample(100)), plenty);
+    EXPECT_TRUE(next) << next.error().message;
+}
+
 }  // namespace
 }  // namespace moldau::protocol
