@@ -11,6 +11,8 @@ namespace moldau::mirror {
 EpochGap::EpochGap(storage::EpochEnd before, storage::EpochStart after, std::size_t position)
     : before_(before), after_(after), position_(position) {
     MOLDAU_ASSERT(before.epoch < after.epoch && before.end_offset < after.start_offset);
+    // No epoch would end the search, so the first one that the log gets takes the whole gap.
+    if (before.epoch == no_leader_epoch) step_back({no_leader_epoch, before.end_offset});
 }
 
 std::optional<LeaderEpoch> EpochGap::question() const {
@@ -24,6 +26,10 @@ void EpochGap::on_response(const storage::EpochEnd& theirs) {
         after_.epoch = before_.epoch;
         return;
     }
+    step_back(theirs);
+}
+
+void EpochGap::step_back(const storage::EpochEnd& theirs) {
     const Offset start = std::clamp(theirs.end_offset, before_.end_offset, after_.start_offset);
     if (start < after_.start_offset) {
         const Bytes batch = protocol::empty_batch({.base_offset = start, .leader_epoch = after_.epoch},
@@ -40,8 +46,7 @@ std::vector<EpochGap> find_epoch_gaps(ByteView records, storage::EpochEnd own) {
     for (protocol::BatchView batch; batches.next(batch); position += batch.size_bytes()) {
         if (batch.next_offset() <= own.end_offset) continue;
         const storage::EpochStart start{batch.partition_leader_epoch(), batch.base_offset()};
-        if (own.epoch != no_leader_epoch && start.epoch > own.epoch && start.start_offset > own.end_offset)
-            gaps.emplace_back(own, start, position);
+        if (start.epoch > own.epoch && start.start_offset > own.end_offset) gaps.emplace_back(own, start, position);
         own = {start.epoch, batch.next_offset()};
     }
     return gaps;

@@ -15,7 +15,8 @@
 
 namespace moldau::mirror {
 
-/// Offsets without records between batches of two epochs. Finds out which epochs begin among them.
+/// Offsets without records between batches of two epochs, or before the first batch. Finds out which epochs begin among
+/// them.
 class EpochGap {
  public:
     /// `before`: the epoch of the earlier batch and the offset after it. `after`: of the later batch, which is
@@ -32,6 +33,8 @@ class EpochGap {
     const Bytes& batches() const { return batches_; }
 
  private:
+    void step_back(const storage::EpochEnd& theirs);
+
     storage::EpochEnd before_;
     storage::EpochStart after_;  ///< moves back with each response
     std::size_t position_;

@@ -55,6 +55,16 @@ TEST(EpochGaps, ReplicaLearnsTheEpochsOfRandomCompactedSources) {
     }
 }
 
+TEST(EpochGaps, FirstEpochOfAnEmptyLogBeginsAtItsEnd) {
+    Bytes records;
+    add_record(records, 8, 10'000);
+    const std::vector<EpochGap> gaps = find_epoch_gaps(records, {no_leader_epoch, Offset(5)});
+    std::int64_t count = 0;
+    const storage::EpochStart first{LeaderEpoch(10'000), Offset(5)};
+    EXPECT_EQ(epochs_of_batches(fill_epoch_gaps(records, gaps), count).entries(), std::vector{first});
+    EXPECT_EQ(count, 1);
+}
+
 TEST(EpochGaps, GapAtTheLogEndIsFoundAfterARepeatedBatch) {
     Bytes records;
     add_record(records, 9, 1);
