@@ -143,9 +143,8 @@ class BrokerStorage final : public RemoteStorage {
         if (!std::exchange(is_running_, false)) co_return;
         bucket_.cancel();
         // All parts close at once. Otherwise one that waits for a hung share would keep the later ones running.
-        runtime::Gate closing(first_);
         const auto close = [&](Task<void> part) {
-            runtime::spawn(first_, runtime::run_holding(std::move(part), closing.enter()));
+            runtime::spawn(first_, runtime::run_holding(std::move(part), closing_parts_.enter()));
         };
         if (backups_) close(backups_->close());
         close(packer_.close());
@@ -159,7 +158,7 @@ class BrokerStorage final : public RemoteStorage {
         close(survey_->close());
         for (const auto& each : shards_)
             close(runtime::run_on(first_, each->shard(), [&each] { return each->stop(); }));
-        co_await closing.close();
+        co_await closing_parts_.close();
     }
 
     void on_views() override {
@@ -329,6 +328,7 @@ class BrokerStorage final : public RemoteStorage {
     bool is_running_ = false;
     bool is_updating_ = false;
     runtime::Gate updates_{first_};
+    runtime::Gate closing_parts_{first_};  // not in stop(), whose frame may be destroyed before theirs
 };
 
 }  // namespace
