@@ -461,16 +461,9 @@ class FailureTest(OneNode):
     def test_lost_segment_without_a_copy_is_reported(self):
         self.start(**{"moldau.console.listener": console_api.ANY_PORT})
         self.fill()
-        self.site.run(
-            "config",
-            "alter",
-            "--topic",
-            "t",
-            "--add",
-            "remote.copy.lag.ms=3600000",
-            "--add",
-            "local.retention.ms=7200000",
-        )
+        # The lag in bytes follows local.retention.bytes, so 0 there would copy at once.
+        no_copies = ("remote.copy.lag.ms=3600000", "local.retention.ms=7200000", "local.retention.bytes=-2")
+        self.site.run("config", "alter", "--topic", "t", *(f"--add={setting}" for setting in no_copies))
         self.site.write("t", RECORDS, *tiers.SMALL_BATCHES)
         self.node.stop()
         first = min((self.node.data / "t-0").glob("*.log"))
