@@ -92,7 +92,8 @@ Bytes ProducerState::encode_snapshot() const {
 }
 
 std::uint64_t ProducerState::max_snapshot_bytes() const {
-    return without_entries_bytes + (producers_.size() + set_aside_.size()) * ProducerEntry::retained_batches * entry_bytes;
+    return without_entries_bytes +
+           (producers_.size() + set_aside_.size()) * ProducerEntry::retained_batches * entry_bytes;
 }
 
 Result<> ProducerState::decode_snapshot(ByteView file, Offset end) {
