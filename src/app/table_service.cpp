@@ -4,6 +4,7 @@
 #include <thread>
 
 #include <moldau/lake/directory_catalog.h>
+#include <moldau/lake/marker.h>
 #include <moldau/lake/settings.h>
 #include <moldau/metadata/tables.h>
 #include <moldau/posix/disk.h>
@@ -24,7 +25,7 @@ Result<std::string> mark_in_time(const std::string& directory) {
     const Uuid new_marker = Uuid::from_halves(unpredictable_number(), unpredictable_number());
     std::packaged_task<Result<std::string>()> mark([directory, new_marker] {
         posix::PosixDisk disk;
-        return tables::mark_directory(disk, directory, new_marker);
+        return lake::mark_directory(disk, directory, new_marker);
     });
     std::future<Result<std::string>> marker = mark.get_future();
     std::thread thread(std::move(mark));
@@ -57,9 +58,9 @@ Result<std::unique_ptr<TableService>> TableService::open(BrokerOptions& options,
         MOLDAU_TRY(catalog, lake::open_rest_catalog(settings, disk, host));
         service->catalog_ = std::move(catalog);
     } else if (const auto marker = mark_in_time(settings.directory)) {
-        service->catalog_ =
+        auto catalog =
             lake::open_directory_catalog(disk, settings.directory, settings.name_space, service->surroundings_);
-        service->check_catalog_ = std::bind_front(tables::check_marker, std::ref(disk), settings.directory, *marker);
+        service->catalog_ = lake::require_marker(std::move(catalog), disk, settings.directory, *marker);
         place += *marker;
     } else {
         options.warnings.push_back(
@@ -81,9 +82,9 @@ void TableService::start(runtime::Shard& first, node::Node& node, runtime::Trans
         reader_.emplace(posix::ShardsOptions{.count = 1, .slow_turn_limit = std::chrono::seconds(1)}).start();
         return (*reader_)[0];
     };
-    tables_ = tables::start_tables(first, node,
-                                   {catalog_.get(), surroundings_, workers_.get(), thread_count_, start_reader,
-                                    transport, std::move(brokers), check_catalog_});
+    tables_ = tables::start_tables(
+        first, node,
+        {catalog_.get(), surroundings_, workers_.get(), thread_count_, start_reader, transport, std::move(brokers)});
 }
 
 runtime::Task<void> TableService::stop() {

@@ -31,7 +31,6 @@ class TableService {
  private:
     lake::Surroundings surroundings_;
     std::unique_ptr<lake::Catalog> catalog_;  ///< null without one
-    std::function<Result<>()> check_catalog_ = [] { return Result<>(); };
     unsigned thread_count_ = 1;
     std::optional<posix::Shards> reader_;
     std::unique_ptr<runtime::Workers> workers_;

@@ -2,6 +2,7 @@ moldau_module(lake
   SOURCES
     directory/directory_catalog.cpp
     directory/local_files.cpp
+    directory/marker.cpp
     rest/addresses.cpp
     rest/connections.cpp
     rest/rest_catalog.cpp

@@ -101,7 +101,6 @@ class Round {
     Result<> open_table() {
         const Options& options = rounds_.options_;
         MOLDAU_ASSERT(options.catalog != nullptr);
-        MOLDAU_CHECK(options.check_catalog());
         const client::TableReport& former = result_.report;
         const bool must_exist = !former.uuid.empty();
         auto opened = lake::TableWriter::open(*options.catalog, table_.name, table_.topic_id.to_string(),

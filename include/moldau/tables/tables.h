@@ -24,8 +24,6 @@ struct Options {
     std::function<runtime::Shard&()> start_thread;
     runtime::Transport& transport;
     registry::Brokers brokers;
-    /// Fails if the catalog is no longer the one that the broker has announced. Called on a worker before each round.
-    std::function<Result<>()> check_catalog = [] { return Result<>(); };
 };
 
 class Tables {
@@ -40,11 +38,5 @@ class Tables {
 
 /// Requires: on `shard`, and the broker serves clients.
 std::unique_ptr<Tables> start_tables(runtime::Shard& shard, node::Node& node, Options options);
-
-/// Returns the marker of a directory for tables, which the first broker creates. Brokers with the same marker share the
-/// directory. Waits for the device.
-Result<std::string> mark_directory(runtime::Disk& disk, const std::string& directory, const Uuid& new_marker);
-/// Fails unless the directory still has the marker, as after its share was unmounted. Waits for the device.
-Result<> check_marker(runtime::Disk& disk, const std::string& directory, const std::string& marker);
 
 }  // namespace moldau::tables

@@ -1,6 +1,6 @@
 moldau_unit_test(lake
-  SOURCES altered_table_test.cpp commit_faults_test.cpp directory_catalog_test.cpp rest_catalog_test.cpp rest_files_test.cpp
-    rest_settings_test.cpp table_writer_test.cpp
+  SOURCES altered_table_test.cpp commit_faults_test.cpp directory_catalog_test.cpp marker_test.cpp rest_catalog_test.cpp
+    rest_files_test.cpp rest_settings_test.cpp table_writer_test.cpp
   ASIO)
 
 add_executable(write_table write_table.cpp)
