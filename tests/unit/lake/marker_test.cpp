@@ -34,37 +34,57 @@ class Share : public runtime::MemoryDisk {
     }
 };
 
-TEST(Marker, UnmountAtAnyMomentOfARoundIsNamedAndLosesNoRow) {
+struct SharedWorld : TableWorld {
+    SharedWorld() {
+        const std::string marker = mark_directory(share, "/lake", Uuid::from_halves(1, 2)).value();
+        files = local_files(share, "/lake");
+        catalog = require_marker(open_directory_catalog(share, "/lake", "space", surroundings), share, "/lake", marker);
+        EXPECT_TRUE(run_round());
+    }
+
+    void expect_all_rows() {
+        std::int64_t rows = 0;
+        for (const auto& [file, origin] : entries()) {
+            EXPECT_TRUE(files->get(file.location)) << file.location;
+            rows += file.rows;
+        }
+        EXPECT_EQ(rows, end_of(open().value()->progress()));
+    }
+
+    Share share;
+};
+
+TEST(Marker, UnmountAtAnyMomentOfARoundIsNamed) {
     for (int accesses = 0;; ++accesses) {
         SCOPED_TRACE(accesses);
-        TableWorld world;
-        Share share;
-        const std::string marker = mark_directory(share, "/lake", Uuid::from_halves(1, 2)).value();
-        world.files = local_files(share, "/lake");
-        world.catalog =
-            require_marker(open_directory_catalog(share, "/lake", "space", world.surroundings), share, "/lake", marker);
-        ASSERT_TRUE(world.run_round());
-
-        share.accesses_left = accesses;
-        auto writer = TableWriter::open(*world.catalog, "t", "id", world.surroundings, true);
-        const Result<Progress> next = writer ? world.fill(**writer, 3) : std::unexpected(writer.error());
-        const Result<Commit> done = next ? (*writer)->commit(*next) : std::unexpected(next.error());
-        if (!share.is_unmounted()) {
+        SharedWorld world;
+        world.share.accesses_left = accesses;
+        const Result<Commit> done = world.run_round();
+        if (!world.share.is_unmounted()) {
             EXPECT_GT(accesses, 10);
             break;
         }
         if (!done) EXPECT_TRUE(done.error().message.ends_with("mount it again")) << done.error().message;
-
-        share.mount();
-        if (next && !done) ASSERT_TRUE((*writer)->commit(*next));
+        world.share.mount();
         ASSERT_TRUE(world.run_round());
-        std::int64_t rows = 0;
-        for (const auto& [file, origin] : world.entries()) {
-            EXPECT_TRUE(world.files->get(file.location));
-            rows += file.rows;
-        }
-        EXPECT_EQ(rows, TableWorld::end_of(world.open().value()->progress()));
+        world.expect_all_rows();
     }
+}
+
+TEST(Marker, ShareThatIsAwayForAPartOfARoundLosesNoRow) {
+    SharedWorld world;
+    const std::unique_ptr<TableWriter> writer = world.open().value();
+    world.share.accesses_left = 0;
+    Offset next = writer->progress().offsets.at(0);
+    // Rows of many days make it upload files before the commit.
+    for (Timestamp time = world.now; !world.share.is_unmounted(); time = time + TableWorld::day_ms) {
+        static_cast<void>(writer->add_tombstone({0, next, time}));
+        next = next + 1;
+    }
+    world.share.mount();
+    ASSERT_TRUE(writer->commit({{{0, next}}}));
+    ASSERT_TRUE(world.run_round());
+    world.expect_all_rows();
 }
 
 }  // namespace
