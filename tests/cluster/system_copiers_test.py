@@ -152,11 +152,16 @@ class Copier:
 
 
 class CopiersTest(unittest.TestCase):
-    def read(self, programs, topic):
+    def read(self, programs, topic, copier):
         """Committed numbers of each partition in their order, without the last."""
         reader = programs.start("read", topic, PARTITIONS, LAST)
+
+        def is_done():
+            copier.count()  # It may still end: librdkafka's abort times out if a leader has just moved.
+            return "done" in reader.lines()
+
         try:
-            reader.wait_for_line("done")
+            processes.wait_until(is_done, f"the last records of {topic}")
         finally:
             reader.kill()
         return client_lines.committed_numbers(reader.lines(), LAST)
@@ -205,9 +210,9 @@ class CopiersTest(unittest.TestCase):
             self.cause_faults(cluster_, pairs)
             for programs, writer, copier in pairs:
                 writer.finish()
-                numbers = self.read(programs, programs.library)
+                numbers = self.read(programs, programs.library, copier)
                 self.check_source(writer, numbers)
-                self.assertEqual(self.read(programs, f"copy-{programs.library}"), numbers, programs.library)
+                self.assertEqual(self.read(programs, f"copy-{programs.library}", copier), numbers, programs.library)
                 print(f"{programs.library}: {sum(map(len, numbers.values()))} records; transactions committed: "
                       f"{len(writer.committed)}, aborted: {len(writer.aborted)}, cut off: {len(writer.unknown)}; "
                       f"copiers started again: {copier.restarts}", flush=True)
