@@ -39,6 +39,8 @@ Result<HttpResponse> exchange_with_curl(const HttpRequest& request) {
     BoundedBody body{request.max_response_bytes};
     const auto set = [&](CURLoption option, auto value) { return api.set(handle.get(), option, value); };
     set(CURLOPT_URL, request.url.c_str());
+    // Newer versions of libcurl remove even an encoded "." or "..", such as a subject of that name.
+    if (request.url.contains("%2E")) set(CURLOPT_PATH_AS_IS, 1L);
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_HTTPHEADER, headers.get());
     set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(request.connect_timeout_ms));
