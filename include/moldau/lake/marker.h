@@ -22,4 +22,7 @@ Result<std::string> mark_directory(runtime::Disk& disk, const std::string& direc
 std::unique_ptr<Catalog> require_marker(std::unique_ptr<Catalog> catalog, runtime::Disk& disk, std::string directory,
                                         std::string marker);
 
+/// Returns local_files() with the same check, for a catalog elsewhere. The first call that finds `root` marks it.
+std::shared_ptr<Files> marked_local_files(runtime::Disk& disk, const std::string& root, const Uuid& new_marker);
+
 }  // namespace moldau::lake

@@ -1,8 +1,12 @@
 #include <fmt/format.h>
 
 #include <moldau/config/config_def.h>
+#include <moldau/lake/directory_catalog.h>
 #include <moldau/lake/marker.h>
 #include <moldau/runtime/disk.h>
+#include <moldau/runtime/guarded.h>
+
+#include "local_files.h"
 
 namespace moldau::lake {
 namespace {
@@ -25,9 +29,12 @@ struct MarkedDirectory {
         const Result<std::string> found = read_marker(disk, runtime::join_path(path, marker_file));
         if (found == marker) return {};
         if (!found && found.error().code != Errc::not_found) return std::unexpected(found.error());
-        return fail(Errc::invalid, fmt::format("{} is not the directory that the broker had at its start, because its "
-                                               "file {} is missing or differs; mount it again",
-                                               path, marker_file));
+        return fail(
+            Errc::invalid,
+            fmt::format("{} is not the directory that the broker had at its start, because its file {} {}", path,
+                        marker_file,
+                        found ? "differs; restart the broker if it started before the mount, or else mount it again"
+                              : "is missing; mount it again"));
     }
 
     template <class Call>
@@ -57,6 +64,43 @@ class MarkedFiles final : public Files {
  private:
     std::shared_ptr<Files> files_;
     MarkedDirectory directory_;
+};
+
+/// Reads or creates the marker at the first access that finds the directory.
+class FilesMarkedOnUse final : public Files {
+ public:
+    FilesMarkedOnUse(runtime::Disk& disk, std::string root, const Uuid& new_marker)
+        : disk_(disk), root_(std::move(root)), new_marker_(new_marker) {}
+
+    Result<> put(const std::string& location, ByteView content) override {
+        MOLDAU_TRY(files, marked());
+        return files->put(location, content);
+    }
+    Result<Bytes> get(const std::string& location) override {
+        MOLDAU_TRY(files, marked());
+        return files->get(location);
+    }
+    Result<> remove(const std::string& location) override {
+        MOLDAU_TRY(files, marked());
+        return files->remove(location);
+    }
+
+ private:
+    Result<std::shared_ptr<Files>> marked() {
+        return marked_.with([this](std::shared_ptr<Files>& files) -> Result<std::shared_ptr<Files>> {
+            if (files) return files;
+            MOLDAU_CHECK(check_root(disk_, root_));
+            MOLDAU_TRY(marker, mark_directory(disk_, root_, new_marker_));
+            files = std::make_shared<MarkedFiles>(local_files(disk_, root_),
+                                                  MarkedDirectory{disk_, root_, std::move(marker)});
+            return files;
+        });
+    }
+
+    runtime::Disk& disk_;
+    std::string root_;
+    Uuid new_marker_;
+    runtime::Guarded<std::shared_ptr<Files>> marked_;
 };
 
 class MarkedCatalog final : public Catalog {
@@ -110,6 +154,10 @@ std::unique_ptr<Catalog> require_marker(std::unique_ptr<Catalog> catalog, runtim
                                         std::string marker) {
     return std::make_unique<MarkedCatalog>(std::move(catalog),
                                            MarkedDirectory{disk, std::move(directory), std::move(marker)});
+}
+
+std::shared_ptr<Files> marked_local_files(runtime::Disk& disk, const std::string& root, const Uuid& new_marker) {
+    return std::make_shared<FilesMarkedOnUse>(disk, local_path(root).value_or(root), new_marker);
 }
 
 }  // namespace moldau::lake

@@ -10,7 +10,8 @@
 #include <moldau/base/json_reader.h>
 #include <moldau/base/percent_encoding.h>
 #include <moldau/http/message.h>
-#include <moldau/lake/directory_catalog.h>
+#include <moldau/lake/marker.h>
+#include <moldau/security/crypto.h>
 
 #include "table_files.h"
 
@@ -219,8 +220,11 @@ Result<std::unique_ptr<Catalog>> open_rest_catalog(const CatalogSettings& settin
                                                    const security::Host& host) {
     MOLDAU_TRY(exchange, objects::make_exchange(host.variable("AWS_CA_BUNDLE").value_or("")));
     std::shared_ptr<Files> local;
-    if (const std::string& location = settings.location; location.starts_with("file:"))
-        local = local_files(disk, location.substr(location.starts_with("file:///") ? 7 : 5));
+    if (const std::string& location = settings.location; location.starts_with("file:")) {
+        const auto random_half = [] { return std::hash<std::string>()(security::random_text()); };
+        local = marked_local_files(disk, location.substr(location.starts_with("file:///") ? 7 : 5),
+                                   Uuid::from_halves(random_half(), random_half()));
+    }
     return std::make_unique<RestCatalog>(settings, host, std::move(exchange), std::move(local));
 }
 

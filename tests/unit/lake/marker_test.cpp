@@ -34,12 +34,51 @@ class Share : public runtime::MemoryDisk {
     }
 };
 
+/// Like a REST catalog with a file: location, it works while the share with the tables' files is away.
+class CatalogElsewhere final : public Catalog {
+ public:
+    CatalogElsewhere(std::unique_ptr<Catalog> catalog, std::shared_ptr<Files> files)
+        : catalog_(std::move(catalog)), files_(std::move(files)) {}
+
+    std::string name() const override { return catalog_->name(); }
+    Result<LoadedTable> load(const std::string& table) override { return with_files(catalog_->load(table)); }
+    Result<LoadedTable> create(const std::string& table, const std::string& request) override {
+        return with_files(catalog_->create(table, request));
+    }
+    Result<std::string> commit(const std::string& table, const std::string& request) override {
+        return catalog_->commit(table, request);
+    }
+    void cancel() override { catalog_->cancel(); }
+
+ private:
+    Result<LoadedTable> with_files(Result<LoadedTable> table) const {
+        if (table) table->files = files_;
+        return table;
+    }
+
+    std::unique_ptr<Catalog> catalog_;
+    std::shared_ptr<Files> files_;
+};
+
+enum class CatalogPlace : std::uint8_t { share, elsewhere };
+
 struct SharedWorld : TableWorld {
-    SharedWorld() {
-        const std::string marker = mark_directory(share, "/lake", Uuid::from_halves(1, 2)).value();
+    explicit SharedWorld(CatalogPlace place) {
+        EXPECT_TRUE(share.create_directories("/lake"));
         files = local_files(share, "/lake");
-        catalog = require_marker(open_directory_catalog(share, "/lake", "space", surroundings), share, "/lake", marker);
+        start_broker(place);
         EXPECT_TRUE(run_round());
+    }
+
+    void start_broker(CatalogPlace place) {
+        const Uuid new_marker = Uuid::from_halves(dice(), dice());
+        if (place == CatalogPlace::share) {
+            catalog = require_marker(open_directory_catalog(share, "/lake", "space", surroundings), share, "/lake",
+                                     mark_directory(share, "/lake", new_marker).value());
+        } else {
+            catalog = std::make_unique<CatalogElsewhere>(open_directory_catalog(disk, "/lake", "space", surroundings),
+                                                         marked_local_files(share, "/lake", new_marker));
+        }
     }
 
     void expect_all_rows() {
@@ -54,10 +93,12 @@ struct SharedWorld : TableWorld {
     Share share;
 };
 
-TEST(Marker, UnmountAtAnyMomentOfARoundIsNamed) {
+class Marker : public testing::TestWithParam<CatalogPlace> {};
+
+TEST_P(Marker, UnmountAtAnyMomentOfARoundIsNamed) {
     for (int accesses = 0;; ++accesses) {
         SCOPED_TRACE(accesses);
-        SharedWorld world;
+        SharedWorld world(GetParam());
         world.share.accesses_left = accesses;
         const Result<Commit> done = world.run_round();
         if (!world.share.is_unmounted()) {
@@ -71,8 +112,8 @@ TEST(Marker, UnmountAtAnyMomentOfARoundIsNamed) {
     }
 }
 
-TEST(Marker, ShareThatIsAwayForAPartOfARoundLosesNoRow) {
-    SharedWorld world;
+TEST_P(Marker, ShareThatIsAwayForAPartOfARoundLosesNoRow) {
+    SharedWorld world(GetParam());
     const std::unique_ptr<TableWriter> writer = world.open().value();
     world.share.accesses_left = 0;
     Offset next = writer->progress().offsets.at(0);
@@ -85,6 +126,34 @@ TEST(Marker, ShareThatIsAwayForAPartOfARoundLosesNoRow) {
     ASSERT_TRUE(writer->commit({{{0, next}}}));
     ASSERT_TRUE(world.run_round());
     world.expect_all_rows();
+}
+
+INSTANTIATE_TEST_SUITE_P(Catalog, Marker, testing::Values(CatalogPlace::share, CatalogPlace::elsewhere),
+                         [](const auto& run) { return run.param == CatalogPlace::share ? "InTheShare" : "Elsewhere"; });
+
+TEST(MarkedLocalFiles, BrokerThatStartsBeforeTheMountLosesNoRow) {
+    SharedWorld world(CatalogPlace::elsewhere);
+    world.start_broker(CatalogPlace::elsewhere);
+    world.share.accesses_left = 0;
+    const std::unique_ptr<TableWriter> writer = world.open().value();
+    const Progress next = world.fill(*writer, 3).value();
+    ASSERT_FALSE(writer->commit(next));
+    world.share.mount();
+    const Result<Commit> repeated = writer->commit(next);
+    ASSERT_FALSE(repeated);
+    EXPECT_TRUE(repeated.error().message.contains("restart the broker")) << repeated.error().message;
+    world.start_broker(CatalogPlace::elsewhere);
+    ASSERT_TRUE(world.run_round());
+    world.expect_all_rows();
+}
+
+TEST(MarkedLocalFiles, MissingRootIsNotCreated) {
+    runtime::MemoryDisk disk;
+    const std::shared_ptr<Files> files = marked_local_files(disk, "/lake", Uuid::from_halves(1, 2));
+    EXPECT_FALSE(files->put("file:/lake/a", bytes_of("x")));
+    EXPECT_FALSE(disk.exists("/lake").value());
+    ASSERT_TRUE(disk.create_directories("/lake"));
+    EXPECT_TRUE(files->put("file:/lake/a", bytes_of("x")));
 }
 
 }  // namespace
