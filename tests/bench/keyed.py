@@ -49,7 +49,7 @@ class Racer:
         work.run_load(self.cluster.bootstrap, "create", topic=self.topic, partitions=partitions, replicas=NODES)
         self.cluster.wait_until_in_sync(self.topic, work.LOAD_TIMEOUT_S)
         # Java's producer can stall on a partition that Apache Kafka opens between its first two batches.
-        write_to_each(self.cluster, self.topic, partitions)
+        write_to_each(self.cluster.bootstrap, self.topic, partitions, acks="all")
 
     def run(self, seconds, rate=0):
         """Returns the figures of one round by their units."""

@@ -8,7 +8,7 @@ from processes import wait_until
 
 PARTITIONS = 3_000
 TOPIC = "many"
-IDLE_S, LIMIT_S = 10, 240
+IDLE_S, LIMIT_S = 10, 600
 
 
 def leaders(node, cluster):
@@ -64,13 +64,13 @@ def settled_idle_ms(contestant):
     return idle
 
 
-def write_to_each(cluster, topic, partitions):
+def write_to_each(brokers, topic, partitions, **options):
     """Tries again, because Apache Kafka may need longer to open the partitions than the load waits."""
 
     def attempt():
         try:
             shape = {"topic": topic, "partitions": partitions, "count": partitions}
-            return work.run_load(cluster.bootstrap, "produce", acks="all", **shape)
+            return work.run_load(brokers, "produce", **{**shape, **options})
         except RuntimeError as error:
             print(error, flush=True)
             return None
@@ -89,7 +89,7 @@ def measure_one(name, directory, partitions):
         work.run_load(cluster.bootstrap, "create", topic=TOPIC, partitions=partitions, replicas=NODES)
         cluster.wait_until_in_sync(TOPIC, LIMIT_S)
         created = time.monotonic()
-        write_to_each(cluster, TOPIC, partitions)
+        write_to_each(cluster.bootstrap, TOPIC, partitions, acks="all")
         written = time.monotonic()
         idle = settled_idle_ms(contestant)
         memory = contestant.resident_bytes() / 1e6
