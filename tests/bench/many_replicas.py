@@ -8,7 +8,7 @@ from processes import wait_until
 
 PARTITIONS = 3_000
 TOPIC = "many"
-IDLE_S, LIMIT_S = 10, 600
+IDLE_S, SETTLE_S, LIMIT_S = 10, 240, 600
 
 
 def leaders(node, cluster):
@@ -54,7 +54,7 @@ def seconds_of_silence(cluster, is_controller):
 def settled_idle_ms(contestant):
     """Returns the CPU time of an idle second, once it has stopped falling."""
     last = None
-    for _ in range(LIMIT_S // IDLE_S):
+    for _ in range(SETTLE_S // IDLE_S):
         before = contestant.cpu_seconds()
         time.sleep(IDLE_S)
         idle = 1000 * (contestant.cpu_seconds() - before) / IDLE_S
