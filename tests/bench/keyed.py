@@ -7,10 +7,10 @@ import subprocess
 
 import apache_kafka
 import contestants
+import first_records
 import work
 from clusters import NODES, ClusterContestant
 from counts import counted
-from many_replicas import write_to_each
 
 ROW = "keyed"  # measured only if it is named
 PARTITIONS = (300, 3_000)
@@ -49,7 +49,7 @@ class Racer:
         work.run_load(self.cluster.bootstrap, "create", topic=self.topic, partitions=partitions, replicas=NODES)
         self.cluster.wait_until_in_sync(self.topic, work.LOAD_TIMEOUT_S)
         # Java's producer can stall on a partition that Apache Kafka opens between its first two batches.
-        write_to_each(self.cluster.bootstrap, self.topic, partitions, acks="all")
+        first_records.write_to_cluster(self.cluster, self.topic, partitions)
 
     def run(self, seconds, rate=0):
         """Returns the figures of one round by their units."""

@@ -2,13 +2,14 @@
 
 import time
 
+import first_records
 import work
 from clusters import NODES, ClusterContestant
 from processes import wait_until
 
 PARTITIONS = 3_000
 TOPIC = "many"
-IDLE_S, SETTLE_S, LIMIT_S = 10, 240, 600
+IDLE_S, LIMIT_S = 10, 240
 
 
 def leaders(node, cluster):
@@ -54,7 +55,7 @@ def seconds_of_silence(cluster, is_controller):
 def settled_idle_ms(contestant):
     """Returns the CPU time of an idle second, once it has stopped falling."""
     last = None
-    for _ in range(SETTLE_S // IDLE_S):
+    for _ in range(LIMIT_S // IDLE_S):
         before = contestant.cpu_seconds()
         time.sleep(IDLE_S)
         idle = 1000 * (contestant.cpu_seconds() - before) / IDLE_S
@@ -62,20 +63,6 @@ def settled_idle_ms(contestant):
             break
         last = idle
     return idle
-
-
-def write_to_each(brokers, topic, partitions, **options):
-    """Tries again, because Apache Kafka may need longer to open the partitions than the load waits."""
-
-    def attempt():
-        try:
-            shape = {"topic": topic, "partitions": partitions, "count": partitions}
-            return work.run_load(brokers, "produce", **{**shape, **options})
-        except RuntimeError as error:
-            print(error, flush=True)
-            return None
-
-    wait_until(attempt, "a record in each partition", LIMIT_S)
 
 
 def measure_one(name, directory, partitions):
@@ -89,7 +76,7 @@ def measure_one(name, directory, partitions):
         work.run_load(cluster.bootstrap, "create", topic=TOPIC, partitions=partitions, replicas=NODES)
         cluster.wait_until_in_sync(TOPIC, LIMIT_S)
         created = time.monotonic()
-        write_to_each(cluster.bootstrap, TOPIC, partitions, acks="all")
+        first_records.write_to_cluster(cluster, TOPIC, partitions)
         written = time.monotonic()
         idle = settled_idle_ms(contestant)
         memory = contestant.resident_bytes() / 1e6
