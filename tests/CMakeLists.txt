@@ -26,6 +26,8 @@ if(NOT MOLDAU_SMALL_UNITS)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 endif()
 
+add_test(NAME lib.cache_lock COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/lib/cache_lock_test.py")
+
 set(levels unit docs golden sim fuzz integration durability package)
 # A sanitized node is so slow that elections and sessions time out.
 if(NOT MOLDAU_SANITIZE)

@@ -11,6 +11,7 @@ import tempfile
 import uuid
 
 import processes
+from cache_lock import locked
 
 INTEROP = pathlib.Path(__file__).resolve().parents[1] / "interop"
 VERSION = re.search(r"<kafka.version>(.*)</kafka.version>", (INTEROP / "pom.xml").read_text()).group(1)
@@ -67,9 +68,13 @@ def class_path(sources=INTEROP / "java", pom=INTEROP / "pom.xml"):
 def jars(pom=INTEROP / "pom.xml"):
     """Returns the folder of the jars that `pom` names. Its name contains a hash of that file."""
     folder = CACHE / f"libs-{hashlib.sha256(pom.read_bytes()).hexdigest()[:16]}"
-    if folder.is_dir():
-        return folder
-    CACHE.mkdir(parents=True, exist_ok=True)
+    with locked(folder):
+        if not folder.is_dir():
+            _fetch_jars(pom, folder)
+    return folder
+
+
+def _fetch_jars(pom, folder):
     with tempfile.TemporaryDirectory(dir=CACHE) as scratch:
         command = ["mvn", "-q", "-B", "-gs", str(INTEROP / "maven.xml"), "-f", str(pom), "dependency:copy-dependencies",
                    f"-DoutputDirectory={scratch}/libs", "-DincludeScope=runtime"]
@@ -81,7 +86,6 @@ def jars(pom=INTEROP / "pom.xml"):
             reason = (done.stdout + done.stderr).strip().partition("\n")[0]
             raise Unavailable(f"Maven cannot resolve what {pom} names: {reason[:400]}")
         os.rename(f"{scratch}/libs", folder)
-    return folder
 
 
 def jars_of_release(version):

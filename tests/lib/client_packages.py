@@ -4,7 +4,6 @@
 ordinary client, in the versions that its folder pins; what is missing for that, a toolchain or a registry, is Unavailable.
 """
 
-import fcntl
 import hashlib
 import shutil
 import subprocess
@@ -12,6 +11,7 @@ import sys
 
 import processes
 from apache_kafka import CACHE, INTEROP, Unavailable
+from cache_lock import locked
 
 CLIENTS = INTEROP / "clients"
 INSTALL_TIMEOUT_S = 600
@@ -82,8 +82,7 @@ def _once(kind, files, version, install):
     if (folder / "complete").exists():
         return folder
     folder.mkdir(parents=True, exist_ok=True)
-    with open(CACHE.parent / f"{kind}-{digest}.lock", "w", encoding="ascii") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with locked(folder):
         if not (folder / "complete").exists():
             install(folder)
             (folder / "complete").touch()

@@ -6,7 +6,6 @@ Needs root and Debian's podman, runc, netavark, aardvark-dns, iptables and deboo
 
 import atexit
 import ctypes
-import fcntl
 import os
 import pathlib
 import platform
@@ -22,6 +21,7 @@ import apache_kafka
 import moldau_broker
 import processes
 from apache_kafka import Unavailable
+from cache_lock import locked
 
 IMAGE = "localhost/moldau:latest"
 BASE = "localhost/debian:bookworm"
@@ -126,8 +126,7 @@ def build_image(archive, name=IMAGE, sources=moldau_broker.ROOT, program=None):
         raise Unavailable(f"not installed: {', '.join(missing)}; './dev soak containers' installs them")
     builder = _configure(CACHE / "builder")
     is_debian_12 = platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm"
-    with open(CACHE / "lock", "w", encoding="ascii") as lock, tempfile.TemporaryDirectory() as binary:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with locked(CACHE / "builder"), tempfile.TemporaryDirectory() as binary:
         _import_base(builder)
         if program or (is_debian_12 and not os.environ.get("MOLDAU_IMAGE_FROM_SOURCES")):
             _run("strip", "-o", f"{binary}/moldau", program or moldau_broker.binary())
@@ -175,23 +174,13 @@ def conda_programs(*packages):
     if not shutil.which("micromamba"):
         raise Unavailable(f"micromamba is not installed; it installs {', '.join(packages)} from conda-forge")
     prefix = CACHE / "-".join(packages).replace("=", "-")
-    if not (prefix / "complete").exists():
-        done = _run(
-            "micromamba",
-            "create",
-            "--yes",
-            "--quiet",
-            "--prefix",
-            prefix,
-            "--channel",
-            "conda-forge",
-            *packages,
-            timeout_s=BUILD_TIMEOUT_S,
-            check=False,
-        )
-        if done.returncode != 0:
-            raise Unavailable(f"micromamba cannot install {', '.join(packages)}: {done.stderr.strip()[-400:]}")
-        (prefix / "complete").touch()
+    with locked(prefix):
+        if not (prefix / "complete").exists():
+            command = ["micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge"]
+            done = _run(*command, *packages, timeout_s=BUILD_TIMEOUT_S, check=False)
+            if done.returncode != 0:
+                raise Unavailable(f"micromamba cannot install {', '.join(packages)}: {done.stderr.strip()[-400:]}")
+            (prefix / "complete").touch()
     return prefix / "bin"
 
 
