@@ -79,8 +79,6 @@ def _once(kind, files, version, install):
     """A folder in the cache that `install` has filled, named by what it was made from."""
     digest = hashlib.sha256(b"".join(file.read_bytes() for file in files) + version.encode()).hexdigest()[:16]
     folder = CACHE.parent / f"{kind}-{digest}"
-    if (folder / "complete").exists():
-        return folder
     folder.mkdir(parents=True, exist_ok=True)
     with locked(folder):
         if not (folder / "complete").exists():
