@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/config_providers.h>
 #include <moldau/config/directory_path.h>
@@ -87,7 +88,7 @@ Result<> apply_overrides(const std::vector<std::string>& overrides, Properties& 
         const std::size_t equals = each.find('=');
         if (equals == std::string::npos || equals == 0)
             return fail(Errc::invalid, fmt::format("--override {}: it is key=value", each));
-        properties[std::string(metadata::trimmed(each.substr(0, equals)))] = each.substr(equals + 1);
+        properties[std::string(trimmed(each.substr(0, equals)))] = each.substr(equals + 1);
     }
     return {};
 }

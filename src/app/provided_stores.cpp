@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 namespace moldau::app {
@@ -37,7 +38,7 @@ std::vector<std::string> ProvidedStores::refresh(const metadata::ProviderSources
         properties[key] = written_.at(key);
         if (const auto resolved = metadata::resolve_variables(properties, sources); !resolved) {
             problems.push_back(resolved.error().message);
-        } else if (metadata::trimmed(properties[key]).empty() && !metadata::trimmed(value).empty()) {
+        } else if (trimmed(properties[key]).empty() && !trimmed(value).empty()) {
             // A file is empty while it is rewritten. An empty trust store would mean the system's authorities.
             problems.push_back(key + ": its provider returns an empty value");
         } else {

@@ -37,4 +37,9 @@ std::optional<std::string_view> string_member(const boost::json::value& object, 
     return std::string_view(member->get_string());
 }
 
+const boost::json::array* array_member(const boost::json::value& object, std::string_view name) {
+    const boost::json::value* member = find_member(object, name);
+    return member != nullptr ? member->if_array() : nullptr;
+}
+
 }  // namespace moldau

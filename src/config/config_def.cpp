@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <moldau/base/nearest.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/rule_keys.h>
 
@@ -147,10 +148,7 @@ std::optional<std::string_view> nearest_config(std::span<const ConfigDef> table,
     std::vector<std::string_view> names;
     for (const ConfigDef& def : table) names.push_back(def.name);
     // Keys are in lower case: letter case is never what is meant.
-    std::string lower(name);
-    std::ranges::transform(lower, lower.begin(),
-                           [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-    return nearest_name(names, lower);
+    return nearest_name(names, lower_case(name));
 }
 
 std::vector<ConfigSynonym> broker_synonyms(std::string_view key) {

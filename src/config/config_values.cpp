@@ -5,6 +5,7 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 namespace moldau::metadata {
@@ -12,13 +13,6 @@ namespace moldau::metadata {
 namespace {
 
 using Rule = ValidValues::Rule;
-
-std::string lower(std::string_view text) {
-    std::string result(text);
-    std::ranges::transform(result, result.begin(),
-                           [](char c) { return c >= 'A' && c <= 'Z' ? char(c - 'A' + 'a') : c; });
-    return result;
-}
 
 std::unexpected<Error> refuse(const ConfigDef& def, std::string_view value, std::string_view why) {
     return fail(Errc::invalid, fmt::format("Invalid value {} for configuration {}: {}", value, def.name, why));
@@ -165,7 +159,7 @@ Result<> check_list(const ConfigDef& def, std::string_view value) {
 }
 
 bool is_offset_reset(std::string_view value) {
-    const std::string reset = lower(value);
+    const std::string reset = lower_case(value);
     return reset == "latest" || reset == "earliest" || (reset.starts_with("by_duration:p") && reset.size() > 14);
 }
 
@@ -176,7 +170,7 @@ Result<> check_text(const ConfigDef& def, std::string_view raw) {
             if (std::ranges::count(choices_of(def.valid), value) > 0) return {};
             return refuse(def, value, fmt::format("String must be one of: {}", def.valid.choices));
         case Rule::one_of_any_case: {
-            const auto same = [&](const std::string& choice) { return lower(choice) == lower(value); };
+            const auto same = [&](const std::string& choice) { return lower_case(choice) == lower_case(value); };
             if (std::ranges::any_of(choices_of(def.valid), same)) return {};
             return refuse(def, value, fmt::format("String must be one of (case insensitive): {}", def.valid.choices));
         }
@@ -194,17 +188,11 @@ Result<> check_text(const ConfigDef& def, std::string_view raw) {
 
 }  // namespace
 
-std::string_view trimmed(std::string_view text) {
-    constexpr std::string_view blank = " \t\r\n\f\v";
-    const std::size_t first = text.find_first_not_of(blank);
-    if (first == std::string_view::npos) return {};
-    return text.substr(first, text.find_last_not_of(blank) - first + 1);
-}
-
+// Kafka trims every value, of whatever type, before it checks and reads it.
 Result<> check_value(const ConfigDef& def, std::string_view value) {
     switch (def.type) {
         case ConfigType::boolean: {
-            const std::string word = lower(trimmed(value));
+            const std::string word = lower_case(trimmed(value));
             if (word == "true" || word == "false") return {};
             return refuse(def, value, "Expected value to be either true or false");
         }
@@ -230,7 +218,7 @@ Result<> check_value(const ConfigDef& def, std::string_view value) {
 }
 
 bool parse_boolean(std::string_view value) {
-    return lower(trimmed(value)) == "true";
+    return lower_case(trimmed(value)) == "true";
 }
 
 std::int64_t parse_integer(std::string_view value) {

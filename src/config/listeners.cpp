@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/listeners.h>
 

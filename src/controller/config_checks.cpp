@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/hints.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/mirrors.h>
@@ -169,14 +170,14 @@ ApiError check_session_timeout(const metadata::ConfigView& config, const Setting
 
 /// The rules of group settings that their table cannot express.
 ApiError check_group_text(const std::string& key, const std::string& value) {
-    if (key == "streams.assignor.name" && metadata::trimmed(value) != "sticky") {
+    if (key == "streams.assignor.name" && trimmed(value) != "sticky") {
         return {
             ErrorCode::invalid_config,
             fmt::format("{} '{}' is not a registered task assignor. Registered assignors are: [sticky].", key, value)};
     }
     if (key == "streams.rack.aware.assignment.tags" && metadata::has_duplicates(value))
         return {ErrorCode::invalid_config, fmt::format("{} must not contain duplicate tag keys.", key)};
-    if (key == "errors.deadletterqueue.topic.name" && metadata::trimmed(value).starts_with("__"))
+    if (key == "errors.deadletterqueue.topic.name" && trimmed(value).starts_with("__"))
         return {ErrorCode::invalid_config, fmt::format("{}: DLQ topic name must not start with '__'", key)};
     return {};
 }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/hints.h>
 #include <moldau/declared/difference.h>
@@ -20,7 +21,7 @@ using metadata::ConfigType;
 
 /// Brokers report a value in their own spelling.
 bool is_same_setting(const ConfigDef* def, std::string_view declared, std::string_view present) {
-    if (metadata::trimmed(declared) == metadata::trimmed(present)) return true;
+    if (trimmed(declared) == trimmed(present)) return true;
     if (def == nullptr || !check_value(*def, declared) || !check_value(*def, present)) return false;
     switch (def->type) {
         case ConfigType::boolean:

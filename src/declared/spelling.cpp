@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include <moldau/base/text.h>
+
 namespace moldau::declared {
 
 bool has_typographic_edge(std::string_view text) {
@@ -15,8 +17,7 @@ std::optional<std::string> principal_meant_by(const std::string& text) {
     const std::size_t colon = text.find(':');
     if (colon == std::string::npos) return "User:" + text;
     if (colon + 1 == text.size() || text[colon + 1] == ' ' || text.front() == ' ') return std::nullopt;
-    std::string type = text.substr(0, colon);
-    std::ranges::transform(type, type.begin(), [](unsigned char c) { return std::tolower(c); });
+    const std::string type = lower_case(text.substr(0, colon));
     if (type == "group") return "Group" + text.substr(colon);
     return type == "user" ? "User" + text.substr(colon) : text;
 }

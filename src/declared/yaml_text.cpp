@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/base64.h>
+#include <moldau/base/text.h>
 #include <moldau/base/utf8.h>
 
 namespace moldau::declared {
@@ -70,8 +71,7 @@ bool is_plain_text(std::string_view text) {
     };
     if (text.empty() || !std::ranges::all_of(text, is_safe) || text.ends_with(':')) return false;
     if (std::isalpha(static_cast<unsigned char>(text.front())) == 0 && text.front() != '_') return false;
-    std::string lower(text);
-    std::ranges::transform(lower, lower.begin(), [](unsigned char c) { return std::tolower(c); });
+    const std::string lower = lower_case(text);
     return std::ranges::none_of(std::array{"y", "n", "yes", "no", "on", "off", "true", "false", "null"},
                                 [&lower](const char* word) { return lower == word; });
 }

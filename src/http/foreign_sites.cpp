@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/ip_address.h>
+#include <moldau/base/text.h>
 #include <moldau/http/server.h>
 
 namespace moldau::http {

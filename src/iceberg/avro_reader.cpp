@@ -44,7 +44,7 @@ class AvroTypes {
             for (const JsonValue& branch : json.get_array()) type.parts.push_back({parse(branch)});
         } else if (kind == "record") {
             type.form = record;
-            for (const JsonValue& field : array_member(json, "fields"))
+            for (const JsonValue& field : elements_of(json, "fields"))
                 type.parts.push_back({parse(member(field, "type")), id_member(field, "field-id").value_or(-1)});
         } else if (kind == "array") {
             type = {array, 0, {{parse(member(json, "items"))}}};

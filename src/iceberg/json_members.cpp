@@ -10,8 +10,8 @@ const JsonValue& member(const JsonValue& object, std::string_view name) {
     return found != nullptr ? *found : null;
 }
 
-std::span<const JsonValue> array_member(const JsonValue& object, std::string_view name) {
-    const boost::json::array* array = member(object, name).if_array();
+std::span<const JsonValue> elements_of(const JsonValue& object, std::string_view name) {
+    const boost::json::array* array = array_member(object, name);
     if (array == nullptr) return {};
     return {array->begin(), array->end()};
 }

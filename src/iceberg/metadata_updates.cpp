@@ -75,7 +75,7 @@ class MetadataEditor {
         } else if (action == "set-properties") {
             for (const auto& [name, value] : object_member(update, "updates")) object_at("properties")[name] = value;
         } else if (action == "remove-snapshots") {
-            for (const JsonValue& id : array_member(update, "snapshot-ids"))
+            for (const JsonValue& id : elements_of(update, "snapshot-ids"))
                 if (id.is_int64()) removed_.insert(id.get_int64());
         } else {
             return bad_request(fmt::format("the update {:?} is unknown", action));
@@ -191,7 +191,7 @@ Result<std::string> apply_create(std::string_view request, std::string_view loca
     table.field("default-spec-id", 0).key("partition-specs").begin_array().begin_object().field("spec-id", 0);
     table.key("fields").begin_array();
     std::int32_t last_partition_id = no_partition_id;
-    for (const JsonValue& field : array_member(member(json, "partition-spec"), "fields")) {
+    for (const JsonValue& field : elements_of(member(json, "partition-spec"), "fields")) {
         last_partition_id = std::max(last_partition_id, id_member(field, "field-id").value_or(0));
         table.json(boost::json::serialize(field));
     }
@@ -212,10 +212,10 @@ Result<UpdatedMetadata> apply_commit(std::string_view metadata, std::string_view
     MOLDAU_TRY(commit, parse_json(request));
     MOLDAU_TRY(json, parse_json(metadata));
     MOLDAU_TRY(before, read_metadata(json));
-    for (const JsonValue& requirement : array_member(commit, "requirements"))
+    for (const JsonValue& requirement : elements_of(commit, "requirements"))
         MOLDAU_CHECK(check_requirement(before, requirement));
     MetadataEditor editor(json, before, now);
-    for (const JsonValue& update : array_member(commit, "updates")) MOLDAU_CHECK(editor.apply(update));
+    for (const JsonValue& update : elements_of(commit, "updates")) MOLDAU_CHECK(editor.apply(update));
     return editor.finish(file);
 }
 

@@ -14,7 +14,7 @@ class SchemaParser {
  public:
     Result<std::vector<Column>> parse_fields(const JsonValue& structure) {
         std::vector<Column> columns;
-        for (const JsonValue& field : array_member(structure, "fields")) {
+        for (const JsonValue& field : elements_of(structure, "fields")) {
             const std::optional<std::string_view> name = string_member(field, "name");
             if (!name) return fail(Errc::corrupt, "a column has no name");
             MOLDAU_TRY(column, parse_column(*name, id_member(field, "id"), member(field, "type")));
@@ -92,7 +92,7 @@ void write_fields(Json& json, std::span<const Column> columns) {
 Result<Schema> parse_schema(const JsonValue& json) {
     MOLDAU_TRY(columns, SchemaParser().parse_fields(json));
     Schema schema{id_member(json, "schema-id").value_or(0), std::move(columns), {}};
-    for (const JsonValue& id : array_member(json, "identifier-field-ids"))
+    for (const JsonValue& id : elements_of(json, "identifier-field-ids"))
         if (id.is_int64()) schema.identifier_ids.push_back(static_cast<std::int32_t>(id.get_int64()));
     return schema;
 }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/text.h>
 #include <moldau/iceberg/schema_union.h>
 
 #include "column_types.h"
@@ -46,7 +47,7 @@ std::unexpected<Error> type_conflict(const std::string& path, std::string_view h
 class Uniter {
  public:
     explicit Uniter(const TableMetadata& table) : last_id_(table.last_column_id) {
-        for (const PartitionField& field : table.spec.fields) paths_.insert(folded(field.name));
+        for (const PartitionField& field : table.spec.fields) paths_.insert(lower_case(field.name));
         reserve_paths(table.schema.columns, "");
     }
 
@@ -58,12 +59,12 @@ class Uniter {
         std::map<std::string, std::size_t> similar;
         for (std::size_t i = 0; i < columns.size(); ++i) {
             exact.emplace(columns[i].name, i);
-            similar.emplace(folded(columns[i].name), i);
+            similar.emplace(lower_case(columns[i].name), i);
         }
         std::set<std::size_t> taken;
         for (const auto* positions : {&exact, &similar}) {
             for (Field& field : fields) {
-                const auto match = positions->find(positions == &exact ? field.name : folded(field.name));
+                const auto match = positions->find(positions == &exact ? field.name : lower_case(field.name));
                 if (field.id != 0 || field.name.empty() || match == positions->end()) continue;
                 if (taken.insert(match->second).second)
                     MOLDAU_CHECK(unite_column(columns[match->second], field, prefix));
@@ -77,7 +78,7 @@ class Uniter {
  private:
     void reserve_paths(const std::vector<Column>& columns, const std::string& prefix) {
         for (const Column& column : columns) {
-            paths_.insert(folded(prefix + column.name));
+            paths_.insert(lower_case(prefix + column.name));
             reserve_paths(column.children, prefix + column.name + ".");
         }
     }
@@ -108,7 +109,7 @@ class Uniter {
     /// Adds nothing if the field can have no column.
     void add_column(std::vector<Column>& columns, Field& field, const std::string& name, const std::string& prefix) {
         const std::string path = prefix + name;
-        if (name.empty() || !paths_.insert(folded(path)).second) return;
+        if (name.empty() || !paths_.insert(lower_case(path)).second) return;
         const std::int32_t id_before = last_id_;
         Column column{name, ++last_id_, type_of(field)};
         for (std::size_t i = 0; i < field.children.size(); ++i) {
@@ -130,12 +131,6 @@ class Uniter {
 };
 
 }  // namespace
-
-std::string folded(std::string name) {
-    for (char& c : name)
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    return name;
-}
 
 Result<SchemaUnion> unite(const TableMetadata& table, std::vector<Field> fields) {
     if (!clear_ids(fields, 0))

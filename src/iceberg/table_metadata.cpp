@@ -4,6 +4,7 @@
 
 #include <moldau/base/json.h>
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/iceberg/schema_union.h>
 #include <moldau/iceberg/table_metadata.h>
 
@@ -25,14 +26,14 @@ std::unexpected<Error> malformed(std::string_view name) {
 const JsonValue* find_chosen(const JsonValue& table, std::string_view list, std::string_view id_name,
                              std::string_view choice) {
     const std::optional<std::int32_t> id = id_member(table, choice);
-    for (const JsonValue& element : array_member(table, list))
+    for (const JsonValue& element : elements_of(table, list))
         if (id && id_member(element, id_name) == id) return &element;
     return nullptr;
 }
 
 Result<PartitionSpec> parse_spec(const JsonValue& json) {
     PartitionSpec spec{*id_member(json, "spec-id"), {}};
-    for (const JsonValue& field : array_member(json, "fields")) {
+    for (const JsonValue& field : elements_of(json, "fields")) {
         const auto name = string_member(field, "name");
         const auto transform = string_member(field, "transform");
         const auto source_id = id_member(field, "source-id");
@@ -66,7 +67,7 @@ void parse_totals(const JsonValue& snapshot, TableMetadata& table) {
 
 Result<> parse_snapshots(const JsonValue& json, TableMetadata& table) {
     const auto main = table.references.find("main");
-    for (const JsonValue& element : array_member(json, "snapshots")) {
+    for (const JsonValue& element : elements_of(json, "snapshots")) {
         const auto id = integer_member(element, "snapshot-id");
         const auto timestamp = integer_member(element, "timestamp-ms");
         if (!id || !timestamp || *timestamp < 0) return malformed("snapshot");
@@ -98,7 +99,7 @@ std::int64_t TableMetadata::number_property(std::string_view name, std::int64_t 
 
 bool TableMetadata::flag_property(std::string_view name, bool fallback) const {
     const auto found = properties.find(name);
-    const std::string text = found == properties.end() ? "" : folded(found->second);
+    const std::string text = found == properties.end() ? "" : lower_case(found->second);
     return text == "true" || (text != "false" && fallback);
 }
 
@@ -128,7 +129,7 @@ Result<TableMetadata> read_metadata(const JsonValue& json) {
     auto schema = parse_schema(*schema_json);
     if (!schema) return malformed(fmt::format("schema ({})", schema.error().message));
     table.schema = std::move(*schema);
-    for (const JsonValue& element : array_member(json, "schemas"))
+    for (const JsonValue& element : elements_of(json, "schemas"))
         table.next_schema_id =
             std::max(table.next_schema_id, std::int64_t{1} + id_member(element, "schema-id").value_or(0));
     const JsonValue* spec_json = find_chosen(json, "partition-specs", "spec-id", "default-spec-id");

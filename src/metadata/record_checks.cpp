@@ -1,3 +1,4 @@
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/record_checks.h>
 

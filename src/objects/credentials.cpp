@@ -6,6 +6,7 @@
 #include <moldau/base/json_reader.h>
 #include <moldau/base/log.h>
 #include <moldau/base/percent_encoding.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/objects/credentials.h>
 
@@ -14,8 +15,6 @@
 
 namespace moldau::objects {
 namespace {
-
-using metadata::trimmed;
 
 constexpr std::int64_t renewal_retry_ms = 5'000;
 constexpr std::int64_t file_reload_ms = 5'000;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/percent_encoding.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/http/message.h>
 #include <moldau/objects/http.h>
@@ -91,7 +92,7 @@ class Transfer {
         if (line.starts_with("HTTP/")) {
             response.headers.clear();  // those of "100 Continue" or of a proxy
         } else if (colon != std::string_view::npos) {
-            response.headers[http::lower_case(line.substr(0, colon))] = metadata::trimmed(line.substr(colon + 1));
+            response.headers[lower_case(line.substr(0, colon))] = trimmed(line.substr(colon + 1));
         }
         return size;
     }

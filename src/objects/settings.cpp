@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/nearest.h>
+#include <moldau/base/text.h>
 #include <moldau/http/message.h>
 #include <moldau/objects/settings.h>
 
@@ -60,7 +61,7 @@ class SettingsReader {
             if (known.starts_with(prefix_) && !file_.contains(known) &&
                 std::abs(std::ssize(known) - std::ssize(key)) < 2)
                 candidates.push_back(known.substr(prefix_.size()));
-        return nearest_name(candidates, http::lower_case(key.substr(prefix_.size())));
+        return nearest_name(candidates, lower_case(key.substr(prefix_.size())));
     }
 
     Result<StoreSettings> read_backend() const {
@@ -99,7 +100,7 @@ class SettingsReader {
     }
 
     Result<bool> flag(const std::string& key, bool otherwise) const {
-        const std::string value = http::lower_case(text(key));
+        const std::string value = lower_case(text(key));
         if (value.empty()) return otherwise;
         if (value == "true" || value == "false") return value == "true";
         return fail(Errc::invalid, fmt::format("{}={}: it must be true or false", key, text(key)));
@@ -121,7 +122,7 @@ class SettingsReader {
                 return fail(Errc::unsupported,
                             fmt::format("{}=true: Moldau does not support the plugin's {}", key, feature));
         }
-        if (http::lower_case(text(prefix_ + "segment.format")) == "iceberg")
+        if (lower_case(text(prefix_ + "segment.format")) == "iceberg")
             return fail(Errc::unsupported, prefix_ + "segment.format: Moldau does not support the Iceberg format");
         return {};
     }
@@ -140,7 +141,7 @@ class SettingsReader {
     /// The value is not shown, because it may hold a password.
     Result<std::string> read_endpoint(const std::string& region) const {
         const std::string key = prefix_ + "storage.s3.endpoint.url";
-        std::string url = http::lower_case(text(key));
+        std::string url = lower_case(text(key));
         if (url.empty()) return amazon_endpoint("s3", region);
         if (url.ends_with('/')) url.pop_back();
         const std::size_t host_begin = url.starts_with("http://") ? 7 : url.starts_with("https://") ? 8 : url.size();
@@ -197,7 +198,7 @@ class SettingsReader {
         settings.storage_class = text(key);
         if (!has_only(settings.storage_class, "-_"))
             return fail(Errc::invalid, fmt::format("{}={}: it must be a name such as STANDARD_IA", key, text(key)));
-        const std::string name = http::lower_case(settings.storage_class);
+        const std::string name = lower_case(settings.storage_class);
         if (name == "glacier" || name == "deep_archive")
             return fail(
                 Errc::unsupported,
@@ -252,7 +253,7 @@ bool needs_path_style(std::string_view bucket, std::string_view endpoint) {
     // The rule of Amazon's clients.
     const std::string_view host = endpoint.substr(endpoint.find("://") + 3);
     const bool is_address = host.starts_with('[') || host.find_first_not_of("0123456789.:") == std::string_view::npos;
-    return is_address || !has_only(bucket, "-") || bucket != http::lower_case(bucket);
+    return is_address || !has_only(bucket, "-") || bucket != lower_case(bucket);
 }
 
 }  // namespace moldau::objects

@@ -1,15 +1,11 @@
 #include "columns.h"
 
+#include <moldau/base/text.h>
+
 namespace moldau::schema {
 namespace {
 
 using NameSet = std::set<std::string>;
-
-std::string lower_case_name(std::string name) {
-    for (char& c : name)
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    return name;
-}
 
 /// Iceberg joins the names of nested fields with dots, and rejects a schema in which two such paths are equal.
 std::string safe_name(std::string_view source) {
@@ -22,14 +18,14 @@ std::string safe_name(std::string_view source) {
 void make_names_unique(std::vector<parquet::Field>& fields, NameSet taken) {
     std::vector<parquet::Field*> colliding;
     for (parquet::Field& field : fields)
-        if (!taken.insert(lower_case_name(field.name)).second) colliding.push_back(&field);
+        if (!taken.insert(lower_case(field.name)).second) colliding.push_back(&field);
     std::map<std::string, int> collisions;
     for (parquet::Field* field : colliding) {
         const std::string stem = field->name;
-        int& count = collisions[lower_case_name(stem)];
+        int& count = collisions[lower_case(stem)];
         do {
             field->name = fmt::format("{}_{}", stem, ++count + 1);
-        } while (!taken.insert(lower_case_name(field->name)).second);
+        } while (!taken.insert(lower_case(field->name)).second);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/security/kerberos.h>
 #include <moldau/security/node_settings.h>
@@ -168,7 +169,7 @@ Result<AclSettings> read_acl_settings(const Scope& scope) {
     MOLDAU_CHECK(scope.check_built_in({"principal.builder.class"}));
     const std::string users = scope.get("super.users");
     for (const std::string_view field : split_fields(users, ';', users.size() + 1)) {
-        const std::string_view user = metadata::trimmed(field);
+        const std::string_view user = trimmed(field);
         if (user.empty()) continue;
         if (!user.contains(':') || user.contains(",User:") || user.contains(", User:"))
             return fail(Errc::invalid, fmt::format("super.users={}: write it as User:alice;User:bob", users));

@@ -3,6 +3,7 @@
 #include <moldau/base/base64.h>
 #include <moldau/base/json.h>
 #include <moldau/base/json_reader.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/runtime/guarded.h>
 #include <moldau/security/oauth.h>
@@ -69,7 +70,7 @@ class OauthClient final : public ClientMechanism {
         request.form = "grant_type=client_credentials";
         if (!source_.scope.empty()) request.form += "&scope=" + form_encoded(source_.scope);
         MOLDAU_TRY(body, load_url(host_, request));
-        if (is_file_url(request.url)) return std::string(metadata::trimmed(body));
+        if (is_file_url(request.url)) return std::string(trimmed(body));
         const auto json = parse_json(body);
         const auto token = json ? string_member(*json, "access_token") : std::nullopt;
         if (!token) return fail(Errc::invalid, fmt::format("the response of {} has no access_token", request.url));

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/listeners.h>
 #include <moldau/security/authority.h>
@@ -73,12 +74,6 @@ Result<std::string> StoreSource::read(const Host& host) const {
     return text;
 }
 
-std::string lower_case(std::string_view text) {
-    std::string lower;
-    for (const unsigned char character : text) lower += static_cast<char>(std::tolower(character));
-    return lower;
-}
-
 Scope Scope::within(std::string_view name) const {
     const std::string prefix = (prefixes_.size() == 1 ? "listener.name." : prefixes_.front()) + lower_case(name);
     Scope inner = *this;
@@ -94,7 +89,7 @@ std::string Scope::key(std::string_view name) const {
 
 std::string Scope::get(std::string_view name) const {
     if (const auto found = properties_.find(key(name)); found != properties_.end())
-        return std::string(metadata::trimmed(found->second));
+        return std::string(trimmed(found->second));
     const metadata::ConfigDef* def = metadata::find_broker_config(name);
     return def == nullptr || def->default_value == nullptr ? "" : def->default_value;
 }

@@ -12,8 +12,6 @@
 
 namespace moldau::security {
 
-std::string lower_case(std::string_view text);
-
 class Scope {
  public:
     /// `properties` must outlive this.

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/properties.h>
+#include <moldau/base/text.h>
 #include <moldau/storage/checkpoint_file.h>
 #include <moldau/storage/meta_properties.h>
 
@@ -9,13 +10,6 @@ namespace {
 
 constexpr std::string_view meta_properties_name = "meta.properties";
 
-std::string trimmed(std::string_view text) {
-    constexpr std::string_view blanks = " \t\r\f";
-    const std::size_t begin = text.find_first_not_of(blanks);
-    if (begin == std::string_view::npos) return {};
-    return std::string(text.substr(begin, text.find_last_not_of(blanks) - begin + 1));
-}
-
 }  // namespace
 
 Result<MetaProperties> decode_meta_properties(std::string_view text) {
@@ -23,7 +17,7 @@ Result<MetaProperties> decode_meta_properties(std::string_view text) {
     const auto value = [&](const char* key) -> std::optional<std::string> {
         const auto found = properties.find(key);
         if (found == properties.end()) return std::nullopt;
-        return trimmed(found->second);
+        return std::string(trimmed(found->second, " \t\r\f"));
     };
     if (value("version") == "0") return fail(Errc::invalid, std::string(advice_on_zookeeper_directory));
     if (value("version") != "1")

@@ -17,5 +17,7 @@ Result<boost::json::value> parse_json(std::string_view text);
 /// Return `nullopt` unless `object` is an object with a member of that name and type.
 std::optional<std::int64_t> integer_member(const boost::json::value& object, std::string_view name);
 std::optional<std::string_view> string_member(const boost::json::value& object, std::string_view name);
+/// Likewise, with null for `nullopt`.
+const boost::json::array* array_member(const boost::json::value& object, std::string_view name);
 
 }  // namespace moldau

@@ -22,7 +22,4 @@ struct SchemaUnion {
 /// Errc::unsupported, with a remedy, if a field cannot be written to its column or a limit is passed.
 Result<SchemaUnion> unite(const TableMetadata& table, std::vector<parquet::Field> fields);
 
-/// Returns the form in which names are compared.
-std::string folded(std::string name);
-
 }  // namespace moldau::iceberg

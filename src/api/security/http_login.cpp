@@ -2,6 +2,7 @@
 
 #include <moldau/base/base64.h>
 #include <moldau/base/log.h>
+#include <moldau/base/text.h>
 #include <moldau/security/oauth.h>
 
 #include "login.h"
@@ -37,7 +38,7 @@ Result<Identity> check_authorization(const security::ListenerSecurity& listener,
                                      const security::ScramLookup& lookup, std::string& mechanism,
                                      std::string& claimed_user) {
     const std::string scheme = metadata::upper_case(std::string(header.substr(0, header.find(' '))));
-    const std::string_view value = metadata::trimmed(header.substr(scheme.size()));
+    const std::string_view value = trimmed(header.substr(scheme.size()));
     const std::string pair = scheme == "BASIC" ? decode_base64(value).value_or("") : "";
     const std::size_t colon = pair.find(':');
     if (colon != std::string::npos) claimed_user = pair.substr(0, std::min(colon, security::max_user_name_bytes));

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 #include "arguments/values.h"
@@ -16,7 +17,7 @@ namespace {
 bool begins_with_setting(std::string_view text) {
     const std::size_t equals = text.find('=');
     if (equals == std::string_view::npos) return false;
-    const std::string_view name = metadata::trimmed(text.substr(0, equals));
+    const std::string_view name = trimmed(text.substr(0, equals));
     return metadata::find_config(metadata::topic_configs(), name) != nullptr ||
            metadata::find_config(metadata::group_configs(), name) != nullptr ||
            metadata::find_broker_config(name) != nullptr;
@@ -46,7 +47,7 @@ Result<KeyValues> parse_settings(std::string_view text) {
         }
         MOLDAU_TRY(setting, parse_key_value(text.substr(0, comma)));
         settings.push_back(std::move(setting));
-        text = metadata::trimmed(rest);
+        text = trimmed(rest);
         comma = text.find(',');
     }
     MOLDAU_TRY(last, parse_key_value(text));
@@ -58,18 +59,18 @@ Result<KeyValues> parse_setting_list(std::string_view text) {
     KeyValues settings;
     while (!text.empty()) {
         const std::size_t comma = find_comma_outside_brackets(text);
-        const std::string_view part = metadata::trimmed(text.substr(0, comma));
+        const std::string_view part = trimmed(text.substr(0, comma));
         text.remove_prefix(comma == std::string_view::npos ? text.size() : comma + 1);
         const std::size_t equals = part.find('=');
         if (equals == std::string_view::npos || equals == 0)
             return fail(Errc::invalid, fmt::format("'{}' is not key=value; a value with commas needs brackets, such as "
                                                    "cleanup.policy=[compact,delete]",
                                                    part));
-        std::string_view value = metadata::trimmed(part.substr(equals + 1));
+        std::string_view value = trimmed(part.substr(equals + 1));
         if (std::ranges::count(value, '[') != std::ranges::count(value, ']'))
             return fail(Errc::invalid, fmt::format("'{}': a bracket is not closed; --add takes any value", part));
         if (value.starts_with('[') && value.ends_with(']')) value = value.substr(1, value.size() - 2);
-        settings.emplace_back(metadata::trimmed(part.substr(0, equals)), value);
+        settings.emplace_back(trimmed(part.substr(0, equals)), value);
     }
     return settings;
 }
@@ -78,7 +79,7 @@ Result<std::vector<std::string>> parse_setting_names(std::string_view text) {
     std::vector<std::string> names;
     while (!text.empty()) {
         const std::size_t comma = text.find(',');
-        if (const std::string_view name = metadata::trimmed(text.substr(0, comma)); !name.empty())
+        if (const std::string_view name = trimmed(text.substr(0, comma)); !name.empty())
             names.emplace_back(name);
         text.remove_prefix(comma == std::string_view::npos ? text.size() : comma + 1);
     }

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 
 #include "arguments/values.h"
 
@@ -148,7 +149,7 @@ Result<std::int64_t> parse_date_ms(std::string_view text) {
     if (!take_date(rest, date, other)) return wrong();
     std::string_view behind_date = rest;
     skip_blanks(behind_date);
-    if (lower(behind_date.empty() ? ' ' : behind_date.front()) == 't') behind_date.remove_prefix(1);
+    if (lower_letter(behind_date.empty() ? ' ' : behind_date.front()) == 't') behind_date.remove_prefix(1);
     if (count_digits(behind_date) > 0) {
         rest = behind_date;
         if (!take_time_of_day(rest, time)) return wrong();
@@ -202,7 +203,7 @@ bool take_part(std::string_view& text, DurationPart& part) {
     const bool has_fraction = take(text, '.');
     if (has_fraction) part.fraction_ms = take_fraction_ms(text);
     if (text.empty()) return false;
-    part.unit = lower(text.front());
+    part.unit = lower_letter(text.front());
     text.remove_prefix(1);
     return !has_fraction || part.unit == 's';
 }
@@ -212,7 +213,7 @@ bool take_part(std::string_view& text, DurationPart& part) {
 int add_parts(std::string_view& text, std::string_view units, std::span<const std::int64_t> factors_ms,
               std::int64_t& sum) {
     int count = 0;
-    while (!text.empty() && lower(text.front()) != 't') {
+    while (!text.empty() && lower_letter(text.front()) != 't') {
         DurationPart part;
         if (!take_part(text, part)) return -1;
         const std::size_t unit = units.find(part.unit);
@@ -228,16 +229,10 @@ int add_parts(std::string_view& text, std::string_view units, std::span<const st
     return count;
 }
 
-std::string_view trimmed(std::string_view text) {
-    skip_blanks(text);
-    while (text.ends_with(' ')) text.remove_suffix(1);
-    return text;
-}
-
 }  // namespace
 
 Result<std::int64_t> parse_time_ms(std::string_view text) {
-    text = trimmed(text);
+    text = trimmed(text, " ");
     // 2026121810 and 202612181030 lack minutes or seconds.
     if (count_digits(text) == text.size() && (text.size() == 10 || text.size() == 12)) {
         constexpr std::size_t all_digits = 14;
@@ -261,7 +256,7 @@ Result<std::int64_t> parse_age_ms(std::string_view text) {
     if (const auto span = parse_duration(text))
         return std::chrono::duration_cast<std::chrono::milliseconds>(*span).count();
     std::string_view rest = text;
-    if (rest.empty() || lower(rest.front()) != 'p') return wrong();
+    if (rest.empty() || lower_letter(rest.front()) != 'p') return wrong();
     rest.remove_prefix(1);
     std::int64_t sum = 0;
     const int days = add_parts(rest, "d", day_factor, sum);

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 namespace moldau::cli {
@@ -63,7 +64,7 @@ Result<runtime::Endpoint> parse_endpoint(std::string_view text) {
 }  // namespace
 
 bool is_same_word(std::string_view a, std::string_view b) {
-    return std::ranges::equal(a, b, {}, lower, lower);
+    return std::ranges::equal(a, b, {}, lower_letter, lower_letter);
 }
 
 Result<std::vector<runtime::Endpoint>> parse_endpoints(std::string_view text) {
@@ -160,7 +161,7 @@ Result<BrokerIds> parse_broker_ids(std::string_view text, char separator) {
     BrokerIds ids;
     for (std::size_t begin = 0, end = 0; end != std::string_view::npos; begin = end + 1) {
         end = text.find(separator, begin);
-        const auto id = parse_number<std::int32_t>(metadata::trimmed(text.substr(begin, end - begin)));
+        const auto id = parse_number<std::int32_t>(trimmed(text.substr(begin, end - begin)));
         if (!id || *id < 0)
             return fail(Errc::invalid, fmt::format("'{0}' is not a list of broker ids, such as 1{1}2{1}3", text, separator));
         if (std::ranges::count(ids, NodeId(*id)) > 0)

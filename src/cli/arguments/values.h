@@ -15,11 +15,6 @@
 
 namespace moldau::cli {
 
-/// An ASCII letter as a small one, anything else as it is.
-constexpr char lower(char letter) {
-    return letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a') : letter;
-}
-
 /// Compares two words without regard to case.
 bool is_same_word(std::string_view a, std::string_view b);
 

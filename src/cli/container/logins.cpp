@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/text.h>
 #include <moldau/config/listeners.h>
 #include <moldau/security/jaas.h>
 
@@ -20,7 +21,7 @@ Result<std::string> take_secret(ContainerInput& input, const std::string& name) 
     if (path.empty()) return value;
     Result<std::string> line = input.read_secret(path);
     if (!line) return std::unexpected(std::move(line).error().within(name + "_FILE"));
-    return std::string(metadata::trimmed(*line));
+    return std::string(trimmed(*line));
 }
 
 /// Splits at commas, semicolons and blanks, as Bitnami does.

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/hints.h>
 #include <moldau/config/listeners.h>
@@ -126,7 +127,7 @@ class SettingsReader {
         const auto has_prefix = [&](const std::string& variable, std::string_view otherwise) {
             const auto found = input_.variables.find("KAFKA_" + variable);
             const std::string prefix = found == input_.variables.end() ? setting(setting_of(variable)) : found->second;
-            return key.starts_with(prefix.empty() ? otherwise : metadata::trimmed(prefix));
+            return key.starts_with(prefix.empty() ? otherwise : trimmed(prefix));
         };
         return metadata::find_broker_config(key) != nullptr || metadata::is_removed_config(key) ||
                key == "advertised.host.name" || key == "advertised.port" || key == "port" ||

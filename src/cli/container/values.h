@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/properties.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 namespace moldau::cli::container {
@@ -17,13 +18,13 @@ namespace moldau::cli::container {
 /// Removes the variable, so that it is not reported as unknown. Returns its trimmed value, or an empty text.
 inline std::string take_variable(std::map<std::string, std::string>& variables, const std::string& name) {
     auto entry = variables.extract(name);
-    return entry ? std::string(metadata::trimmed(entry.mapped())) : std::string();
+    return entry ? std::string(trimmed(entry.mapped())) : std::string();
 }
 
 /// Returns the trimmed value, or an empty text.
 inline std::string setting(const Properties& properties, std::string_view key) {
     const auto found = properties.find(key);
-    return found == properties.end() ? std::string() : std::string(metadata::trimmed(found->second));
+    return found == properties.end() ? std::string() : std::string(trimmed(found->second));
 }
 
 /// Sets the value unless the setting has one.
@@ -33,9 +34,7 @@ inline void set_default(Properties& properties, const std::string& key, const st
 
 /// Returns the name of a setting for one listener.
 inline std::string listener_key(std::string_view listener, std::string_view name) {
-    std::string key = fmt::format("listener.name.{}.{}", listener, name);
-    std::ranges::transform(key, key.begin(), [](unsigned char each) { return static_cast<char>(std::tolower(each)); });
-    return key;
+    return lower_case(fmt::format("listener.name.{}.{}", listener, name));
 }
 
 }  // namespace moldau::cli::container

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <set>
 
+#include <moldau/base/text.h>
 #include <moldau/declared/declaration_reader.h>
 #include <moldau/posix/private_files.h>
 
@@ -17,8 +18,7 @@ namespace moldau::cli {
 namespace {
 
 bool is_yaml_name(const std::filesystem::path& path) {
-    std::string extension = path.extension();
-    std::ranges::transform(extension, extension.begin(), [](unsigned char c) { return std::tolower(c); });
+    const std::string extension = lower_case(path.extension().native());
     return extension == ".yaml" || extension == ".yml";
 }
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <moldau/base/text.h>
 #include <moldau/protocol/text.h>
 #include <moldau/runtime/disk.h>
 
@@ -33,7 +34,7 @@ struct Columns {
 std::string normalized(std::string_view title) {
     std::string name;
     for (const char c : title)
-        if (c != ' ' && c != '_' && c != '-') name += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+        if (c != ' ' && c != '_' && c != '-') name += lower_letter(c);
     return name;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 #include "arguments/values.h"
@@ -29,7 +30,7 @@ AclPlace cluster_place() {
 
 Words take_trimmed(ToolFlags& flags, std::string_view flag) {
     Words values = flags.take({flag});
-    for (std::string& value : values) value = std::string(metadata::trimmed(value));
+    for (std::string& value : values) value = std::string(trimmed(value));
     return values;
 }
 

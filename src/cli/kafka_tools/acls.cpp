@@ -2,6 +2,7 @@
 
 #include <cctype>
 
+#include <moldau/base/text.h>
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/brokers.h>
 #include <moldau/config/config_def.h>
@@ -94,7 +95,7 @@ Outcome<bool> read_consent(Terminal& terminal) {
     for (Bytes byte(1); !line.ends_with('\n') && line.size() < max_answer_bytes; line += text_of(byte))
         if (terminal.read_input(byte).value_or(0) == 0) break;
     if (line.empty()) return failed(FailureKind::other, "the input has no answer; --force removes without asking");
-    return is_same_word(metadata::trimmed(line), "y");
+    return is_same_word(trimmed(line), "y");
 }
 
 ToolTask remove_tool_acls(const Context& context, const AclPlace& place, const AclSet& acls, bool asks) {

@@ -7,6 +7,7 @@
 
 #include <moldau/base/number.h>
 #include <moldau/base/properties.h>
+#include <moldau/base/text.h>
 #include <moldau/client/admin/brokers.h>
 #include <moldau/client/admin/users.h>
 #include <moldau/config/config_def.h>
@@ -117,7 +118,7 @@ Result<> take_client_changes(ToolFlags& flags, ClientConfigsAlter& asked) {
     if (!asked.passwords.empty() && !(quotas.empty() && asked.quotas.empty()))
         return fail(Errc::invalid, "one command changes either SCRAM passwords or quotas");
     for (const auto& [key, value] : quotas) {
-        asked.quotas[key] = parse_number<double>(metadata::trimmed(value));
+        asked.quotas[key] = parse_number<double>(trimmed(value));
         if (!asked.quotas[key])
             return fail(Errc::invalid,
                         fmt::format("{} must be SCRAM-SHA-256, SCRAM-SHA-512 or a quota with a number", key));

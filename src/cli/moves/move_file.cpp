@@ -13,11 +13,6 @@ bool is_id(const boost::json::value& value) {
     return value.is_int64() && value.get_int64() >= 0 && value.get_int64() <= INT32_MAX;
 }
 
-const boost::json::array* array_member(const boost::json::value& value, std::string_view name) {
-    const boost::json::value* member = value.is_object() ? value.get_object().if_contains(name) : nullptr;
-    return member == nullptr ? nullptr : member->if_array();
-}
-
 enum class LogDirs : std::uint8_t { any, named };
 
 Result<> add_directories(const boost::json::array& paths, const TopicPartition& name, LogDirs log_dirs,

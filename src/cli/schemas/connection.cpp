@@ -3,6 +3,7 @@
 #include <thread>
 
 #include <moldau/base/base64.h>
+#include <moldau/base/text.h>
 #include <moldau/cli/security_host.h>
 #include <moldau/config/config_def.h>
 #include <moldau/security/authority.h>
@@ -111,7 +112,7 @@ Outcome<RegistryClient> connect_to_registry(const ConnectOptions& connect, const
     while (!urls.empty()) {
         const std::string_view url = urls.substr(0, urls.find(','));
         urls.remove_prefix(std::min(url.size() + 1, urls.size()));
-        MOLDAU_TRY(request, request_for(metadata::trimmed(url), settings));
+        MOLDAU_TRY(request, request_for(trimmed(url), settings));
         request.timeout_ms = std::chrono::ceil<std::chrono::milliseconds>(connect.timeout).count();
         request.connect_timeout_ms = std::min(request.connect_timeout_ms, request.timeout_ms);
         if (settings.tls && request.url.starts_with("https"))

@@ -1,5 +1,6 @@
 #include <ranges>
 
+#include <moldau/base/text.h>
 #include <moldau/client/admin/acl_patterns.h>
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/configs.h>
@@ -37,7 +38,7 @@ runtime::Task<std::optional<AuthorizerSettings>> fetch_authorizer_settings(Sessi
         if (!config.value) co_return std::nullopt;
         if (config.name == "super.users")
             for (const auto user : std::views::split(config.value->view(), ';'))
-                settings.super_users.emplace_back(metadata::trimmed(std::string_view(user)));
+                settings.super_users.emplace_back(trimmed(std::string_view(user)));
         if (config.name != "super.users") settings.allows_unprotected = metadata::parse_boolean(*config.value);
     }
     co_return settings;

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include <moldau/base/ip_address.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/supported.h>
 #include <moldau/posix/private_files.h>
@@ -56,7 +57,7 @@ Result<NewCluster> plan_cluster(const SecurityInit& asked, runtime::Random& rand
     std::vector<std::string> voters;
     for (const std::string& written : hosts) {
         const auto address = IpAddress::parse(written);
-        const std::string host = address ? address->to_string() : std::string(metadata::trimmed(written));
+        const std::string host = address ? address->to_string() : std::string(trimmed(written));
         if (!address && (host.empty() || host.find_first_not_of(of_names) != std::string::npos))
             return fail(Errc::invalid,
                         fmt::format("--hosts: '{}' is no host name or address; --port sets the port", host));

@@ -30,11 +30,6 @@ boost::json::value json_of(std::string_view body) {
     return parse_json(body).value_or(nullptr);
 }
 
-const boost::json::array* array_member(const boost::json::value& object, std::string_view name) {
-    const boost::json::value* member = object.is_object() ? object.get_object().if_contains(name) : nullptr;
-    return member != nullptr ? member->if_array() : nullptr;
-}
-
 std::int32_t number_member(const boost::json::value& object, std::string_view name) {
     return static_cast<std::int32_t>(integer_member(object, name).value_or(0));
 }

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/lake/directory_catalog.h>
 #include <moldau/lake/marker.h>
@@ -16,7 +17,7 @@ constexpr std::string_view marker_file = ".moldau-tables";
 Result<std::string> read_marker(runtime::Disk& disk, const std::string& path) {
     constexpr std::uint64_t max_marker_bytes = 100;
     MOLDAU_TRY(content, runtime::read_whole(disk, path, max_marker_bytes));
-    if (const auto marker = Uuid::parse(metadata::trimmed(text_of(content)))) return marker->to_string();
+    if (const auto marker = Uuid::parse(trimmed(text_of(content)))) return marker->to_string();
     return fail(Errc::invalid, fmt::format("{} is damaged; remove it, and restart all brokers that use it", path));
 }
 

@@ -4,12 +4,13 @@
 #include <cctype>
 
 #include <moldau/base/percent_encoding.h>
+#include <moldau/base/text.h>
 #include <moldau/http/message.h>
 
 namespace moldau::lake {
 
 std::optional<HttpUrl> parse_http_url(std::string_view text) {
-    const std::string lower = http::lower_case(text);
+    const std::string lower = lower_case(text);
     const std::size_t host_begin = lower.starts_with("http://") ? 7 : lower.starts_with("https://") ? 8 : text.size();
     const std::size_t host_end = std::min(text.find('/', host_begin), text.size());
     std::string_view path = text.substr(host_end);

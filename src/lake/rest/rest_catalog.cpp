@@ -9,6 +9,7 @@
 #include <moldau/base/json.h>
 #include <moldau/base/json_reader.h>
 #include <moldau/base/percent_encoding.h>
+#include <moldau/base/text.h>
 #include <moldau/http/message.h>
 #include <moldau/lake/marker.h>
 #include <moldau/security/crypto.h>
@@ -44,7 +45,7 @@ HttpUrl url_below(HttpUrl url, std::string_view name) {
 /// metadata file.
 bool is_missing_entry(const RestReply& reply) {
     return reply.status == 404 && !reply.error_type.empty() && reply.error_type != "NotFoundException" &&
-           !http::lower_case(reply.error_type).contains("warehouse");
+           !lower_case(reply.error_type).contains("warehouse");
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/nearest.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/directory_path.h>
 #include <moldau/http/message.h>
@@ -27,7 +28,7 @@ std::string describe_unknown_key(std::string_view key) {
     std::vector<std::string_view> names;
     for (const metadata::ConfigDef& def : metadata::broker_configs())
         if (def.name.starts_with(catalog_key_prefix)) names.push_back(def.name.substr(catalog_key_prefix.size()));
-    const auto nearest = nearest_name(names, http::lower_case(key.substr(catalog_key_prefix.size())));
+    const auto nearest = nearest_name(names, lower_case(key.substr(catalog_key_prefix.size())));
     return nearest ? fmt::format("is unknown; did you mean {}{}?", catalog_key_prefix, *nearest)
                    : "is unknown; docs/CONFIGURATION.md lists the settings of the catalog";
 }
@@ -48,7 +49,7 @@ class CatalogSettingsReader {
     /// Returns the value or its default.
     std::string text(std::string_view key) const {
         const auto found = file_.find(key);
-        if (found != file_.end()) return std::string(metadata::trimmed(found->second));
+        if (found != file_.end()) return std::string(trimmed(found->second));
         const char* default_value = metadata::find_broker_config(key)->default_value;
         return default_value == nullptr ? "" : default_value;
     }
@@ -91,7 +92,7 @@ class CatalogSettingsReader {
         if (settings_.uri.empty()) return wrong_setting("moldau.tables.catalog.uri", "is missing");
         while (settings_.uri.ends_with('/')) settings_.uri.pop_back();
         settings_.warehouse = text("moldau.tables.catalog.warehouse");
-        settings_.uses_instance_role = http::lower_case(text("moldau.tables.instance.role")) == "true";
+        settings_.uses_instance_role = lower_case(text("moldau.tables.instance.role")) == "true";
         MOLDAU_CHECK(read_location());
         MOLDAU_CHECK(read_storage());
         MOLDAU_CHECK(read_signing());
@@ -131,7 +132,7 @@ class CatalogSettingsReader {
             storage.endpoint = url->origin;
         }
         MOLDAU_CHECK(read_name("moldau.tables.catalog.s3.region", storage.region));
-        storage.path_style = http::lower_case(text("moldau.tables.catalog.s3.path-style-access"));
+        storage.path_style = lower_case(text("moldau.tables.catalog.s3.path-style-access"));
         storage.access_key_id = text("moldau.tables.catalog.s3.access-key-id");
         storage.secret_access_key = text("moldau.tables.catalog.s3.secret-access-key");
         storage.session_token = text("moldau.tables.catalog.s3.session-token");

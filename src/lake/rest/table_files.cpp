@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/text.h>
 #include <moldau/http/message.h>
 
 #include "addresses.h"
@@ -53,7 +54,7 @@ Result<> choose_server(const Connections& connections, const PropertyLayers& lay
         return fail(Errc::invalid, fmt::format("the catalog's s3.endpoint is not http[s]://HOST[:PORT]; set {}",
                                                storage_setting_names.endpoint));
     bucket.endpoint = url->origin;
-    bucket.is_path_style = http::lower_case(first_property(layers, {"s3.path-style-access"})) == "true" ||
+    bucket.is_path_style = lower_case(first_property(layers, {"s3.path-style-access"})) == "true" ||
                            objects::needs_path_style(bucket.bucket, bucket.endpoint);
     return {};
 }

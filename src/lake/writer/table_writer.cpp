@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <moldau/base/assert.h>
+#include <moldau/base/text.h>
 #include <moldau/lake/table_writer.h>
 
 #include "data_files.h"
@@ -34,7 +35,7 @@ class RoundWriter final : public TableWriter {
         const std::vector<parquet::Field> reserved = kafka_fields();
         // A field without a name gets no column.
         for (parquet::Field& field : allowed)
-            if (std::ranges::find(reserved, iceberg::folded(field.name), &parquet::Field::name) != reserved.end())
+            if (std::ranges::find(reserved, lower_case(field.name), &parquet::Field::name) != reserved.end())
                 field.name.clear();
         MOLDAU_TRY(with_ids, table_.add_columns(allowed));
         return std::make_shared<const Columns>(std::move(with_ids));

@@ -5,6 +5,7 @@
 
 #include <moldau/base/bytes.h>
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/tables.h>
 #include <moldau/metadata/topic_name.h>
@@ -16,7 +17,7 @@ constexpr std::size_t max_table_name_bytes = 255;
 
 std::string default_table_name(std::string topic) {
     for (char& each : topic) {
-        if (each >= 'A' && each <= 'Z') each = static_cast<char>(each - 'A' + 'a');
+        each = lower_letter(each);
         if (each == '.' || each == '-') each = '_';
     }
     return topic;

@@ -3,13 +3,14 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 
 #include "core/subject.h"
 
 namespace moldau::registry {
 
 bool Call::flag(std::string_view name) const {
-    return http::lower_case(request.argument(name).value_or("")) == "true";
+    return lower_case(request.argument(name).value_or("")) == "true";
 }
 
 Outcome<VersionKey> Call::version_key() const {
@@ -19,7 +20,7 @@ Outcome<VersionKey> Call::version_key() const {
 
 Outcome<Definition> Call::present(const StoredPtr& stored) const {
     Definition definition = stored->definition;
-    const std::string format = http::lower_case(request.argument("format").value_or(""));
+    const std::string format = lower_case(request.argument("format").value_or(""));
     if (format == "serialized" && definition.type == "PROTOBUF")
         if (const auto parsed = schemas.parse(stored)) definition.text = (*parsed)->serialized_text();
     if (format == "resolved" && definition.type == "AVRO" && !definition.references.empty()) {
@@ -30,7 +31,7 @@ Outcome<Definition> Call::present(const StoredPtr& stored) const {
                            fmt::format("The schema cannot be resolved: {}. Leave 'format' out.", text.error().message));
         definition.text = std::move(*text);
     }
-    if (http::lower_case(request.argument("referenceFormat").value_or("")) == "qualified")
+    if (lower_case(request.argument("referenceFormat").value_or("")) == "qualified")
         for (Reference& reference : definition.references) reference.target = target_of(reference, stored->context);
     return definition;
 }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 
 #include "core/contracts.h"
 #include "core/subject.h"
@@ -110,7 +111,7 @@ Outcome<Change> get_versions_of_id(const Call& call) {
 }
 
 Outcome<Change> get_by_guid(const Call& call) {
-    const auto entries = call.store.find_guid(http::lower_case(call.request.parameter("guid")));
+    const auto entries = call.store.find_guid(lower_case(call.request.parameter("guid")));
     if (entries.empty()) return no_such_schema();
     for (const IdEntry* entry : entries)
         if (may_read_id(call, *entry)) return schema_response(call, *entry);
@@ -119,7 +120,7 @@ Outcome<Change> get_by_guid(const Call& call) {
 
 Outcome<Change> get_ids_of_guid(const Call& call) {
     PagedList list(call);
-    for (const IdEntry* entry : call.store.find_guid(http::lower_case(call.request.parameter("guid")))) {
+    for (const IdEntry* entry : call.store.find_guid(lower_case(call.request.parameter("guid")))) {
         const std::string& context = entry->stored->context;
         if (Json* json = may_read_id(call, *entry) ? list.next() : nullptr)
             json->begin_object()

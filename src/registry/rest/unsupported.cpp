@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/text.h>
+
 #include "core/settings.h"
 
 namespace moldau::registry {
@@ -29,7 +31,7 @@ constexpr Restriction restricted_fields[] = {{"aliasForDeks"},
                                              {"validateFields", {"false"}}};
 
 Outcome<> check_restriction(const Call& call, const Restriction& restriction, std::string_view value) {
-    const std::string lower = http::lower_case(value);
+    const std::string lower = lower_case(value);
     if (value.empty() || std::ranges::count(restriction.supported, std::string_view(lower)) > 0 ||
         is_enabled(config_in_force(call.store, call.subject), "ignoreUnsupported", false))
         return {};

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/share/settings.h>
 
@@ -10,13 +11,6 @@ namespace moldau::share {
 namespace {
 
 constexpr std::int16_t level_with_dead_letters = 2;
-
-std::string lower_case(std::string_view text) {
-    std::string lower(metadata::trimmed(text));
-    for (char& c : lower)
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    return lower;
-}
 
 /// Parses "p1dt2h3m4.5s". Each part is optional.
 std::optional<std::int64_t> parse_duration_ms(std::string_view text) {
@@ -48,7 +42,7 @@ std::optional<std::int64_t> parse_duration_ms(std::string_view text) {
 
 std::optional<OffsetReset> parse_offset_reset(std::string_view text) {
     constexpr std::string_view prefix = "by_duration:";
-    const std::string lower = lower_case(text);
+    const std::string lower = lower_case(trimmed(text));
     if (lower == "latest") return OffsetReset{};
     if (lower == "earliest") return OffsetReset{.kind = OffsetReset::Kind::earliest};
     if (!lower.starts_with(prefix)) return std::nullopt;
@@ -74,7 +68,7 @@ BrokerShareSettings::BrokerShareSettings(const metadata::ConfigView& config) {
 std::int64_t BrokerShareSettings::value_of(const metadata::ConfigMap& own, std::string_view key,
                                            const Bounded& bounds) {
     const std::string* text = own.find(key);
-    const auto value = text == nullptr ? std::nullopt : parse_number<std::int64_t>(metadata::trimmed(*text));
+    const auto value = text == nullptr ? std::nullopt : parse_number<std::int64_t>(trimmed(*text));
     // The bounds may have changed since the group's setting was made.
     return value ? std::clamp(*value, bounds.min, std::max(bounds.min, bounds.max)) : bounds.by_default;
 }
@@ -88,14 +82,14 @@ ShareSettings BrokerShareSettings::of_group(const metadata::Image& image, const 
     const metadata::ConfigMap& own = image.configs_of({metadata::ResourceType::group, group});
     const auto word = [&own](std::string_view key) {
         const std::string* text = own.find(key);
-        return text == nullptr ? std::string() : lower_case(*text);
+        return text == nullptr ? std::string() : lower_case(trimmed(*text));
     };
     ShareSettings settings;
     settings.reset = parse_offset_reset(word("share.auto.offset.reset")).value_or(OffsetReset());
     settings.reads_committed = word("share.isolation.level") == "read_committed";
     const std::string* topic = own.find(std::string_view("errors.deadletterqueue.topic.name"));
     if (topic != nullptr && image.feature_level(share_version_feature) >= level_with_dead_letters)
-        settings.dead_letter_topic = metadata::trimmed(*topic);
+        settings.dead_letter_topic = trimmed(*topic);
     settings.copies_records = word("errors.deadletterqueue.copy.record.enable") == "true";
     settings.rules = {
         .lock_duration_ms = lock_duration_ms(image, group),

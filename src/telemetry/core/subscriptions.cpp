@@ -6,6 +6,7 @@
 #include <re2/re2.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/telemetry/subscriptions.h>
 
@@ -36,10 +37,10 @@ Result<std::vector<Condition>> parse_match(std::string_view value) {
         };
         const std::size_t equals = entry.find('=');
         if (std::ranges::count(entry, '=') != 1 || equals + 1 == entry.size()) return invalid("write selector=pattern");
-        const auto* selector = std::ranges::find(selector_names, metadata::trimmed(entry.substr(0, equals)));
+        const auto* selector = std::ranges::find(selector_names, trimmed(entry.substr(0, equals)));
         if (selector == selector_names.end())
             return invalid(fmt::format("the selectors are {}", fmt::join(selector_names, ", ")));
-        auto pattern = std::make_unique<RE2>(std::string(metadata::trimmed(entry.substr(equals + 1))), RE2::Quiet);
+        auto pattern = std::make_unique<RE2>(std::string(trimmed(entry.substr(equals + 1))), RE2::Quiet);
         if (!pattern->ok()) return invalid(fmt::format("{} (RE2 syntax)", pattern->error()));
         conditions.push_back({static_cast<std::size_t>(selector - selector_names.begin()), std::move(pattern)});
     }
@@ -83,7 +84,7 @@ bool Subscriptions::update(const metadata::Image& image) {
     for (const metadata::ConfigMap& each : settings_) {
         auto conditions = parse_match(text_of(each, "match"));
         if (!conditions) continue;
-        const auto interval_ms = parse_number<std::int32_t>(metadata::trimmed(text_of(each, "interval.ms")));
+        const auto interval_ms = parse_number<std::int32_t>(trimmed(text_of(each, "interval.ms")));
         entries_.push_back(
             {{metadata::parse_list(text_of(each, "metrics")), interval_ms.value_or(default_push_interval_ms)},
              std::move(*conditions)});

@@ -6,6 +6,7 @@
 #include <string>
 #include <type_traits>
 
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image.h>
@@ -48,7 +49,7 @@ std::optional<std::string> forbidden_dead_letter_topic(const Call& call, const a
     for (const auto& config : resource.configs) {
         if (config.name.view() != key || !config.value || (present != nullptr && *present == config.value->view()))
             continue;
-        const std::string_view topic = metadata::trimmed(config.value->view());
+        const std::string_view topic = trimmed(config.value->view());
         if (!topic.empty() && !call.allows(Operation::write, ResourceType::topic, topic)) return std::string(topic);
     }
     return std::nullopt;

@@ -2,6 +2,7 @@
 #include <array>
 #include <utility>
 
+#include <moldau/base/text.h>
 #include <moldau/coordinator/group_machine.h>
 
 #include "classic/classic_protocol.h"
@@ -23,14 +24,7 @@ constexpr std::size_t max_timers_a_turn = 100;
 constexpr std::array<std::string_view, 3> managed_group_states = {"Assigning", "Reconciling", "NotReady"};
 
 bool equal_ignoring_case(std::string_view a, std::string_view b) {
-    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
-    return std::ranges::equal(a, b, {}, lower, lower);
-}
-
-std::string_view trimmed(std::string_view text) {
-    const auto first = text.find_first_not_of(' ');
-    if (first == std::string_view::npos) return {};
-    return text.substr(first, text.find_last_not_of(' ') - first + 1);
+    return std::ranges::equal(a, b, {}, lower_letter, lower_letter);
 }
 
 }  // namespace
@@ -250,7 +244,7 @@ ListGroups ListGroups::matching(std::span<const protocol::Text> states, std::spa
     ListGroups result;
     if (!states.empty()) result.states.emplace();
     for (const protocol::Text& wanted : states) {
-        const std::string_view state = trimmed(wanted);  // of states alone Apache Kafka takes spaces off
+        const std::string_view state = trimmed(wanted, " ");  // of states alone Apache Kafka takes spaces off
         for (const GroupState known : all_group_states)
             if (equal_ignoring_case(state, name_of(known))) result.states->insert(name_of(known));
         for (const std::string_view known : managed_group_states)

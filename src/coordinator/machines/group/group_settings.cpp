@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 namespace moldau::coordinator {
@@ -10,7 +11,7 @@ namespace {
 
 std::int32_t clamped_setting(const metadata::ConfigMap& settings, std::string_view key, const IntervalOptions& broker) {
     const std::string* text = settings.find(key);
-    const auto value = text == nullptr ? std::nullopt : parse_number<std::int32_t>(metadata::trimmed(*text));
+    const auto value = text == nullptr ? std::nullopt : parse_number<std::int32_t>(trimmed(*text));
     return value ? std::clamp(*value, broker.min_ms, std::max(broker.min_ms, broker.max_ms)) : broker.default_ms;
 }
 

@@ -1,6 +1,7 @@
 #include "settings.h"
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 #include "../group_settings.h"
@@ -14,7 +15,7 @@ Settings settings_of(const Turn& turn, std::string_view group_id) {
     const IntervalOptions assignment_interval =
         with_dynamic_default(broker.assignment_interval, image, broker.broker, "group.streams.assignment.interval.ms");
     const std::string* lag = own.text("streams.acceptable.recovery.lag");
-    const auto own_lag = lag == nullptr ? std::nullopt : parse_number<std::int64_t>(metadata::trimmed(*lag));
+    const auto own_lag = lag == nullptr ? std::nullopt : parse_number<std::int64_t>(trimmed(*lag));
     const std::string* tags = own.text("streams.rack.aware.assignment.tags");
     return {
         .session_timeout_ms = own.number("streams.session.timeout.ms", broker.session_timeout),
