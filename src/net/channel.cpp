@@ -13,7 +13,6 @@ using runtime::Task;
 
 namespace {
 
-constexpr runtime::Duration min_backoff = std::chrono::milliseconds(10);
 constexpr runtime::Duration max_backoff = std::chrono::seconds(1);
 /// A node whose port is closed may be restarting, and producers wait until its followers have connected.
 constexpr runtime::Duration max_backoff_after_refusal = std::chrono::milliseconds(200);
@@ -94,14 +93,13 @@ Task<Result<>> Channel::connect(runtime::TimePoint deadline) {
     served_ = std::move(handshake->served);
     expires_at_ = handshake->is_verified ? runtime::never : shard_.now() + unverified_lifetime;
     client_ = std::move(*client);
-    backoff_ = {};
+    backoff_.reset();
     nodes_->report_reachable(node_, shard_.now());
     co_return Result<>{};
 }
 
 void Channel::back_off(const Error& error, runtime::TimePoint attempted_at) {
-    backoff_ = std::clamp(2 * backoff_, min_backoff, is_refused_ ? max_backoff_after_refusal : max_backoff);
-    retry_at_ = attempted_at + backoff_;
+    retry_at_ = attempted_at + backoff_.next(is_refused_ ? max_backoff_after_refusal : max_backoff);
     last_failure_ = error.message;
     ++options_.first_address;
     if (!closed_) nodes_->report_unreachable(node_, error, shard_.now());

@@ -6,6 +6,7 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/number.h>
+#include <moldau/runtime/backoff.h>
 #include <moldau/security/crypto.h>
 
 #include "s3_errors.h"
@@ -26,8 +27,7 @@ constexpr long range_after_end = 416;
 constexpr std::chrono::minutes copy_timeout{5};
 
 /// It is random, because otherwise all throttled requests would return at once.
-std::chrono::milliseconds throttled_pause(int tried) {
-    const std::chrono::milliseconds longest = std::min(first_throttled_pause * (1 << (tried - 1)), max_throttled_pause);
+runtime::Duration throttled_pause(runtime::Duration longest) {
     const auto percent = static_cast<int>(std::hash<std::string>()(security::random_text()) % 50);
     return longest - longest * percent / 100;
 }
@@ -105,7 +105,7 @@ void S3Store::cancel() {
     cancelled_.notify_all();
 }
 
-bool S3Store::pause(std::chrono::milliseconds time) const {
+bool S3Store::pause(runtime::Duration time) const {
     std::unique_lock lock(cancel_mutex_);
     return !cancelled_.wait_for(lock, time, [this] { return is_cancelled_.load(); });
 }
@@ -123,6 +123,7 @@ std::string S3Store::name() const {
 }
 
 Result<> S3Store::with_retries(const std::function<Result<>(Attempt&)>& run) const {
+    runtime::Backoff throttling(first_throttled_pause, max_throttled_pause);
     for (int failed = 0, throttled = 0;;) {
         Attempt attempt;
         Result<> outcome = run(attempt);
@@ -133,7 +134,7 @@ Result<> S3Store::with_retries(const std::function<Result<>(Attempt&)>& run) con
         const bool may_pass = error.code == Errc::io || error.code == Errc::timed_out;
         if (!may_pass || tried == (is_throttled ? max_throttled_attempts : max_attempts))
             return std::unexpected(std::move(error).within(name()));
-        if (!pause(is_throttled ? throttled_pause(tried) : first_pause * tried * tried))
+        if (!pause(is_throttled ? throttled_pause(throttling.next()) : first_pause * tried * tried))
             return fail(Errc::closed, "the request is cancelled");
     }
 }

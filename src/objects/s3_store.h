@@ -7,6 +7,7 @@
 
 #include <moldau/objects/credentials.h>
 #include <moldau/objects/signature.h>
+#include <moldau/runtime/time.h>
 
 namespace moldau::objects {
 
@@ -38,7 +39,7 @@ class S3Store final : public Store {
     };
 
     /// Returns false as soon as the store is cancelled.
-    bool pause(std::chrono::milliseconds time) const;
+    bool pause(runtime::Duration time) const;
     /// Returns the headers that each new object gets. A copy inherits neither its class nor its encryption.
     Headers object_headers() const;
     /// Calls `run` until it succeeds, fails for good or has failed several times.

@@ -2,6 +2,7 @@
 
 #include <moldau/base/log.h>
 #include <moldau/metrics/text_format.h>
+#include <moldau/runtime/backoff.h>
 #include <moldau/tables/tables.h>
 
 #include "holds.h"
@@ -23,7 +24,7 @@ struct Written {
     metadata::Table table;
     runtime::TimePoint round_at;
     runtime::TimePoint report_at = runtime::never;  ///< of a round that only reports the last commit
-    runtime::Duration retry_pause = shortest_pause;
+    runtime::Backoff retries{shortest_pause, longest_retry_pause};
     bool is_running = false;
     runtime::TimePoint began_at{};  ///< of the last round
     PendingCommit pending{};
@@ -176,11 +177,11 @@ class BrokerTables final : public Tables {
         const runtime::TimePoint soon =
             shard_.now() + std::min<runtime::Duration>(written.table.interval, shortest_pause);
         if (has_failed) {
-            written.round_at = shard_.now() + written.retry_pause;
+            written.round_at = shard_.now() + written.retries.next();
         } else if (result.has_more) {
             written.round_at = soon;
         }
-        written.retry_pause = has_failed ? std::min(2 * written.retry_pause, longest_retry_pause) : shortest_pause;
+        if (!has_failed) written.retries.reset();
         written.report_at = result.has_committed && !has_failed ? soon : runtime::never;
         written.copied_offsets += result.copied_offsets;
         written.written_bytes += result.written_bytes;

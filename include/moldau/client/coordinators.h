@@ -11,6 +11,7 @@
 #include <moldau/client/outage.h>
 #include <moldau/client/session.h>
 #include <moldau/protocol/error_code.h>
+#include <moldau/runtime/backoff.h>
 
 namespace moldau::client {
 
@@ -38,13 +39,12 @@ class Coordinators {
     template <class Attempt>
     std::invoke_result_t<Attempt&> persist(Attempt attempt) {
         const runtime::TimePoint began = session_.shard().now();
-        runtime::Duration pause = first_pause;
+        runtime::Backoff backoff(first_pause, last_pause);
         while (true) {
             outage_.begin();
             auto outcome = co_await attempt();
             if (outcome) outage_.succeeded();
-            if (outcome || !co_await may_try_again(outcome.error(), began, pause)) co_return outcome;
-            pause = std::min(2 * pause, last_pause);
+            if (outcome || !co_await may_try_again(outcome.error(), began, backoff.next())) co_return outcome;
         }
     }
 

@@ -13,6 +13,7 @@
 
 #include <moldau/net/client.h>
 #include <moldau/net/remote_nodes.h>
+#include <moldau/runtime/backoff.h>
 
 namespace moldau::net {
 
@@ -77,7 +78,7 @@ class Channel {
     std::shared_ptr<Client> client_;  ///< shared with the calls in flight
     ServedVersions served_;
     runtime::TimePoint expires_at_ = runtime::never;  ///< of a connection to an unverified peer
-    runtime::Duration backoff_{};
+    runtime::Backoff backoff_{std::chrono::milliseconds(10)};
     runtime::TimePoint retry_at_ = runtime::TimePoint::min();
     std::string last_failure_;
     bool is_refused_ = false;

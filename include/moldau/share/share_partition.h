@@ -120,7 +120,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
     std::string name() const;
     replication::Isolation isolation() const;
     /// Waits before the next attempt. Returns false if the share partition was dropped.
-    runtime::Task<bool> back_off(runtime::Duration& pause);
+    runtime::Task<bool> back_off(runtime::Duration pause);
 
     // fetching.cpp
     /// Arms the log waiter and follows the log start. Returns the partition's error.

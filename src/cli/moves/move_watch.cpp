@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <deque>
 
+#include <moldau/runtime/backoff.h>
+
 namespace moldau::cli {
 
 using runtime::Task;
@@ -36,13 +38,13 @@ class MoveWatch {
     // Brokers and controllers may restart meanwhile, so only failures that last for the whole timeout count.
     Task<Outcome<>> wait(const PollMoves& poll_moves, std::string_view continuation) {
         runtime::TimePoint deadline = context_.session.deadline();
-        for (auto interval = first_poll_interval;; interval = std::min(2 * interval, last_poll_interval)) {
+        for (runtime::Backoff polls(first_poll_interval, last_poll_interval);;) {
             const Outcome<bool> is_done = co_await poll(poll_moves);
             if (is_done && *is_done) co_return Outcome<>();
             if (is_done) deadline = context_.session.deadline();
             if (!is_done && (shard_.now() >= deadline || is_done.error().code == FailureKind::denied))
                 co_return failed(is_done.error().code, fmt::format("{}. {}", is_done.error().message, continuation));
-            if (!is_interrupted_) static_cast<void>(co_await interrupt_.wait(runtime::after(shard_.now(), interval)));
+            if (!is_interrupted_) static_cast<void>(co_await interrupt_.wait(runtime::after(shard_.now(), polls.next())));
             if (is_interrupted_) co_return failed(FailureKind::other, fmt::format("interrupted. {}", continuation));
         }
     }

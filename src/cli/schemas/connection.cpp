@@ -6,6 +6,7 @@
 #include <moldau/base/text.h>
 #include <moldau/cli/security_host.h>
 #include <moldau/config/config_def.h>
+#include <moldau/runtime/backoff.h>
 #include <moldau/security/authority.h>
 
 #include "advice.h"
@@ -68,9 +69,11 @@ class RegistryNodes {
 
     /// Repeats a request for some seconds while the registry has a failure of its own, such as no leader.
     Outcome<RegistryResponse> operator()(std::string_view method, const std::string& target, const std::string& json) {
-        for (std::chrono::milliseconds pause(100);; pause *= 2) {
+        constexpr std::chrono::seconds too_long(2);
+        for (runtime::Backoff backoff(std::chrono::milliseconds(100), too_long);;) {
+            const runtime::Duration pause = backoff.next();
             Outcome<RegistryResponse> response = try_each(method, target, json);
-            if (!response || response->status < 500 || pause > std::chrono::seconds(2)) return response;
+            if (!response || response->status < 500 || pause == too_long) return response;
             std::this_thread::sleep_for(pause);
         }
     }

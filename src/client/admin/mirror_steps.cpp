@@ -1,6 +1,7 @@
 #include "mirror_steps.h"
 
 #include <moldau/metadata/mirrors.h>
+#include <moldau/runtime/backoff.h>
 
 namespace moldau::client {
 
@@ -19,7 +20,7 @@ constexpr runtime::Duration mirror_leader_timeout = std::chrono::seconds(5);
 Task<Outcome<>> repeat_mirror_step(const MirrorOperation& operation,
                                    std::function<MirrorStep(const MirrorOverview&)> step) {
     runtime::Shard& shard = operation.session.shard();
-    for (runtime::Duration pause = first_mirror_pause;; pause = std::min(2 * pause, last_mirror_pause)) {
+    for (runtime::Backoff backoff(first_mirror_pause, last_mirror_pause);;) {
         const Outcome<MirrorOverview> overview = co_await fetch_mirrors(operation.session);
         Outcome<std::string> awaited = overview ? Outcome<std::string>() : std::unexpected(overview.error());
         if (overview) awaited = co_await step(*overview);
@@ -30,7 +31,7 @@ Task<Outcome<>> repeat_mirror_step(const MirrorOperation& operation,
             co_return failed(FailureKind::timed_out,
                              fmt::format("not done in time: {}. The command can be repeated", reason));
         operation.on_waiting(reason);
-        co_await runtime::sleep_until(shard, shard.now() + pause);
+        co_await runtime::sleep_until(shard, shard.now() + backoff.next());
     }
 }
 

@@ -1,6 +1,7 @@
 #include "history/recorder.h"
 
 #include <moldau/client/offsets.h>
+#include <moldau/runtime/backoff.h>
 
 #include "api/group_survey.h"
 
@@ -51,9 +52,8 @@ runtime::Task<void> Recorder::stop() {
 }
 
 runtime::Task<void> Recorder::run([[maybe_unused]] runtime::Gate::Hold hold) {
-    for (auto interval = first_sample_interval; !is_stopping_;
-         interval = std::min(2 * interval, usual_sample_interval)) {
-        co_await stopped_.wait(shard_.now() + interval);
+    for (runtime::Backoff intervals(first_sample_interval, usual_sample_interval); !is_stopping_;) {
+        co_await stopped_.wait(shard_.now() + intervals.next());
         if (!is_stopping_) co_await sample_logs();
         if (!is_stopping_) co_await sample_lags();
     }

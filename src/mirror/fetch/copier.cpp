@@ -13,8 +13,6 @@ using runtime::Task;
 
 namespace {
 
-constexpr runtime::Duration first_pause = 50ms;
-constexpr unsigned max_pause_doublings = 5;
 /// A stopped partition is compared again, because the cause may have been outdated metadata, or be repaired.
 constexpr runtime::Duration pause_when_stopped = 5s;
 /// Elections at the source cause fewer.
@@ -159,7 +157,8 @@ void Copier::lend(const CopyPtr& copy) {
 
 void Copier::give_back(const CopyPtr& copy, MirrorPhase phase, std::string problem) {
     const bool needs_operator = phase == MirrorPhase::diverged || phase == MirrorPhase::stopped;
-    const runtime::Duration pause = first_pause * (1U << std::min(copy->failures++, max_pause_doublings));
+    const runtime::Duration pause = copy->retries.next();
+    ++copy->failures;
     copy->retry_at = shard().now() + (needs_operator ? pause_when_stopped : pause);
     copy->is_lent = false;
     copy->phase = phase;

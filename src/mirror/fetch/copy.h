@@ -11,12 +11,15 @@
 #include <moldau/metadata/mirrors.h>
 #include <moldau/protocol/mirror_codes.h>
 #include <moldau/replication/partition.h>
+#include <moldau/runtime/backoff.h>
 
 #include "core/progress.h"
 
 namespace moldau::mirror {
 
 using protocol::MirrorPhase;
+
+inline constexpr runtime::Duration first_pause = std::chrono::milliseconds(50);
 
 /// A mirror's throttle and counters, for all shards. Thread-safe.
 struct MirrorTraffic {
@@ -40,6 +43,7 @@ struct Copy {
     bool is_lent = false;  ///< to a link or to a truncation
     runtime::TimePoint retry_at{};
     unsigned failures = 0;  ///< in a row
+    runtime::Backoff retries{first_pause, 32 * first_pause};
 
     // Of the Link.
     TopicId source_id{};

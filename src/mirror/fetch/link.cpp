@@ -223,6 +223,7 @@ void Link::take(const CopyPtr& copy, const Fetched& fetched, ByteView records, r
     copy->phase = MirrorPhase::copying;
     copy->problem.clear();
     copy->failures = 0;
+    copy->retries.reset();
     copy->lag.on_response(fetched.high_watermark, asked_at);
     copier_->traffic().bytes += records.size();
     copier_->traffic().throttle.record(records.size(), shard_.now());

@@ -7,6 +7,7 @@
 #include <moldau/coordinator/driver.h>
 #include <moldau/protocol/messages/write_txn_markers.h>
 #include <moldau/runtime/all.h>
+#include <moldau/runtime/backoff.h>
 
 namespace moldau::node {
 namespace {
@@ -85,15 +86,14 @@ Task<void> TransactionMarkers::finish(std::shared_ptr<TransactionDriver> driver,
     for (const auto& [topic, partitions] : transaction.partitions)
         for (const PartitionIndex index : partitions) left.emplace_back(topic, index);
     const coordinator::FinishTransaction request{transaction.transactional_id, transaction.producer};
-    runtime::Duration pause = first_pause;
+    runtime::Backoff backoff(first_pause, longest_pause);
     while (true) {
         bool is_fenced = false;
         left = co_await write(end, std::move(left), is_fenced);
         // The record may be refused, for example because too few replicas are in sync.
         if (left.empty() && co_await driver->call<coordinator::Finished>(shard_, request, {})) break;
         if (is_fenced || closed_ || driver->active_machine() == nullptr) break;
-        co_await closing_.wait(runtime::after(shard_.now(), pause));
-        pause = std::min(2 * pause, longest_pause);
+        co_await closing_.wait(runtime::after(shard_.now(), backoff.next()));
     }
     (void)hold;
 }

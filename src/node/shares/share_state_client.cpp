@@ -9,6 +9,7 @@
 #include <moldau/metadata/topic_name.h>
 #include <moldau/node/share_state_client.h>
 #include <moldau/runtime/all.h>
+#include <moldau/runtime/backoff.h>
 #include <moldau/share/state_messages.h>
 
 namespace moldau::node {
@@ -92,12 +93,11 @@ Task<StateResult> ShareStateClient::call_here(const StateRequest& request) {
 }
 
 Task<StateResult> ShareStateClient::call_until(const StateRequest& request, runtime::TimePoint deadline) {
-    constexpr runtime::Duration longest_backoff = std::chrono::milliseconds(250);
-    for (runtime::Duration pause = std::chrono::milliseconds(10);; pause = std::min(2 * pause, longest_backoff)) {
+    for (runtime::Backoff backoff(std::chrono::milliseconds(10), std::chrono::milliseconds(250));;) {
         StateResult result = co_await call(request);
         const bool may_arrive_late =
             request.kind == StateRequest::Kind::initialize && result.error == ErrorCode::network_exception;
-        const runtime::TimePoint next = runtime::after(shard_.now(), pause);
+        const runtime::TimePoint next = runtime::after(shard_.now(), backoff.next());
         if (!share::is_transient(result.error) || may_arrive_late || next >= deadline) co_return result;
         co_await runtime::sleep_until(shard_, next);
     }

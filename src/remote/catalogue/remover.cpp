@@ -6,6 +6,7 @@
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 #include <moldau/runtime/all.h>
+#include <moldau/runtime/backoff.h>
 
 namespace moldau::remote {
 
@@ -52,7 +53,7 @@ std::vector<Remover::Batch> Remover::due_batches() const {
 
 Task<void> Remover::run([[maybe_unused]] runtime::Gate::Hold hold) {
     std::string problem;
-    for (runtime::Duration backoff = first_removal_backoff; !is_closed_;) {
+    for (runtime::Backoff backoff(first_removal_backoff); !is_closed_;) {
         const std::int64_t delay_ms = delay_ms_;
         const std::vector<Batch> batches = due_batches();
         Result<> outcome;
@@ -65,17 +66,16 @@ Task<void> Remover::run([[maybe_unused]] runtime::Gate::Hold hold) {
         if (is_closed_) break;
         if (outcome) {
             problem.clear();
-            backoff = first_removal_backoff;
+            backoff.reset();
             if (batches.empty()) co_await changed_.wait(runtime::after(shard_.now(), interval_));
             continue;
         }
         if (outcome.error().code != Errc::would_block &&
             std::exchange(problem, outcome.error().message) != outcome.error().message)
             log::warn("the objects of deleted segments stay for now: {}", problem);
-        backoff = std::min(backoff, interval_);
+        const runtime::Duration pause = backoff.next(interval_);
         for (int round = finds_nothing() ? rounds_after_finding_nothing : 1; round > 0 && !is_closed_; --round)
-            co_await closed_.wait(runtime::after(shard_.now(), backoff));
-        backoff *= 2;
+            co_await closed_.wait(runtime::after(shard_.now(), pause));
     }
 }
 

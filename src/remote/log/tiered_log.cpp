@@ -4,6 +4,7 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
+#include <moldau/runtime/backoff.h>
 
 namespace moldau::remote {
 
@@ -91,7 +92,7 @@ std::optional<Offset> TieredLog::copied_end() {
 }
 
 Task<void> TieredLog::run([[maybe_unused]] std::shared_ptr<TieredLog> self, [[maybe_unused]] runtime::Gate::Hold hold) {
-    for (runtime::Duration backoff = first_round_backoff; !is_closed_;) {
+    for (runtime::Backoff backoff(first_round_backoff); !is_closed_;) {
         is_due_ = false;
         const Result<bool> has_more = is_active() ? co_await work() : false;
         if (is_closed_) break;
@@ -100,12 +101,13 @@ Task<void> TieredLog::run([[maybe_unused]] std::shared_ptr<TieredLog> self, [[ma
         runtime::Duration interval = tools_.settings.task_interval;
         // A restore waits for a new leader, too.
         if (is_active() && partition_->is_adopting()) interval = std::min(interval, first_round_backoff);
+        if (!backs_off) backoff.reset();
+        const runtime::Duration pause = backs_off ? backoff.next(interval) : interval;
         if (is_due_ || has_more.value_or(false)) {
             co_await runtime::yield(tools_.shard);
         } else {
-            co_await due_.wait(runtime::after(tools_.shard.now(), backs_off ? std::min(backoff, interval) : interval));
+            co_await due_.wait(runtime::after(tools_.shard.now(), pause));
         }
-        backoff = backs_off ? std::min(2 * backoff, interval) : first_round_backoff;
     }
     // Nobody else knows that these objects may have come after the deletion of their copy or topic.
     for (const Attempt& attempt : attempts_)

@@ -10,6 +10,7 @@
 #include <moldau/base/log.h>
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/message_set.h>
+#include <moldau/runtime/backoff.h>
 #include <moldau/share/share_partition.h>
 
 #include "timeouts.h"
@@ -149,8 +150,7 @@ Task<void> SharePartition::write_dead_letters([[maybe_unused]] std::shared_ptr<S
                     : outcome.error == ErrorCode::not_leader_or_follower ||
                           outcome.error == ErrorCode::fenced_leader_epoch;
             if (is_temporary) {
-                runtime::Duration pause = longest_retry_pause;
-                co_await back_off(pause);
+                co_await back_off(longest_retry_pause);
                 continue;
             }
             Result<Copies> copied = co_await runtime::run_blocking(
@@ -180,7 +180,7 @@ Task<bool> SharePartition::send_letters(Bytes batch, std::int64_t count) {
     const runtime::TimePoint begin = tools_.shard.now();
     bool has_warned = false;
     // The topic is looked up for each attempt, because the operator may correct or remove the setting.
-    for (runtime::Duration pause = first_retry_pause; !settings_.dead_letter_topic.empty();) {
+    for (runtime::Backoff backoff(first_retry_pause, longest_retry_pause); !settings_.dead_letter_topic.empty();) {
         const std::string topic = settings_.dead_letter_topic;
         const LetterResult result = co_await tools_.dead_letters.send(topic, key_.partition, batch);
         if (phase_ != Phase::active) co_return false;
@@ -196,7 +196,7 @@ Task<bool> SharePartition::send_letters(Bytes batch, std::int64_t count) {
         }
         if (tools_.shard.now() - begin >= write_timeout && !std::exchange(has_warned, true))
             log::warn("{} waits for its dead-letter topic {}: {}", name(), topic, reason);
-        if (!co_await back_off(pause)) co_return false;
+        if (!co_await back_off(backoff.next())) co_return false;
     }
     co_return true;
 }

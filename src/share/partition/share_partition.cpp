@@ -176,9 +176,8 @@ void SharePartition::tick() {
     after_change();
 }
 
-runtime::Task<bool> SharePartition::back_off(runtime::Duration& pause) {
+runtime::Task<bool> SharePartition::back_off(runtime::Duration pause) {
     if (phase_ != Phase::dropped) co_await changed_.wait(runtime::after(tools_.shard.now(), pause));
-    pause = std::min(2 * pause, longest_retry_pause);
     co_return phase_ != Phase::dropped;
 }
 

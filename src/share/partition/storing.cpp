@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <moldau/base/log.h>
+#include <moldau/runtime/backoff.h>
 #include <moldau/share/share_partition.h>
 
 #include "timeouts.h"
@@ -28,8 +29,8 @@ Task<void> SharePartition::load([[maybe_unused]] std::shared_ptr<SharePartition>
                                 [[maybe_unused]] runtime::Gate::Hold hold) {
     const StateRequest request{.kind = StateRequest::Kind::read, .key = key_, .leader_epoch = leader_epoch_};
     StateResult stored = co_await tools_.store.call(request);
-    for (runtime::Duration pause = first_retry_pause; is_transient(stored.error);) {
-        if (!co_await back_off(pause)) co_return;
+    for (runtime::Backoff backoff(first_retry_pause, longest_retry_pause); is_transient(stored.error);) {
+        if (!co_await back_off(backoff.next())) co_return;
         stored = co_await tools_.store.call(request);
     }
     if (phase_ == Phase::dropped) co_return;
@@ -58,7 +59,7 @@ Task<void> SharePartition::load([[maybe_unused]] std::shared_ptr<SharePartition>
 }
 
 Task<std::optional<Offset>> SharePartition::resolve_start() {
-    for (runtime::Duration pause = first_retry_pause;;) {
+    for (runtime::Backoff backoff(first_retry_pause, longest_retry_pause);;) {
         Timestamp query = latest_offset_query;
         if (settings_.reset.kind == OffsetReset::Kind::earliest) query = earliest_offset_query;
         if (settings_.reset.kind == OffsetReset::Kind::by_duration)
@@ -67,7 +68,7 @@ Task<std::optional<Offset>> SharePartition::resolve_start() {
         if (found.error == ErrorCode::none && found.offset == no_offset)  // all records are older
             found = partition_->find_offset(latest_offset_query, leader_epoch_, isolation());
         if (found.error == ErrorCode::none) co_return found.offset;
-        if (!co_await back_off(pause)) co_return std::nullopt;
+        if (!co_await back_off(backoff.next())) co_return std::nullopt;
     }
 }
 
@@ -104,7 +105,7 @@ Task<bool> SharePartition::write(Changes changes, Offset records_end) {
                                .ranges = std::move(changes.ranges)};
     const runtime::TimePoint begin = tools_.shard.now();
     bool has_warned = false;
-    for (runtime::Duration pause = first_retry_pause;;) {
+    for (runtime::Backoff backoff(first_retry_pause, longest_retry_pause);;) {
         const ErrorCode error = (co_await tools_.store.call(request)).error;
         if (phase_ == Phase::dropped) co_return false;
         if (error == ErrorCode::none) co_return true;
@@ -115,7 +116,7 @@ Task<bool> SharePartition::write(Changes changes, Offset records_end) {
         }
         if (tools_.shard.now() - begin >= write_timeout && !std::exchange(has_warned, true))
             log::warn("{} delivers no records until the share coordinator stores its state: {}", name(), error);
-        if (!co_await back_off(pause)) co_return false;
+        if (!co_await back_off(backoff.next())) co_return false;
     }
 }
 
