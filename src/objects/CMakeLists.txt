@@ -1,6 +1,5 @@
 moldau_module(objects
   SOURCES
-    content.cpp
     credentials.cpp
     directory_store.cpp
     http.cpp
@@ -13,4 +12,3 @@ moldau_module(objects
   COLD .
   ASIO
   ALL_CHECKS)
-target_link_libraries(moldau_objects PRIVATE moldau_loaded_headers)

@@ -5,6 +5,7 @@ moldau_module(security
     client_settings.cpp
     crypto.cpp
     curl.cpp
+    http_client.cpp
     jaas.cpp
     jks.cpp
     jwt.cpp

@@ -1,79 +1,32 @@
-#include <memory>
-
-#include <moldau/security/curl_library.h>
 #include <moldau/security/host.h>
 
+#include "curl_library.h"
+
 namespace moldau::security {
-namespace {
-
-constexpr long max_redirects = 20;
-
-struct BoundedBody {
-    std::size_t max_bytes;
-    std::string text{};
-};
-
-std::size_t append_body(const char* data, std::size_t /*one*/, std::size_t size, void* target) {
-    auto& body = *static_cast<BoundedBody*>(target);
-    if (body.text.size() + size > body.max_bytes) return 0;
-    body.text.append(data, size);
-    return size;
-}
-
-}  // namespace
 
 Result<> check_curl() {
     return curl().library.check();
 }
 
 Result<HttpResponse> exchange_with_curl(const HttpRequest& request) {
-    MOLDAU_CHECK(check_curl());
-    const CurlLibrary& api = curl();
-    const std::unique_ptr<curl_slist, decltype(api.free_list)> headers(api.append(nullptr, "Accept: application/json"),
-                                                                       api.free_list);
-    const std::unique_ptr<CURL, decltype(api.destroy)> handle(api.create(), api.destroy);
-    if (!headers || !handle) return fail(Errc::io, "libcurl cannot be initialized");
-    if (!request.authorization.empty()) api.append(headers.get(), ("Authorization: " + request.authorization).c_str());
-    if (!request.json.empty()) api.append(headers.get(), "Content-Type: application/json");
-
-    BoundedBody body{request.max_response_bytes};
-    const auto set = [&](CURLoption option, auto value) { return api.set(handle.get(), option, value); };
-    set(CURLOPT_URL, request.url.c_str());
-    // Newer versions of libcurl remove even an encoded "." or "..", such as a subject of that name.
-    if (request.url.contains("%2E")) set(CURLOPT_PATH_AS_IS, 1L);
-    set(CURLOPT_NOSIGNAL, 1L);
-    set(CURLOPT_HTTPHEADER, headers.get());
-    set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(request.connect_timeout_ms));
-    set(CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout_ms));
-    set(CURLOPT_WRITEFUNCTION, &append_body);
-    set(CURLOPT_WRITEDATA, &body);
-    if (!request.form.empty()) set(CURLOPT_POSTFIELDS, request.form.c_str());
-    if (!request.json.empty()) set(CURLOPT_POSTFIELDS, request.json.c_str());
-    if (!request.method.empty()) set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
-    // libcurl before 7.85 lacks the option, and then follows none.
-    if (request.follows_redirects &&
-        set(CURLOPT_REDIR_PROTOCOLS_STR, request.url.starts_with("https:") ? "https" : "http,https") == CURLE_OK) {
-        set(CURLOPT_FOLLOWLOCATION, 1L);
-        set(CURLOPT_MAXREDIRS, max_redirects);
-    }
-    std::string identity = request.identity;
-    curl_blob identity_blob{identity.data(), identity.size(), CURL_BLOB_COPY};
-    if (!identity.empty()) {
-        set(CURLOPT_SSLCERT_BLOB, &identity_blob);
-        set(CURLOPT_SSLKEY_BLOB, &identity_blob);
-    }
-    std::string trusted = request.trusted_pem;
-    curl_blob blob{trusted.data(), trusted.size(), CURL_BLOB_COPY};
-    if (!trusted.empty()) {
-        if (set(CURLOPT_CAINFO_BLOB, &blob) != CURLE_OK) return fail(Errc::unsupported, "libcurl 7.77 is needed");
-        set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-    }
-
-    if (const CURLcode code = api.perform(handle.get()); code != CURLE_OK)
-        return fail(Errc::io, fmt::format("{}: {}", request.url, api.describe(code)));
-    long status = 0;
-    api.get(handle.get(), CURLINFO_RESPONSE_CODE, &status);
-    return HttpResponse{status, std::move(body.text)};
+    const auto explain = [](Error failure) { return Error{Errc::io, std::move(failure.message)}; };
+    MOLDAU_TRY(client, make_http_client({explain, "", request.trusted_pem, request.identity}));
+    HttpCall call{.method = request.method,
+                  .url = request.url,
+                  .headers = {{"Accept", "application/json"}},
+                  .stall_timeout = {},
+                  .timeout = std::chrono::milliseconds(request.timeout_ms),
+                  .posted = request.json.empty() ? request.form : request.json,
+                  .connect_timeout = std::chrono::milliseconds(request.connect_timeout_ms),
+                  .max_buffered_bytes = request.max_response_bytes,
+                  // Newer versions of libcurl remove even an encoded "." or "..", such as a subject of that name.
+                  .keeps_dots = request.url.contains("%2E"),
+                  .follows_redirects = request.follows_redirects};
+    if (!request.authorization.empty()) call.headers["Authorization"] = request.authorization;
+    if (!request.json.empty()) call.headers["Content-Type"] = "application/json";
+    Result<HttpResponse> response = client(call);
+    if (!response) return std::unexpected(std::move(response).error().within(request.url));
+    return response;
 }
 
 Result<std::string> fetch_with_curl(const HttpRequest& request) {

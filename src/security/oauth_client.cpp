@@ -4,9 +4,8 @@
 #include <moldau/base/json.h>
 #include <moldau/base/json_reader.h>
 #include <moldau/base/text.h>
-#include <moldau/config/config_def.h>
-#include <moldau/runtime/guarded.h>
 #include <moldau/security/oauth.h>
+#include <moldau/security/token_cache.h>
 
 #include "jwt.h"
 #include "oauth_url.h"
@@ -42,25 +41,19 @@ class OauthClient final : public ClientMechanism {
         bool has_sent_token_ = false;
     };
 
-    struct Token {
-        std::string text;
-        std::int64_t renew_at_ms = 0;
-        std::int64_t expires_at_ms = 0;
-    };
-
-    /// Renews the token after three quarters of its life. It stays in use while the provider is down.
     Result<std::string> token() {
         if (given_token_) return given_token_();
+        return tokens_.get([this] { return host_.wall_time(); }, [this] { return new_token(); });
+    }
+
+    /// It is due after three quarters of its lifetime.
+    Result<TokenCache::Token> new_token() const {
         const std::int64_t now_ms = host_.wall_time().value();
-        const Token known = token_.with([](const Token& token) { return token; });
-        if (now_ms < known.renew_at_ms) return known.text;
-        Result<std::string> fresh = obtain(now_ms);
-        if (!fresh && now_ms < known.expires_at_ms) return known.text;
-        if (!fresh) return std::unexpected(std::move(fresh).error().within("sasl.oauthbearer.token.endpoint.url"));
-        const auto parsed = parse_jwt(*fresh);
+        Result<std::string> text = obtain(now_ms);
+        if (!text) return std::unexpected(std::move(text).error().within("sasl.oauthbearer.token.endpoint.url"));
+        const auto parsed = parse_jwt(*text);
         const std::int64_t expires_at_ms = parsed ? parsed->time_ms("exp").value_or(now_ms) : now_ms;
-        token_.with([&](Token& token) { token = {*fresh, now_ms + (expires_at_ms - now_ms) / 4 * 3, expires_at_ms}; });
-        return fresh;
+        return TokenCache::Token{*text, Timestamp(now_ms + (expires_at_ms - now_ms) / 4 * 3), Timestamp(expires_at_ms)};
     }
 
     Result<std::string> obtain(std::int64_t now_ms) const {
@@ -87,7 +80,7 @@ class OauthClient final : public ClientMechanism {
     const TokenSource source_{};
     const Host host_{};
     const std::function<std::string()> given_token_{};
-    runtime::Guarded<Token> token_;
+    TokenCache tokens_;
 };
 
 }  // namespace

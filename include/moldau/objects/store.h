@@ -10,6 +10,7 @@
 #include <string>
 
 #include <moldau/base/bytes.h>
+#include <moldau/base/content.h>
 #include <moldau/base/ids.h>
 #include <moldau/base/result.h>
 
@@ -26,17 +27,7 @@ struct ByteRange {
     std::size_t size_bytes = 0;
 };
 
-/// The bytes of an object to write. They are read in pieces, and more than once.
-struct Content {
-    std::uint64_t size_bytes = 0;
-    /// Fills all of `into`, which ends within the content.
-    std::function<Result<>(MutableBytes into, std::uint64_t position)> read;
-
-    /// Requires: `bytes` outlive the result.
-    static Content of(ByteView bytes);
-    /// Calls `take` for consecutive pieces, until it fails.
-    Result<> for_each_piece(const std::function<Result<>(ByteView piece, std::uint64_t position)>& take) const;
-};
+using moldau::Content;
 
 class Store {
  public:

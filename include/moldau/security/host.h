@@ -8,6 +8,7 @@
 
 #include <moldau/base/ids.h>
 #include <moldau/base/result.h>
+#include <moldau/security/http_client.h>
 
 namespace moldau::security {
 
@@ -26,11 +27,6 @@ struct HttpRequest {
     std::string identity{};  ///< a client's key and certificates in PEM; may be empty
     std::size_t max_response_bytes = max_security_file_bytes;
     bool follows_redirects = false;  ///< but never from HTTPS to HTTP
-};
-
-struct HttpResponse {
-    long status = 0;
-    std::string body;
 };
 
 /// Returns the response with any status, by libcurl.

@@ -106,16 +106,7 @@ Result<RestReply> RestClient::transmit(const RestCall& call, std::initializer_li
 }
 
 Result<std::string> RestClient::current_token(std::string_view rejected) {
-    const Token known = token_.with([](const Token& token) { return token; });
-    const bool is_usable = !known.text.empty() && known.text != rejected;
-    if (is_usable && connections_.host().wall_time() < known.renew_at) return known.text;
-    Result<Token> fresh = request_token();
-    if (fresh) {
-        token_.with([&fresh](Token& token) { token = *fresh; });
-        return fresh->text;
-    }
-    if (is_usable && connections_.host().wall_time() < known.expires_at) return known.text;
-    return std::unexpected(std::move(fresh).error());
+    return tokens_.get([this] { return connections_.host().wall_time(); }, [this] { return request_token(); }, rejected);
 }
 
 Result<RestClient::Token> RestClient::request_token() const {

@@ -4,6 +4,7 @@
 #include <boost/json/value.hpp>
 
 #include <moldau/objects/signature.h>
+#include <moldau/security/token_cache.h>
 
 #include "addresses.h"
 #include "connections.h"
@@ -43,11 +44,7 @@ class RestClient {
     std::string_view login_remedy() const;
 
  private:
-    struct Token {
-        std::string text{};
-        Timestamp renew_at{0};
-        Timestamp expires_at{0};
-    };
+    using Token = security::TokenCache::Token;
 
     Result<RestReply> send_signed(RestCall call);
     Result<RestReply> send_with_token(RestCall call, const std::string& token);
@@ -59,7 +56,7 @@ class RestClient {
 
     Connections& connections_;
     const CatalogSettings& settings_;
-    runtime::Guarded<Token> token_;
+    security::TokenCache tokens_;
 };
 
 }  // namespace moldau::lake

@@ -1,8 +1,8 @@
 #include <algorithm>
 
-#include <moldau/objects/store.h>
+#include <moldau/base/content.h>
 
-namespace moldau::objects {
+namespace moldau {
 
 Content Content::of(ByteView bytes) {
     return {bytes.size(), [bytes](MutableBytes into, std::uint64_t position) -> Result<> {
@@ -22,4 +22,4 @@ Result<> Content::for_each_piece(const std::function<Result<>(ByteView, std::uin
     return {};
 }
 
-}  // namespace moldau::objects
+}  // namespace moldau
