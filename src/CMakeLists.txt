@@ -17,6 +17,6 @@ foreach(header IN ITEMS std asio node client)
 endforeach()
 
 foreach(module IN ITEMS base parquet schema iceberg protocol metrics runtime http storage raft config security tls objects lake tiering metadata telemetry controller replication share coordinator
-        net service node monitor api posix client declared backup mirror remote balance registry validation tables console cli app)
+        net service node monitor api posix client declared backup background mirror remote balance registry validation tables broker console cli app)
   add_subdirectory(${module})
 endforeach()

@@ -1,8 +1,8 @@
 add_library(moldau_app STATIC broker.cpp broker_command.cpp broker_options.cpp http_listener.cpp listeners.cpp logging.cpp
   mirror_files.cpp node_security.cpp node_users.cpp provided_stores.cpp server_start.cpp service_security.cpp services.cpp
-  shard_count.cpp storage_stop.cpp table_service.cpp tiered_storage.cpp)
+  shard_count.cpp table_service.cpp tiered_storage.cpp)
 target_include_directories(moldau_app PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
-target_link_libraries(moldau_app PUBLIC moldau::api moldau::monitor moldau::posix moldau::net moldau::cli moldau::mirror moldau::remote moldau::balance moldau::registry moldau::validation moldau::tables moldau::console spdlog::spdlog CLI11::CLI11)
+target_link_libraries(moldau_app PUBLIC moldau::broker moldau::monitor moldau::posix moldau::cli moldau::registry moldau::validation moldau::console spdlog::spdlog CLI11::CLI11)
 moldau_precompiled(moldau_app ASIO node)
 moldau_cold(moldau_app)
 set_target_properties(moldau_app PROPERTIES UNITY_BUILD_BATCH_SIZE 0)

@@ -1,10 +1,8 @@
 #include "broker.h"
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <chrono>
-#include <map>
 #include <memory>
 #include <signal.h>
 #include <unistd.h>
@@ -14,14 +12,11 @@
 #include <boost/asio/steady_timer.hpp>
 #include <fmt/ranges.h>
 
-#include <moldau/api/api_service.h>
-#include <moldau/balance/balancer.h>
 #include <moldau/base/log.h>
+#include <moldau/broker/broker.h>
 #include <moldau/cli/exit_code.h>
 #include <moldau/config/config_def.h>
 #include <moldau/monitor/monitor.h>
-#include <moldau/net/server.h>
-#include <moldau/node/node.h>
 #include <moldau/posix/limits.h>
 #include <moldau/posix/memory.h>
 #include <moldau/posix/private_files.h>
@@ -36,7 +31,6 @@
 #include "node_security.h"
 #include "services.h"
 #include "shard_count.h"
-#include "storage_stop.h"
 #include "table_service.h"
 #include "tiered_storage.h"
 
@@ -45,69 +39,52 @@ namespace {
 
 using runtime::Task;
 
-/// How long requests in flight may take to be answered once a stop was asked for.
-constexpr runtime::Duration drain_time = std::chrono::seconds(5);
-
-/// A broker's parts in the order in which they are made; torn down in reverse.
-class Broker {
+/// The process around a broker: its threads, signals, files and HTTP services. Parts are torn down in reverse order.
+class Process final : broker::Host {
  public:
-    Broker(BrokerOptions options, std::unique_ptr<runtime::Disk> disk, std::unique_ptr<NodeSecurity> security,
-           std::unique_ptr<TieredStorage> tiered, std::unique_ptr<TableService> tables)
+    Process(BrokerOptions options, std::unique_ptr<runtime::Disk> disk, std::unique_ptr<NodeSecurity> security,
+            std::unique_ptr<TieredStorage> tiered, std::unique_ptr<TableService> tables)
         : options_(std::move(options)),
           security_(std::move(security)),
           shards_({.count = shard_count(options_.shards, posix::available_processors()), .with_control = true}),
           disk_(std::move(disk)),
           transport_(options_.sockets),
           world_{*disk_, transport_, shards_.all()},
-          node_(world_, options_.node, &shards_.control()),
-          services_(node_, shards_.all(), authorizer_, &security_->for_services()),
-          server_(world_, services(), options_.server),
-          controller_services_(node_, control_, authorizer_, &security_->for_services()),
-          controller_server_({*disk_, transport_, control_}, {&controller_services_.on_shard(0)},
-                             options_.controller_server),
-          monitor_(world_, shards_.control(), node_, security_->for_monitor(services_)),
-          http_services_(options_, *security_, services_, shards_.all(), transport_),
-          mirrors_(mirror::make_mirrors(
-              world_, node_, mirror_options(options_.node.file, security_->host(), security_->for_services().workers))),
           tiered_(std::move(tiered)),
-          remote_(tiered_ ? remote::make_remote_storage(world_, node_, tiered_->options()) : nullptr),
-          tables_(std::move(tables)) {
-        services_.set_balancer(*balancer_);
+          tables_(std::move(tables)),
+          broker_(world_, shards_.control(), broker_options()),
+          monitor_(world_, shards_.control(), broker_.node(), security_->for_monitor(broker_.apis())),
+          http_services_(options_, *security_, broker_, shards_.all()) {
         monitor_.add_metrics([this] { return further_metrics(); });
     }
 
     int run();
 
  private:
-    std::vector<net::Service*> services() {
-        std::vector<net::Service*> all;
-        all.reserve(shards_.size());
-        for (unsigned i = 0; i < shards_.size(); ++i) all.push_back(&services_.on_shard(i));
-        return all;
-    }
-
     Task<std::string> further_metrics() {
-        std::string text = co_await http_services_.metrics();
-        text += co_await mirrors_->metrics();
-        if (remote_) text += co_await remote_->metrics();
-        co_return text + balancer_->metrics() + tables_->metrics();
+        const std::string text = co_await http_services_.metrics();
+        co_return text + co_await broker_.metrics();
     }
 
+    broker::Options broker_options();
     Task<void> live();
-    Task<Result<>> start();
+
+    Result<> before_start() override;
+    void on_directories_open() override;
+    Task<void> before_listening() override { return security_->refresh(broker_.node(), shards_[0]); }
+    Task<Result<>> on_accepting() override;
+    void on_ready() override;
+    void on_start_failure(const Error& error) override { tell(fmt::format("moldau: {}", error.message)); }
+    Task<void> before_stop() override;
+    Task<void> after_leaving() override { return http_services_.stop_validation(); }
+
     Result<> start_monitor();
-    enum class Role : std::uint8_t { controller, broker };
-    /// Opens the listeners of one role.
-    Result<> listen(Role role);
-    /// Other nodes need the controller's listeners to elect a leader.
-    Task<Result<>> open_controller();
     std::string bound_listeners() const;
     /// On the main thread, which no disk can block.
     void watch_for_stalls();
     void wait_for_signals();
     /// Another signal means it.
     void end_on_signals(runtime::TimePoint from);
-    void end(int status);
 
     BrokerOptions options_;
     std::unique_ptr<NodeSecurity> security_;
@@ -115,23 +92,11 @@ class Broker {
     std::unique_ptr<runtime::Disk> disk_;
     posix::PosixTransport transport_;
     runtime::World world_;
-    api::AllowAll authorizer_;
-    node::Node node_;
-    api::ApiServices services_;
-    net::Server server_;
-    /// The control thread serves the controller's listeners, so that no busy shard costs an election.
-    const std::array<runtime::Shard*, 1> control_{&shards_.control()};
-    api::ApiServices controller_services_;
-    net::Server controller_server_;
+    std::unique_ptr<TieredStorage> tiered_;  ///< null without tiered storage
+    std::unique_ptr<TableService> tables_;
+    broker::Broker broker_;
     monitor::Monitor monitor_;
     Services http_services_;
-    std::unique_ptr<mirror::Mirrors> mirrors_;
-    std::unique_ptr<TieredStorage> tiered_;          ///< null without tiered storage
-    std::unique_ptr<remote::RemoteStorage> remote_;  ///< likewise
-    std::unique_ptr<balance::Balancer> balancer_ = balance::make_balancer(shards_[0], node_);
-    std::unique_ptr<TableService> tables_;
-
-    std::map<std::string, runtime::Endpoint> bound_;  ///< by the listener's name
 
     const runtime::TimePoint began_ = shards_[0].now();
     boost::asio::io_context signals_{1};
@@ -140,25 +105,37 @@ class Broker {
     runtime::Guarded<bool> is_serving_{};
     runtime::Signal stop_{shards_[0]};
     runtime::Gate upkeep_{shards_[0]};
-    StorageStop tables_stop_{shards_[0], "the tables"};
-    StorageStop remote_stop_{shards_[0], "remote storage"};
     bool stopping_ = false;  // on the first shard
+    std::atomic<bool> has_hung_threads_ = false;
     std::atomic<int> status_ = 0;
 };
 
-int Broker::run() {
+broker::Options Process::broker_options() {
+    broker::Options options{
+        .node = options_.node,
+        .server = options_.server,
+        .controller_server = options_.controller_server,
+        .security = &security_->for_services(),
+        .mirrors = mirror_options(options_.node.file, security_->host(), security_->for_services().workers),
+        .tables = tables_->make_options()};
+    for (const ListenerOptions& each : options_.listeners.all)
+        options.listeners.push_back({each.name, each.bind, each.controller, security_->tls_of(each.name)});
+    if (tiered_) options.remote.emplace(tiered_->options());
+    return options;
+}
+
+int Process::run() {
     shards_[0].post([this] { runtime::spawn(shards_[0], live()); });
     shards_.start();
     wait_for_signals();
     watch_for_stalls();
     signals_.run();
     http_services_.join();
-    const bool has_hung_threads = tables_stop_.is_abandoned() || remote_stop_.is_abandoned();
-    if (!has_hung_threads) tables_->join();
+    if (!has_hung_threads_) tables_->join();
     shards_.stop();
     shards_.join();
     security_->finish();
-    if (has_hung_threads) ::_exit(status_);
+    if (has_hung_threads_) ::_exit(status_);
     if (tiered_) {
         tiered_->uploads.reset();
         tiered_->requests.reset();
@@ -169,32 +146,28 @@ int Broker::run() {
     return status_;
 }
 
-void Broker::watch_for_stalls() {
+void Process::watch_for_stalls() {
     stall_timer_.expires_after(std::chrono::seconds(1));
     stall_timer_.async_wait([this](boost::system::error_code error) {
         if (error) return;
         is_serving_.with([this](bool is_serving) {
-            if (is_serving) node_.check_for_stall(shards_[0].now());
+            if (is_serving) broker_.node().check_for_stall(shards_[0].now());
         });
         watch_for_stalls();
     });
 }
 
-void Broker::wait_for_signals() {
+void Process::wait_for_signals() {
     if (!posix::is_ignored(SIGHUP)) stop_signals_.add(SIGHUP);
     stop_signals_.async_wait([this](boost::system::error_code error, int number) {
         if (error) return;
         log::info("stopping on signal {}; another one ends at once", number);
-        shards_[0].post([this] {
-            stopping_ = true;
-            node_.interrupt();
-            stop_.notify_all();
-        });
+        shards_[0].post([this] { broker_.stop(); });
         end_on_signals(runtime::after(shards_[0].now(), posix::same_end_time));
     });
 }
 
-void Broker::end_on_signals(runtime::TimePoint from) {
+void Process::end_on_signals(runtime::TimePoint from) {
     stop_signals_.async_wait([this, from](boost::system::error_code error, int number) {
         if (error) return;
         if (shards_[0].now() >= from) ::_exit(128 + number);
@@ -202,76 +175,42 @@ void Broker::end_on_signals(runtime::TimePoint from) {
     });
 }
 
-Task<void> Broker::live() {
-    node_.on_failure([this](const Error& error) {
-        log::error("the broker cannot go on: {}", error.message);
-        status_ = 1;
-        stopping_ = true;
-        stop_.notify_all();
-    });
-    runtime::spawn(shards_[0], security_->run(node_, shards_[0], upkeep_.enter(), stop_, stopping_));
+Task<void> Process::live() {
+    runtime::spawn(shards_[0], security_->run(broker_.node(), shards_[0], upkeep_.enter(), stop_, stopping_));
     runtime::spawn(shards_[0], watch_shard_loads(shards_.all(), posix::available_processors()));
-    const Result<> started = co_await start();
-    if (!started && !stopping_) {
-        tell(fmt::format("moldau: {}", started.error().message));
-        status_ = 1;
-        stopping_ = true;
-    }
-    is_serving_.with([&](bool& is_serving) { is_serving = started.has_value(); });
-    while (!stopping_) co_await stop_.wait();
-    is_serving_.with([](bool& is_serving) { is_serving = false; });
-    monitor_.set_phase(monitor::Phase::stopping);
-    co_await http_services_.stop();
-    co_await mirrors_->stop();
-    co_await balancer_->stop();
-    co_await tables_stop_.await(tables_->stop());
-    co_await node_.leave();
-    if (remote_) co_await remote_stop_.await(remote_->stop());
-    co_await http_services_.stop_validation();
-    co_await node_.stop_coordinating();
-    const bool drained = co_await server_.stop(runtime::after(shards_[0].now(), drain_time));
-    if (!drained) log::warn("some connections were cut before their requests were answered");
-    const bool clean = co_await node_.stop();
-    co_await runtime::run_on(shards_[0], *control_[0], [this, until = runtime::after(shards_[0].now(), drain_time)] {
-        return controller_server_.stop(until);
-    });
+    const broker::Ending ending = co_await broker_.run(*this);
     co_await monitor_.stop();
     stop_.notify_all();
     co_await upkeep_.close();
-    if (started && clean) log::info("stopped");
-    if (started && !clean) {
-        log::warn("the stop was not clean: the next start checks the logs");
-        status_ = 1;
-    }
+    const bool is_unclean = ending.was_ready && !ending.is_clean;
+    if (ending.was_ready && ending.is_clean) log::info("stopped");
+    if (is_unclean) log::warn("the stop was not clean: the next start checks the logs");
+    status_ = is_unclean || ending.cause != broker::Ending::Cause::asked ? 1 : 0;
+    has_hung_threads_ = ending.has_hung_threads;
     signals_.stop();
 }
 
-Task<Result<>> Broker::start() {
+Result<> Process::before_start() {
     // Before anything that may fail: it may be why.
     for (const std::string& warning : options_.warnings) log::warn("{}", warning);
     for (const std::string& note : options_.notes) log::info("{}", note);
-    if (auto monitored = start_monitor(); !monitored) co_return monitored;
-    if (auto started = co_await node_.start(); !started) co_return started;
+    return start_monitor();
+}
+
+void Process::on_directories_open() {
     // They may hold SCRAM credentials and passwords of stores. A node that does not own them still starts.
     for (const std::string& directory : options_.node.directories())
         for (const char* name : {"__cluster_metadata-0", "bootstrap.checkpoint"})
             (void)posix::hide_from_others(runtime::join_path(directory, name));
-    if (auto open = co_await open_controller(); !open) co_return open;
-    if (auto joined = co_await node_.join(); !joined) co_return joined;
-    if (remote_) remote_->start();
-    co_await security_->refresh(node_, shards_[0]);
-    // Clients find the port open as soon as the cluster sends them here. Who comes earlier waits: a client that is told
-    // of a cluster without brokers may give up.
-    if (auto open = listen(Role::broker); !open) co_return open;
-    if (auto unfenced = co_await node_.unfence(); !unfenced) co_return unfenced;
-    server_.accept();
-    if (auto started = co_await http_services_.start(bound_); !started) co_return started;
-    http_services_.start_validation(node_);
-    if (options_.node.is_broker) mirrors_->start(http_services_.local_transport());
-    if (options_.node.is_broker) balancer_->start(http_services_.local_transport());
-    if (options_.node.is_broker)
-        tables_->start(shards_[0], node_, http_services_.local_transport(), http_services_.own_brokers());
-    if (remote_) remote_->start_backups({http_services_.local_transport()});
+}
+
+Task<Result<>> Process::on_accepting() {
+    const Result<> started = co_await http_services_.start();
+    if (started) http_services_.start_validation(broker_.node());
+    co_return started;
+}
+
+void Process::on_ready() {
     monitor_.set_phase(monitor::Phase::serving);
     const auto took = std::chrono::duration_cast<std::chrono::microseconds>(shards_[0].now() - began_);
     for (const auto& [key, value] : options_.node.file) {
@@ -279,47 +218,33 @@ Task<Result<>> Broker::start() {
         log::debug("setting {}={}", key, def == nullptr || def->sensitive() ? "(hidden)" : value);
     }
     tell(fmt::format("moldau ready on {}; data in {}; node {} of cluster {}; {:.1f} ms", bound_listeners(),
-                     fmt::join(options_.node.directories(), ", "), options_.node.id, node_.cluster_id(),
+                     fmt::join(options_.node.directories(), ", "), options_.node.id, broker_.node().cluster_id(),
                      static_cast<double>(took.count()) / 1000),
          log::Level::info);
     announce_like_kafka(options_.node.id);
-    co_return Result<>{};
+    is_serving_.with([](bool& is_serving) { is_serving = true; });
 }
 
-Task<Result<>> Broker::open_controller() {
-    return runtime::call_on(shards_[0], *control_[0], [this] {
-        Result<> open = listen(Role::controller);
-        controller_server_.accept();
-        return open;
-    });
+Task<void> Process::before_stop() {
+    stopping_ = true;
+    stop_.notify_all();
+    is_serving_.with([](bool& is_serving) { is_serving = false; });
+    monitor_.set_phase(monitor::Phase::stopping);
+    return http_services_.stop();
 }
 
-Result<> Broker::listen(Role role) {
-    for (const ListenerOptions& listener : options_.listeners.all) {
-        if (listener.controller != (role == Role::controller)) continue;
-        const auto bound = (listener.controller ? controller_server_ : server_)
-                               .listen(listener.name, listener.bind, security_->tls_of(listener.name));
-        if (!bound) {
-            const bool taken = bound.error().code == Errc::exists;
-            return fail(bound.error().code, bound.error().message + (taken ? "; 'listeners' names another port" : ""));
-        }
-        bound_[listener.name] = *bound;
-    }
-    return {};
-}
-
-std::string Broker::bound_listeners() const {
+std::string Process::bound_listeners() const {
     std::string text;
     for (const ListenerOptions& listener : options_.listeners.all)
         text += fmt::format("{}{}://{}", text.empty() ? "" : ", ", listener.name,
-                            runtime::to_text(bound_.at(listener.name)));
+                            runtime::to_text(broker_.bound(listener.name)));
     return text;
 }
 
 /// Before the node starts, which may take long: /readyz tells of it.
-Result<> Broker::start_monitor() {
+Result<> Process::start_monitor() {
     if (!options_.http.listener) return {};
-    monitor_.show_client_metrics(services_.client_metrics());
+    monitor_.show_client_metrics(broker_.apis().client_metrics());
     auto bound = monitor_.listen(*options_.http.listener);
     if (bound) {
         const bool has_tls = security_->tls_of(security_->for_services().settings.http_listener) != nullptr;
@@ -378,7 +303,7 @@ int run_broker(BrokerOptions options, std::unique_ptr<runtime::Disk> disk) {
         tell(fmt::format("moldau: {}", tables.error().message));
         return static_cast<int>(cli::ExitCode::usage);
     }
-    return std::make_unique<Broker>(std::move(options), std::move(disk), std::move(*security), std::move(tiered),
+    return std::make_unique<Process>(std::move(options), std::move(disk), std::move(*security), std::move(tiered),
                                     std::move(*tables))
         ->run();
 }

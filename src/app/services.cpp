@@ -2,6 +2,7 @@
 
 #include <ranges>
 
+#include <moldau/background/duty.h>
 #include <moldau/base/log.h>
 #include <moldau/console/console.h>
 #include <moldau/posix/shards.h>
@@ -18,31 +19,6 @@ namespace moldau::app {
 using runtime::Endpoint;
 using runtime::Task;
 
-/// Reaches this node's own listeners at their bound addresses. An advertised address may work only from outside, as a
-/// container's published port does.
-class Services::LocalShortcut final : public runtime::Transport {
- public:
-    explicit LocalShortcut(runtime::Transport& inner) : inner_(inner) {}
-
-    void add(const Endpoint& advertised, Endpoint bound) {
-        if (bound.host.empty() || bound.host == "0.0.0.0" || bound.host == "::") bound.host = "127.0.0.1";
-        local_.emplace(advertised, std::move(bound));
-    }
-
-    Result<std::unique_ptr<runtime::Listener>> listen(runtime::Shard& shard, const Endpoint& endpoint) override {
-        return inner_.listen(shard, endpoint);
-    }
-    void async_connect(runtime::Shard& shard, const Endpoint& endpoint, runtime::TimePoint deadline,
-                       runtime::Handler<Result<std::unique_ptr<runtime::Stream>>> handler) override {
-        const auto local = local_.find(endpoint);
-        inner_.async_connect(shard, local == local_.end() ? endpoint : local->second, deadline, std::move(handler));
-    }
-
- private:
-    runtime::Transport& inner_;
-    std::map<Endpoint, Endpoint> local_;  // complete before the threads start
-};
-
 struct Services::Kind {
     std::string_view name;
     std::string_view setting;
@@ -58,13 +34,13 @@ struct Services::Running {
     std::unique_ptr<service::Service> service;
 };
 
-Services::Services(const BrokerOptions& options, NodeSecurity& security, api::ApiServices& apis,
-                   std::span<runtime::Shard* const> shards, runtime::Transport& transport)
+Services::Services(const BrokerOptions& options, NodeSecurity& security, broker::Broker& broker,
+                   std::span<runtime::Shard* const> shards)
     : options_(options),
       security_(security),
-      apis_(apis),
+      apis_(broker.apis()),
       first_(*shards.front()),
-      transport_(std::make_unique<LocalShortcut>(transport)) {
+      transport_(broker.local_transport()) {
     if (!options.node.is_broker) return;
     const auto start_thread = [this]() -> runtime::Shard& {
         schemas_thread_.emplace(service_thread).start();
@@ -74,9 +50,9 @@ Services::Services(const BrokerOptions& options, NodeSecurity& security, api::Ap
     constexpr unsigned concurrent_users = 4;
     content_workers_ = posix::make_workers("check", concurrent_users * static_cast<unsigned>(shards.size()));
     validation_ =
-        validation::make_validation(shards, {start_thread, *transport_, own_brokers(), content_workers_.get()});
+        validation::make_validation(shards, {start_thread, transport_, own_brokers(), content_workers_.get()});
     for (const runtime::Shard* shard : shards)
-        apis.set_record_checker(shard->index(), validation_->on_shard(shard->index()));
+        apis_.set_record_checker(shard->index(), validation_->on_shard(shard->index()));
 }
 
 Services::~Services() {
@@ -85,12 +61,8 @@ Services::~Services() {
     while (!running_.empty()) running_.pop_back();
 }
 
-runtime::Transport& Services::local_transport() {
-    return *transport_;
-}
-
 registry::Brokers Services::own_brokers() const {
-    return {advertised(options_.node.inter_broker_listener), options_.node.broker_credentials};
+    return {background::own_endpoint(options_.node), options_.node.broker_credentials};
 }
 
 Endpoint Services::advertised(const std::string& listener) const {
@@ -106,10 +78,7 @@ service::KafkaListener Services::describe(const std::string& listener) const {
     return described;
 }
 
-Task<Result<>> Services::start(const std::map<std::string, Endpoint>& bound) {
-    for (const ListenerOptions& listener : options_.listeners.all)
-        if (!listener.controller) transport_->add(advertised(listener.name), bound.at(listener.name));
-
+Task<Result<>> Services::start() {
     registry::Registry* registry = nullptr;
     const Make make_registry = [&](const service::Host& host) {
         auto made = registry::make_registry(host, own_brokers());
@@ -137,7 +106,7 @@ Task<Result<>> Services::start(const Kind& kind, const ServiceOptions& options, 
     Running& running = *running_.emplace_back(std::make_unique<Running>());
     runtime::Shard& shard = running.thread[0];
     running.users.emplace(shard, first_, apis_, security_.for_services(), options.security);
-    running.host.emplace(service::Host{shard, *transport_, options_.node.id, security_.tls_of(options.security),
+    running.host.emplace(service::Host{shard, transport_, options_.node.id, security_.tls_of(options.security),
                                        options_.max_service_connections, describe(options.security), *running.users,
                                        security_.for_services().workers, security_.browser_hosts_of(options.security)});
     running.thread.start();

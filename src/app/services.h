@@ -2,10 +2,10 @@
 // Runs the schema registry, the console and the checks of records, each with a thread of its own. Owned by the broker;
 // on the first shard.
 
-#include <map>
 #include <memory>
 #include <vector>
 
+#include <moldau/broker/broker.h>
 #include <moldau/posix/shards.h>
 #include <moldau/service/service.h>
 #include <moldau/validation/validation.h>
@@ -16,13 +16,12 @@ namespace moldau::app {
 
 class Services {
  public:
-    Services(const BrokerOptions& options, NodeSecurity& security, api::ApiServices& apis,
-             std::span<runtime::Shard* const> shards, runtime::Transport& transport);
+    Services(const BrokerOptions& options, NodeSecurity& security, broker::Broker& broker,
+             std::span<runtime::Shard* const> shards);
     ~Services();
 
-    /// Starts the services that have a listener. `bound`: the addresses of the Kafka listeners, by name. Requires: the
-    /// broker serves clients.
-    runtime::Task<Result<>> start(const std::map<std::string, runtime::Endpoint>& bound);
+    /// Starts the services that have a listener. Requires: the broker serves clients.
+    runtime::Task<Result<>> start();
     runtime::Task<void> stop();
     void start_validation(const node::Node& node);
     /// The checks of records go on after stop(), while the broker hands its leaderships over.
@@ -30,20 +29,16 @@ class Services {
     /// Ends the threads. Requires: both stops have completed; not on a shard.
     void join();
 
-    /// Returns a transport that reaches this node's listeners at their bound addresses. Requires: start() was called.
-    runtime::Transport& local_transport();
-    registry::Brokers own_brokers() const;
-
     /// Returns their part of /metrics.
     runtime::Task<std::string> metrics();
 
  private:
-    class LocalShortcut;
     struct Running;
     struct Kind;
     using Make = std::function<std::unique_ptr<service::Service>(const service::Host&)>;
 
     runtime::Task<Result<>> start(const Kind& kind, const ServiceOptions& options, Make make);
+    registry::Brokers own_brokers() const;
     runtime::Endpoint advertised(const std::string& listener) const;
     service::KafkaListener describe(const std::string& listener) const;
 
@@ -51,7 +46,7 @@ class Services {
     NodeSecurity& security_;
     api::ApiServices& apis_;
     runtime::Shard& first_;
-    std::unique_ptr<LocalShortcut> transport_;
+    runtime::Transport& transport_;
     std::vector<std::unique_ptr<Running>> running_;  ///< in the order of their start
     std::optional<posix::Shards> schemas_thread_;
     std::unique_ptr<runtime::Workers> content_workers_;

@@ -11,10 +11,10 @@
 #include <moldau/posix/workers.h>
 #include <moldau/security/crypto.h>
 
-#include "storage_stop.h"
-
 namespace moldau::app {
 namespace {
+
+using background::storage_timeout;
 
 std::uint64_t unpredictable_number() {
     return std::hash<std::string>()(security::random_text());
@@ -74,21 +74,14 @@ Result<std::unique_ptr<TableService>> TableService::open(BrokerOptions& options,
     return service;
 }
 
-void TableService::start(runtime::Shard& first, node::Node& node, runtime::Transport& transport,
-                         registry::Brokers brokers) {
+tables::Options TableService::make_options() {
     if (catalog_) workers_ = posix::make_workers("table", thread_count_);
     const auto start_reader = [this]() -> runtime::Shard& {
         // It parses schemas, and delays no Kafka client.
         reader_.emplace(posix::ShardsOptions{.count = 1, .slow_turn_limit = std::chrono::seconds(1)}).start();
         return (*reader_)[0];
     };
-    tables_ = tables::start_tables(
-        first, node,
-        {catalog_.get(), surroundings_, workers_.get(), thread_count_, start_reader, transport, std::move(brokers)});
-}
-
-runtime::Task<void> TableService::stop() {
-    if (tables_) co_await tables_->stop();
+    return {catalog_.get(), surroundings_, workers_.get(), thread_count_, start_reader};
 }
 
 void TableService::join() {

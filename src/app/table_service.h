@@ -19,14 +19,10 @@ class TableService {
     static Result<std::unique_ptr<TableService>> open(BrokerOptions& options, runtime::Disk& disk,
                                                       const security::Host& host);
 
-    /// Requires: on the first shard, and the broker serves clients.
-    void start(runtime::Shard& first, node::Node& node, runtime::Transport& transport, registry::Brokers brokers);
-    /// Also allowed without start().
-    runtime::Task<void> stop();
-    /// Ends the threads. Requires: stop() has completed; not on a shard.
+    /// Requires: called once.
+    tables::Options make_options();
+    /// Ends the threads. Requires: the tables have stopped; not on a shard.
     void join();
-
-    std::string metrics() const { return tables_ ? tables_->metrics() : ""; }
 
  private:
     lake::Surroundings surroundings_;
@@ -34,7 +30,6 @@ class TableService {
     unsigned thread_count_ = 1;
     std::optional<posix::Shards> reader_;
     std::unique_ptr<runtime::Workers> workers_;
-    std::unique_ptr<tables::Tables> tables_;
 };
 
 }  // namespace moldau::app

@@ -7,6 +7,6 @@ moldau_module(balance
     core/plans.cpp
     core/policy.cpp
     core/traffic.cpp
-  USES moldau::client moldau::node
+  USES moldau::api moldau::background moldau::client moldau::node
   COLD ^balancer
   PRECOMPILED node)

@@ -3,13 +3,15 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/api/balance_port.h>
+#include <moldau/background/duty.h>
+#include <moldau/background/scheduler.h>
 #include <moldau/balance/balancer.h>
 #include <moldau/base/log.h>
 #include <moldau/client/admin/cluster_layout.h>
 #include <moldau/client/admin/disk_moves.h>
 #include <moldau/client/admin/move_requests.h>
 #include <moldau/client/admin/throttle.h>
-#include <moldau/client/net_connector.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metrics/text_format.h>
 #include <moldau/runtime/all.h>
@@ -79,21 +81,19 @@ Task<bool> add_fenced_disks(client::Session& session, NodeId broker, Survey& sur
     co_return disks.has_value();
 }
 
-class BrokerBalancer final : public Balancer {
+class BrokerBalancer final : public background::Service, public api::BalancePort {
  public:
     BrokerBalancer(runtime::Shard& shard, node::Node& node) : shard_(shard), node_(node) {}
 
-    void start(runtime::Transport& transport) override {
-        connector_.emplace(shard_, transport, node_.options().broker_credentials);
-        connector_->set_client_id("moldau-balancer");
-        runtime::spawn(shard_, run(tasks_.enter()));
+    void start(runtime::Transport& local) override {
+        local_ = &local;
+        scheduler_.spawn(run());
     }
 
     Task<void> stop() override {
-        is_stopped_ = true;
-        stopped_.notify_all();
+        scheduler_.stop();
         if (term_) term_->close();
-        co_await tasks_.close();
+        co_await scheduler_.join();
     }
 
     Task<protocol::DescribeBalanceResponse> describe(runtime::Shard& home) override {
@@ -107,9 +107,9 @@ class BrokerBalancer final : public Balancer {
         });
     }
 
-    std::string metrics() const override {
+    Task<std::string> metrics() override {
         std::string out;
-        if (!term_) return out;
+        if (!term_) co_return out;
         constexpr std::string_view state = "moldau_balancer_state";
         metrics::write_header(out, state, metrics::Type::gauge, "1 for the state of the balancer.");
         for (std::size_t i = 0; i < state_names.size(); ++i)
@@ -120,21 +120,19 @@ class BrokerBalancer final : public Balancer {
                               "Moves that the balancer has started, by their cause.");
         for (std::size_t i = 0; i < cause_names.size(); ++i)
             metrics::write_sample(out, moves, metrics::label("cause", cause_names.at(i)), started_.at(i));
-        return out;
+        co_return out;
     }
 
  private:
     /// The time for which this broker balances.
-    struct Term {
-        Term(runtime::Shard& shard, client::Connector& connector, runtime::Endpoint own)
-            : session(shard, connector, {{std::move(own)}, request_timeout}) {}
+    struct Term : background::OwnClient {
+        using OwnClient::OwnClient;
 
         void close() {
             session.close();
             for (const auto& probe : probes) probe->close();
         }
 
-        client::Session session;
         std::vector<std::unique_ptr<client::Session>> probes;  ///< to fenced brokers, during a survey
         Policy policy;
         runtime::TimePoint next_survey_at = runtime::TimePoint::min();
@@ -145,14 +143,10 @@ class BrokerBalancer final : public Balancer {
 
     std::shared_ptr<const metadata::Image> image() const { return node_.view(shard_).image; }
 
-    bool is_in_charge() const {
-        for (const auto& [id, broker] : node_.view(shard_).image->brokers)
-            if (can_balance(broker)) return id == node_.options().id;
-        return false;
-    }
+    bool is_in_charge() const { return background::has_duty(*image(), node_.options().id, metadata::teams_feature); }
 
-    Task<void> run([[maybe_unused]] runtime::Gate::Hold hold) {
-        for (std::optional<decltype(metadata::Image::configs)> configs; !is_stopped_;) {
+    Task<void> run() {
+        for (std::optional<decltype(metadata::Image::configs)> configs; !scheduler_.is_stopped();) {
             const bool has_changes = std::exchange(configs, image()->configs) != image()->configs;
             const Settings before =
                 has_changes ? std::exchange(settings_, read_settings(node_.config(*image()))) : settings_;
@@ -165,17 +159,12 @@ class BrokerBalancer final : public Balancer {
             } else {
                 co_await take_turn(settings_ != before);
             }
-            if (!is_stopped_) co_await stopped_.wait(shard_.now() + std::min(tick, settings_.interval));
+            co_await scheduler_.wait(shard_.now() + std::min(tick, settings_.interval));
         }
     }
 
     Task<void> take_turn(bool has_new_settings) {
-        if (!term_) {
-            const node::NodeOptions& node = node_.options();
-            const auto own = std::ranges::find(node.advertised, node.inter_broker_listener, &metadata::Endpoint::name);
-            MOLDAU_ASSERT(own != node.advertised.end());
-            term_ = std::make_unique<Term>(shard_, *connector_, runtime::Endpoint{own->host, own->port});
-        }
+        if (!term_) term_ = std::make_unique<Term>(shard_, node_.options(), *local_, "moldau-balancer", request_timeout);
         const bool has_other_brokers = std::exchange(brokers_, image()->brokers) != image()->brokers;
         const bool is_due = has_new_settings || has_other_brokers || shard_.now() >= term_->next_survey_at;
         if (!is_due && state_ != State::moving) co_return;
@@ -193,7 +182,7 @@ class BrokerBalancer final : public Balancer {
         if (step.needs_survey && surveyed) term_->next_survey_at = shard_.now();
         if (!step.needs_survey) enter(step.state, step.reason);
         const Outcome<> done = step.needs_survey ? surveyed : co_await carry_out(step);
-        if (done || is_stopped_) co_return;
+        if (done || scheduler_.is_stopped()) co_return;
         term_->policy.on_failure();
         enter(State::blocked, done.error().message);
     }
@@ -212,7 +201,7 @@ class BrokerBalancer final : public Balancer {
                 survey.traffic[{each.topic.str(), each.partition_index.value()}] = {id, each.written_bytes,
                                                                                     each.read_bytes};
         }
-        if (settings_.is_enabled && !is_stopped_) co_await probe_fenced_brokers(survey);
+        if (settings_.is_enabled && !scheduler_.is_stopped()) co_await probe_fenced_brokers(survey);
         co_return Outcome<>();
     }
 
@@ -317,7 +306,7 @@ class BrokerBalancer final : public Balancer {
 
     runtime::Shard& shard_;
     node::Node& node_;
-    std::optional<client::NetConnector> connector_;
+    runtime::Transport* local_ = nullptr;
     Settings settings_;
     decltype(metadata::Image::brokers) brokers_;  ///< as of this turn
     std::unique_ptr<Term> term_;
@@ -325,15 +314,15 @@ class BrokerBalancer final : public Balancer {
     std::string reason_;
     std::deque<std::pair<Timestamp, std::string>> actions_;
     std::array<std::uint64_t, cause_names.size()> started_{};
-    bool is_stopped_ = false;
-    runtime::Signal stopped_{shard_};
-    runtime::Gate tasks_{shard_};
+    background::Scheduler scheduler_{shard_};
 };
 
 }  // namespace
 
-std::unique_ptr<Balancer> make_balancer(runtime::Shard& shard, node::Node& node) {
-    return std::make_unique<BrokerBalancer>(shard, node);
+std::unique_ptr<background::Service> make_balancer(runtime::Shard& shard, node::Node& node, api::ApiServices& apis) {
+    auto balancer = std::make_unique<BrokerBalancer>(shard, node);
+    apis.set_balancer(*balancer);
+    return balancer;
 }
 
 }  // namespace moldau::balance

@@ -20,6 +20,6 @@ moldau_module(mirror
     sync/records.cpp
     sync/synchronizer.cpp
     sync/topics.cpp
-  USES moldau::client moldau::node moldau_re2
+  USES moldau::background moldau::client moldau::node moldau_re2
   COLD .
   PRECOMPILED node)

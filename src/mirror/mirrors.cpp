@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <moldau/background/duty.h>
 #include <moldau/base/log.h>
 #include <moldau/mirror/mirrors.h>
 
@@ -119,7 +120,7 @@ class ShardMirrors {
     std::map<std::string, std::shared_ptr<Copier>> copiers_;
 };
 
-class BrokerMirrors final : public Mirrors {
+class BrokerMirrors final : public background::Service, public node::MirrorPort {
  public:
     BrokerMirrors(const runtime::World& world, node::Node& node, MirrorOptions options)
         : first_(world.shard(0)), node_(node), options_(std::move(options)), updates_(first_) {
@@ -188,9 +189,7 @@ class BrokerMirrors final : public Mirrors {
     }
 
     void update_synchronizers(const Definitions& mirrors) {
-        const auto& brokers = applied_.image->brokers;
-        const auto lowest = std::ranges::find_if(brokers, [](const auto& each) { return each.second.active(); });
-        const bool is_chosen = lowest != brokers.end() && lowest->first == node_.options().id;
+        const bool is_chosen = background::has_duty(*applied_.image, node_.options().id);
         std::erase_if(synchronizers_, [&](const auto& each) {
             if (is_chosen && mirrors.contains(each.first)) return false;
             each.second->close();
@@ -331,7 +330,7 @@ class BrokerMirrors final : public Mirrors {
 
 }  // namespace
 
-std::unique_ptr<Mirrors> make_mirrors(const runtime::World& world, node::Node& node, MirrorOptions options) {
+std::unique_ptr<background::Service> make_mirrors(const runtime::World& world, node::Node& node, MirrorOptions options) {
     return std::make_unique<BrokerMirrors>(world, node, std::move(options));
 }
 

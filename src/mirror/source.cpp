@@ -1,5 +1,6 @@
 #include "source.h"
 
+#include <moldau/background/duty.h>
 #include <moldau/client/net_connector.h>
 #include <moldau/config/quorum_settings.h>
 #include <moldau/runtime/endpoint_text.h>
@@ -62,7 +63,10 @@ SessionPtr Sessions::make(std::shared_ptr<Gatekeeper> gatekeeper, std::vector<ru
     };
     const auto owner = std::make_shared<Owner>(shard_, std::move(gatekeeper),
                                                client::SessionOptions{std::move(bootstrap), source_timeout});
-    SessionPtr session(owner, &owner->session);
+    return track({owner, &owner->session});
+}
+
+SessionPtr Sessions::track(SessionPtr session) {
     std::erase_if(sessions_, [](const auto& each) { return each.expired(); });
     sessions_.push_back(session);
     if (is_closed_) session->close();
@@ -103,11 +107,9 @@ Task<Outcome<SessionPtr>> Sessions::open_source(std::string mirror, metadata::Mi
 }
 
 SessionPtr Sessions::local(runtime::Transport& transport) {
-    const node::NodeOptions& node = node_.options();
-    const auto own = std::ranges::find(node.advertised, node.inter_broker_listener, &metadata::Endpoint::name);
-    MOLDAU_ASSERT(own != node.advertised.end());
-    return make(std::make_shared<Gatekeeper>(shard_, transport, node.broker_credentials, std::nullopt),
-                {{own->host, own->port}});
+    const auto own = std::make_shared<background::OwnClient>(shard_, node_.options(), transport,
+                                                             metadata::mirror_client_id, source_timeout);
+    return track({own, &own->session});
 }
 
 void Sessions::close() {

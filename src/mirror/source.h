@@ -37,6 +37,8 @@ class Sessions {
  private:
     class Gatekeeper;
     SessionPtr make(std::shared_ptr<Gatekeeper> gatekeeper, std::vector<runtime::Endpoint> bootstrap);
+    /// Lets close() reach the session.
+    SessionPtr track(SessionPtr session);
 
     runtime::World world_;
     runtime::Shard& shard_;

@@ -19,6 +19,6 @@ moldau_module(remote
     store/bucket.cpp
     store/downloads.cpp
     store/paces.cpp
-  USES moldau::backup moldau::client moldau::node moldau::objects moldau::tiering
+  USES moldau::background moldau::backup moldau::client moldau::node moldau::objects moldau::tiering
   COLD .
   PRECOMPILED node)

@@ -96,7 +96,7 @@ class ShardLogs {
     runtime::Gate tasks_;
 };
 
-class BrokerStorage final : public RemoteStorage {
+class BrokerStorage final : public background::Service, public node::RemotePort {
  public:
     BrokerStorage(const runtime::World& world, node::Node& node, RemoteOptions options)
         : world_(world),
@@ -106,7 +106,7 @@ class BrokerStorage final : public RemoteStorage {
         node.set_remote(*this);
     }
 
-    void start() override {
+    void prepare() override {
         feed_.emplace(first_, node_,
                       Feed::Ports{.on_changes =
                                       [this](const std::set<PartitionKey>& keys) {
@@ -133,11 +133,13 @@ class BrokerStorage final : public RemoteStorage {
         on_views();
     }
 
-    void start_backups(BackupOptions options) override {
+    void start(runtime::Transport& local) override {
         MOLDAU_ASSERT(feed_.has_value());
         const runtime::Duration interval = runtime::duration_of_ms(number("moldau.remote.backup.interval.ms"));
-        if (interval > runtime::Duration()) backups_.emplace(first_, node_, *feed_, bucket_, options, interval);
+        if (interval > runtime::Duration()) backups_.emplace(first_, node_, *feed_, bucket_, local, interval);
     }
+
+    background::StopRule stop_rule() const override { return {.follows_leave = true, .hanging_part = "remote storage"}; }
 
     Task<void> stop() override {
         if (!std::exchange(is_running_, false)) co_return;
@@ -333,7 +335,7 @@ class BrokerStorage final : public RemoteStorage {
 
 }  // namespace
 
-std::unique_ptr<RemoteStorage> make_remote_storage(const runtime::World& world, node::Node& node,
+std::unique_ptr<background::Service> make_remote_storage(const runtime::World& world, node::Node& node,
                                                    RemoteOptions options) {
     return std::make_unique<BrokerStorage>(world, node, std::move(options));
 }

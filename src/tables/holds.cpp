@@ -15,31 +15,29 @@ constexpr runtime::Duration refresh_timeout = std::chrono::seconds(5);
 
 }  // namespace
 
-Holds::Holds(runtime::Shard& shard, const node::Node& node, const Options& options)
+Holds::Holds(runtime::Shard& shard, const node::Node& node, runtime::Transport& local)
     : shard_(shard),
       node_(node),
-      connector_(shard, options.transport, options.brokers.credentials),
-      session_(shard, connector_, {{options.brokers.bootstrap}, refresh_timeout}),
-      groups_(session_, [](const std::string&) {}) {
-    connector_.set_client_id("moldau-table");
+      client_(shard, node.options(), local, "moldau-table", refresh_timeout),
+      groups_(client_.session, [](const std::string&) {}) {
     // One coordinator that is away must not delay the other tables. The next refresh tries again.
     groups_.set_patience({});
-    runtime::spawn(shard_, run(tasks_.enter()));
+    scheduler_.spawn(run());
 }
 
 void Holds::follow(std::vector<metadata::Table> tables) {
     tables_ = std::move(tables);
-    changed_.notify_all();
+    scheduler_.wake();
 }
 
-Task<void> Holds::run([[maybe_unused]] runtime::Gate::Hold hold) {
-    for (std::map<TopicId, runtime::TimePoint> due; !is_stopped_;) {
+Task<void> Holds::run() {
+    for (std::map<TopicId, runtime::TimePoint> due; !scheduler_.is_stopped();) {
         std::map<TopicId, runtime::TimePoint> later;
         runtime::TimePoint first_due = runtime::never;
         const std::vector<metadata::Table> tables = tables_;
         for (const metadata::Table& table : tables) {
             runtime::TimePoint at = due.contains(table.topic_id) ? due.at(table.topic_id) : shard_.now();
-            if (at <= shard_.now() && !is_stopped_) {
+            if (at <= shard_.now() && !scheduler_.is_stopped()) {
                 co_await refresh(table);
                 at = shard_.now() +
                      std::clamp<runtime::Duration>(table.interval, shortest_refresh_interval, longest_refresh_interval);
@@ -48,8 +46,8 @@ Task<void> Holds::run([[maybe_unused]] runtime::Gate::Hold hold) {
             first_due = std::min(first_due, at);
         }
         due = std::move(later);
-        if (!is_stopped_ && tables == tables_)
-            co_await changed_.wait(std::max(first_due, shard_.now() + shortest_refresh_interval));
+        if (tables == tables_)
+            co_await scheduler_.wait(std::max(first_due, shard_.now() + shortest_refresh_interval));
     }
 }
 
@@ -83,10 +81,9 @@ Task<void> Holds::refresh(metadata::Table table) {
 }
 
 Task<void> Holds::stop() {
-    is_stopped_ = true;
-    changed_.notify_all();
-    session_.close();
-    co_await tasks_.close();
+    scheduler_.stop();
+    client_.session.close();
+    co_await scheduler_.join();
 }
 
 }  // namespace moldau::tables

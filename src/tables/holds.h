@@ -5,35 +5,32 @@
 #include <map>
 #include <string>
 
+#include <moldau/background/duty.h>
+#include <moldau/background/scheduler.h>
 #include <moldau/client/admin/tables.h>
-#include <moldau/client/net_connector.h>
-#include <moldau/tables/tables.h>
 
 namespace moldau::tables {
 
 class Holds {
  public:
-    Holds(runtime::Shard& shard, const node::Node& node, const Options& options);
+    Holds(runtime::Shard& shard, const node::Node& node, runtime::Transport& local);
 
     /// Replaces the tables to follow.
     void follow(std::vector<metadata::Table> tables);
     runtime::Task<void> stop();
 
  private:
-    runtime::Task<void> run(runtime::Gate::Hold hold);
+    runtime::Task<void> run();
     runtime::Task<void> refresh(metadata::Table table);
     /// Returns this broker's replicas of the topic.
     std::map<std::int32_t, std::shared_ptr<replication::Partition>> replicas_of(const TopicId& topic) const;
 
     runtime::Shard& shard_;
     const node::Node& node_;
-    client::NetConnector connector_;
-    client::Session session_;
+    background::OwnClient client_;
     client::GroupClient groups_;
     std::vector<metadata::Table> tables_;
-    bool is_stopped_ = false;
-    runtime::Signal changed_{shard_};
-    runtime::Gate tasks_{shard_};
+    background::Scheduler scheduler_{shard_};
 };
 
 }  // namespace moldau::tables

@@ -1,5 +1,6 @@
 #include "round.h"
 
+#include <moldau/background/duty.h>
 #include <moldau/base/log.h>
 #include <moldau/client/offsets.h>
 #include <moldau/client/single_partition.h>
@@ -39,10 +40,10 @@ class Round {
           shard_(rounds.shard_),
           order_(std::move(order)),
           table_(order_.table),
-          session_(shard_, rounds.connector_, {{rounds.options_.brokers.bootstrap}, request_timeout}) {}
+          client_(shard_, rounds.node_, rounds.local_, "moldau-table", request_timeout) {}
 
     Task<RoundResult> run() {
-        client::GroupClient groups(session_, [](const std::string&) {});
+        client::GroupClient groups(client_.session, [](const std::string&) {});
         client::TableReport& report = result_.report;
         const auto former = co_await client::fetch_table_report(groups, table_);
         if (former) {
@@ -59,12 +60,12 @@ class Round {
             set_state(cluster_error(former.error()));
         }
         result_.pending = std::move(order_.pending);
-        session_.close();
+        client_.session.close();
         co_return std::move(result_);
     }
 
     void stop() {
-        session_.close();
+        client_.session.close();
         if (consumer_ != nullptr) consumer_->stop();
     }
 
@@ -131,16 +132,16 @@ class Round {
     }
 
     Task<Result<>> copy() {
-        const auto indexes = co_await client::find_partition_indexes(session_, table_.topic, std::nullopt);
+        const auto indexes = co_await client::find_partition_indexes(client_.session, table_.topic, std::nullopt);
         if (!indexes) co_return cluster_error(indexes.error());
-        if (session_.topic(table_.topic)->id != table_.topic_id)
+        if (client_.session.topic(table_.topic)->id != table_.topic_id)
             co_return fail(Errc::io, "the topic was created again");
         client::Outage outage(shard_);
         const auto starts =
-            co_await client::list_offsets(session_, table_.topic, *indexes, client::earliest_offset, false, outage);
+            co_await client::list_offsets(client_.session, table_.topic, *indexes, client::earliest_offset, false, outage);
         if (!starts) co_return cluster_error(starts.error());
         const auto ends =
-            co_await client::list_offsets(session_, table_.topic, *indexes, client::latest_offset, true, outage);
+            co_await client::list_offsets(client_.session, table_.topic, *indexes, client::latest_offset, true, outage);
         if (!ends) co_return cluster_error(ends.error());
 
         lake::Progress& progress = work_.progress;
@@ -158,7 +159,7 @@ class Round {
         }
         if (positions.empty()) co_return Result<>();
 
-        const auto session = session_.another();
+        const auto session = client_.session.another();
         if (const auto known = co_await session->refresh(std::vector{table_.topic}); !known)
             co_return cluster_error(known.error());
         if (session->topic(table_.topic) == nullptr || session->topic(table_.topic)->id != table_.topic_id)
@@ -253,16 +254,14 @@ class Round {
     RoundOrder order_;
     const metadata::Table& table_;
     PendingCommit work_;
-    client::Session session_;
+    background::OwnClient client_;
     client::Consumer* consumer_ = nullptr;  ///< while it reads
     std::optional<runtime::TimePoint> reading_since_;
     RoundResult result_;
 };
 
-Rounds::Rounds(runtime::Shard& shard, const Options& options)
-    : shard_(shard), options_(options), connector_(shard, options.transport, options.brokers.credentials) {
-    connector_.set_client_id("moldau-table");
-}
+Rounds::Rounds(runtime::Shard& shard, const node::NodeOptions& node, runtime::Transport& local, const Options& options)
+    : shard_(shard), options_(options), node_(node), local_(local) {}
 
 Task<RoundResult> Rounds::run(RoundOrder order) {
     if (is_stopped_) co_return RoundResult();
@@ -281,7 +280,7 @@ Task<void> Rounds::stop() {
 
 registry::Directory& Rounds::schemas() {
     MOLDAU_ASSERT(!is_stopped_);
-    if (!schemas_) schemas_ = registry::make_directory(shard_, options_.transport, options_.brokers);
+    if (!schemas_) schemas_ = registry::make_directory(shard_, local_, {background::own_endpoint(node_), node_.broker_credentials});
     return *schemas_;
 }
 

@@ -8,7 +8,7 @@
 #include <set>
 
 #include <moldau/client/admin/tables.h>
-#include <moldau/client/net_connector.h>
+#include <moldau/registry/registry.h>
 #include <moldau/tables/tables.h>
 
 #include "converter.h"
@@ -45,7 +45,7 @@ class Round;
 /// Runs the rounds of all tables of a broker. Made, used and stopped on its shard.
 class Rounds {
  public:
-    Rounds(runtime::Shard& shard, const Options& options);
+    Rounds(runtime::Shard& shard, const node::NodeOptions& node, runtime::Transport& local, const Options& options);
 
     runtime::Task<RoundResult> run(RoundOrder order);
     /// Lets the rounds in progress and all later ones end soon.
@@ -58,7 +58,8 @@ class Rounds {
 
     runtime::Shard& shard_;
     const Options& options_;
-    client::NetConnector connector_;
+    const node::NodeOptions& node_;
+    runtime::Transport& local_;
     std::unique_ptr<registry::Directory> schemas_;  ///< null until a record has a schema
     std::vector<Round*> running_;
     std::atomic<bool> is_stopped_ = false;  ///< workers read it

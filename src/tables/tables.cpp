@@ -1,5 +1,6 @@
 // Decides which tables this broker writes, and when each has its next round.
 
+#include <moldau/background/scheduler.h>
 #include <moldau/base/log.h>
 #include <moldau/metrics/text_format.h>
 #include <moldau/runtime/backoff.h>
@@ -36,26 +37,30 @@ struct Written {
     runtime::TimePoint due_at() const { return is_running ? runtime::never : std::min(round_at, report_at); }
 };
 
-class BrokerTables final : public Tables {
+class BrokerTables final : public background::Service {
  public:
     BrokerTables(runtime::Shard& shard, node::Node& node, Options options)
-        : shard_(shard), node_(node), options_(std::move(options)) {
-        runtime::spawn(shard_, run(tasks_.enter()));
+        : shard_(shard), node_(node), options_(std::move(options)) {}
+
+    void start(runtime::Transport& local) override {
+        local_ = &local;
+        scheduler_.spawn(run());
     }
 
+    background::StopRule stop_rule() const override { return {.hanging_part = "the tables"}; }
+
     runtime::Task<void> stop() override {
-        is_stopped_ = true;
-        changed_.notify_all();
+        scheduler_.stop();
         if (options_.catalog != nullptr) options_.catalog->cancel();
         if (thread_ != nullptr) co_await runtime::run_on(shard_, *thread_, [this] { return rounds().stop(); });
         if (holds_) co_await holds_->stop();
-        co_await tasks_.close();
+        co_await scheduler_.join();
         if (thread_ != nullptr) co_await runtime::call_on(shard_, *thread_, [this] { rounds_.reset(); });
     }
 
-    std::string metrics() const override {
+    runtime::Task<std::string> metrics() override {
         std::string out;
-        if (written_.empty()) return out;
+        if (written_.empty()) co_return out;
         constexpr std::string_view state = "moldau_table_state";
         metrics::write_header(out, state, metrics::Type::gauge, "1 for the state of a table that this broker writes.");
         for (const auto& [topic, each] : written_)
@@ -75,7 +80,7 @@ class BrokerTables final : public Tables {
             [](const Written& each) { return each.report.bad_records; });
         add("moldau_table_skipped_offsets", "Offsets that were deleted before the table read them.",
             [](const Written& each) { return each.report.skipped_offsets; });
-        return out;
+        co_return out;
     }
 
  private:
@@ -83,16 +88,16 @@ class BrokerTables final : public Tables {
 
     /// Requires: on `thread_`.
     Rounds& rounds() {
-        if (!rounds_) rounds_ = std::make_unique<Rounds>(*thread_, options_);
+        if (!rounds_) rounds_ = std::make_unique<Rounds>(*thread_, node_.options(), *local_, options_);
         return *rounds_;
     }
 
-    runtime::Task<void> run([[maybe_unused]] runtime::Gate::Hold hold) {
-        while (!is_stopped_) {
+    runtime::Task<void> run() {
+        while (!scheduler_.is_stopped()) {
             if (configs_ != image().configs || brokers_ != image().brokers || topics_ != image().topics_by_name)
                 follow_metadata();
             report_stalls();
-            co_await changed_.wait(std::min(start_due_rounds(), shard_.now() + tick));
+            co_await scheduler_.wait(std::min(start_due_rounds(), shard_.now() + tick));
         }
     }
 
@@ -111,7 +116,7 @@ class BrokerTables final : public Tables {
         for (const auto& [topic, former] : written_)
             if (!written.contains(topic) || written.at(topic) != former) *former->should_yield = true;
         written_ = std::move(written);
-        if (!holds_ && !tables.empty()) holds_.emplace(shard_, node_, options_);
+        if (!holds_ && !tables.empty()) holds_.emplace(shard_, node_, *local_);
         if (holds_) holds_->follow(std::move(tables));
     }
 
@@ -139,7 +144,7 @@ class BrokerTables final : public Tables {
             next->began_at = shard_.now();
             *next->should_yield = false;
             ++running_;
-            runtime::spawn(shard_, run_round(next, tasks_.enter()));
+            scheduler_.spawn(run_round(next));
         }
         return runtime::never;
     }
@@ -150,8 +155,8 @@ class BrokerTables final : public Tables {
         return Error{Errc::io, "no broker with a catalog is running; start one"};
     }
 
-    runtime::Task<void> run_round(std::shared_ptr<Written> written, [[maybe_unused]] runtime::Gate::Hold hold) {
-        if (is_stopped_) co_return;
+    runtime::Task<void> run_round(std::shared_ptr<Written> written) {
+        if (scheduler_.is_stopped()) co_return;
         if (thread_ == nullptr) thread_ = &options_.start_thread();
         const bool only_reports = written->began_at < written->round_at;
         RoundOrder order{written->table,  node_.options().id,          only_reports,
@@ -159,10 +164,10 @@ class BrokerTables final : public Tables {
         RoundResult result = co_await runtime::run_on(shard_, *thread_, [&] { return rounds().run(std::move(order)); });
         --running_;
         written->is_running = false;
-        if (is_stopped_) co_return;
+        if (scheduler_.is_stopped()) co_return;
         if (!only_reports) written->round_at = written->began_at + written->table.interval;
         take_result(*written, std::move(result));
-        changed_.notify_all();
+        scheduler_.wake();
     }
 
     void take_result(Written& written, RoundResult result) {
@@ -192,6 +197,7 @@ class BrokerTables final : public Tables {
     runtime::Shard& shard_;
     node::Node& node_;
     const Options options_;
+    runtime::Transport* local_ = nullptr;
     decltype(metadata::Image::configs) configs_;               ///< as last followed
     decltype(metadata::Image::brokers) brokers_;               ///< likewise
     decltype(metadata::Image::topics_by_name) topics_;         ///< likewise
@@ -200,14 +206,12 @@ class BrokerTables final : public Tables {
     std::optional<Holds> holds_;  ///< from the first table on
     runtime::Shard* thread_ = nullptr;
     std::unique_ptr<Rounds> rounds_;  ///< belongs to `thread_`
-    bool is_stopped_ = false;
-    runtime::Signal changed_{shard_};
-    runtime::Gate tasks_{shard_};
+    background::Scheduler scheduler_{shard_};
 };
 
 }  // namespace
 
-std::unique_ptr<Tables> start_tables(runtime::Shard& shard, node::Node& node, Options options) {
+std::unique_ptr<background::Service> make_tables(runtime::Shard& shard, node::Node& node, Options options) {
     return std::make_unique<BrokerTables>(shard, node, std::move(options));
 }
 

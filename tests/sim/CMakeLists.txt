@@ -40,8 +40,7 @@ target_link_libraries(moldau_sim_scenarios PUBLIC moldau_sim_workload moldau::cl
 moldau_precompiled(moldau_sim_scenarios ASIO)
 
 add_library(moldau_sim_broker STATIC broker/real_broker.cpp)
-target_link_libraries(moldau_sim_broker PUBLIC moldau_sim_scenarios moldau::api moldau::mirror moldau::net moldau::node
-  moldau::balance moldau::remote moldau::tables)
+target_link_libraries(moldau_sim_broker PUBLIC moldau_sim_scenarios moldau::broker)
 moldau_precompiled(moldau_sim_broker ASIO node)
 
 add_library(moldau_sim_mirror STATIC

@@ -43,28 +43,26 @@ Synchronizer::Synchronizer(std::string mirror, const node::Node& node, Sessions&
       interval_(interval),
       local_transport_(local),
       local_(sessions.local(local)),
-      succeeded_at_(shard_.now()),
-      changed_(shard_) {}
+      succeeded_at_(shard_.now()) {}
 
 void Synchronizer::update(const metadata::MirrorSettings& settings) {
     if (std::exchange(settings_, settings) == settings) return;
     has_new_settings_ = true;
-    changed_.notify_all();
+    scheduler_.wake();
 }
 
 void Synchronizer::close() {
-    is_closed_ = true;
     local_->close();
     if (source_) source_->close();
-    changed_.notify_all();
+    scheduler_.stop();
 }
 
 Task<bool> Synchronizer::complete_round(bool is_defining) {
     is_next_round_defining_ |= is_defining;
     const std::uint64_t round = awaited_round_ = begun_rounds_ + 1;
-    changed_.notify_all();
-    while (!is_closed_ && ended_rounds_ < round) co_await changed_.wait();
-    co_return !is_closed_;
+    scheduler_.wake();
+    while (!scheduler_.is_stopped() && ended_rounds_ < round) co_await scheduler_.wait();
+    co_return !scheduler_.is_stopped();
 }
 
 Task<Outcome<client::RecordProgress>> Synchronizer::compare_records(std::vector<std::string> topics, std::int64_t id) {
@@ -107,11 +105,11 @@ RoundKind Synchronizer::begin_round() {
 }
 
 Task<void> Synchronizer::run(std::shared_ptr<Synchronizer> /*self*/, runtime::Gate::Hold hold) {
-    while (hold && !is_closed_) {
+    while (hold && !scheduler_.is_stopped()) {
         std::erase_if(record_checks_, [this](const auto& each) {
             return shard_.now() - each.second->used_at() > record_check_timeout;
         });
-        if (const Outcome<> outcome = co_await run_round(begin_round()); !outcome && !is_closed_) {
+        if (const Outcome<> outcome = co_await run_round(begin_round()); !outcome && !scheduler_.is_stopped()) {
             source_ = nullptr;
             // A failover needs to know what was missing when the source last responded.
             std::vector<client::RoundProblem> problems = problems_;
@@ -120,9 +118,9 @@ Task<void> Synchronizer::run(std::shared_ptr<Synchronizer> /*self*/, runtime::Ga
             set_problems(std::move(problems));
         }
         ended_rounds_ = begun_rounds_;
-        changed_.notify_all();
+        scheduler_.wake();
         const runtime::TimePoint next = shard_.now() + interval_;
-        while (!is_closed_ && !has_new_settings_ && awaited_round_ <= ended_rounds_ && co_await changed_.wait(next)) {
+        while (!has_new_settings_ && awaited_round_ <= ended_rounds_ && co_await scheduler_.wait(next)) {
         }
     }
 }
@@ -142,7 +140,7 @@ Task<Outcome<>> Synchronizer::run_round(RoundKind kind) {
     const std::shared_ptr<const metadata::Image> image = node_.view(shard_).image;
     Round round{mirror_, settings_, std::move(*selection), image, node_.config(*image), verdicts_, *source_,
                 *local_, kind};
-    if (is_closed_) co_return Outcome<>();
+    if (scheduler_.is_stopped()) co_return Outcome<>();
     CLI_CO_CHECK(co_await run_steps(round));
     succeeded_at_ = shard_.now();
     active_groups_ = std::move(round.active_groups);

@@ -5,6 +5,8 @@
 #include <memory>
 #include <string>
 
+#include <moldau/background/scheduler.h>
+
 #include "sync/records.h"
 #include "sync/round.h"
 
@@ -62,8 +64,7 @@ class Synchronizer {
     std::uint64_t begun_rounds_ = 0;
     std::uint64_t ended_rounds_ = 0;
     std::uint64_t awaited_round_ = 0;
-    bool is_closed_ = false;
-    runtime::Signal changed_;
+    background::Scheduler scheduler_{shard_};
 };
 
 }  // namespace moldau::mirror

@@ -38,21 +38,20 @@ bool backs_up_records(const node::Node& node, const metadata::Image& image) {
     return false;
 }
 
-Backups::Backups(runtime::Shard& shard, const node::Node& node, const Feed& feed, Bucket& bucket, BackupOptions options,
+Backups::Backups(runtime::Shard& shard, const node::Node& node, const Feed& feed, Bucket& bucket, runtime::Transport& local,
                  runtime::Duration interval)
     : shard_(shard),
       node_(node),
       feed_(feed),
       bucket_(bucket),
       interval_(interval),
-      connector_(shard, options.transport, node.options().broker_credentials) {
-    connector_.set_client_id("moldau-backup");
-    runtime::spawn(shard_, run(tasks_.enter()));
+      client_(shard, node.options(), local, "moldau-backup", cluster_timeout) {
+    scheduler_.spawn(run());
 }
 
 void Backups::on_topics_changed() {
     has_changes_ = true;
-    changed_.notify_all();
+    scheduler_.wake();
 }
 
 runtime::Duration Backups::failing_for() const {
@@ -66,23 +65,20 @@ std::string Backups::problem() const {
 
 std::optional<TopicId> Backups::find_owner() const {
     const metadata::Image& image = *node_.view(shard_).image;
-    const auto lowest = std::ranges::find_if(image.brokers, [](const auto& each) {
-        return each.second.active() && announces(each.second.features, metadata::tiering_feature);
-    });
     const metadata::TopicPtr topic = image.find_topic(metadata::remote_metadata_topic);
-    if (!topic || lowest == image.brokers.end() || lowest->first != node_.options().id) return std::nullopt;
+    if (!topic || !background::has_duty(image, node_.options().id, metadata::tiering_feature)) return std::nullopt;
     return topic->id;
 }
 
-Task<void> Backups::run([[maybe_unused]] runtime::Gate::Hold hold) {
-    for (int failures = 0; !is_closed_;) {
+Task<void> Backups::run() {
+    for (int failures = 0; !scheduler_.is_stopped();) {
         has_changes_ = false;
         const runtime::TimePoint began = shard_.now();
         const std::optional<TopicId> owner = find_owner();
         if (writer_ && writer_->owner() != owner) writer_.reset();
         overdue_at_ = began + time_for_packs(interval_) + shortest_backup_interval;
         backup::RoundReport report = owner ? co_await run_round(*owner) : backup::RoundReport();
-        if (is_closed_) break;
+        if (scheduler_.is_stopped()) break;
         take_report(std::move(report));
         overdue_at_ = runtime::never;
         if (report_.has_more) continue;
@@ -91,7 +87,7 @@ Task<void> Backups::run([[maybe_unused]] runtime::Gate::Hold hold) {
         const runtime::TimePoint soon = shard_.now() + std::min(interval_, shortest_backup_interval);
         const runtime::TimePoint regular =
             std::max(runtime::after(began, interval_), runtime::after(shard_.now(), interval_ / 10));
-        while (!is_closed_ && co_await changed_.wait(has_changes_ || is_early ? std::min(soon, regular) : regular)) {
+        while (co_await scheduler_.wait(has_changes_ || is_early ? std::min(soon, regular) : regular)) {
         }
     }
 }
@@ -110,15 +106,9 @@ void Backups::take_report(backup::RoundReport report) {
 }
 
 Task<backup::RoundReport> Backups::run_round(TopicId owner) {
-    const node::NodeOptions& node = node_.options();
-    const auto own = std::ranges::find(node.advertised, node.inter_broker_listener, &metadata::Endpoint::name);
-    MOLDAU_ASSERT(own != node.advertised.end());
-    if (!session_)
-        session_ = std::make_unique<client::Session>(shard_, connector_,
-                                                     client::SessionOptions{{{own->host, own->port}}, cluster_timeout});
     if (!writer_) {
         const RemoteOptions& options = bucket_.options();
-        writer_.emplace(*session_, backup::Store{&options.store, options.key_prefix}, options.requests, owner,
+        writer_.emplace(client_.session, backup::Store{&options.store, options.key_prefix}, options.requests, owner,
                         node_.cluster_id());
         log::info("this broker writes the backups of the cluster, as {}", owner);
     }
@@ -132,7 +122,7 @@ Task<backup::RoundReport> Backups::run_round(TopicId owner) {
     return writer_->run_round({.list_topics = list_topics,
                                .rule_of = [this](const std::string& topic) { return rule_of(topic); },
                                .deleted_segments = [this] { return deleted_segments(); },
-                               .is_still_writer = [this, owner] { return !is_closed_ && find_owner() == owner; },
+                               .is_still_writer = [this, owner] { return !scheduler_.is_stopped() && find_owner() == owner; },
                                .delete_delay_ms = delay_ms,
                                .time_for_packs = time_for_packs(interval_)});
 }
@@ -171,11 +161,10 @@ std::optional<backup::DeletedSegmentsByTopic> Backups::deleted_segments() const 
 }
 
 Task<void> Backups::close() {
-    is_closed_ = true;
-    changed_.notify_all();
-    if (session_) session_->close();
+    scheduler_.stop();
+    client_.session.close();
     if (writer_) writer_->close();
-    co_await tasks_.close();
+    co_await scheduler_.join();
 }
 
 }  // namespace moldau::remote

@@ -1,13 +1,14 @@
 #pragma once
 // Lets backup::Writer run its rounds, while this is the active broker with the lowest id among those with a store.
-// Owned by RemoteStorage; on the first shard.
+// Owned by the remote storage; on the first shard.
 
 #include <memory>
 #include <optional>
 #include <string>
 
+#include <moldau/background/duty.h>
+#include <moldau/background/scheduler.h>
 #include <moldau/backup/writer.h>
-#include <moldau/client/net_connector.h>
 
 #include "catalogue/feed.h"
 #include "store/bucket.h"
@@ -19,7 +20,7 @@ bool backs_up_records(const node::Node& node, const metadata::Image& image);
 
 class Backups {
  public:
-    Backups(runtime::Shard& shard, const node::Node& node, const Feed& feed, Bucket& bucket, BackupOptions options,
+    Backups(runtime::Shard& shard, const node::Node& node, const Feed& feed, Bucket& bucket, runtime::Transport& local,
             runtime::Duration interval);
 
     /// Lets the next backup come early, because the objects of a topic are useless without its entry.
@@ -33,7 +34,7 @@ class Backups {
     const backup::RoundReport& last_round() const { return report_; }
 
  private:
-    runtime::Task<void> run(runtime::Gate::Hold hold);
+    runtime::Task<void> run();
     /// Returns `nullopt` if another broker writes the backups, or nothing has ever needed the store.
     std::optional<TopicId> find_owner() const;
     runtime::Task<backup::RoundReport> run_round(TopicId owner);
@@ -46,16 +47,13 @@ class Backups {
     const Feed& feed_;
     Bucket& bucket_;
     const runtime::Duration interval_;
-    client::NetConnector connector_;
-    std::unique_ptr<client::Session> session_;
+    background::OwnClient client_;
     std::optional<backup::Writer> writer_;
     backup::RoundReport report_;
     std::optional<runtime::TimePoint> failing_since_;
     runtime::TimePoint overdue_at_ = runtime::never;  ///< of the round in progress
     bool has_changes_ = false;
-    bool is_closed_ = false;
-    runtime::Signal changed_{shard_};
-    runtime::Gate tasks_{shard_};
+    background::Scheduler scheduler_{shard_};
 };
 
 }  // namespace moldau::remote

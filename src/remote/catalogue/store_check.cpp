@@ -13,21 +13,21 @@ using runtime::Task;
 StoreCheck::StoreCheck(runtime::Shard& shard, const node::Node& node, const Feed& feed, Bucket& bucket,
                        runtime::Duration interval)
     : shard_(shard), node_(node), feed_(feed), bucket_(bucket), interval_(interval) {
-    runtime::spawn(shard_, keep_marker(tasks_.enter()));
+    scheduler_.spawn(keep_marker());
 }
 
 // It looks again in each round, because the operator may mount the right share meanwhile.
-Task<void> StoreCheck::keep_marker([[maybe_unused]] runtime::Gate::Hold hold) {
-    for (bool has_failed = false; !is_closed_;) {
+Task<void> StoreCheck::keep_marker() {
+    for (bool has_failed = false; !scheduler_.is_stopped();) {
         if (feed_.is_loaded() && feed_.newest_copies(1).empty()) {
             Result<> marked = co_await bucket_.find_marker(shard_, feed_.owner(), node_.options().id);
             // SeaweedFS creates a missing bucket at the first write.
             if (!marked) marked = co_await bucket_.write_marker(shard_, feed_.owner());
-            if (!std::exchange(has_failed, !marked) && !marked && !is_closed_)
+            if (!std::exchange(has_failed, !marked) && !marked && !scheduler_.is_stopped())
                 log::warn("the cluster's first copy waits until this broker reaches the store: {}",
                           marked.error().message);
         }
-        if (!is_closed_) co_await changed_.wait(runtime::after(shard_.now(), interval_));
+        co_await scheduler_.wait(runtime::after(shard_.now(), interval_));
     }
 }
 
@@ -69,9 +69,7 @@ Task<Result<>> StoreCheck::confirm_markers() {
 }
 
 Task<void> StoreCheck::close() {
-    is_closed_ = true;
-    changed_.notify_all();
-    co_await tasks_.close();
+    co_await scheduler_.join();
 }
 
 }  // namespace moldau::remote

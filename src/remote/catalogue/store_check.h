@@ -6,6 +6,8 @@
 
 #include <vector>
 
+#include <moldau/background/scheduler.h>
+
 #include "catalogue/feed.h"
 #include "store/bucket.h"
 
@@ -20,7 +22,7 @@ class StoreCheck {
                runtime::Duration interval);
 
     /// Reports that the catalogue may be loaded now.
-    void on_loading() { changed_.notify_all(); }
+    void on_loading() { scheduler_.wake(); }
     /// `earlier`: the newest copies of the partition, if it has any.
     runtime::Task<Result<>> confirm(std::vector<tiering::SegmentPtr> earlier);
     /// Returns true if the store has an object of one of `copies`.
@@ -28,7 +30,7 @@ class StoreCheck {
     runtime::Task<void> close();
 
  private:
-    runtime::Task<void> keep_marker(runtime::Gate::Hold hold);
+    runtime::Task<void> keep_marker();
     runtime::Task<Result<>> confirm_markers();
 
     runtime::Shard& shard_;
@@ -36,9 +38,7 @@ class StoreCheck {
     const Feed& feed_;
     Bucket& bucket_;
     const runtime::Duration interval_;
-    bool is_closed_ = false;
-    runtime::Signal changed_{shard_};
-    runtime::Gate tasks_{shard_};
+    background::Scheduler scheduler_{shard_};
 };
 
 }  // namespace moldau::remote

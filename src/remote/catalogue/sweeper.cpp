@@ -20,19 +20,19 @@ constexpr runtime::Duration first_sweep_interval = std::chrono::seconds(1);
 }  // namespace
 
 void Sweeper::on_deleted(TopicId topic) {
-    if (is_closed_) return;
+    if (scheduler_.is_stopped()) return;
     deleted_at_[topic] = shard_.now();
     has_new_ = true;
-    changed_.notify_all();
-    if (!std::exchange(is_running_, true)) runtime::spawn(shard_, run(tasks_.enter()));
+    scheduler_.wake();
+    if (!std::exchange(is_running_, true)) scheduler_.spawn(run());
 }
 
-Task<void> Sweeper::run([[maybe_unused]] runtime::Gate::Hold hold) {
-    while (!is_closed_ && !deleted_at_.empty()) {
+Task<void> Sweeper::run() {
+    while (!scheduler_.is_stopped() && !deleted_at_.empty()) {
         has_new_ = false;
         runtime::Duration pause = interval_;
         // on_deleted() only adds entries meanwhile.
-        for (auto each = deleted_at_.begin(); each != deleted_at_.end() && !is_closed_;) {
+        for (auto each = deleted_at_.begin(); each != deleted_at_.end() && !scheduler_.is_stopped();) {
             const runtime::Duration age = shard_.now() - each->second;
             const Result<> swept = co_await sweep(each->first, age < time_for_own_share);
             pause = std::min(pause, std::max(age, first_sweep_interval));
@@ -40,7 +40,7 @@ Task<void> Sweeper::run([[maybe_unused]] runtime::Gate::Hold hold) {
                                  feed_.segments_of(each->first, false).empty();
             each = is_done ? deleted_at_.erase(each) : std::next(each);
         }
-        if (!is_closed_ && !has_new_) co_await changed_.wait(runtime::after(shard_.now(), pause));
+        if (!has_new_) co_await scheduler_.wait(runtime::after(shard_.now(), pause));
     }
     is_running_ = false;
 }
@@ -56,9 +56,7 @@ Task<Result<>> Sweeper::sweep(TopicId topic, bool only_led) {
 }
 
 Task<void> Sweeper::close() {
-    is_closed_ = true;
-    changed_.notify_all();
-    co_await tasks_.close();
+    co_await scheduler_.join();
 }
 
 }  // namespace moldau::remote

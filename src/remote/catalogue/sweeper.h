@@ -6,6 +6,8 @@
 
 #include <map>
 
+#include <moldau/background/scheduler.h>
+
 #include "catalogue/feed.h"
 
 namespace moldau::remote {
@@ -19,7 +21,7 @@ class Sweeper {
     runtime::Task<void> close();
 
  private:
-    runtime::Task<void> run(runtime::Gate::Hold hold);
+    runtime::Task<void> run();
     runtime::Task<Result<>> sweep(TopicId topic, bool only_led);
 
     runtime::Shard& shard_;
@@ -28,9 +30,7 @@ class Sweeper {
     std::map<TopicId, runtime::TimePoint> deleted_at_;
     bool has_new_ = false;  ///< since the round has begun
     bool is_running_ = false;
-    bool is_closed_ = false;
-    runtime::Signal changed_{shard_};
-    runtime::Gate tasks_{shard_};
+    background::Scheduler scheduler_{shard_};
 };
 
 }  // namespace moldau::remote

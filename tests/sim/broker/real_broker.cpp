@@ -1,22 +1,14 @@
 #include "real_broker.h"
 
-#include <array>
-
 #include <fmt/format.h>
 
-#include <moldau/api/api_service.h>
-#include <moldau/balance/balancer.h>
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
+#include <moldau/broker/broker.h>
 #include <moldau/metadata/feature_levels.h>
 #include <moldau/metadata/tables.h>
-#include <moldau/mirror/mirrors.h>
-#include <moldau/net/server.h>
-#include <moldau/node/node.h>
 #include <moldau/protocol/writer.h>
 #include <moldau/raft/format.h>
-#include <moldau/remote/remote_storage.h>
-#include <moldau/tables/tables.h>
 
 #include "tiered/store.h"
 
@@ -25,7 +17,6 @@ namespace {
 
 using runtime::Task;
 
-constexpr runtime::Duration drain_time = std::chrono::seconds(5);
 constexpr std::uint16_t controller_port = 9093;
 /// Several make a segment, and some batches are larger.
 constexpr std::size_t piece_bytes = 6'000;
@@ -78,44 +69,32 @@ void format_second_directory(runtime::Disk& disk, const BrokerStart& start) {
     MOLDAU_ASSERT(written);
 }
 
-class RealBroker final : public BrokerProcess {
+class RealBroker final : public BrokerProcess, broker::Host {
  public:
     explicit RealBroker(const BrokerStart& start)
-        : world_(start.world),
-          endpoint_(start.endpoint),
+        : first_(start.world.shard(0)),
           exited_(start.exited),
-          node_(world_, options_of(start), &start.control),
-          services_(node_, world_.shards, authorizer_),
-          server_(world_, services(), server_options()),
-          control_{&start.control},
-          controller_services_(node_, control_, authorizer_),
-          controller_server_({world_.disk, world_.transport, control_}, {&controller_services_.on_shard(0)},
-                             server_options()),
-          mirrors_(mirror::make_mirrors(world_, node_, {.round_interval = std::chrono::seconds(1)})),
           store_(start.store),
-          writes_backups_(start.max_pack_bytes > 0),
           lake_(start.lake),
-          stop_(world_.shard(0)) {
-        if (store_)
-            remote_ = remote::make_remote_storage(world_, node_,
-                                                  {*store_, "", *store_, *store_, piece_bytes, start.max_pack_bytes});
-        if (!start.voters.empty()) format_member(world_.disk, start);
-        if (start.has_second_directory) format_second_directory(world_.disk, start);
-        world_.shard(0).post([this] { runtime::spawn(world_.shard(0), live(*this)); });
-        static_cast<SimShard&>(start.control).check_regularly([this] { node_.check_invariants(); });
+          broker_(start.world, start.control, options_of(start)) {
+        if (!start.voters.empty()) format_member(start.world.disk, start);
+        if (start.has_second_directory) format_second_directory(start.world.disk, start);
+        first_.post([this] { runtime::spawn(first_, live()); });
+        static_cast<SimShard&>(start.control).check_regularly([this] { broker_.node().check_invariants(); });
     }
 
     void stop() override {
-        world_.shard(0).post([this] { begin_stop(); });
+        first_.post([this] { broker_.stop(); });
     }
 
     std::optional<ProcessStatus> status() override {
-        if (!serving_ || stopping_) return std::nullopt;
-        return ProcessStatus{node_.view(world_.shard(0)).image, node_.controller().leader().id, node_.is_recovering()};
+        if (!broker_.is_serving()) return std::nullopt;
+        node::Node& node = broker_.node();
+        return ProcessStatus{node.view(first_).image, node.controller().leader().id, node.is_recovering()};
     }
 
  private:
-    static node::NodeOptions options_of(const BrokerStart& start) {
+    static node::NodeOptions node_options_of(const BrokerStart& start) {
         node::NodeOptions options;
         options.id = start.id;
         options.metadata_dir = data_directory;
@@ -138,117 +117,46 @@ class RealBroker final : public BrokerProcess {
             }
         }
         options.file = start.settings;
+        if (start.store && start.max_pack_bytes == 0) options.file["moldau.remote.backup.interval.ms"] = "0";
         if (start.lake) options.further_features.emplace_back(metadata::tables_feature);
         options.format_if_empty = start.voters.empty();
         return options;
     }
 
-    net::ServerOptions server_options() const {
+    static broker::Options options_of(const BrokerStart& start) {
+        broker::Options options{.node = node_options_of(start),
+                                .mirrors = {.round_interval = std::chrono::seconds(1)},
+                                .has_balancer = start.settings.contains("moldau.balance.enable")};
+        for (const metadata::Endpoint& each : options.node.controller_endpoints)
+            options.listeners.push_back({each.name, {each.host, each.port}, true});
+        for (const metadata::Endpoint& each : options.node.advertised)
+            options.listeners.push_back({each.name, {each.host, each.port}});
         const metadata::Image no_image;
-        return {.max_connections = static_cast<std::size_t>(node_.config(no_image).broker().max_connections)};
+        options.server.max_connections = metadata::ConfigView(no_image, start.id, start.settings).broker().max_connections;
+        options.controller_server = options.server;
+        if (StoreAccess* store = start.store.get())
+            options.remote.emplace(*store, "", *store, *store, piece_bytes, start.max_pack_bytes);
+        const auto reader = [last = start.world.shards.back()]() -> runtime::Shard& { return *last; };
+        if (LakeAccess* lake = start.lake.get()) options.tables = {lake, lake->surroundings(), lake, 2, reader};
+        return options;
     }
 
-    std::vector<net::Service*> services() {
-        std::vector<net::Service*> all;
-        all.reserve(world_.shards.size());
-        for (unsigned i = 0; i < world_.shards.size(); ++i) all.push_back(&services_.on_shard(i));
-        return all;
+    void on_start_failure(const Error& error) override { log::error("the broker does not start: {}", error.message); }
+
+    Task<> live() {
+        using Cause = broker::Ending::Cause;
+        const broker::Ending ending = co_await broker_.run(*this);
+        exited_(ending.cause == Cause::start_failed ? Exit::not_started
+                : ending.cause == Cause::failed     ? Exit::failed
+                : ending.is_clean                   ? Exit::clean
+                                                    : Exit::unclean);
     }
 
-    void begin_stop() {
-        stopping_ = true;
-        node_.interrupt();
-        stop_.notify_all();
-    }
-
-    Task<Result<>> open_controller() {
-        return runtime::call_on(world_.shard(0), *control_[0], [this]() -> Result<> {
-            if (!node_.options().is_controller) return {};
-            const auto bound = controller_server_.listen("CONTROLLER", {endpoint_.host, controller_port});
-            if (!bound) return std::unexpected(bound.error());
-            controller_server_.accept();
-            return {};
-        });
-    }
-
-    Task<Result<>> start() {
-        if (auto started = co_await node_.start(); !started) co_return started;
-        if (auto open = co_await open_controller(); !open) co_return open;
-        if (auto joined = co_await node_.join(); !joined) co_return joined;
-        if (remote_) remote_->start();
-        for (const metadata::Endpoint& listener : node_.options().advertised)
-            if (auto bound = server_.listen(listener.name, {listener.host, listener.port}); !bound)
-                co_return std::unexpected(std::move(bound).error());
-        if (auto unfenced = co_await node_.unfence(); !unfenced) co_return unfenced;
-        server_.accept();
-        if (writes_backups_) remote_->start_backups({world_.transport});
-        if (node_.options().is_broker) mirrors_->start(world_.transport);
-        if (node_.options().is_broker && node_.options().file.contains("moldau.balance.enable"))
-            balancer_->start(world_.transport);
-        if (lake_ && node_.options().is_broker) start_tables();
-        serving_ = true;
-        co_return Result<>{};
-    }
-
-    void start_tables() {
-        const auto reader = [this]() -> runtime::Shard& { return *world_.shards.back(); };
-        tables_ = tables::start_tables(
-            world_.shard(0), node_,
-            {lake_.get(), lake_->surroundings(), lake_.get(), 2, reader, world_.transport, {endpoint_, {}}});
-    }
-
-    static Task<> live(RealBroker& self) {
-        self.node_.on_failure([&self](const Error& error) {
-            log::error("the broker cannot go on: {}", error.message);
-            self.failed_ = true;
-            self.begin_stop();
-        });
-        if (const Result<> started = co_await self.start(); !started && !self.stopping_) {
-            log::error("the broker does not start: {}", started.error().message);
-            self.started_ = false;
-            self.stopping_ = true;
-        }
-        while (!self.stopping_) co_await self.stop_.wait();
-        co_await self.mirrors_->stop();
-        co_await self.balancer_->stop();
-        if (self.tables_) co_await self.tables_->stop();
-        co_await self.node_.leave();
-        if (self.remote_) co_await self.remote_->stop();
-        co_await self.node_.stop_coordinating();
-        co_await self.server_.stop(runtime::after(self.world_.shard(0).now(), drain_time));
-        const bool clean = co_await self.node_.stop();
-        runtime::Shard& first = self.world_.shard(0);
-        co_await runtime::run_on(first, *self.control_[0], [&self, until = runtime::after(first.now(), drain_time)] {
-            return self.controller_server_.stop(until);
-        });
-        self.exited_(!self.started_ ? Exit::not_started
-                     : self.failed_ ? Exit::failed
-                     : clean        ? Exit::clean
-                                    : Exit::unclean);
-    }
-
-    runtime::World world_;
-    const runtime::Endpoint endpoint_;
-    std::function<void(Exit)> exited_;
-    api::AllowAll authorizer_;
-    node::Node node_;
-    api::ApiServices services_;
-    net::Server server_;
-    const std::array<runtime::Shard*, 1> control_;
-    api::ApiServices controller_services_;
-    net::Server controller_server_;
-    std::unique_ptr<mirror::Mirrors> mirrors_;
-    std::shared_ptr<StoreAccess> store_;
-    const bool writes_backups_;
-    std::unique_ptr<remote::RemoteStorage> remote_;
-    std::unique_ptr<balance::Balancer> balancer_ = balance::make_balancer(world_.shard(0), node_);
-    std::shared_ptr<LakeAccess> lake_;
-    std::unique_ptr<tables::Tables> tables_;
-    runtime::Signal stop_;
-    bool serving_ = false;
-    bool stopping_ = false;
-    bool failed_ = false;
-    bool started_ = true;
+    runtime::Shard& first_;
+    const std::function<void(Exit)> exited_;
+    const std::shared_ptr<StoreAccess> store_;
+    const std::shared_ptr<LakeAccess> lake_;
+    broker::Broker broker_;
 };
 
 }  // namespace

@@ -1,6 +1,6 @@
 #pragma once
-// The shipped broker in the simulated world: node, API and servers wired as app wires them, with settings drawn from
-// the seed that bring the limits near.
+// The shipped broker in the simulated world: broker::Broker, as app runs it, with settings drawn from the
+// seed that bring the limits near.
 
 #include "scenario.h"
 

@@ -1,0 +1,33 @@
+#pragma once
+// Runs the tasks of a service, lets them wait for their next turn, and ends them. Owned by the service; on one shard.
+
+#include <moldau/runtime/async.h>
+
+namespace moldau::background {
+
+class Scheduler {
+ public:
+    explicit Scheduler(runtime::Shard& shard) : shard_(shard), changed_(shard), tasks_(shard) {}
+
+    /// Starts a task that join() waits for. Requires: it ends soon once is_stopped().
+    void spawn(runtime::Task<void> task);
+
+    /// Completes with false at `deadline` or once stopped, and with true after wake().
+    runtime::Task<bool> wait(runtime::TimePoint deadline = runtime::never);
+    /// Ends the current waits. Later ones are not affected.
+    void wake() { changed_.notify_all(); }
+
+    /// Ends the current and all later waits.
+    void stop();
+    bool is_stopped() const { return is_stopped_; }
+    /// Stops, and waits for the tasks.
+    runtime::Task<void> join();
+
+ private:
+    runtime::Shard& shard_;
+    bool is_stopped_ = false;
+    runtime::Signal changed_;
+    runtime::Gate tasks_;
+};
+
+}  // namespace moldau::background
