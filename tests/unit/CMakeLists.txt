@@ -21,7 +21,7 @@ function(moldau_unit_test module)
 endfunction()
 
 foreach(module IN ITEMS base schema parquet iceberg protocol metrics runtime http storage raft config security tls objects lake tiering metadata telemetry controller replication share coordinator
-        net node monitor api posix client declared backup mirror balance registry console cli app)
+        net node monitor api posix client declared backup background mirror balance registry console cli app)
   add_subdirectory(${module})
 endforeach()
 
