@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Upgrades an earlier release's directory and cluster, and restores its store. MOLDAU_BEFORE names its binary."""
+"""Upgrades the last release's directory and cluster, and restores its store. MOLDAU_BEFORE names another binary."""
 
 import json
 import os
@@ -13,6 +13,7 @@ import verifiable
 
 # isort: split
 import backups
+import last_release
 import moldau_broker
 import processes
 import secured
@@ -23,10 +24,9 @@ from mirrors import ANY_LOOPBACK_PORT, Site
 from object_stores import directory_settings
 from schema_registry import Registry, avro_record
 
-BEFORE = os.environ.get("MOLDAU_BEFORE")
+BEFORE = last_release.binary()
 
 
-@unittest.skipUnless(BEFORE, "MOLDAU_BEFORE is not set")
 class DirectoryTest(unittest.TestCase):
     RECORDS = tiers.values(0, 2000)
 
@@ -75,7 +75,6 @@ class DirectoryTest(unittest.TestCase):
         self.upgrade_after(moldau_broker.MoldauBroker.kill)
 
 
-@unittest.skipUnless(BEFORE, "MOLDAU_BEFORE is not set")
 class UpgradeTest(rig.FaultTest):
     def upgrade(self, cluster, producer):
         for node in cluster.nodes:
@@ -95,7 +94,6 @@ class UpgradeTest(rig.FaultTest):
         self.run_faults(self.upgrade, program=MoldauProgram(BEFORE), overrides=rig.SHORT_SESSIONS)
 
 
-@unittest.skipUnless(BEFORE, "MOLDAU_BEFORE is not set")
 class MirrorTest(unittest.TestCase):
     def test_mirror_goes_on_while_its_cluster_upgrades(self):
         source = self.enterContext(moldau_broker.MoldauBroker(overrides=ANY_LOOPBACK_PORT, executable=BEFORE))
@@ -122,7 +120,6 @@ class MirrorTest(unittest.TestCase):
         self.assertEqual(b.read("t"), ["1", "2", "3"])
 
 
-@unittest.skipUnless(BEFORE, "MOLDAU_BEFORE is not set")
 class StoreTest(unittest.TestCase):
     RECORDS = tiers.values(0, 2000)
     GROUP = "readers\u00a0"

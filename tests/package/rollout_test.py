@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
 """Producers hardly notice a rollout or a growth of the chart, although name servers keep the former addresses of pods.
 
-With MOLDAU_BEFORE, the binary of an earlier commit, each release begins with that commit's image and chart.
+Each release begins with the image and chart of Moldau's last release, or of the binary that MOLDAU_BEFORE names.
 """
 
-import os
 import pathlib
 import re
 import subprocess
@@ -18,12 +17,12 @@ from releases import RELEASE
 import apache_kafka
 import client_packages
 import containers
+import last_release
 import processes
 import soak
 
 PRODUCERS = pathlib.Path(__file__).resolve().parent / "producers"
 TOPIC, PARTITIONS = "steady", 8
-BEFORE = os.environ.get("MOLDAU_BEFORE")
 commands = {}
 
 
@@ -31,10 +30,10 @@ def install(images):
     classes = apache_kafka.class_path(PRODUCERS / "java")
     commands["java"] = apache_kafka.java_command("moldau.kubernetes.SteadyProducer", classes=classes)
     commands["librdkafka"] = [client_packages.python("librdkafka"), PRODUCERS / "steady_producer.py"]
-    if BEFORE:
-        commit = re.search(r"commit (\w+)", subprocess.check_output([BEFORE, "version"], text=True))[1]
-        sources = export_commit(commit, images.parent / "before")
-        containers.build_image(images / "before.tar", "localhost/moldau:before", sources, BEFORE)
+    before = last_release.binary()
+    commit = re.search(r"commit (\w+)", subprocess.check_output([before, "version"], text=True))[1]
+    sources = export_commit(commit, images.parent / "before")
+    containers.build_image(images / "before.tar", "localhost/moldau:before", sources, before)
 
 
 def setUpModule():
@@ -86,18 +85,14 @@ class RolloutTest(releases.RunningRelease):
 
     def check_lifecycle(self, values, settings):
         flags = ("--values", values, "--set", r"config.moldau\.shards=1")
-        if BEFORE:
-            former = releases.api.folder / "before/packaging/helm/moldau"
-            self.helm("install", *flags, "--set", "image.tag=before", chart=former)
-        else:
-            self.helm("install", *flags)
+        former = releases.api.folder / "before/packaging/helm/moldau"
+        self.helm("install", *flags, "--set", "image.tag=before", chart=former)
         self.wait_for_rollout()
         self.moldau("topic", "create", TOPIC, "--partitions", PARTITIONS)
         self.start_producers(settings)
-        if BEFORE:
-            self.helm("upgrade", "--reuse-values")
-            self.finish_rollout()
-            self.longest_waits("upgrade")
+        self.helm("upgrade", "--reuse-values")
+        self.finish_rollout()
+        self.longest_waits("upgrade")
 
         self.kubectl("rollout", "restart", "statefulset", f"--selector=app.kubernetes.io/instance={RELEASE}")
         self.finish_rollout()
