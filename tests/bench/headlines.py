@@ -14,6 +14,9 @@ ROWS = (
     ("pinned", "Java's consumer, 1 KiB, hot", "Java's consumer"),
     ("pinned", "acks=all, 4 producers with one each", "single records of 4 producers, acks=all"),
 )
+SINGLE_RECORD = "acks=all, one in flight"
+# The rows of one node that the README needs, by the names that ./dev bench takes.
+PINNED_ROWS = ["start", SINGLE_RECORD, *(row for section, row, _ in ROWS if section == "pinned")]
 
 
 def numbers_in(cell):
@@ -48,7 +51,7 @@ def update(readme, results):
         "idles in {:.0f} MB and starts in {:.0f} ms": (figure(*memory, MOLDAU), 1000 * figure(*start, MOLDAU)),
         "Kafka needs {:.0f} MB and {:.1f} s": (figure(*memory, KAFKA), figure(*start, KAFKA)),
         "{:.0f} times Kafka's syncs": (figure("keyed", "steady: syncs", RATIO),),
-        "takes {:.2f} times as long": (figure("pinned", "acks=all, one in flight", RATIO),),
+        "takes {:.2f} times as long": (figure("pinned", SINGLE_RECORD, RATIO),),
     }
     for phrase, values in phrases.items():
         readme = replace_once(re.sub("{.*?}", "[0-9.]+", phrase), phrase.format(*values), readme)

@@ -93,11 +93,11 @@ def race(table, title, racers, rounds, seconds, rate, rows, run=Racer.run):
         table.row(f"{title}: {row}", unit, figures)
 
 
-def measure(table, names, rounds, directory, quick=False):
+def measure(table, names, rounds, directory, quick=False, only_headlines=False):
     seconds = 1 if quick else ROUND_S
     with contextlib.ExitStack() as stack:
         racers = [Racer(name, directory, stack) for name in names]
-        for partitions in PARTITIONS[:1] if quick else PARTITIONS:
+        for partitions in PARTITIONS[:1] if quick or only_headlines else PARTITIONS:
             for racer in racers:
                 racer.create(partitions)
                 racer.warm_up(seconds)
@@ -111,7 +111,7 @@ def measure(table, names, rounds, directory, quick=False):
                 table.row("steady: resident, one node", "MB", memory)
         for racer in racers:
             racer.check_nobody_was_fenced()
-    if "moldau" in names:
+    if "moldau" in names and not only_headlines:
         with contextlib.ExitStack() as stack:
             racer = Racer("moldau", directory, stack, overrides={"moldau.shards": 16})
             racer.create(PARTITIONS[0])
