@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""tidy.py <build directory> <file …>: runs clang-tidy on these sources and headers alone.
+"""Runs clang-tidy on the named sources and headers alone.
 
 Most of its time goes to the includes, so it reads together the sources that the build compiles as one unit. A unit that
 has passed is remembered by the content of all that it reads, in a cache that all checkouts share.
 """
 
+import argparse
 import concurrent.futures
 import functools
 import hashlib
@@ -54,8 +55,17 @@ def run_tidy(build: str, chosen: set[str], source: str) -> bool:
     return subprocess.run(command, check=False).returncode == 0
 
 
-def check_unit(build: str, chosen: set[str], settings: str, unit: Unit) -> bool:
-    inputs = sorted(f"{file_digest(path)} {path} {path in chosen}" for path in inputs_of(unit))
+def changed_since(commit: str) -> set[str]:
+    """Returns the files that differ from `commit`, committed or not."""
+    names = subprocess.check_output(["git", "diff", "--name-only", "--no-renames", commit], cwd=ROOT, text=True)
+    return {str(ROOT / name) for name in names.splitlines()}
+
+
+def check_unit(build: str, chosen: set[str], changed: set[str] | None, settings: str, unit: Unit) -> bool:
+    paths = inputs_of(unit)
+    if changed is not None and not paths & changed:
+        return True
+    inputs = sorted(f"{file_digest(path)} {path} {path in chosen}" for path in paths)
     mark = CACHE / digest("\n".join([settings, unit["command"], *inputs]).encode())
     if not mark.exists() and not run_tidy(build, chosen, unit["file"]):
         return False
@@ -64,18 +74,31 @@ def check_unit(build: str, chosen: set[str], settings: str, unit: Unit) -> bool:
 
 
 def main() -> None:
-    build, *names = sys.argv[1:]
-    chosen = {str(ROOT / name) for name in names}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--since", metavar="COMMIT", help="only files that have changed since, or whose headers have")
+    parser.add_argument("build", help="the directory with compile_commands.json")
+    parser.add_argument("files", nargs="+")
+    arguments = parser.parse_args()
+    build = arguments.build
+    chosen = {str(ROOT / name) for name in arguments.files}
+    changed = changed_since(arguments.since) if arguments.since else None
+    if changed is not None:
+        # A source that is not linted does not count, although it shares a unit with some that are.
+        changed = {path for path in changed if path in chosen or not path.endswith(".cpp")}
+        if any(path.endswith(".clang-tidy") for path in changed):
+            changed = None
     commands = json.loads(pathlib.Path(build, "compile_commands.json").read_text())
     units = [unit for unit in commands if sources_of(unit) & chosen]
     # For sources outside this build, such as fuzz targets, clang-tidy guesses the options.
     others = {path for path in chosen if path.endswith(".cpp")}.difference(*map(sources_of, units))
+    if changed is not None and not any(path.endswith(".h") for path in changed):
+        others &= changed
     configurations = subprocess.check_output(["git", "ls-files", "*.clang-tidy"], cwd=ROOT, text=True).split()
     version = subprocess.check_output([TIDY, "--version"], text=True).splitlines()[0]
     settings = version + "".join(file_digest(str(ROOT / name)) for name in [__file__, *configurations])
     CACHE.mkdir(parents=True, exist_ok=True)
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as threads:
-        results = [threads.submit(check_unit, build, chosen, settings, unit) for unit in units]
+        results = [threads.submit(check_unit, build, chosen, changed, settings, unit) for unit in units]
         results += [threads.submit(run_tidy, build, chosen, source) for source in sorted(others)]
     sys.exit(0 if all(result.result() for result in results) else 1)
 

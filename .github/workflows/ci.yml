@@ -11,6 +11,13 @@ permissions:
 
 jobs:
   test:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {name: ci, command: .ci/run}
+          - {name: sanitizers, command: ./dev test asan}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
@@ -20,32 +27,29 @@ jobs:
     env:
       XDG_CACHE_HOME: /cache
       CCACHE_MAXSIZE: 2G
+      MOLDAU_NO_SKIPS: 1
     steps:
-      - name: Install Git and the toolchains of the clients
+      - name: Install Git
         run: |
           apt-get update -q
-          apt-get install -y -q --no-install-recommends ca-certificates git zstd procps default-jdk-headless maven
+          apt-get install -y -q --no-install-recommends ca-certificates git zstd procps
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # the linters compare with an old commit
           persist-credentials: false
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: examples/go/go.mod
-          cache: false
       - uses: actions/cache/restore@v6
         with:
           path: /cache
-          key: ci-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: ci-
-      - run: .ci/run
+          key: ${{ matrix.name }}-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: ${{ matrix.name }}-
+      - run: ${{ matrix.command }}
       # Also after a failed test, because the next run compiles nearly the same.
       - uses: actions/cache/save@v6
         if: ${{ !cancelled() }}
         with:
           path: /cache
-          key: ci-${{ github.run_id }}-${{ github.run_attempt }}
+          key: ${{ matrix.name }}-${{ github.run_id }}-${{ github.run_attempt }}
 
   # These two run for each push, so that a tag needs no build that was never tried.
   packages:

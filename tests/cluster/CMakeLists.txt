@@ -20,7 +20,7 @@ file(GLOB tests CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_test.py")
 list(FILTER tests EXCLUDE REGEX "/system_[^/]*$")  # They need Java and Apache Kafka's jars.
 foreach(test IN LISTS tests)
   get_filename_component(name "${test}" NAME_WE)
-  add_test(NAME cluster.${name} COMMAND "${Python3_EXECUTABLE}" "${test}")
+  add_test(NAME cluster.${name} COMMAND "${Python3_EXECUTABLE}" "${test}" -v)
   set_tests_properties(cluster.${name} PROPERTIES TIMEOUT 300 LABELS cluster SKIP_REGULAR_EXPRESSION "OK \\(skipped="
     RESOURCE_LOCK cluster COST 100  # One at a time, from the start, beside the other tests.
     ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>;CLUSTER_LOAD=$<TARGET_FILE:cluster_load>;MOLDAU_SHARDS=2")

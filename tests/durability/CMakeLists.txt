@@ -16,12 +16,12 @@ set(images 12)
 if(MOLDAU_SANITIZE)
   set(images 4)
 endif()
-add_test(NAME durability.crash_images COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/crash_images_test.py")
+add_test(NAME durability.crash_images COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/crash_images_test.py" -v)
 set_tests_properties(durability.crash_images PROPERTIES TIMEOUT 300
   ENVIRONMENT "MOLDAU_SANITIZE=${MOLDAU_SANITIZE};MOLDAU_IMAGES=${images};MOLDAU=$<TARGET_FILE:moldau>;MOLDAU_RECORDED=$<TARGET_FILE:moldau_recorded>;CRASH_IMAGE=$<TARGET_FILE:crash_image>;INTEGRATION_CLIENT=$<TARGET_FILE:integration_client>")
 
-add_test(NAME durability.damage COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/damage_test.py")
+add_test(NAME durability.damage COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/damage_test.py" -v)
 set_tests_properties(durability.damage PROPERTIES TIMEOUT 300 ENVIRONMENT "MOLDAU_SANITIZE=${MOLDAU_SANITIZE};MOLDAU=$<TARGET_FILE:moldau>")
 
-add_test(NAME durability.journal COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/journal_test.py")
+add_test(NAME durability.journal COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/journal_test.py" -v)
 set_tests_properties(durability.journal PROPERTIES TIMEOUT 300 ENVIRONMENT "MOLDAU_SANITIZE=${MOLDAU_SANITIZE};MOLDAU=$<TARGET_FILE:moldau>")

@@ -1,6 +1,7 @@
 # Bytes that Apache Kafka's own classes wrote; README.md says how the files are made.
 include(GoogleTest)
 moldau_compile_quickly()
+set_directory_properties(PROPERTIES LABELS basic)
 
 add_executable(messages_golden_test messages_golden_test.cpp tables_golden_test.cpp)
 target_compile_definitions(messages_golden_test PRIVATE GOLDEN_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}")

@@ -41,7 +41,7 @@ if(TARGET moldau)
       if(name MATCHES "^(rules|sign_on|tenants)_test$" AND shards EQUAL 1)
         continue()
       endif()
-      add_test(NAME integration.${name}.${shards}_shards COMMAND "${Python3_EXECUTABLE}" "${test}")
+      add_test(NAME integration.${name}.${shards}_shards COMMAND "${Python3_EXECUTABLE}" "${test}" -v)
       set_tests_properties(integration.${name}.${shards}_shards PROPERTIES TIMEOUT ${timeout}
         SKIP_REGULAR_EXPRESSION "OK \\(skipped="
         LABELS "integration;$<$<EQUAL:${shards},4>:threads>"

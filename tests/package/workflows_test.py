@@ -16,7 +16,7 @@ from apache_kafka import Unavailable
 from moldau_broker import ROOT
 
 WORKFLOWS = ROOT / ".github/workflows"
-FIRST_ON_NODE_24 = {"checkout": 5, "setup-go": 6, "cache": 5, "upload-artifact": 6, "download-artifact": 7}
+FIRST_ON_NODE_24 = {"checkout": 5, "cache": 5, "upload-artifact": 6, "download-artifact": 7}
 
 
 class WorkflowsTest(unittest.TestCase):
@@ -33,6 +33,11 @@ class WorkflowsTest(unittest.TestCase):
         used = re.findall(r"uses: actions/([\w-]+)\S*@v(\d+)", text)
         self.assertEqual(dict(used).keys(), FIRST_ON_NODE_24.keys())
         self.assertEqual([name for name, version in used if int(version) < FIRST_ON_NODE_24[name]], [])
+
+    def test_sanitizers_have_a_job_in_which_a_skip_fails(self):
+        job = yaml.safe_load((WORKFLOWS / "ci.yml").read_text())["jobs"]["test"]
+        self.assertIn("./dev test asan", [each["command"] for each in job["strategy"]["matrix"]["include"]])
+        self.assertTrue(job["env"]["MOLDAU_NO_SKIPS"])
 
     def test_push_builds_for_debian_13_and_arm64(self):
         jobs = yaml.safe_load((WORKFLOWS / "ci.yml").read_text())["jobs"]

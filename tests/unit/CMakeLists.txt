@@ -3,6 +3,7 @@
 # THREADS: it runs more than one thread; the target `threads` builds all such, and what runs them bears that label.
 include(GoogleTest)
 moldau_compile_quickly()
+set_directory_properties(PROPERTIES LABELS basic)
 # A module's tests compile as one unit, because each unit compiles the common templates again.
 set(CMAKE_UNITY_BUILD ON)
 

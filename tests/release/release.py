@@ -1,0 +1,65 @@
+#!/usr/bin/env python3
+"""Runs all that a release must pass, in about three hours on two cores. A repeated call omits what has passed."""
+
+import argparse
+import os
+import pathlib
+import signal
+import sys
+
+from schedule import Kind, Ledger, Part, Runner
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+# The parts of a kind start in this order. An empty MOLDAU_SOAK drops the bounds on time, because other parts run too.
+PARTS = (
+    Part("build", Kind.PREPARES, "./dev setup --ci; ./dev build; tests/lib/last_release.py"),
+    Part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
+    Part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
+    Part("asan", Kind.WAITS, "./dev test asan; MOLDAU_SOAK_MINUTES=2 ./dev soak asan"),
+    Part("torture", Kind.WAITS, "./dev soak torture --minutes 5 --restarts 3"),
+    Part("packages", Kind.WAITS, "./dev package test; ./dev archive bookworm; ./dev docs site"),
+    Part("asan-build", Kind.COMPUTES, "./dev build asan"),
+    Part("lint", Kind.COMPUTES, "./dev lint full"),
+    Part("sim", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=4 ./dev soak sim requests"),
+    Part("fuzz", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=2 ./dev soak fuzz arm64"),
+    Part("tests", Kind.QUIET, "./dev soak tests"),
+    Part("bench", Kind.QUIET, "./dev bench readme"),
+)
+
+
+def main(arguments, parts=PARTS, root=ROOT):
+    """Returns the exit code: 0 only if the named parts, or else all, have passed on the present files."""
+    names = [part.name for part in parts]
+    listing = "\n".join(f"  {part.name:<12}{part.command}" for part in parts)
+    parser = argparse.ArgumentParser(
+        "./dev release", description=__doc__, epilog=f"parts:\n{listing}", formatter_class=argparse.RawTextHelpFormatter
+    )
+    parser.add_argument("--status", action="store_true", help="run nothing; say which parts have passed on which commit")
+    parser.add_argument("names", nargs="*", metavar="part", help="run only these, also if they have passed")
+    chosen = parser.parse_args(arguments)
+    if unknown := set(chosen.names) - set(names):
+        parser.error(f"no part is named {', '.join(sorted(unknown))}; there are: {', '.join(names)}")
+    wanted = [part for part in parts if not chosen.names or part.name in chosen.names]
+    ledger = Ledger(root, root / "build/parts")
+    if not chosen.status:
+        if ledger.differs_from("HEAD"):
+            parser.error("results belong to a commit; commit or remove the changes that `git status` shows")
+        try:
+            due = [part for part in wanted if chosen.names or not ledger.has_passed(part)]
+            Runner(ledger, len(os.sched_getaffinity(0))).run(due)
+        except KeyboardInterrupt:
+            print("Interrupted. The same command goes on from here.")
+        print()
+    for part in parts:
+        print(ledger.describe(part))
+    missing = [part.name for part in parts if not ledger.has_passed(part)]
+    print(f"A release still needs: {', '.join(missing)}" if missing else f"{ledger.head()[:8]} has passed all parts.")
+    return 1 if any(part.name in missing for part in wanted) else 0
+
+
+if __name__ == "__main__":
+    os.environ["MOLDAU_NO_SKIPS"] = "1"
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, signal.default_int_handler)
+    sys.exit(main(sys.argv[1:]))

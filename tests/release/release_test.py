@@ -1,0 +1,98 @@
+#!/usr/bin/env python3
+"""The release command with small parts in a repository of its own."""
+
+import contextlib
+import io
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+import unittest
+
+import release
+from schedule import Kind, Part
+
+
+def part(name, kind=Kind.COMPUTES, command="true"):
+    return Part(name, kind, f"echo {name} >> build/ran; {command}")
+
+
+class ReleaseTest(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.git("init")
+        self.first = self.commit(".gitignore", "build\n")
+
+    def git(self, *arguments):
+        command = ["git", "-C", self.root, "-c", "user.name=a", "-c", "user.email=a@example.org", *arguments]
+        return subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
+
+    def commit(self, name, text):
+        (self.root / name).write_text(text)
+        self.git("add", name)
+        self.git("commit", "--no-gpg-sign", "-m", name)
+        return self.git("rev-parse", "HEAD")[:8]
+
+    def release(self, parts, *arguments):
+        """Returns the exit code and the parts that ran, and keeps the output."""
+        ran = self.root / "build/ran"
+        ran.unlink(missing_ok=True)
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            code = release.main(arguments, parts, self.root)
+        self.output = output.getvalue()
+        return code, ran.read_text().split() if ran.exists() else []
+
+    def test_second_call_repeats_only_the_failed_part(self):
+        parts = [part("flaky", command="test -e build/fixed"), part("last", Kind.QUIET)]
+        self.assertEqual(self.release(parts), (1, ["flaky", "last"]))
+        self.assertRegex(self.output, f"flaky +failed on {self.first} .*build/parts/flaky.log")
+        (self.root / "build/fixed").touch()
+        self.assertEqual(self.release(parts), (0, ["flaky"]))
+        self.assertEqual(self.release(parts), (0, []))
+        self.assertEqual(self.release(parts, "last"), (0, ["last"]))
+
+    def test_new_commit_outdates_the_parts_unless_it_only_has_figures(self):
+        parts = [part("one")]
+        self.release(parts)
+        self.commit("README.md", "faster")
+        self.assertEqual(self.release(parts, "--status"), (0, []))
+        self.commit("code", "new")
+        self.assertEqual(self.release(parts, "--status"), (1, []))
+        self.assertRegex(self.output, f"one +passed on {self.first} .*have changed since")
+        self.assertEqual(self.release(parts), (0, ["one"]))
+
+    def test_uncommitted_file_is_refused(self):
+        (self.root / "code").touch()
+        with contextlib.redirect_stderr(io.StringIO()) as errors, self.assertRaises(SystemExit):
+            self.release([part("one")])
+        self.assertIn("commit or remove", errors.getvalue())
+
+    def test_part_does_not_pass_if_files_changed_while_it_ran(self):
+        parts = [part("one", command="touch code")]
+        self.release(parts)
+        (self.root / "code").unlink()
+        self.assertEqual(self.release(parts, "--status"), (1, []))
+
+    def test_failed_preparation_ends_the_run(self):
+        self.assertEqual(self.release([part("one"), part("build", Kind.PREPARES, "false")]), (1, ["build"]))
+
+    def test_waiting_and_computing_parts_run_at_once(self):
+        parts = [
+            part("build", Kind.PREPARES, "mkfifo build/meeting"),
+            part("waits", Kind.WAITS, "timeout 90 cat build/meeting"),
+            part("computes", Kind.COMPUTES, "timeout 90 tee build/meeting"),
+        ]
+        self.assertEqual(self.release(parts)[0], 0)
+
+    def test_interruption_ends_the_running_part_and_keeps_earlier_results(self):
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+        hangs = f"test -e build/fixed || {{ kill -INT {os.getpid()}; sleep 600; }}"
+        parts = [part("first"), part("hangs", Kind.QUIET, hangs), part("last", Kind.QUIET)]
+        self.assertEqual(self.release(parts), (1, ["first", "hangs"]))
+        (self.root / "build/fixed").touch()
+        self.assertEqual(self.release(parts), (0, ["hangs", "last"]))
+
+
+if __name__ == "__main__":
+    unittest.main()

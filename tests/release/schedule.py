@@ -1,0 +1,132 @@
+"""Runs the parts of a release on all cores, and remembers on which commit each has passed."""
+
+import concurrent.futures
+import dataclasses
+import enum
+import json
+import os
+import signal
+import subprocess
+import threading
+import time
+
+# The benchmarks write these. A change of them alone outdates no part.
+MEASURED_PAGES = ("README.md", "docs/BENCHMARKS.md", "docs/benchmarks.svg", "docs/operations/sizing.md")
+
+
+class Kind(enum.Enum):
+    PREPARES = "runs first and alone; nothing runs after it has failed"
+    WAITS = "has real processes that mostly wait"
+    COMPUTES = "takes the processor time that the waiting parts leave"
+    QUIET = "runs last and alone, because it measures time"
+
+
+@dataclasses.dataclass(frozen=True)
+class Part:
+    name: str
+    kind: Kind
+    command: str
+
+
+class Ledger:
+    """The last result of each part. It is written after each, so an interrupted run loses only the running parts."""
+
+    def __init__(self, root, folder):
+        self.root = root
+        self.folder = folder
+        self._path = folder / "results.json"
+        self._lock = threading.Lock()
+        self._results = json.loads(self._path.read_text()) if self._path.exists() else {}
+
+    def _git(self, *arguments):
+        return subprocess.run(["git", "-C", self.root, *arguments], capture_output=True, text=True)
+
+    def head(self):
+        return self._git("rev-parse", "HEAD").stdout.strip()
+
+    def differs_from(self, commit):
+        """Returns whether the files are not those of `commit`, or git does not know it."""
+        paths = ["--", ".", *(f":!{page}" for page in MEASURED_PAGES)]
+        untracked = self._git("ls-files", "--others", "--exclude-standard").stdout
+        return bool(untracked) or self._git("diff", "--quiet", commit, *paths).returncode != 0
+
+    def has_passed(self, part):
+        result = self._results.get(part.name)
+        return bool(result) and result["outcome"] == "passed" and not self.differs_from(result["commit"])
+
+    def record(self, part, outcome, commit, minutes):
+        with self._lock:
+            self._results[part.name] = {"outcome": outcome, "commit": commit, "minutes": minutes}
+            written = self._path.with_suffix(".new")
+            written.write_text(json.dumps(self._results, indent=2))
+            written.replace(self._path)
+
+    def log_of(self, part):
+        return self.folder / f"{part.name}.log"
+
+    def describe(self, part):
+        result = self._results.get(part.name)
+        if not result:
+            return f"{part.name:<12}not run"
+        line = f"{part.name:<12}{result['outcome']} on {result['commit'][:8]} after {result['minutes']:.0f} min"
+        if result["outcome"] != "passed":
+            return f"{line}; see {self.log_of(part).relative_to(self.root)}"
+        return line if self.has_passed(part) else f"{line}; the files have changed since"
+
+
+class Runner:
+    def __init__(self, ledger, cores):
+        self._ledger = ledger
+        self._cores = cores
+        self._commit = ledger.head()
+        self._lock = threading.Lock()
+        self._running = set()
+        self._is_interrupted = False
+
+    def run(self, parts):
+        """Runs all parts, also after one has failed. KeyboardInterrupt ends those that are running."""
+        self._ledger.folder.mkdir(parents=True, exist_ok=True)
+        stages = ({Kind.PREPARES: 1}, {Kind.WAITS: max(self._cores // 2, 1), Kind.COMPUTES: 2}, {Kind.QUIET: 1})
+        for at_once in stages:
+            pools = {kind: concurrent.futures.ThreadPoolExecutor(count) for kind, count in at_once.items()}
+            try:
+                runs = [pools[part.kind].submit(self._run_part, part) for part in parts if part.kind in pools]
+                has_passed = [run.result() for run in runs].count(False) == 0
+            except KeyboardInterrupt:
+                self._interrupt()
+                raise
+            finally:
+                for pool in pools.values():
+                    pool.shutdown()
+            if Kind.PREPARES in pools and not has_passed:
+                return
+
+    def _interrupt(self):
+        with self._lock:
+            self._is_interrupted = True
+            for process in self._running:
+                if process.poll() is None:
+                    os.killpg(process.pid, signal.SIGTERM)
+
+    def _run_part(self, part):
+        command = ["nice", "-n", "10" if part.kind is Kind.COMPUTES else "0", "bash", "-ec", part.command]
+        began = time.monotonic()
+        with self._lock:
+            if self._is_interrupted:
+                return False
+            self._ledger.record(part, "unfinished", self._commit, 0)
+            with open(self._ledger.log_of(part), "wb") as log:
+                streams = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
+                process = subprocess.Popen(command, cwd=self._ledger.root, process_group=0, **streams)
+            self._running.add(process)
+            print(f"{part.name:<12}started", flush=True)
+        outcome = "passed" if process.wait() == 0 else "failed"
+        with self._lock:
+            self._running.remove(process)
+            if self._is_interrupted:
+                outcome = "interrupted"
+            elif self._ledger.differs_from(self._commit):
+                outcome = "invalid, because files changed while it ran"
+            self._ledger.record(part, outcome, self._commit, (time.monotonic() - began) / 60)
+            print(self._ledger.describe(part), flush=True)
+        return outcome == "passed"
