@@ -50,6 +50,7 @@ Broker::Broker(const runtime::World& world, runtime::Shard& control, Options opt
     : first_(world.shard(0)),
       control_{&control},
       listeners_(std::move(options.listeners)),
+      abandons_hung_stops_(options.abandons_hung_stops),
       local_(std::make_unique<LocalShortcut>(world.transport)),
       node_(world, std::move(options.node), &control),
       apis_(node_, world.shards, authorizer_, options.security),
@@ -155,7 +156,7 @@ Task<void> Broker::shut_down(Host& host) {
 
 Task<void> Broker::stop_service(background::Service& service) {
     const std::string_view part = service.stop_rule().hanging_part;
-    if (part.empty()) co_return co_await service.stop();
+    if (part.empty() || !abandons_hung_stops_) co_return co_await service.stop();
     runtime::Gate& stopping = limited_stops_.emplace_back(first_);
     runtime::spawn(first_, runtime::run_holding(service.stop(), stopping.enter()));
     const bool has_stopped = co_await stopping.close(runtime::after(first_.now(), background::storage_timeout));

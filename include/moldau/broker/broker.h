@@ -38,6 +38,8 @@ struct Options {
     bool has_balancer = true;
     std::optional<tables::Options> tables{};
     std::optional<remote::RemoteOptions> remote{};
+    /// False if no call to storage can hang for ever. A stop that does not end is then a bug, which no limit may hide.
+    bool abandons_hung_stops = true;
 };
 
 /// The steps that a process adds to start and stop, in the order of their calls. An error ends the start.
@@ -105,6 +107,7 @@ class Broker {
     runtime::Shard& first_;
     const std::array<runtime::Shard*, 1> control_;
     const std::vector<Listener> listeners_;
+    const bool abandons_hung_stops_;
     const std::unique_ptr<LocalShortcut> local_;
     api::AllowAll authorizer_;
     node::Node node_;

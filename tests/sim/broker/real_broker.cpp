@@ -126,7 +126,8 @@ class RealBroker final : public BrokerProcess, broker::Host {
     static broker::Options options_of(const BrokerStart& start) {
         broker::Options options{.node = node_options_of(start),
                                 .mirrors = {.round_interval = std::chrono::seconds(1)},
-                                .has_balancer = start.settings.contains("moldau.balance.enable")};
+                                .has_balancer = start.settings.contains("moldau.balance.enable"),
+.abandons_hung_stops = false};
         for (const metadata::Endpoint& each : options.node.controller_endpoints)
             options.listeners.push_back({each.name, {each.host, each.port}, true});
         for (const metadata::Endpoint& each : options.node.advertised)
