@@ -21,6 +21,7 @@ Result<HttpResponse> exchange_with_curl(const HttpRequest& request) {
                   .max_buffered_bytes = request.max_response_bytes,
                   // Newer versions of libcurl remove even an encoded "." or "..", such as a subject of that name.
                   .keeps_dots = request.url.contains("%2E"),
+                  .allows_http2 = true,
                   .follows_redirects = request.follows_redirects};
     if (!request.authorization.empty()) call.headers["Authorization"] = request.authorization;
     if (!request.json.empty()) call.headers["Content-Type"] = "application/json";

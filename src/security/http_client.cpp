@@ -71,7 +71,7 @@ class Transfer {
             set(CURLOPT_FOLLOWLOCATION, 1L);
             set(CURLOPT_MAXREDIRS, max_redirects);
         }
-        set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+        if (!request_.allows_http2) set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
         set(CURLOPT_NOSIGNAL, 1L);
         std::chrono::milliseconds connect_timeout = request_.connect_timeout;
         if (request_.stall_timeout.count() > 0)
