@@ -85,7 +85,8 @@ def main() -> None:
     if changed is not None:
         # A source that is not linted does not count, although it shares a unit with some that are.
         changed = {path for path in changed if path in chosen or not path.endswith(".cpp")}
-        if any(path.endswith(".clang-tidy") for path in changed):
+        # The settings, and the sources of generated headers, concern nearly all files.
+        if any(re.search(r"\.(clang-tidy|kmsg)$|/src/.*(\.proto$|/generator/)", path) for path in changed):
             changed = None
     commands = json.loads(pathlib.Path(build, "compile_commands.json").read_text())
     units = [unit for unit in commands if sources_of(unit) & chosen]

@@ -19,7 +19,7 @@ NO_REASON = "it gave no reason"
 
 
 def is_strict():
-    return bool(os.environ.get("MOLDAU_NO_SKIPS"))
+    return os.environ.get("MOLDAU_NO_SKIPS", "") not in ("", "0")
 
 
 def find_reasons(output, is_skipped=False):

@@ -2,6 +2,7 @@
 """Runs all that a release must pass, in about three hours on two cores. A repeated call omits what has passed."""
 
 import argparse
+import fcntl
 import os
 import pathlib
 import signal
@@ -11,9 +12,10 @@ from schedule import Kind, Ledger, Part, Runner
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
+PREREQUISITES = '[ "$EUID" = 0 ] || { echo needs root; exit 1; }; type go node npm micromamba'
 # The parts of a kind start in this order. An empty MOLDAU_SOAK drops the bounds on time, because other parts run too.
 PARTS = (
-    Part("build", Kind.PREPARES, "./dev setup --ci; ./dev build; tests/lib/last_release.py"),
+    Part("build", Kind.PREPARES, f"{PREREQUISITES}; ./dev setup --ci; ./dev build; tests/lib/last_release.py"),
     Part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
     Part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
     Part("asan", Kind.WAITS, "./dev test asan; MOLDAU_SOAK_MINUTES=2 ./dev soak asan"),
@@ -26,6 +28,26 @@ PARTS = (
     Part("tests", Kind.QUIET, "./dev soak tests"),
     Part("bench", Kind.QUIET, "./dev bench readme"),
 )
+
+
+def environment_for(commit):
+    """Drops the caller's variables, which could name another binary. The seeds follow from the commit, because a
+    repeated part must meet the same failure again."""
+    kept = {name: value for name, value in os.environ.items() if not name.startswith("MOLDAU")}
+    return {**kept, "MOLDAU_NO_SKIPS": "1", "MOLDAU_SEED": str(int(commit[:7], 16))}
+
+
+def run(parser, ledger, parts):
+    ledger.folder.mkdir(parents=True, exist_ok=True)
+    with open(ledger.folder / "lock", "w", encoding="ascii") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            parser.error("another ./dev release runs in this checkout; --status shows how far it is")
+        try:
+            Runner(ledger, len(os.sched_getaffinity(0)), environment_for(ledger.head())).run(parts)
+        except KeyboardInterrupt:
+            print("Interrupted. The same command goes on from here.")
 
 
 def main(arguments, parts=PARTS, root=ROOT):
@@ -45,11 +67,7 @@ def main(arguments, parts=PARTS, root=ROOT):
     if not chosen.status:
         if ledger.differs_from("HEAD"):
             parser.error("results belong to a commit; commit or remove the changes that `git status` shows")
-        try:
-            due = [part for part in wanted if chosen.names or not ledger.has_passed(part)]
-            Runner(ledger, len(os.sched_getaffinity(0))).run(due)
-        except KeyboardInterrupt:
-            print("Interrupted. The same command goes on from here.")
+        run(parser, ledger, [part for part in wanted if chosen.names or not ledger.has_passed(part)])
         print()
     for part in parts:
         print(ledger.describe(part))
@@ -59,7 +77,6 @@ def main(arguments, parts=PARTS, root=ROOT):
 
 
 if __name__ == "__main__":
-    os.environ["MOLDAU_NO_SKIPS"] = "1"
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
     sys.exit(main(sys.argv[1:]))

@@ -9,6 +9,7 @@ import signal
 import subprocess
 import tempfile
 import unittest
+from unittest import mock
 
 import release
 from schedule import Kind, Part
@@ -73,6 +74,18 @@ class ReleaseTest(unittest.TestCase):
         self.release(parts)
         (self.root / "code").unlink()
         self.assertEqual(self.release(parts, "--status"), (1, []))
+
+    def test_repeated_part_has_the_same_seed_and_none_of_the_callers_variables(self):
+        parts = [part("one", command='echo "$MOLDAU_SEED,$MOLDAU_NO_SKIPS,${MOLDAU-}" >> build/ran; false')]
+        with mock.patch.dict(os.environ, MOLDAU="another binary"):
+            first = self.release(parts)
+        self.assertRegex(first[1][1], r"^\d+,1,$")
+        self.assertEqual(self.release(parts), first)
+        self.commit("code", "new")
+        self.assertNotEqual(self.release(parts), first)
+
+    def test_run_holds_the_lock_against_a_second_one(self):
+        self.assertEqual(self.release([part("one", command="! flock --nonblock build/parts/lock true")])[0], 0)
 
     def test_failed_preparation_ends_the_run(self):
         self.assertEqual(self.release([part("one"), part("build", Kind.PREPARES, "false")]), (1, ["build"]))

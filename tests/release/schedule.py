@@ -75,7 +75,8 @@ class Ledger:
 
 
 class Runner:
-    def __init__(self, ledger, cores):
+    def __init__(self, ledger, cores, environment):
+        self._environment = environment
         self._ledger = ledger
         self._cores = cores
         self._commit = ledger.head()
@@ -85,7 +86,6 @@ class Runner:
 
     def run(self, parts):
         """Runs all parts, also after one has failed. KeyboardInterrupt ends those that are running."""
-        self._ledger.folder.mkdir(parents=True, exist_ok=True)
         stages = ({Kind.PREPARES: 1}, {Kind.WAITS: max(self._cores // 2, 1), Kind.COMPUTES: 2}, {Kind.QUIET: 1})
         for at_once in stages:
             pools = {kind: concurrent.futures.ThreadPoolExecutor(count) for kind, count in at_once.items()}
@@ -115,9 +115,11 @@ class Runner:
             if self._is_interrupted:
                 return False
             self._ledger.record(part, "unfinished", self._commit, 0)
-            with open(self._ledger.log_of(part), "wb") as log:
-                streams = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
-                process = subprocess.Popen(command, cwd=self._ledger.root, process_group=0, **streams)
+            with open(self._ledger.log_of(part), "ab") as log:
+                log.write(f"\n== {time.strftime('%F %T')}, commit {self._commit[:8]}: {part.command}\n".encode())
+                log.flush()
+                options = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, "env": self._environment}
+                process = subprocess.Popen(command, cwd=self._ledger.root, process_group=0, **options)
             self._running.add(process)
             print(f"{part.name:<12}started", flush=True)
         outcome = "passed" if process.wait() == 0 else "failed"
