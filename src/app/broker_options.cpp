@@ -12,7 +12,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/config_providers.h>
 #include <moldau/config/directory_path.h>
@@ -139,7 +138,7 @@ Result<ServiceOptions> service_options(const Properties& properties, const Prope
     if (!options.node.is_broker)
         return fail(Errc::invalid,
                     fmt::format("{} is set, but this node is only a controller; set it on brokers", key));
-    std::string name = metadata::upper_case(value_of(properties, security_key));
+    std::string name = upper_case(value_of(properties, security_key));
     const auto is_named = [&](const ListenerOptions& each) { return each.name == name && !each.controller; };
     if (!name.empty() && std::ranges::none_of(options.listeners.all, is_named))
         return fail(Errc::invalid,
@@ -154,7 +153,7 @@ Result<> set_http_options(const Properties& properties, const Properties& told, 
     options.http = std::move(http);
     options.registry = std::move(registry);
     options.console = std::move(console);
-    options.is_console_read_only = metadata::upper_case(value_of(properties, "moldau.console.read.only")) == "TRUE";
+    options.is_console_read_only = upper_case(value_of(properties, "moldau.console.read.only")) == "TRUE";
     return {};
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 namespace moldau::app {

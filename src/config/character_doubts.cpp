@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <moldau/base/text.h>
 #include <moldau/base/text_encoding.h>
 #include <moldau/config/character_doubts.h>
 #include <moldau/config/config_def.h>

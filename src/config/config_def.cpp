@@ -1,7 +1,6 @@
 #include <algorithm>
 
 #include <moldau/base/nearest.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/rule_keys.h>
 

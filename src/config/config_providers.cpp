@@ -5,7 +5,6 @@
 
 #include <fmt/ranges.h>
 
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/config_providers.h>
 

@@ -5,7 +5,6 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 namespace moldau::metadata {

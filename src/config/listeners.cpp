@@ -5,7 +5,6 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/listeners.h>
 
@@ -135,12 +134,6 @@ Result<ListenerSettings> parse_listeners(const Properties& properties) {
     settings.bound = std::move(bound);
     settings.advertised = std::move(advertised);
     return settings;
-}
-
-std::string upper_case(std::string text) {
-    std::ranges::transform(text, text.begin(),
-                           [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c; });
-    return text;
 }
 
 bool is_every_address(std::string_view host) {

@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/hints.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/mirrors.h>

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/hints.h>
 #include <moldau/declared/difference.h>

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <moldau/base/ip_address.h>
-#include <moldau/base/text.h>
 #include <moldau/http/server.h>
 
 namespace moldau::http {

@@ -7,8 +7,6 @@
 #include <boost/beast/http/status.hpp>
 #include <fmt/format.h>
 
-#include <moldau/base/text.h>
-
 namespace moldau::http {
 
 namespace beast = boost::beast::http;

@@ -1,4 +1,3 @@
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/record_checks.h>
 

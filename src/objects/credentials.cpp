@@ -6,7 +6,6 @@
 #include <moldau/base/json_reader.h>
 #include <moldau/base/log.h>
 #include <moldau/base/percent_encoding.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/objects/credentials.h>
 
@@ -24,10 +23,6 @@ constexpr std::int64_t warning_interval_ms = 60'000;
 constexpr std::chrono::seconds token_service_timeout{10};
 constexpr std::chrono::seconds local_service_timeout{5};
 constexpr std::string_view ecs_agent = "http://169.254.170.2";
-
-bool fits_header(std::string_view text) {
-    return std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
-}
 
 /// `field` returns the text of a field of the response.
 Result<Credentials> temporary_credentials(const auto& field, std::string_view token_name) {
@@ -47,7 +42,7 @@ Result<Credentials> credentials_in_json(const std::string& body) {
 }
 
 Result<Credentials> from_origin(std::string origin, Result<Credentials> found) {
-    if (found && !fits_header(found->access_key_id + found->session_token))
+    if (found && !is_printable(found->access_key_id + found->session_token))
         found = fail(Errc::invalid, "the key id or the token has a character that none can have");
     // A missing token file must not look like a missing object.
     if (!found)
@@ -209,7 +204,7 @@ Result<std::string> CredentialChain::read_token(const std::string& path) const {
 }
 
 Result<std::string> CredentialChain::ask(const Request& request, std::string_view token) const {
-    if (!std::ranges::all_of(request.headers, [](const auto& each) { return fits_header(each.second); }))
+    if (!std::ranges::all_of(request.headers, [](const auto& each) { return is_printable(each.second); }))
         return fail(Errc::invalid, "the token has a character that none can have");
     Result<Response> response = exchange_(request);
     // The path of a container's agent may be all that a request needs.

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <moldau/base/nearest.h>
-#include <moldau/base/text.h>
 #include <moldau/http/message.h>
 #include <moldau/objects/settings.h>
 
@@ -20,11 +19,6 @@ constexpr std::string_view metadata_manager_class =
     "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager";
 constexpr std::string_view directory_class = "io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage";
 constexpr std::string_view s3_class = "io.aiven.kafka.tieredstorage.storage.s3.S3Storage";
-
-bool has_only(std::string_view text, std::string_view marks) {
-    return std::ranges::all_of(
-        text, [marks](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || marks.contains(c); });
-}
 
 class SettingsReader {
  public:
@@ -134,7 +128,7 @@ class SettingsReader {
             if (region.empty()) region = host_.variable(name).value_or("");
         if (region.empty())
             return fail(Errc::invalid, key + " is missing; most servers without regions take us-east-1");
-        if (!has_only(region, "-_")) return fail(Errc::invalid, fmt::format("{}: '{}' is no region", key, region));
+        if (!is_plain_name(region, "-_")) return fail(Errc::invalid, fmt::format("{}: '{}' is no region", key, region));
         return region;
     }
 
@@ -145,7 +139,7 @@ class SettingsReader {
         if (url.empty()) return amazon_endpoint("s3", region);
         if (url.ends_with('/')) url.pop_back();
         const std::size_t host_begin = url.starts_with("http://") ? 7 : url.starts_with("https://") ? 8 : url.size();
-        if (host_begin == url.size() || !has_only(url.substr(host_begin), "-_.:[]"))
+        if (host_begin == url.size() || !is_plain_name(url.substr(host_begin), "-_.:[]"))
             return fail(Errc::invalid,
                         key + " must be http://HOST[:PORT] or https://HOST[:PORT], without a path or a user");
         return url;
@@ -154,7 +148,7 @@ class SettingsReader {
     Result<S3Settings> read_s3() const {
         const std::string storage = prefix_ + "storage.";
         MOLDAU_TRY(bucket, required(storage + "s3.bucket.name", "it names the bucket"));
-        if (!has_only(bucket, "-_."))
+        if (!is_plain_name(bucket, "-_."))
             return fail(Errc::invalid,
                         fmt::format("{}s3.bucket.name={}: it must be the bare name; a path belongs in {}key.prefix",
                                     storage, bucket, prefix_));
@@ -196,7 +190,7 @@ class SettingsReader {
     /// Other servers than Amazon's have classes of their own, so the server judges the name.
     Result<> read_storage_class(const std::string& key, S3Settings& settings) const {
         settings.storage_class = text(key);
-        if (!has_only(settings.storage_class, "-_"))
+        if (!is_plain_name(settings.storage_class, "-_"))
             return fail(Errc::invalid, fmt::format("{}={}: it must be a name such as STANDARD_IA", key, text(key)));
         const std::string name = lower_case(settings.storage_class);
         if (name == "glacier" || name == "deep_archive")
@@ -220,7 +214,7 @@ class SettingsReader {
                                                    settings.encryption));
         if (!uses_kms && !settings.kms_key_id.empty())
             return fail(Errc::invalid, fmt::format("{} needs {}=aws:kms", id_key, algorithm_key));
-        if (!has_only(settings.kms_key_id, "-_:/"))
+        if (!is_plain_name(settings.kms_key_id, "-_:/"))
             return fail(Errc::invalid, id_key + " must be the id, the ARN or the alias of a key");
         return {};
     }
@@ -253,7 +247,7 @@ bool needs_path_style(std::string_view bucket, std::string_view endpoint) {
     // The rule of Amazon's clients.
     const std::string_view host = endpoint.substr(endpoint.find("://") + 3);
     const bool is_address = host.starts_with('[') || host.find_first_not_of("0123456789.:") == std::string_view::npos;
-    return is_address || !has_only(bucket, "-") || bucket != lower_case(bucket);
+    return is_address || !is_plain_name(bucket, "-") || bucket != lower_case(bucket);
 }
 
 }  // namespace moldau::objects

@@ -1,5 +1,6 @@
 #include <cctype>
 
+#include <moldau/base/text.h>
 #include <moldau/base/utf8.h>
 #include <moldau/schema/schema.h>
 
@@ -53,9 +54,8 @@ std::string_view format_name(Format format) {
 }
 
 std::optional<Format> parse_format(std::string_view name) {
-    const auto upper = [](unsigned char c) { return static_cast<char>(std::toupper(c)); };
     for (const Format format : {Format::avro, Format::protobuf, Format::json})
-        if (std::ranges::equal(name, format_name(format), {}, upper)) return format;
+        if (upper_case(name) == format_name(format)) return format;
     return std::nullopt;
 }
 

@@ -124,7 +124,7 @@ Result<ClientSettings> read_client_settings(std::string_view file_content, const
         settings.tls = std::move(tls);
     }
     if (!has_sasl(*protocol)) return settings;
-    std::string mechanism = metadata::upper_case(scope.get("sasl.mechanism"));
+    std::string mechanism = upper_case(scope.get("sasl.mechanism"));
     if (mechanism.empty() && scope.get("sasl.kerberos.service.name").empty() &&
         !scope.get("sasl.jaas.config").contains("Krb5"))
         return fail(Errc::invalid,

@@ -39,7 +39,7 @@ class JaasParser {
     Result<JaasEntry> entry() {
         MOLDAU_TRY(module, word("the class of a login module"));
         MOLDAU_TRY(written_flag, word("'required'"));
-        const std::string flag = metadata::upper_case(written_flag);
+        const std::string flag = upper_case(written_flag);
         if (flag != "REQUIRED" && flag != "REQUISITE" && flag != "SUFFICIENT" && flag != "OPTIONAL")
             return expected("'required' after the class of the login module");
         JaasEntry result{std::move(module), {}};

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/security/kerberos.h>
 #include <moldau/security/node_settings.h>
@@ -189,7 +188,7 @@ Result<NodeSettings> read_node_settings(const Properties& file, const std::strin
                                         const std::string& controller_listener, const Host& host) {
     const Scope scope(file);
     MOLDAU_TRY(acls, read_acl_settings(scope));
-    NodeSettings settings{.http_listener = metadata::upper_case(scope.get("moldau.http.security")),
+    NodeSettings settings{.http_listener = upper_case(scope.get("moldau.http.security")),
                           .acls = std::move(acls),
                           .token_secret = scope.get("delegation.token.secret.key"),
                           .audit_file = scope.get("moldau.audit.file"),

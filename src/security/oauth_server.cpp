@@ -1,7 +1,6 @@
 #include <algorithm>
 
 #include <moldau/base/log.h>
-#include <moldau/base/text.h>
 #include <moldau/base/utc.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/group_principals.h>
@@ -81,7 +80,7 @@ std::optional<std::string_view> find_bearer_token(const std::vector<std::string_
     for (const std::string_view field : fields) {
         if (!field.starts_with(key)) continue;
         const auto words = split_fields(field.substr(key.size()), ' ', 2);
-        if (words.size() == 2 && metadata::upper_case(std::string(words[0])) == "BEARER")
+        if (words.size() == 2 && upper_case(std::string(words[0])) == "BEARER")
             return trimmed(words[1]);
     }
     return std::nullopt;

@@ -6,19 +6,14 @@
 #include <fmt/format.h>
 
 #include <moldau/base/base64.h>
+#include <moldau/base/percent_encoding.h>
 #include <moldau/security/host.h>
 #include <moldau/security/jaas.h>
 
 namespace moldau::security {
 
 inline std::string form_encoded(std::string_view text) {
-    std::string encoded;
-    for (const char character : text) {
-        const auto byte = static_cast<unsigned char>(character);
-        const bool is_plain = std::isalnum(byte) != 0 || std::string_view("-._*").contains(character);
-        encoded += is_plain ? std::string(1, character) : fmt::format("%{:02X}", byte);
-    }
-    return encoded;
+    return percent_encoded(text, "-._*");
 }
 
 inline std::string url_base64(std::string_view text) {

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/listeners.h>
 #include <moldau/security/authority.h>
@@ -99,7 +98,7 @@ std::vector<std::string> Scope::list(std::string_view name) const {
 }
 
 bool Scope::flag(std::string_view name) const {
-    return metadata::upper_case(get(name)) == "TRUE";
+    return upper_case(get(name)) == "TRUE";
 }
 
 std::int64_t Scope::number(std::string_view name, std::int64_t otherwise) const {
@@ -127,7 +126,7 @@ Result<> Scope::check_built_in(std::initializer_list<std::string_view> names) co
 Result<TlsSettings> read_tls_settings(const Scope& scope) {
     MOLDAU_CHECK(scope.check_built_in({"ssl.engine.factory.class"}));
     for (const std::string_view name : {"ssl.keystore.type", "ssl.truststore.type"})
-        if (const std::string type = metadata::upper_case(scope.get(name));
+        if (const std::string type = upper_case(scope.get(name));
             type != "JKS" && type != "PKCS12" && type != "PEM")
             return fail(Errc::unsupported,
                         fmt::format("{}={}: the types are PEM, PKCS12 and JKS", scope.key(name), type));

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <moldau/base/properties.h>
+#include <moldau/base/text.h>
 #include <moldau/security/jaas.h>
 #include <moldau/security/sasl.h>
 #include <moldau/security/tls_settings.h>

@@ -6,18 +6,23 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/text.h>
+
 namespace moldau {
 
-/// Encodes all characters but letters, digits and -._~ as %XX. Also encodes "." and "..", which are relative paths.
-inline std::string percent_encoded(std::string_view text) {
-    const std::string_view plain_marks = text == "." || text == ".." ? "" : "-._~";
+/// Encodes all characters but letters, digits and `plain_marks` as %XX.
+inline std::string percent_encoded(std::string_view text, std::string_view plain_marks) {
     std::string encoded;
     for (const char c : text) {
-        const bool is_plain =
-            (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || plain_marks.contains(c);
+        const bool is_plain = is_letter_or_digit(c) || plain_marks.contains(c);
         encoded += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
     }
     return encoded;
+}
+
+/// For a part of a path: keeps -._~, but encodes "." and "..", which are relative paths.
+inline std::string percent_encoded(std::string_view text) {
+    return percent_encoded(text, text == "." || text == ".." ? "" : "-._~");
 }
 
 }  // namespace moldau

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <moldau/base/result.h>
+#include <moldau/base/text.h>
 #include <moldau/config/resource_type.h>
 
 namespace moldau::metadata {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <moldau/base/result.h>
+#include <moldau/base/text.h>
 #include <moldau/config/properties.h>
 
 namespace moldau::metadata {
@@ -51,9 +52,6 @@ inline bool has_sasl(SecurityProtocol protocol) {
 /// defaults to PLAINTEXT, but only if no other listener is secured.
 Result<SecurityProtocol> protocol_of(const Properties& properties, const ListenerSettings& listeners,
                                      const std::string& name);
-
-/// Letters A to Z in place of a to z: names of listeners and of protocols do not tell them apart.
-std::string upper_case(std::string text);
 
 /// Whether a listener on `host` takes connections to any address of the machine, so that nobody else can use it.
 bool is_every_address(std::string_view host);

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include <moldau/base/text.h>
 #include <moldau/runtime/transport.h>
 
 namespace moldau::http {

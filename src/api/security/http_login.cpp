@@ -2,7 +2,6 @@
 
 #include <moldau/base/base64.h>
 #include <moldau/base/log.h>
-#include <moldau/base/text.h>
 #include <moldau/security/oauth.h>
 
 #include "login.h"
@@ -37,7 +36,7 @@ Result<Identity> check_bearer(security::ServerMechanism& server, std::string_vie
 Result<Identity> check_authorization(const security::ListenerSecurity& listener, std::string_view header,
                                      const security::ScramLookup& lookup, std::string& mechanism,
                                      std::string& claimed_user) {
-    const std::string scheme = metadata::upper_case(std::string(header.substr(0, header.find(' '))));
+    const std::string scheme = upper_case(std::string(header.substr(0, header.find(' '))));
     const std::string_view value = trimmed(header.substr(scheme.size()));
     const std::string pair = scheme == "BASIC" ? decode_base64(value).value_or("") : "";
     const std::size_t colon = pair.find(':');

@@ -66,7 +66,7 @@ void add_quota_entity(CLI::App& command, QuotaEntity& entity) {
 double parse_quota(const std::string& flag, const std::string& text) {
     const std::size_t digits = text.find_first_not_of("0123456789.");
     const auto number = parse_number<double>(text.substr(0, digits));
-    std::string unit = digits == std::string::npos ? "" : metadata::upper_case(text.substr(digits));
+    std::string unit = digits == std::string::npos ? "" : upper_case(text.substr(digits));
     std::erase(unit, ' ');
     if (unit.ends_with("/S")) unit.resize(unit.size() - 2);
     const std::map<std::string, double> factors{{"", 1},     {"B", 1},         {"KB", 1e3},      {"MB", 1e6},

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 #include "arguments/values.h"

@@ -10,7 +10,6 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 
 #include "arguments/values.h"
 

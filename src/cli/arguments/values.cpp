@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 namespace moldau::cli {
@@ -62,10 +61,6 @@ Result<runtime::Endpoint> parse_endpoint(std::string_view text) {
 }
 
 }  // namespace
-
-bool is_same_word(std::string_view a, std::string_view b) {
-    return std::ranges::equal(a, b, {}, lower_letter, lower_letter);
-}
 
 Result<std::vector<runtime::Endpoint>> parse_endpoints(std::string_view text) {
     std::vector<runtime::Endpoint> endpoints;

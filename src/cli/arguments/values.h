@@ -8,15 +8,13 @@
 #include <vector>
 
 #include <moldau/base/result.h>
+#include <moldau/base/text.h>
 #include <moldau/runtime/time.h>
 #include <moldau/runtime/transport.h>
 
 #include "plans.h"
 
 namespace moldau::cli {
-
-/// Compares two words without regard to case.
-bool is_same_word(std::string_view a, std::string_view b);
 
 /// "host", "host:port", "[::1]:9092", several with commas between. The port is 9092 where none is named.
 Result<std::vector<runtime::Endpoint>> parse_endpoints(std::string_view text);

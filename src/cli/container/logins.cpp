@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include <moldau/base/text.h>
 #include <moldau/config/listeners.h>
 #include <moldau/security/jaas.h>
 
@@ -118,7 +117,7 @@ class BitnamiListeners {
 
     std::string inter_broker_listener(const metadata::ListenerSettings& listeners) const {
         for (const char* key : {"inter.broker.listener.name", "security.inter.broker.protocol"})
-            if (const std::string name = setting(properties_, key); !name.empty()) return metadata::upper_case(name);
+            if (const std::string name = setting(properties_, key); !name.empty()) return upper_case(name);
         std::string first;
         for (const metadata::ListenerAddress& each : listeners.bound) {
             if (each.name == "PLAINTEXT") return each.name;

@@ -7,7 +7,6 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/hints.h>
 #include <moldau/config/listeners.h>
@@ -233,7 +232,7 @@ class SettingsReader {
             (name != "kafka.security.authorizer.AclAuthorizer" && name != "kafka.security.auth.SimpleAclAuthorizer"))
             return;
         properties_["authorizer.class.name"] = metadata::standard_authorizer;
-        const bool is_open = metadata::upper_case(setting("allow.everyone.if.no.acl.found")) == "TRUE";
+        const bool is_open = upper_case(setting("allow.everyone.if.no.acl.found")) == "TRUE";
         result_.warnings.push_back(fmt::format(
             "{} is replaced by {}. ACLs and SCRAM users in ZooKeeper are not taken over{}", name,
             metadata::standard_authorizer,
@@ -242,7 +241,7 @@ class SettingsReader {
 
     // Bitnami reads LISTENER_NAME_SASL_SSL_… as a setting of the listener SASL_SSL. Otherwise it would have no effect.
     void join_sasl_listener_names() {
-        const std::vector<ListenerText> bound = split_listeners(metadata::upper_case(setting("listeners")));
+        const std::vector<ListenerText> bound = split_listeners(upper_case(setting("listeners")));
         if (std::ranges::count(bound, "SASL", &ListenerText::name) > 0) return;
         for (const std::string_view protocol : {"ssl", "plaintext"}) {
             const std::string prefix = fmt::format("listener.name.sasl.{}.", protocol);
@@ -291,7 +290,7 @@ class SettingsReader {
     // reach it only if User:ANONYMOUS were a super user, which every client without a login then is too.
     void choose_controller_protocol(const std::string& name) {
         const std::string protocols = setting("listener.security.protocol.map");
-        if (metadata::upper_case(protocols).contains(metadata::upper_case(name) + ":")) return;
+        if (upper_case(protocols).contains(upper_case(name) + ":")) return;
         const bool needs_login = needs_controller_login();
         if (needs_login) container::require_controller_login(name, input_.own_login, properties_);
         if (needs_login || !protocols.empty())

@@ -10,7 +10,6 @@
 #include <fmt/format.h>
 
 #include <moldau/base/properties.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 namespace moldau::cli::container {

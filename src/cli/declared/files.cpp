@@ -5,7 +5,6 @@
 #include <filesystem>
 #include <set>
 
-#include <moldau/base/text.h>
 #include <moldau/declared/declaration_reader.h>
 #include <moldau/posix/private_files.h>
 

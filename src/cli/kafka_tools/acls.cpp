@@ -2,7 +2,6 @@
 
 #include <cctype>
 
-#include <moldau/base/text.h>
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/brokers.h>
 #include <moldau/config/config_def.h>

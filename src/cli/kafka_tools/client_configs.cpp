@@ -7,7 +7,6 @@
 
 #include <moldau/base/number.h>
 #include <moldau/base/properties.h>
-#include <moldau/base/text.h>
 #include <moldau/client/admin/brokers.h>
 #include <moldau/client/admin/users.h>
 #include <moldau/config/config_def.h>

@@ -3,7 +3,6 @@
 #include <thread>
 
 #include <moldau/base/base64.h>
-#include <moldau/base/text.h>
 #include <moldau/cli/security_host.h>
 #include <moldau/config/config_def.h>
 #include <moldau/runtime/backoff.h>

@@ -1,6 +1,5 @@
 #include <ranges>
 
-#include <moldau/base/text.h>
 #include <moldau/client/admin/acl_patterns.h>
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/configs.h>

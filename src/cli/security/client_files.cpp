@@ -2,7 +2,6 @@
 
 #include <moldau/base/base64.h>
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/base/text_encoding.h>
 #include <moldau/cli/security_host.h>
 #include <moldau/config/config_def.h>

@@ -4,7 +4,6 @@
 #include <filesystem>
 
 #include <moldau/base/ip_address.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/supported.h>
 #include <moldau/posix/private_files.h>

@@ -172,7 +172,7 @@ Outcome<RegistryConfig> RegistryClient::config_in_force(std::string_view subject
     if (!level) return foreign_response(advisor_);
     const boost::json::value* validates = json.get_object().if_contains("validateNewSchemas");
     const bool is_lenient =
-        metadata::upper_case(std::string(string_member(json, "compatibilityPolicy").value_or(""))) == "LENIENT";
+        upper_case(std::string(string_member(json, "compatibilityPolicy").value_or(""))) == "LENIENT";
     return RegistryConfig{.level = std::string(*level),
                           .policy = is_lenient ? schema::Policy::lenient : schema::Policy::strict,
                           .validates = validates == nullptr || !validates->is_bool() || validates->get_bool(),

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/text.h>
 #include <moldau/base/utf8.h>
 
 namespace moldau::console {

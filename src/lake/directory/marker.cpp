@@ -1,6 +1,5 @@
 #include <fmt/format.h>
 
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/lake/directory_catalog.h>
 #include <moldau/lake/marker.h>

@@ -4,7 +4,6 @@
 #include <cctype>
 
 #include <moldau/base/percent_encoding.h>
-#include <moldau/base/text.h>
 #include <moldau/http/message.h>
 
 namespace moldau::lake {
@@ -38,15 +37,6 @@ std::optional<BucketKey> parse_s3_location(std::string_view location) {
     // The name becomes a part of a host name or of a path.
     if (bucket.empty() || bucket.starts_with('.') || !is_plain_name(bucket, "-_.")) return std::nullopt;
     return BucketKey{std::string(bucket), std::string(location.substr(std::min(bucket.size() + 1, location.size())))};
-}
-
-bool is_plain_name(std::string_view text, std::string_view marks) {
-    return std::ranges::all_of(
-        text, [marks](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || marks.contains(c); });
-}
-
-bool is_printable(std::string_view text) {
-    return std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
 }
 
 }  // namespace moldau::lake

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include <moldau/base/text.h>
+
 namespace moldau::lake {
 
 struct HttpUrl {
@@ -27,10 +29,5 @@ struct BucketKey {
 
 /// Returns `nullopt` unless the location is s3://BUCKET[/KEY], or the same with s3a or s3n.
 std::optional<BucketKey> parse_s3_location(std::string_view location);
-
-/// Returns whether the text has only letters, digits and `marks`.
-bool is_plain_name(std::string_view text, std::string_view marks);
-/// Returns whether the text can be the value of a header.
-bool is_printable(std::string_view text);
 
 }  // namespace moldau::lake

@@ -9,7 +9,6 @@
 #include <moldau/base/json.h>
 #include <moldau/base/json_reader.h>
 #include <moldau/base/percent_encoding.h>
-#include <moldau/base/text.h>
 #include <moldau/http/message.h>
 #include <moldau/lake/marker.h>
 #include <moldau/security/crypto.h>

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <moldau/base/nearest.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/directory_path.h>
 #include <moldau/http/message.h>

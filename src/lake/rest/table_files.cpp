@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include <moldau/base/text.h>
 #include <moldau/http/message.h>
 
 #include "addresses.h"

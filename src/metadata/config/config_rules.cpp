@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/directory_path.h>
 #include <moldau/metadata/configs.h>
 #include <moldau/metadata/topic_name.h>

@@ -3,7 +3,6 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/assert.h>
-#include <moldau/base/text.h>
 #include <moldau/config/character_doubts.h>
 #include <moldau/config/hints.h>
 #include <moldau/metadata/configs.h>

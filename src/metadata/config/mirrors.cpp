@@ -7,7 +7,6 @@
 #include <moldau/base/assert.h>
 #include <moldau/base/nearest.h>
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/quorum_settings.h>
 #include <moldau/metadata/mirrors.h>

@@ -5,7 +5,6 @@
 
 #include <moldau/base/bytes.h>
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/tables.h>
 #include <moldau/metadata/topic_name.h>

@@ -7,7 +7,6 @@
 #include <re2/re2.h>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/hints.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/metadata/topic_rules.h>

@@ -5,13 +5,6 @@
 #include <moldau/config/config_def.h>
 
 namespace moldau::node {
-namespace {
-
-bool equals_ignoring_case(std::string_view text, std::string_view capitals) {
-    return std::ranges::equal(text, capitals, {}, [](char c) { return c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c; });
-}
-
-}  // namespace
 
 coordinator::ConsumerGroupOptions consumer_group_options(const metadata::ConfigView& config) {
     const auto text = [&](std::string_view key) { return config.broker_value(key).value(); };
@@ -19,7 +12,7 @@ coordinator::ConsumerGroupOptions consumer_group_options(const metadata::ConfigV
         return static_cast<std::int32_t>(metadata::parse_integer(text(key)));
     };
     const std::string policy = text("group.consumer.migration.policy");
-    const bool migrates_both_ways = equals_ignoring_case(policy, "BIDIRECTIONAL");
+    const bool migrates_both_ways = is_same_word(policy, "BIDIRECTIONAL");
     const auto protocols = metadata::parse_list(text("group.coordinator.rebalance.protocols"));
     return {.is_enabled = std::ranges::count(protocols, "consumer") > 0,
             .max_size = number("group.consumer.max.size"),
@@ -33,8 +26,8 @@ coordinator::ConsumerGroupOptions consumer_group_options(const metadata::ConfigV
                                     number("group.consumer.min.assignment.interval.ms"),
                                     number("group.consumer.max.assignment.interval.ms")},
             .assignors = metadata::parse_list(text("group.consumer.assignors")),
-            .allows_upgrade = migrates_both_ways || equals_ignoring_case(policy, "UPGRADE"),
-            .allows_downgrade = migrates_both_ways || equals_ignoring_case(policy, "DOWNGRADE"),
+            .allows_upgrade = migrates_both_ways || is_same_word(policy, "UPGRADE"),
+            .allows_downgrade = migrates_both_ways || is_same_word(policy, "DOWNGRADE"),
             .broker = config.node()};
 }
 

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/result.h>
+#include <moldau/base/text.h>
 
 #include "contracts.h"
 #include "subject.h"
@@ -43,13 +44,6 @@ constexpr std::pair<std::string_view, kind> config_fields[] = {{"alias", kind::s
 
 /// Confluent's scope above all contexts.
 constexpr const char* global_context = ":.__GLOBAL:";
-
-std::string in_upper_case(std::string_view text) {
-    std::string upper(text);
-    for (char& c : upper)
-        if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-    return upper;
-}
 
 /// Returns the values that apply to a scope, the most general one first.
 std::vector<const boost::json::object*> inherited(const Store::Settings& settings, std::string_view scope) {
@@ -94,7 +88,7 @@ Outcome<Change> delete_setting(const Store& store, KeyType type, const std::stri
 }  // namespace
 
 const Level* find_level(std::string_view name) {
-    const auto* const found = std::ranges::find(levels, in_upper_case(name), &Level::name);
+    const auto* const found = std::ranges::find(levels, upper_case(name), &Level::name);
     return found == levels.end() ? nullptr : found;
 }
 
@@ -113,7 +107,7 @@ bool is_enabled(const boost::json::object& config, std::string_view field, bool 
 }
 
 schema::Policy policy_of(const boost::json::object& config) {
-    const bool is_lenient = in_upper_case(string_of(config, "compatibilityPolicy").value_or("")) == "LENIENT";
+    const bool is_lenient = upper_case(string_of(config, "compatibilityPolicy").value_or("")) == "LENIENT";
     return is_lenient ? schema::Policy::lenient : schema::Policy::strict;
 }
 
@@ -188,7 +182,7 @@ Outcome<Change> delete_config(const Store& store, const std::string& scope) {
 
 Outcome<Change> update_mode(const Store& store, const std::string& scope, std::string_view mode, bool force) {
     MOLDAU_CHECK(check_subject(scope));
-    const std::string name = in_upper_case(mode);
+    const std::string name = upper_case(mode);
     if (std::ranges::count(modes, name) == 0)
         return problem(Code::invalid_mode,
                        "Invalid mode. Valid values are READWRITE, READONLY, READONLY_OVERRIDE and IMPORT.");
@@ -213,7 +207,7 @@ Outcome<Change> delete_mode(const Store& store, const std::string& scope, bool i
 }
 
 bool is_import_mode(std::string_view mode) {
-    return in_upper_case(mode) == "IMPORT";
+    return upper_case(mode) == "IMPORT";
 }
 
 }  // namespace moldau::registry

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 
 #include "core/subject.h"
 

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 
 #include "core/contracts.h"
 #include "core/subject.h"

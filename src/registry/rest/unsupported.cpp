@@ -5,8 +5,6 @@
 
 #include <fmt/format.h>
 
-#include <moldau/base/text.h>
-
 #include "core/settings.h"
 
 namespace moldau::registry {

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/share/settings.h>
 

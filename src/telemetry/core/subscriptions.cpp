@@ -6,7 +6,6 @@
 #include <re2/re2.h>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/telemetry/subscriptions.h>
 

@@ -6,7 +6,6 @@
 #include <string>
 #include <type_traits>
 
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image.h>

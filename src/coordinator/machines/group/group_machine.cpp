@@ -23,10 +23,6 @@ constexpr std::size_t max_timers_a_turn = 100;
 /// States that managed groups have besides those of classic ones.
 constexpr std::array<std::string_view, 3> managed_group_states = {"Assigning", "Reconciling", "NotReady"};
 
-bool equal_ignoring_case(std::string_view a, std::string_view b) {
-    return std::ranges::equal(a, b, {}, lower_letter, lower_letter);
-}
-
 }  // namespace
 
 GroupMachine::GroupMachine(const GroupOptions& options) : state_(std::make_unique<State>(State{.options = options})) {
@@ -246,16 +242,16 @@ ListGroups ListGroups::matching(std::span<const protocol::Text> states, std::spa
     for (const protocol::Text& wanted : states) {
         const std::string_view state = trimmed(wanted, " ");  // of states alone Apache Kafka takes spaces off
         for (const GroupState known : all_group_states)
-            if (equal_ignoring_case(state, name_of(known))) result.states->insert(name_of(known));
+            if (is_same_word(state, name_of(known))) result.states->insert(name_of(known));
         for (const std::string_view known : managed_group_states)
-            if (equal_ignoring_case(state, known)) result.states->insert(known);
+            if (is_same_word(state, known)) result.states->insert(known);
         // Apache Kafka's filter knows the state by this name.
-        if (equal_ignoring_case(state, "not_ready")) result.states->insert("NotReady");
+        if (is_same_word(state, "not_ready")) result.states->insert("NotReady");
     }
     if (!types.empty()) result.types.emplace();
     for (const protocol::Text& wanted : types)
         for (const GroupType known : all_group_types)
-            if (equal_ignoring_case(wanted, name_of(known))) result.types->insert(known);
+            if (is_same_word(wanted, name_of(known))) result.types->insert(known);
     return result;
 }
 

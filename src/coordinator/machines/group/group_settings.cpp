@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 namespace moldau::coordinator {

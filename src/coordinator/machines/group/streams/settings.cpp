@@ -1,7 +1,6 @@
 #include "settings.h"
 
 #include <moldau/base/number.h>
-#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 
 #include "../group_settings.h"
