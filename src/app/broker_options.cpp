@@ -92,11 +92,6 @@ Result<> apply_overrides(const std::vector<std::string>& overrides, Properties& 
     return {};
 }
 
-std::string value_of(const Properties& properties, std::string_view key) {
-    const auto found = properties.find(key);
-    return found == properties.end() ? std::string() : found->second;
-}
-
 /// Names are looked up: who is let in must not depend on a name service later.
 Result<std::map<std::string, std::size_t>> connection_overrides(const std::string& value) {
     MOLDAU_TRY(by_host, metadata::parse_connection_overrides(value));
@@ -125,7 +120,7 @@ std::vector<std::string> notes_on(const metadata::PropertiesReview& review) {
 
 /// `told`: the properties without the defaults.
 Result<HttpOptions> http_options(const Properties& properties, const Properties& told, std::string_view key) {
-    const std::string value = value_of(properties, key);
+    const std::string value = property_of(properties, key);
     if (value.empty()) return HttpOptions{};
     MOLDAU_TRY(listener, parse_http_listener(key, value));
     return HttpOptions{.listener = std::move(listener), .is_optional = !told.contains(key)};
@@ -138,7 +133,7 @@ Result<ServiceOptions> service_options(const Properties& properties, const Prope
     if (!options.node.is_broker)
         return fail(Errc::invalid,
                     fmt::format("{} is set, but this node is only a controller; set it on brokers", key));
-    std::string name = upper_case(value_of(properties, security_key));
+    std::string name = upper_case(property_of(properties, security_key));
     const auto is_named = [&](const ListenerOptions& each) { return each.name == name && !each.controller; };
     if (!name.empty() && std::ranges::none_of(options.listeners.all, is_named))
         return fail(Errc::invalid,
@@ -153,7 +148,7 @@ Result<> set_http_options(const Properties& properties, const Properties& told, 
     options.http = std::move(http);
     options.registry = std::move(registry);
     options.console = std::move(console);
-    options.is_console_read_only = upper_case(value_of(properties, "moldau.console.read.only")) == "TRUE";
+    options.is_console_read_only = upper_case(property_of(properties, "moldau.console.read.only")) == "TRUE";
     return {};
 }
 
@@ -179,7 +174,7 @@ Result<Told> told_by(const BrokerArguments& arguments) {
 
 void set_directories(const Properties& properties, const metadata::DirectorySettings& directories,
                      BrokerOptions& options) {
-    if (value_of(properties, "log.dirs").empty() && value_of(properties, "log.dir").empty() &&
+    if (property_of(properties, "log.dirs").empty() && property_of(properties, "log.dir").empty() &&
         directories.log_dirs.front() == metadata::default_log_directory)
         options.warnings.emplace_back(metadata::doubt_about_default_directory);
     std::error_code ignored;
@@ -210,9 +205,9 @@ Result<BrokerOptions> options_of(const BrokerArguments& arguments, const std::st
     BrokerOptions options;
     options.warnings = told.warnings;
     options.notes = notes_on(told);
-    if (value_of(properties, "node.id").empty())
+    if (property_of(properties, "node.id").empty())
         return fail(Errc::invalid, "node.id is not set; it is this node's number, unique in its cluster");
-    options.node.id = NodeId(static_cast<std::int32_t>(metadata::parse_integer(value_of(properties, "node.id"))));
+    options.node.id = NodeId(static_cast<std::int32_t>(metadata::parse_integer(property_of(properties, "node.id"))));
     MOLDAU_TRY(supported, metadata::check_supported(properties));
     options.node.is_broker = supported.is_broker;
     options.node.is_controller = supported.is_controller;
@@ -231,10 +226,10 @@ Result<BrokerOptions> options_of(const BrokerArguments& arguments, const std::st
         (listener.controller ? options.node.controller_endpoints : options.node.advertised)
             .push_back(listener.advertised);
     std::ranges::copy(options.listeners.warnings, std::back_inserter(options.warnings));
-    if (const std::string rack = value_of(properties, "broker.rack"); !rack.empty()) options.node.rack = rack;
+    if (const std::string rack = property_of(properties, "broker.rack"); !rack.empty()) options.node.rack = rack;
     MOLDAU_CHECK(set_http_options(properties, without_defaults, options));
     options.node.format_if_empty = !arguments.config_file && !metadata::expects_other_nodes(properties);
-    if (const std::string shards = value_of(properties, "moldau.shards"); !shards.empty())
+    if (const std::string shards = property_of(properties, "moldau.shards"); !shards.empty())
         options.shards = static_cast<unsigned>(metadata::parse_integer(shards));
 
     const metadata::Image empty;
@@ -242,7 +237,7 @@ Result<BrokerOptions> options_of(const BrokerArguments& arguments, const std::st
     options.server.max_request_bytes = static_cast<std::size_t>(config.socket_request_max_bytes);
     options.server.max_connections = static_cast<std::size_t>(config.max_connections);
     options.server.max_connections_per_ip = static_cast<std::size_t>(config.max_connections_per_ip);
-    MOLDAU_TRY(overrides, connection_overrides(value_of(properties, "max.connections.per.ip.overrides")));
+    MOLDAU_TRY(overrides, connection_overrides(property_of(properties, "max.connections.per.ip.overrides")));
     options.server.max_connections_of = std::move(overrides);
     // -1: never, as in Kafka.
     options.server.max_idle = config.connections_max_idle_ms < 0

@@ -6,13 +6,16 @@
 #include <moldau/base/json_reader.h>
 
 namespace moldau {
-namespace {
 
 const boost::json::value* find_member(const boost::json::value& object, std::string_view name) {
     return object.is_object() ? object.get_object().if_contains(name) : nullptr;
 }
 
-}  // namespace
+const boost::json::value& member(const boost::json::value& object, std::string_view name) {
+    static const boost::json::value null;
+    const boost::json::value* found = find_member(object, name);
+    return found != nullptr ? *found : null;
+}
 
 Result<boost::json::value> parse_json(std::string_view text) {
     boost::json::parse_options options;
@@ -27,19 +30,17 @@ Result<boost::json::value> parse_json(std::string_view text) {
 }
 
 std::optional<std::int64_t> integer_member(const boost::json::value& object, std::string_view name) {
-    const boost::json::value* member = find_member(object, name);
-    return member != nullptr && member->is_int64() ? std::optional(member->get_int64()) : std::nullopt;
+    const std::int64_t* number = member(object, name).if_int64();
+    return number != nullptr ? std::optional(*number) : std::nullopt;
 }
 
 std::optional<std::string_view> string_member(const boost::json::value& object, std::string_view name) {
-    const boost::json::value* member = find_member(object, name);
-    if (member == nullptr || !member->is_string()) return std::nullopt;
-    return std::string_view(member->get_string());
+    const boost::json::string* text = member(object, name).if_string();
+    return text != nullptr ? std::optional<std::string_view>(*text) : std::nullopt;
 }
 
 const boost::json::array* array_member(const boost::json::value& object, std::string_view name) {
-    const boost::json::value* member = find_member(object, name);
-    return member != nullptr ? member->if_array() : nullptr;
+    return member(object, name).if_array();
 }
 
 }  // namespace moldau

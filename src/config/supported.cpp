@@ -12,18 +12,13 @@ namespace moldau::metadata {
 
 namespace {
 
-std::string setting(const Properties& properties, std::string_view key) {
-    const auto found = properties.find(key);
-    return found == properties.end() ? std::string() : found->second;
-}
-
 struct Roles {
     bool broker = false;
     bool controller = false;
 };
 
 Result<Roles> roles_of(const Properties& properties) {
-    const std::vector<std::string> names = parse_list(setting(properties, "process.roles"));
+    const std::vector<std::string> names = parse_list(property_of(properties, "process.roles"));
     if (names.empty()) return fail(Errc::unsupported, advice_on_missing_roles(properties));
     const auto has = [&names](std::string_view role) { return std::ranges::count(names, role) > 0; };
     return Roles{.broker = has("broker"), .controller = has("controller")};
@@ -41,14 +36,14 @@ constexpr Guard guards[] = {
      "policies in Java are not supported, and every setting could be changed until 'moldau rule set' replaces it"}};
 
 Result<> check_guard(const Properties& properties, const Guard& guard) {
-    const std::string value = setting(properties, guard.key);
+    const std::string value = property_of(properties, guard.key);
     if (value.empty()) return {};
     return fail(Errc::unsupported,
                 fmt::format("{}={}: {}; leave it empty to start all the same", guard.key, value, guard.without_it));
 }
 
 Result<> check_authorizer(const Properties& properties) {
-    const std::string value = setting(properties, "authorizer.class.name");
+    const std::string value = property_of(properties, "authorizer.class.name");
     if (value.empty() || value == standard_authorizer) return {};
     return fail(Errc::unsupported, fmt::format("authorizer.class.name={}: authorizers in Java are not supported; {} "
                                                "enforces the cluster's ACLs",
@@ -57,16 +52,16 @@ Result<> check_authorizer(const Properties& properties) {
 
 /// Returns the listener over which nodes reach the controllers.
 std::string controller_listener(const Properties& properties) {
-    const std::vector<std::string> names = parse_list(setting(properties, "controller.listener.names"));
+    const std::vector<std::string> names = parse_list(property_of(properties, "controller.listener.names"));
     return names.empty() ? std::string() : upper_case(names.front());
 }
 
 Result<> check_quorum(const Properties& properties, const Roles& roles) {
     const std::string listener = controller_listener(properties);
-    const std::string value = setting(properties, "controller.quorum.voters");
+    const std::string value = property_of(properties, "controller.quorum.voters");
     MOLDAU_TRY(voters, parse_quorum_voters(value, listener));
-    MOLDAU_TRY(servers, parse_bootstrap_servers(setting(properties, "controller.quorum.bootstrap.servers"), listener));
-    const auto self = static_cast<std::int32_t>(parse_integer(setting(properties, "node.id")));
+    MOLDAU_TRY(servers, parse_bootstrap_servers(property_of(properties, "controller.quorum.bootstrap.servers"), listener));
+    const auto self = static_cast<std::int32_t>(parse_integer(property_of(properties, "node.id")));
     const bool votes = voters.contains(NodeId(self));
     if (roles.controller && !voters.empty() && !votes)
         return fail(Errc::invalid,
@@ -89,8 +84,8 @@ Result<> check_quorum(const Properties& properties, const Roles& roles) {
 /// inter.broker.listener.name names another. The first one for clients serves here if there is none of that name,
 /// because a single node never uses it.
 Result<std::string> inter_broker_listener(const Properties& properties, const ListenerSettings& settings) {
-    const std::string name = upper_case(setting(properties, "inter.broker.listener.name"));
-    const std::string protocol = setting(properties, "security.inter.broker.protocol");
+    const std::string name = upper_case(property_of(properties, "inter.broker.listener.name"));
+    const std::string protocol = property_of(properties, "security.inter.broker.protocol");
     const std::string wanted = !name.empty() ? name : !protocol.empty() ? protocol : "PLAINTEXT";
     std::string first;
     for (const ListenerAddress& each : settings.bound) {
@@ -123,7 +118,7 @@ Result<> check_listeners(const Properties& properties, const Roles& roles) {
     if (!roles.broker && !for_clients.empty())
         return fail(Errc::invalid, fmt::format("listeners: {} is for clients, but process.roles={} makes this node no "
                                                "broker; remove it, or add broker to process.roles",
-                                               for_clients.front(), setting(properties, "process.roles")));
+                                               for_clients.front(), property_of(properties, "process.roles")));
     if (roles.broker) MOLDAU_CHECK(inter_broker_listener(properties, settings));
     return {};
 }
@@ -131,12 +126,12 @@ Result<> check_listeners(const Properties& properties, const Roles& roles) {
 }  // namespace
 
 std::string advice_on_missing_roles(const Properties& properties) {
-    const std::string zookeeper = setting(properties, "zookeeper.connect");
+    const std::string zookeeper = property_of(properties, "zookeeper.connect");
     if (zookeeper.empty())
         return "process.roles is not set; a single node is broker and controller: process.roles=broker,controller";
-    std::string node = setting(properties, "node.id");
+    std::string node = property_of(properties, "node.id");
     if (node.empty() || node == "-1") node = "1";
-    std::string listeners = setting(properties, "listeners");
+    std::string listeners = property_of(properties, "listeners");
     if (listeners.empty()) listeners = "PLAINTEXT://:9092";
     return fmt::format(
         "process.roles is not set, and zookeeper.connect={} is: the file is for Apache Kafka with ZooKeeper, which "
@@ -152,10 +147,10 @@ std::string advice_on_missing_roles(const Properties& properties) {
 }
 
 DirectorySettings directory_settings(const Properties& properties, bool is_broker) {
-    std::vector<std::string> named = parse_list(setting(properties, "log.dirs"));
-    if (named.empty()) named = parse_list(setting(properties, "log.dir"));
+    std::vector<std::string> named = parse_list(property_of(properties, "log.dirs"));
+    if (named.empty()) named = parse_list(property_of(properties, "log.dir"));
     if (named.empty()) named.emplace_back(default_log_directory);
-    DirectorySettings settings{.log_dirs = {}, .metadata_dir = setting(properties, "metadata.log.dir")};
+    DirectorySettings settings{.log_dirs = {}, .metadata_dir = property_of(properties, "metadata.log.dir")};
     if (settings.metadata_dir.empty()) settings.metadata_dir = named.front();
     if (!is_broker) named = {settings.metadata_dir};
     for (const std::string& path : named) {
@@ -191,8 +186,8 @@ Result<Supported> check_supported(const Properties& properties) {
                         .is_controller = roles.controller};
     supported.controller_listener = controller_listener(properties);
     supported.static_voters =
-        *parse_quorum_voters(setting(properties, "controller.quorum.voters"), supported.controller_listener);
-    supported.bootstrap_servers = *parse_bootstrap_servers(setting(properties, "controller.quorum.bootstrap.servers"),
+        *parse_quorum_voters(property_of(properties, "controller.quorum.voters"), supported.controller_listener);
+    supported.bootstrap_servers = *parse_bootstrap_servers(property_of(properties, "controller.quorum.bootstrap.servers"),
                                                            supported.controller_listener);
     if (roles.broker)
         supported.inter_broker_listener = *inter_broker_listener(properties, *parse_listeners(properties));

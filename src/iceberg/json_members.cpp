@@ -4,12 +4,6 @@
 
 namespace moldau::iceberg {
 
-const JsonValue& member(const JsonValue& object, std::string_view name) {
-    static const JsonValue null;
-    const JsonValue* found = object.is_object() ? object.get_object().if_contains(name) : nullptr;
-    return found != nullptr ? *found : null;
-}
-
 std::span<const JsonValue> elements_of(const JsonValue& object, std::string_view name) {
     const boost::json::array* array = array_member(object, name);
     if (array == nullptr) return {};

@@ -10,8 +10,7 @@ namespace moldau::iceberg {
 
 using JsonValue = boost::json::value;
 
-/// These return null, or nothing, if the member is missing or of another type.
-const JsonValue& member(const JsonValue& object, std::string_view name);
+/// These return nothing if the member is missing or of another type.
 std::span<const JsonValue> elements_of(const JsonValue& object, std::string_view name);
 std::span<const boost::json::key_value_pair> object_member(const JsonValue& object, std::string_view name);
 std::optional<std::int32_t> id_member(const JsonValue& object, std::string_view name);

@@ -15,13 +15,6 @@ using JsonValue = boost::json::value;
 constexpr std::array<std::string_view, index_kinds> index_names{"offset", "timestamp", "producerSnapshot",
                                                                 "leaderEpoch", "transaction"};
 
-/// Returns null for a missing member, so that calls can be nested.
-const JsonValue& member(const JsonValue& object, std::string_view name) {
-    static const JsonValue null;
-    const JsonValue* found = object.is_object() ? object.get_object().if_contains(name) : nullptr;
-    return found == nullptr ? null : *found;
-}
-
 std::unexpected<Error> lacks(std::string_view name) {
     return fail(Errc::corrupt, fmt::format("the manifest has no valid {}", name));
 }

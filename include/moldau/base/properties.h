@@ -14,6 +14,11 @@ namespace moldau {
 /// Keys and values in UTF-8.
 using Properties = std::map<std::string, std::string, std::less<>>;
 
+inline std::string property_of(const Properties& properties, std::string_view key, std::string_view otherwise = "") {
+    const auto found = properties.find(key);
+    return std::string(found == properties.end() ? otherwise : found->second);
+}
+
 /// Reads `bytes` as java.util.Properties does, but without a byte order mark, and UTF-16 as such. Apache Kafka reads
 /// its configuration as ISO-8859-1. The last of several lines with one key counts. Errc::invalid names the line.
 Result<Properties> parse_properties(std::string_view bytes, Charset charset = Charset::latin_1);

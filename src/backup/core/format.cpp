@@ -27,7 +27,7 @@ void write_offsets(Json& json, const Backup::Offsets& offsets) {
 }
 
 Result<const boost::json::array*> array_in(const boost::json::value& object, std::string_view name) {
-    const boost::json::value* found = object.is_object() ? object.get_object().if_contains(name) : nullptr;
+    const boost::json::value* found = find_member(object, name);
     if (found == nullptr || !found->is_array()) return invalid_member(name);
     return &found->get_array();
 }

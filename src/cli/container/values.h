@@ -22,8 +22,7 @@ inline std::string take_variable(std::map<std::string, std::string>& variables, 
 
 /// Returns the trimmed value, or an empty text.
 inline std::string setting(const Properties& properties, std::string_view key) {
-    const auto found = properties.find(key);
-    return found == properties.end() ? std::string() : std::string(trimmed(found->second));
+    return std::string(trimmed(property_of(properties, key)));
 }
 
 /// Sets the value unless the setting has one.

@@ -13,7 +13,7 @@ namespace {
 Result<std::set<std::string>> parse_topics_to_move(std::string_view text) {
     MOLDAU_TRY(decoded, utf8_of(text));
     MOLDAU_TRY(document, parse_json(decoded));
-    const boost::json::value* entries = document.is_object() ? document.get_object().if_contains("topics") : nullptr;
+    const boost::json::value* entries = find_member(document, "topics");
     if (entries == nullptr || !entries->is_array()) return fail(Errc::invalid, R"(it has no list "topics")");
     if (integer_member(document, "version").value_or(1) != 1) return fail(Errc::invalid, R"("version" must be 1)");
     std::set<std::string> topics;

@@ -19,11 +19,6 @@ std::string section(std::string_view one, std::string_view several, const std::v
     return text + "\n";
 }
 
-std::string value_or(const metadata::Properties& meta, std::string_view key, std::string_view otherwise) {
-    const auto found = meta.find(key);
-    return std::string(found == meta.end() ? otherwise : found->second);
-}
-
 /// Formatting writes a snapshot at most: a segment is of a node that ran.
 Result<bool> holds_metadata_log(runtime::Disk& disk, const std::string& path) {
     const auto entries = disk.list(runtime::join_path(path, fmt::format("{}-0", raft::metadata_topic_name)));
@@ -49,7 +44,7 @@ LogDirectory inspect_one(runtime::Disk& disk, const std::string& path) {
     Result<metadata::Properties> meta = metadata::parse_properties(text_of(*content));
     if (!meta) {
         directory.problem = fmt::format("{}/meta.properties: {}", path, meta.error().message);
-    } else if (value_or(*meta, "version", "") == "0") {
+    } else if (property_of(*meta, "version", "") == "0") {
         directory.problem = fmt::format("{}: {}", path, storage::advice_on_zookeeper_directory);
     } else {
         directory.meta = std::move(*meta);
@@ -93,13 +88,13 @@ DirectoriesReport report_on(const std::vector<LogDirectory>& directories, NodeId
         if (!directory.meta) continue;
         if (first == nullptr) first = &*directory.meta;
         const std::string node = std::to_string(self.value());
-        if (const std::string owner = value_or(*directory.meta, "node.id", node); owner != node)
+        if (const std::string owner = property_of(*directory.meta, "node.id", node); owner != node)
             problems.push_back(
                 fmt::format("{} holds the data of node {}, but node.id is {}", directory.path, owner, node));
         for (const char* key : {"cluster.id", "node.id"}) {
-            if (value_or(*directory.meta, key, "") == value_or(*first, key, "")) continue;
+            if (property_of(*directory.meta, key, "") == property_of(*first, key, "")) continue;
             problems.push_back(fmt::format("{} has {}={}, but other directories have {}", directory.path, key,
-                                           value_or(*directory.meta, key, "(none)"), value_or(*first, key, "(none)")));
+                                           property_of(*directory.meta, key, "(none)"), property_of(*first, key, "(none)")));
         }
     }
     DirectoriesReport report{section("Found log directory", "Found log directories", found), !problems.empty()};

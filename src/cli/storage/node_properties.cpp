@@ -21,13 +21,8 @@ namespace {
 
 using metadata::Properties;
 
-std::string value_of(const Properties& file, std::string_view key, std::string_view otherwise = "") {
-    const auto found = file.find(key);
-    return std::string(found == file.end() ? otherwise : found->second);
-}
-
 std::vector<std::string> list_of(const Properties& file, std::string_view key) {
-    return metadata::parse_list(value_of(file, key));
+    return metadata::parse_list(property_of(file, key));
 }
 
 /// A tool on this machine reaches a listener on all addresses by localhost.
@@ -97,7 +92,7 @@ Outcome<NodeProperties> read_node_properties(std::string_view text, const Surrou
         return failed(FailureKind::other, metadata::advice_on_missing_roles(*file));
     if (!file->contains("node.id"))
         return failed(FailureKind::other, "node.id is missing: a number of each node's own");
-    node.node_id = NodeId(static_cast<std::int32_t>(metadata::parse_integer(value_of(*file, "node.id"))));
+    node.node_id = NodeId(static_cast<std::int32_t>(metadata::parse_integer(property_of(*file, "node.id"))));
     node.has_static_voters = !list_of(*file, "controller.quorum.voters").empty();
     node.has_other_nodes = metadata::expects_other_nodes(*file);
     add_directories(*file, surroundings.working_directory, warn, node);

@@ -201,7 +201,7 @@ Outcome<std::vector<std::string>> RegistryClient::check(std::string_view subject
                                       normalize ? "&normalize=true" : ""),
                           request_body(schema)));
     const boost::json::value json = json_of(body);
-    const boost::json::value* verdict = json.is_object() ? json.get_object().if_contains("is_compatible") : nullptr;
+    const boost::json::value* verdict = find_member(json, "is_compatible");
     if (verdict == nullptr || !verdict->is_bool()) return foreign_response(advisor_);
     std::vector<std::string> reasons;
     if (verdict->get_bool()) return reasons;

@@ -20,14 +20,10 @@ namespace {
 
 constexpr std::string_view check_catalog_uri = "check moldau.tables.catalog.uri, which ends before /v1";
 
-const boost::json::value* reply_member(const boost::json::value& object, std::string_view name) {
-    return object.is_object() ? object.get_object().if_contains(name) : nullptr;
-}
-
 /// Returns the strings in the object `name`.
 Properties string_map(const boost::json::value& object, std::string_view name) {
     Properties properties;
-    const boost::json::value* map = reply_member(object, name);
+    const boost::json::value* map = find_member(object, name);
     if (map == nullptr || !map->is_object()) return properties;
     for (const auto& member : map->get_object())
         if (member.value().is_string())
@@ -92,7 +88,7 @@ Result<RestCatalog::SharedConfiguration> RestCatalog::configuration() {
                                                "moldau.tables.catalog.warehouse, or {}",
                                                name(), settings_.warehouse, reply.summary, check_catalog_uri));
     if (!reply.is_success() ||
-        (reply_member(reply.body, "defaults") == nullptr && reply_member(reply.body, "overrides") == nullptr))
+        (find_member(reply.body, "defaults") == nullptr && find_member(reply.body, "overrides") == nullptr))
         return fail(Errc::invalid, fmt::format("{}: it is no Iceberg REST catalog ({}); {}", name(), reply.summary,
                                                check_catalog_uri));
     auto fresh = std::make_shared<const Configuration>(parse_configuration(reply.body));
@@ -147,7 +143,7 @@ Error RestCatalog::rejection(const RestReply& reply, std::string_view action, st
 }
 
 Result<std::string> RestCatalog::metadata_in(const RestReply& reply) const {
-    const boost::json::value* metadata = reply_member(reply.body, "metadata");
+    const boost::json::value* metadata = find_member(reply.body, "metadata");
     if (metadata != nullptr && metadata->is_object()) return boost::json::serialize(*metadata);
     return fail(Errc::io, fmt::format("{}: its response holds no table; {}", name(), check_catalog_uri));
 }
@@ -157,7 +153,7 @@ Result<LoadedTable> RestCatalog::table_in(const RestReply& reply, const Configur
     SentProperties sent{.table = string_map(reply.body, "config"),
                         .overrides = configuration.overrides,
                         .defaults = configuration.defaults};
-    const boost::json::value* credentials = reply_member(reply.body, "storage-credentials");
+    const boost::json::value* credentials = find_member(reply.body, "storage-credentials");
     if (credentials != nullptr && credentials->is_array())
         for (const boost::json::value& credential : credentials->get_array())
             if (const auto prefix = string_member(credential, "prefix"))

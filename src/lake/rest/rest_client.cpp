@@ -16,7 +16,7 @@ constexpr std::int64_t max_token_lifetime_s = 24 * 3600;
 
 /// Knows the errors of Iceberg, of OAuth2 and of Amazon's gateways.
 void summarize(RestReply& reply, std::initializer_list<std::string_view> secrets) {
-    const boost::json::value* nested = reply.body.is_object() ? reply.body.get_object().if_contains("error") : nullptr;
+    const boost::json::value* nested = find_member(reply.body, "error");
     const boost::json::value& error = nested != nullptr && nested->is_object() ? *nested : reply.body;
     const auto either = [&error](std::string_view one, std::string_view other) {
         return string_member(error, one).value_or(string_member(error, other).value_or(""));
