@@ -75,10 +75,23 @@ class GroupClient {
     void set_patience(runtime::Duration patience) { coordinators_.set_patience(patience); }
 
  private:
-    /// Asks for a group of the consumer protocol. `nullopt` if there is none.
-    runtime::Task<Outcome<std::optional<GroupInfo>>> describe_consumers(std::string group);
-    /// The same for a streams group.
-    runtime::Task<Outcome<std::optional<GroupInfo>>> describe_streams(std::string group);
+    /// Asks for a group of the kind that `Request` describes. `nullopt` if there is none. `name` is for messages.
+    template <class Request>
+    runtime::Task<Outcome<std::optional<GroupInfo>>> describe_by(std::string group, std::string name, GroupInfo (*convert)(const typename Request::Response::DescribedGroup&)) {
+        using enum protocol::ErrorCode;
+        if (!session_.offers(Request::api_key)) co_return std::nullopt;
+        Request request;
+        request.group_ids.push_back(protocol::Text::borrow(group));
+        const auto error_of = [](const Request::Response& response) {
+            return response.groups.empty() ? group_id_not_found : response.groups.front().error_code;
+        };
+        CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
+        const protocol::ErrorCode error = error_of(answer.message);
+        // Brokers list an API also while its kind of group is off.
+        if (error == group_id_not_found || error == unsupported_version) co_return std::nullopt;
+        if (error != none) co_return std::unexpected(failure_of(error, name, answer->groups.front().error_message));
+        co_return convert(answer->groups.front());
+    }
     runtime::Task<Outcome<std::vector<ListedGroup>>> list_once(const protocol::ListGroupsRequest& request);
 
     Session& session_;

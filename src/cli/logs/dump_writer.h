@@ -81,7 +81,6 @@ class DumpWriter {
     bool is_json_;
     Json json_;
     std::string text_;
-    std::string row_prefix_;
     bool is_in_line_ = false;  // the last line of text_ has not ended
     bool has_fields_ = false;  // and has fields
     bool has_problems_ = false;

@@ -109,9 +109,9 @@ Task<Outcome<GroupInfo>> GroupClient::describe(std::string group) {
     if (error == ErrorCode::none && answer->groups.front().group_state == "Dead") error = ErrorCode::group_id_not_found;
     GroupInfo info;
     if (error == ErrorCode::group_id_not_found) {
-        CLI_CO_TRY(consumers, co_await describe_consumers(group));
+        CLI_CO_TRY(consumers, co_await describe_by<protocol::ConsumerGroupDescribeRequest>(group, in_quotes(group), info_of));
         if (!consumers) {
-            CLI_CO_TRY(streams, co_await describe_streams(group));
+            CLI_CO_TRY(streams, co_await describe_by<protocol::StreamsGroupDescribeRequest>(group, in_quotes(group), info_of));
             consumers = std::move(streams);
         }
         if (!consumers) {
@@ -128,39 +128,6 @@ Task<Outcome<GroupInfo>> GroupClient::describe(std::string group) {
     CLI_CO_TRY(coordinator, co_await coordinators_.find(group));
     info.coordinator = coordinator;
     co_return info;
-}
-
-Task<Outcome<std::optional<GroupInfo>>> GroupClient::describe_consumers(std::string group) {
-    using protocol::ConsumerGroupDescribeRequest;
-    if (!session_.offers(ConsumerGroupDescribeRequest::api_key)) co_return std::nullopt;
-    ConsumerGroupDescribeRequest request;
-    request.group_ids.push_back(Text::borrow(group));
-    const auto error_of = [](const protocol::ConsumerGroupDescribeResponse& response) {
-        return response.groups.empty() ? ErrorCode::group_id_not_found : response.groups.front().error_code;
-    };
-    CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
-    const ErrorCode error = error_of(answer.message);
-    if (error == ErrorCode::group_id_not_found) co_return std::nullopt;
-    if (error != ErrorCode::none)
-        co_return std::unexpected(failure_of(error, in_quotes(group), answer->groups.front().error_message));
-    co_return info_of(answer->groups.front());
-}
-
-Task<Outcome<std::optional<GroupInfo>>> GroupClient::describe_streams(std::string group) {
-    using protocol::StreamsGroupDescribeRequest;
-    if (!session_.offers(StreamsGroupDescribeRequest::api_key)) co_return std::nullopt;
-    StreamsGroupDescribeRequest request;
-    request.group_ids.push_back(Text::borrow(group));
-    const auto error_of = [](const protocol::StreamsGroupDescribeResponse& response) {
-        return response.groups.empty() ? ErrorCode::group_id_not_found : response.groups.front().error_code;
-    };
-    CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
-    const ErrorCode error = error_of(answer.message);
-    // Brokers list the API also while streams groups are off.
-    if (error == ErrorCode::group_id_not_found || error == ErrorCode::unsupported_version) co_return std::nullopt;
-    if (error != ErrorCode::none)
-        co_return std::unexpected(failure_of(error, in_quotes(group), answer->groups.front().error_message));
-    co_return info_of(answer->groups.front());
 }
 
 Task<Outcome<PartitionOffsets>> GroupClient::committed(std::string group, OffsetMetadata* metadata) {

@@ -47,18 +47,7 @@ GroupInfo info_of_share_group(const protocol::ShareGroupDescribeResponse::Descri
 }  // namespace
 
 Task<Outcome<std::optional<GroupInfo>>> GroupClient::describe_share_group(std::string group) {
-    protocol::ShareGroupDescribeRequest request;
-    if (!session_.offers(protocol::ShareGroupDescribeRequest::api_key)) co_return std::nullopt;
-    request.group_ids.push_back(Text::borrow(group));
-    const auto error_of = [](const protocol::ShareGroupDescribeResponse& response) {
-        return response.groups.empty() ? ErrorCode::group_id_not_found : response.groups.front().error_code;
-    };
-    CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
-    const ErrorCode error = error_of(answer.message);
-    if (error == ErrorCode::group_id_not_found || error == ErrorCode::unsupported_version) co_return std::nullopt;
-    if (error != ErrorCode::none)
-        co_return std::unexpected(failure_of(error, share_group_name(group), answer->groups.front().error_message));
-    co_return info_of_share_group(answer->groups.front());
+    return describe_by<protocol::ShareGroupDescribeRequest>(group, share_group_name(group), info_of_share_group);
 }
 
 Task<Outcome<ShareOffsets>> GroupClient::share_offsets(std::string group) {

@@ -28,7 +28,6 @@ class Link : public std::enable_shared_from_this<Link> {
  private:
     using Fetched = protocol::FetchResponse::PartitionData;
     /// Below Fetch version 13 a response names topics, from then on their ids.
-    using TopicKey = std::pair<std::string, TopicId>;
 
     runtime::Task<Outcome<>> work();
     void give_back(const CopyPtr& copy, MirrorPhase phase, std::string problem);

@@ -39,12 +39,6 @@ std::uint64_t half_of(const TopicId& id, std::size_t begin) {
     return half;
 }
 
-std::uint32_t length_of(std::string_view text) {
-    std::uint32_t units = 0;
-    for_each_utf16_unit(text, [&](std::uint32_t) { ++units; });
-    return units;
-}
-
 std::uint64_t hash_of(const metadata::Image& image, const metadata::Topic& topic) {
     constexpr std::uint8_t format = 0;
     HashInput input;
@@ -59,7 +53,7 @@ std::uint64_t hash_of(const metadata::Image& image, const metadata::Topic& topic
             if (broker != nullptr && broker->rack) racks.push_back(*broker->rack);
         }
         std::ranges::sort(racks);
-        for (const std::string_view rack : racks) input.add(length_of(rack)).add_text(rack);
+        for (const std::string_view rack : racks) input.add(utf16_length(rack)).add_text(rack);
     }
     return input.hash();
 }

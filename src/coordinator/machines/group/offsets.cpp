@@ -64,13 +64,6 @@ void tell(protocol::offset_fetch_response::OffsetFetchResponseTopics& into, Part
     told.metadata = committed == nullptr ? Text() : Text(committed->metadata);
 }
 
-/// Kafka's limit counts characters as Java does.
-std::size_t utf16_length(std::string_view text) {
-    std::size_t units = 0;
-    for_each_utf16_unit(text, [&](std::uint32_t) { ++units; });
-    return units;
-}
-
 /// It was committed of another topic that had the same name.
 bool is_of_another(const CommittedOffset& committed, const TopicId& asked) {
     return committed.topic_id != TopicId() && asked != TopicId() && committed.topic_id != asked;

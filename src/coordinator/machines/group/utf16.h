@@ -27,4 +27,11 @@ void for_each_utf16_unit(std::string_view text, Unit unit) {
     }
 }
 
+/// Counts characters as Java does, and thus as Kafka's limits do.
+inline std::uint32_t utf16_length(std::string_view text) {
+    std::uint32_t units = 0;
+    for_each_utf16_unit(text, [&](std::uint32_t) { ++units; });
+    return units;
+}
+
 }  // namespace moldau::coordinator

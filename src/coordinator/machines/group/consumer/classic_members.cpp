@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "../classic/round.h"
 #include "embedded_protocol.h"
 #include "member_update.h"
 #include "migration.h"
@@ -10,19 +11,12 @@
 namespace moldau::coordinator::consumer {
 namespace {
 
+using classic::join_refusal;
 using protocol::ErrorCode;
 
 constexpr std::string_view consumer_protocol_type = "consumer";
 /// From this version on members are promised an id first, and come again with it (KIP-394).
 constexpr std::int16_t first_version_with_promised_ids = 4;
-
-protocol::JoinGroupResponse join_refusal(ErrorCode error, std::string_view member_id) {
-    protocol::JoinGroupResponse response;
-    response.error_code = error;
-    response.protocol_name.reset();
-    response.member_id = protocol::Text(std::string(member_id));
-    return response;
-}
 
 /// All classic members must have a way to assign in common, should the group become a classic one again.
 bool offers_what_others_do(const ConsumerGroup& group, const protocol::JoinGroupRequest& request) {

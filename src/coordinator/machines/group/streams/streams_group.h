@@ -20,7 +20,6 @@ namespace moldau::coordinator::streams {
 
 /// Member epochs that stand for something else.
 inline constexpr std::int32_t join_epoch = 0;
-inline constexpr std::int32_t leave_epoch = -1;
 inline constexpr std::int32_t static_leave_epoch = -2;  ///< a static member is away and keeps its tasks
 
 using TextMap = std::map<std::string, std::string, std::less<>>;
