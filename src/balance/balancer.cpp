@@ -189,14 +189,14 @@ class BrokerBalancer final : public background::Service, public api::BalancePort
 
     Task<Outcome<>> take_survey(Survey& survey) {
         client::Session& session = term_->session;
-        CLI_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
-        CLI_CO_TRY(disks, co_await client::fetch_disks(session));
+        MOLDAU_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
+        MOLDAU_CO_TRY(disks, co_await client::fetch_disks(session));
         survey.disks = std::move(disks);
         protocol::DescribeBalanceRequest request;
         request.include_traffic = true;
         for (const auto& [id, broker] : brokers_) {
             if (!can_balance(broker) || !survey.disks.contains(id)) continue;
-            CLI_CO_TRY(answer, co_await session.call(request, {.node = id}));
+            MOLDAU_CO_TRY(answer, co_await session.call(request, {.node = id}));
             for (const auto& each : answer->traffic)
                 survey.traffic[{each.topic.str(), each.partition_index.value()}] = {id, each.written_bytes,
                                                                                     each.read_bytes};
@@ -221,11 +221,11 @@ class BrokerBalancer final : public background::Service, public api::BalancePort
 
     Task<Outcome<>> carry_out(const Step& step) {
         client::Session& session = term_->session;
-        CLI_CO_CHECK(first_failure(co_await change_moves(session, step.cancelled, client::MoveChange::cancel)));
+        MOLDAU_CO_CHECK(first_failure(co_await change_moves(session, step.cancelled, client::MoveChange::cancel)));
         for (const auto& [name, move] : step.cancelled)
             note(
                 fmt::format("cancels the move of {}, because it is stuck and a broker is lost or full", to_text(name)));
-        CLI_CO_CHECK(first_failure(co_await elect_leaders(session, step.elections, client::Election::preferred)));
+        MOLDAU_CO_CHECK(first_failure(co_await elect_leaders(session, step.elections, client::Election::preferred)));
         if (!step.started.is_empty()) co_return co_await start_moves(step);
         if (!step.is_copying) co_return step.state == State::moving ? Outcome<>() : co_await remove_throttles();
         // The setting or the traffic may have changed.
@@ -238,12 +238,12 @@ class BrokerBalancer final : public background::Service, public api::BalancePort
         client::Session& session = term_->session;
         const Plan& batch = step.started;
         // This broker's metadata may lack a move that has just begun.
-        CLI_CO_TRY(running, co_await client::fetch_running_moves(session));
+        MOLDAU_CO_TRY(running, co_await client::fetch_running_moves(session));
         if (std::ranges::any_of(running, [this](const auto& each) { return !is_offline(*image(), each.first); }))
             co_return client::failed(client::FailureKind::other, "other moves have begun");
         term_->may_have_throttles = true;
-        CLI_CO_CHECK(co_await throttle(batch.moves, step.bytes_per_second));
-        CLI_CO_CHECK(
+        MOLDAU_CO_CHECK(co_await throttle(batch.moves, step.bytes_per_second));
+        MOLDAU_CO_CHECK(
             first_failure(co_await change_moves(session, batch.moves, client::MoveChange::start_with_same_factor)));
         for (const auto& [name, move] : batch.moves)
             note(move.added().empty()
@@ -252,8 +252,8 @@ class BrokerBalancer final : public background::Service, public api::BalancePort
                                    fmt::join(move.from, ","), fmt::join(move.to, ","), batch.reason));
         for (const client::DiskMove& move : batch.disk_moves) {
             if (!disk_throttle_of(move.broker))
-                CLI_CO_CHECK(co_await client::throttle_disk_moves(session, move.broker, settings_.bytes_per_second));
-            CLI_CO_CHECK(co_await client::move_to_disk(session, move.broker, {move.name}, move.to));
+                MOLDAU_CO_CHECK(co_await client::throttle_disk_moves(session, move.broker, settings_.bytes_per_second));
+            MOLDAU_CO_CHECK(co_await client::move_to_disk(session, move.broker, {move.name}, move.to));
             note(fmt::format("moves {} to {}, because {}", to_text(move.name), move.to, batch.reason));
         }
         started_.at(std::to_underlying(batch.cause)) += batch.moves.size() + batch.disk_moves.size();
@@ -265,8 +265,8 @@ class BrokerBalancer final : public background::Service, public api::BalancePort
         // The traffic of partitions that have arrived would use up the rate.
         std::vector<std::string> ended = topics_of(term_->throttled);
         for (const std::string& topic : topics_of(moves)) std::erase(ended, topic);
-        if (!ended.empty()) CLI_CO_CHECK(co_await client::clear_throttles(term_->session, ended));
-        CLI_CO_CHECK(co_await throttle_moves(term_->session, moves, static_cast<std::size_t>(bytes_per_second)));
+        if (!ended.empty()) MOLDAU_CO_CHECK(co_await client::clear_throttles(term_->session, ended));
+        MOLDAU_CO_CHECK(co_await throttle_moves(term_->session, moves, static_cast<std::size_t>(bytes_per_second)));
         term_->throttled = std::move(moves);
         term_->bytes_per_second = bytes_per_second;
         co_return Outcome<>();
@@ -281,10 +281,10 @@ class BrokerBalancer final : public background::Service, public api::BalancePort
     /// A limit for disks that differs from the balancer's is the operator's own.
     Task<Outcome<>> remove_throttles() {
         if (!term_->may_have_throttles) co_return Outcome<>();
-        CLI_CO_CHECK(co_await client::remove_throttles(term_->session, std::exchange(term_->throttled, {})));
+        MOLDAU_CO_CHECK(co_await client::remove_throttles(term_->session, std::exchange(term_->throttled, {})));
         for (const auto& [id, broker] : brokers_)
             if (broker.active() && disk_throttle_of(id) == std::to_string(settings_.bytes_per_second))
-                CLI_CO_CHECK(co_await client::throttle_disk_moves(term_->session, id, std::nullopt));
+                MOLDAU_CO_CHECK(co_await client::throttle_disk_moves(term_->session, id, std::nullopt));
         term_->may_have_throttles = false;
         co_return Outcome<>();
     }

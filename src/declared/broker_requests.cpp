@@ -92,7 +92,7 @@ class ChangeSender {
 
     Task<Outcome<std::vector<Failure>>> run(std::vector<Step> steps) {
         for (const Step step : steps) {
-            CLI_CO_CHECK(co_await (this->*step)());
+            MOLDAU_CO_CHECK(co_await (this->*step)());
             if (!validates_ && !refusals_.empty()) break;
         }
         co_return std::move(refusals_);
@@ -120,7 +120,7 @@ class ChangeSender {
             protocol::IncrementalAlterConfigsRequest request;
             request.validate_only = validates_;
             for (const SettingsChange& change : batch) add_resource(change, request);
-            CLI_CO_TRY(response, co_await session_.call(request));
+            MOLDAU_CO_TRY(response, co_await session_.call(request));
             for (const auto& result : response->responses) {
                 if (result.error_code == ErrorCode::none) continue;
                 const ConfigEntity entity{static_cast<ConfigEntity::Kind>(result.resource_type),
@@ -146,7 +146,7 @@ class ChangeSender {
         for (const auto batch : request_batches(changes_.new_topics, records_of)) {
             std::vector<NewTopic> topics;
             for (const TopicChange& change : batch) topics.push_back(new_topic(change));
-            CLI_CO_TRY(results, co_await client::create_topics(session_, std::move(topics), {.dry_run = validates_}));
+            MOLDAU_CO_TRY(results, co_await client::create_topics(session_, std::move(topics), {.dry_run = validates_}));
             for (const TopicResult& result : results) {
                 if (result.is_done()) {
                     created.push_back(result.name);
@@ -183,7 +183,7 @@ class ChangeSender {
                     entry.entity.push_back({type, name ? std::optional<Text>(*name) : std::nullopt});
                 for (const auto& [key, value] : change.limits) entry.ops.push_back({key, value.value_or(0), !value});
             }
-            CLI_CO_TRY(response, co_await session_.call(request));
+            MOLDAU_CO_TRY(response, co_await session_.call(request));
             for (const auto& result : response->entries) {
                 if (result.error_code == ErrorCode::none) continue;
                 QuotaEntity entity;
@@ -219,19 +219,19 @@ class ChangeSender {
 
     Task<Outcome<>> set_passwords() {
         for (const auto& [user, password, present] : changes_.passwords)
-            CLI_CO_CHECK(co_await set_password(session_, user, password, present));
+            MOLDAU_CO_CHECK(co_await set_password(session_, user, password, present));
         co_return Outcome<>();
     }
 
     Task<Outcome<>> delete_users() {
-        for (const std::string& user : changes_.deleted_users) CLI_CO_CHECK(co_await delete_user(session_, user));
+        for (const std::string& user : changes_.deleted_users) MOLDAU_CO_CHECK(co_await delete_user(session_, user));
         co_return Outcome<>();
     }
 
     Task<Outcome<>> delete_topics() {
         const auto one_record = [](const std::string&) { return std::size_t{1}; };
         for (const auto batch : request_batches(changes_.deleted_topics, one_record)) {
-            CLI_CO_TRY(results, co_await client::delete_topics(session_, {batch.begin(), batch.end()}));
+            MOLDAU_CO_TRY(results, co_await client::delete_topics(session_, {batch.begin(), batch.end()}));
             for (const TopicResult& result : results)
                 if (!result.is_done() && result.error != ErrorCode::unknown_topic_or_partition)
                     refuse("", result.failure());

@@ -29,7 +29,7 @@ Task<Outcome<std::map<std::string, SettingStates>>> fetch_own_settings(Session& 
     for (std::size_t first = 0; first < names.size(); first += entities_per_request) {
         const auto batch = std::span(names).subspan(first, std::min(entities_per_request, names.size() - first));
         const auto request = configs_request(kind, {batch.begin(), batch.end()}, {});
-        CLI_CO_TRY(response, co_await session.call(request));
+        MOLDAU_CO_TRY(response, co_await session.call(request));
         for (const auto& result : response->results) {
             const std::string name = result.resource_name.str();
             // The topic was deleted meanwhile.
@@ -47,7 +47,7 @@ Task<Outcome<std::map<std::string, SettingStates>>> fetch_own_settings(Session& 
 }
 
 Task<Outcome<>> fetch_cluster_settings(Session& session, ClusterState& state) {
-    CLI_CO_TRY(settings, co_await fetch_own_settings(session, ConfigEntity::Kind::broker, std::vector<std::string>(1)));
+    MOLDAU_CO_TRY(settings, co_await fetch_own_settings(session, ConfigEntity::Kind::broker, std::vector<std::string>(1)));
     state.config = std::move(settings[""]);
     co_return Outcome<>();
 }
@@ -91,7 +91,7 @@ Task<Outcome<>> mark_mirrored_topics(Session& session, std::map<std::string, Top
         for (std::size_t first = 0; first < asked.size(); first += entities_per_request) {
             const auto batch = std::span(asked).subspan(first, std::min(entities_per_request, asked.size() - first));
             const auto request = configs_request(ConfigEntity::Kind::topic, {batch.begin(), batch.end()}, keys);
-            CLI_CO_TRY(response, co_await session.call(request));
+            MOLDAU_CO_TRY(response, co_await session.call(request));
             for (const auto& result : response->results)
                 if (const auto topic = topics.find(result.resource_name.str());
                     topic != topics.end() && note_mirror(result, topic->second))
@@ -108,7 +108,7 @@ Task<Outcome<>> fetch_topic_states(Session& session, const std::map<std::string,
     const Outcome<Moves> running = co_await fetch_running_moves(session);
     if (!running && running.error().code != FailureKind::denied) co_return std::unexpected(running.error());
     const Moves moves = running.value_or(Moves());
-    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    MOLDAU_CO_CHECK(co_await session.refresh(std::nullopt));
     auto& topics = state.topics.emplace();
     std::vector<std::string> names;
     for (const auto& [name, topic] : session.cluster().topics) {
@@ -118,7 +118,7 @@ Task<Outcome<>> fetch_topic_states(Session& session, const std::map<std::string,
         topics[name] = {static_cast<std::int32_t>(topic.partitions.size()), usual_replicas(name, topic, moves)};
         if (described == nullptr || described->contains(name)) names.push_back(name);
     }
-    CLI_CO_TRY(settings, co_await fetch_own_settings(session, ConfigEntity::Kind::topic, std::move(names)));
+    MOLDAU_CO_TRY(settings, co_await fetch_own_settings(session, ConfigEntity::Kind::topic, std::move(names)));
     for (auto& [name, config] : settings) topics[name].config = std::move(config);
     if (!session.offers(protocol::DescribeMirrorsRequest::api_key)) co_return Outcome<>();
     co_return co_await mark_mirrored_topics(session, topics);
@@ -130,7 +130,7 @@ Task<Outcome<std::set<std::string>>> list_configured_groups(Session& session) {
     if (!session.offers(protocol::ListConfigResourcesRequest::api_key)) co_return names;
     protocol::ListConfigResourcesRequest request;
     request.resource_types.push_back(static_cast<std::int8_t>(ConfigEntity::Kind::group));
-    CLI_CO_TRY(response, co_await session.call(request));
+    MOLDAU_CO_TRY(response, co_await session.call(request));
     if (response->error_code != ErrorCode::none)
         co_return std::unexpected(failure_of(response->error_code, "the settings of groups"));
     for (const auto& resource : response->config_resources)
@@ -145,14 +145,14 @@ Task<Outcome<>> fetch_group_states(Session& session, std::set<std::string> decla
     else if (listed.error().code != FailureKind::denied || declared.empty())
         co_return std::unexpected(listed.error());
     std::vector<std::string> names(declared.begin(), declared.end());
-    CLI_CO_TRY(settings, co_await fetch_own_settings(session, ConfigEntity::Kind::group, std::move(names)));
+    MOLDAU_CO_TRY(settings, co_await fetch_own_settings(session, ConfigEntity::Kind::group, std::move(names)));
     auto& groups = state.groups.emplace();
     for (auto& [name, config] : settings) groups[name].config = std::move(config);
     co_return Outcome<>();
 }
 
 Task<Outcome<>> fetch_acl_states(Session& session, ClusterState& state) {
-    CLI_CO_TRY(acls, co_await fetch_acls(session, std::vector<metadata::AclFilter>(1)));
+    MOLDAU_CO_TRY(acls, co_await fetch_acls(session, std::vector<metadata::AclFilter>(1)));
     auto& section = state.acls.emplace();
     for (const metadata::Acl& acl : acls) section.emplace(acl, Place());
     co_return Outcome<>();
@@ -160,7 +160,7 @@ Task<Outcome<>> fetch_acl_states(Session& session, ClusterState& state) {
 
 Task<Outcome<>> fetch_quota_states(Session& session, ClusterState& state) {
     const QuotaEntity any;
-    CLI_CO_TRY(quotas, co_await fetch_quotas(session, any));
+    MOLDAU_CO_TRY(quotas, co_await fetch_quotas(session, any));
     auto& section = state.quotas.emplace();
     for (auto& [entity, limits] : quotas) section[entity].limits = std::move(limits);
     co_return Outcome<>();
@@ -168,7 +168,7 @@ Task<Outcome<>> fetch_quota_states(Session& session, ClusterState& state) {
 
 Task<Outcome<>> fetch_user_states(Session& session, const std::map<std::string, UserState>& declared,
                                   const PasswordCheck& has_password, ClusterState& state) {
-    CLI_CO_TRY(users, co_await fetch_users(session, std::nullopt));
+    MOLDAU_CO_TRY(users, co_await fetch_users(session, std::nullopt));
     auto& section = state.users.emplace();
     for (const auto& [name, credentials] : users) {
         UserState& user = section[name];
@@ -188,24 +188,24 @@ Task<Outcome<>> fetch_user_states(Session& session, const std::map<std::string, 
 
 Task<Outcome<ClusterState>> fetch_whole_state(Session& session) {
     ClusterState state;
-    CLI_CO_CHECK(co_await fetch_cluster_settings(session, state));
-    CLI_CO_CHECK(co_await fetch_topic_states(session, nullptr, state));
-    CLI_CO_CHECK(co_await fetch_group_states(session, {}, state));
+    MOLDAU_CO_CHECK(co_await fetch_cluster_settings(session, state));
+    MOLDAU_CO_CHECK(co_await fetch_topic_states(session, nullptr, state));
+    MOLDAU_CO_CHECK(co_await fetch_group_states(session, {}, state));
     if (const Outcome<> read = co_await fetch_acl_states(session, state); !read && !are_acls_off(read.error()))
         co_return std::unexpected(read.error());
-    CLI_CO_CHECK(co_await fetch_quota_states(session, state));
+    MOLDAU_CO_CHECK(co_await fetch_quota_states(session, state));
     co_return state;
 }
 
 Task<Outcome<ClusterState>> fetch_declared_sections(Session& session, const ClusterState& declared,
                                                     PasswordCheck has_password) {
     ClusterState state;
-    if (declared.config) CLI_CO_CHECK(co_await fetch_cluster_settings(session, state));
-    if (declared.topics) CLI_CO_CHECK(co_await fetch_topic_states(session, &*declared.topics, state));
+    if (declared.config) MOLDAU_CO_CHECK(co_await fetch_cluster_settings(session, state));
+    if (declared.topics) MOLDAU_CO_CHECK(co_await fetch_topic_states(session, &*declared.topics, state));
     if (declared.groups) {
         std::set<std::string> names;
         for (const auto& [name, group] : *declared.groups) names.insert(name);
-        CLI_CO_CHECK(co_await fetch_group_states(session, std::move(names), state));
+        MOLDAU_CO_CHECK(co_await fetch_group_states(session, std::move(names), state));
     }
     if (declared.acls) {
         const Outcome<> read = co_await fetch_acl_states(session, state);
@@ -214,8 +214,8 @@ Task<Outcome<ClusterState>> fetch_declared_sections(Session& session, const Clus
             co_return failed(FailureKind::invalid, at_place(declared.acls->begin()->second, read.error().message));
         declare_section(state.acls);
     }
-    if (declared.quotas) CLI_CO_CHECK(co_await fetch_quota_states(session, state));
-    if (declared.users) CLI_CO_CHECK(co_await fetch_user_states(session, *declared.users, has_password, state));
+    if (declared.quotas) MOLDAU_CO_CHECK(co_await fetch_quota_states(session, state));
+    if (declared.users) MOLDAU_CO_CHECK(co_await fetch_user_states(session, *declared.users, has_password, state));
     co_return state;
 }
 

@@ -253,7 +253,7 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
         std::vector<std::string> topics;
         topics.reserve(request.topics.size());
         for (const protocol::Text& name : request.topics) topics.push_back(name.str());
-        CLI_CO_TRY(progress, co_await synchronizer->compare_records(std::move(topics), request.comparison));
+        MOLDAU_CO_TRY(progress, co_await synchronizer->compare_records(std::move(topics), request.comparison));
         response.comparison = progress.comparison;
         response.compared_offsets = progress.compared_offsets;
         Response::MirrorReport& report = response.mirrors.emplace_back();

@@ -102,7 +102,7 @@ Task<Outcome<SessionPtr>> Sessions::open_source(std::string mirror, metadata::Mi
     SessionPtr session =
         make(std::make_shared<Gatekeeper>(shard_, world_.transport, std::move(access.credentials), std::move(allowed)),
              std::move(bootstrap));
-    CLI_CO_CHECK(co_await session->open());
+    MOLDAU_CO_CHECK(co_await session->open());
     co_return session;
 }
 
@@ -120,7 +120,7 @@ void Sessions::close() {
 
 Task<Outcome<>> refresh_source(client::Session& source, std::string cluster_id,
                                std::optional<std::vector<std::string>> topics) {
-    CLI_CO_CHECK(co_await source.refresh(std::move(topics)));
+    MOLDAU_CO_CHECK(co_await source.refresh(std::move(topics)));
     if (cluster_id.empty() || source.cluster().id == cluster_id) co_return Outcome<>();
     co_return client::failed(
         FailureKind::invalid,

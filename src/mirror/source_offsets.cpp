@@ -31,7 +31,7 @@ Task<Outcome<>> list_offsets_into(client::Session& source, protocol::ListOffsets
                                   std::optional<NodeId> leader, SourceOffsets& offsets) {
     request.replica_id = no_node;
     request.timeout_ms = static_cast<std::int32_t>(source_timeout / std::chrono::milliseconds(1));
-    CLI_CO_TRY(answer, co_await source.call(request, {.node = leader}));
+    MOLDAU_CO_TRY(answer, co_await source.call(request, {.node = leader}));
     for (const auto& topic : answer->topics)
         for (const auto& each : topic.partitions)
             note_offset(offsets, {topic.name.str(), each.partition_index.value()},
@@ -51,7 +51,7 @@ Task<Outcome<SourceOffsets>> ask_epoch_ends(client::Session& source, const Epoch
         request.topics.back().partitions.push_back({PartitionIndex(name.partition), question.current, question.asked});
     }
     // Before version 3 only brokers may ask.
-    CLI_CO_TRY(answer, co_await source.call(request, {.node = leader, .min_version = 3}));
+    MOLDAU_CO_TRY(answer, co_await source.call(request, {.node = leader, .min_version = 3}));
     SourceOffsets offsets = without_answers(questions);
     for (const auto& topic : answer->topics)
         for (const auto& each : topic.partitions)
@@ -64,7 +64,7 @@ Task<Outcome<SourceOffsets>> ask_log_bounds(client::Session& source, const Epoch
     protocol::ListOffsetsRequest request;
     for (const auto& [name, question] : questions) add_query(request, name, question.current, query);
     SourceOffsets offsets = without_answers(questions);
-    CLI_CO_CHECK(co_await list_offsets_into(source, request, std::nullopt, offsets));
+    MOLDAU_CO_CHECK(co_await list_offsets_into(source, request, std::nullopt, offsets));
     co_return offsets;
 }
 
@@ -80,7 +80,7 @@ Task<Outcome<SourceOffsets>> ask_leaders_for_offsets(client::Session& source,
     }
     for (auto& [leader, request] : requests) {
         request.isolation_level = reads_committed ? 1 : 0;
-        CLI_CO_CHECK(co_await list_offsets_into(source, request, leader, offsets));
+        MOLDAU_CO_CHECK(co_await list_offsets_into(source, request, leader, offsets));
     }
     co_return offsets;
 }
@@ -98,7 +98,7 @@ Task<Outcome<std::map<std::string, std::vector<Offset>>>> ask_log_ends(client::S
                 by_leader[partition.leader][{name, index}] = {partition.leader_epoch, partition.leader_epoch};
     }
     for (const auto& [leader, questions] : by_leader) {
-        CLI_CO_TRY(offsets, co_await ask_epoch_ends(source, questions, leader));
+        MOLDAU_CO_TRY(offsets, co_await ask_epoch_ends(source, questions, leader));
         for (const auto& [name, end] : offsets)
             if (end.error == protocol::ErrorCode::none)
                 ends[name.topic][static_cast<std::size_t>(name.partition)] = end.offset;

@@ -195,12 +195,11 @@ Task<void> ShardChecker::stop() {
 
 Task<Result<KnownSchemas>> ShardChecker::look_up(const std::string& context, std::set<schema::SchemaId> ids,
                                                  bool needs_proof) {
-    Result<registry::Listing> listing = co_await source_.find(context, std::move(ids), needs_proof);
-    if (!listing) co_return std::unexpected(listing.error());
+    MOLDAU_CO_TRY(listing, co_await source_.find(context, std::move(ids), needs_proof));
     KnownSchemas found;
-    for (auto& [id, listed] : listing->schemas)
+    for (auto& [id, listed] : listing.schemas)
         if (!listed.subjects.empty()) found[id] = std::make_shared<const registry::ListedSchema>(std::move(listed));
-    SharedSchemas& cached = cache_of(context, listing->revision);
+    SharedSchemas& cached = cache_of(context, listing.revision);
     if (std::ranges::any_of(found, [&cached](const auto& each) { return !cached->contains(each.first); })) {
         KnownSchemas grown = cached->size() > max_cached_schemas ? KnownSchemas() : *cached;
         grown.insert(found.begin(), found.end());

@@ -61,3 +61,16 @@ inline std::unexpected<Error> fail(Errc code, std::string message) {
         if (auto checked_result = (expression); !checked_result)       \
             return std::unexpected(std::move(checked_result).error()); \
     } while (false)
+
+/// As MOLDAU_TRY, in a coroutine and for any std::expected.
+#define MOLDAU_CO_TRY(target, expression)                                                     \
+    auto target##_outcome = (expression);                                                  \
+    if (!target##_outcome) co_return std::unexpected(std::move(target##_outcome).error()); \
+    auto target = std::move(*target##_outcome)  // NOLINT(bugprone-macro-parentheses)
+
+/// As MOLDAU_CHECK, likewise.
+#define MOLDAU_CO_CHECK(expression)                                           \
+    do {                                                                   \
+        if (auto checked_outcome = (expression); !checked_outcome)         \
+            co_return std::unexpected(std::move(checked_outcome).error()); \
+    } while (false)

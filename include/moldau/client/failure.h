@@ -48,16 +48,6 @@ std::unexpected<Failure> no_such_partition(std::string_view topic, std::int32_t 
 
 }  // namespace moldau::cli
 
-/// Evaluates `expression`, an Outcome; returns its failure from the calling coroutine, or moves its value to `target`.
-// A name that is declared takes no parentheses.
-#define CLI_CO_TRY(target, expression)                                                     \
-    auto target##_outcome = (expression);                                                  \
-    if (!target##_outcome) co_return std::unexpected(std::move(target##_outcome).error()); \
-    auto target = std::move(*target##_outcome)  // NOLINT(bugprone-macro-parentheses)
-
-/// The same for an Outcome without a value.
-#define CLI_CO_CHECK(expression)                                           \
-    do {                                                                   \
-        if (auto checked_outcome = (expression); !checked_outcome)         \
-            co_return std::unexpected(std::move(checked_outcome).error()); \
-    } while (false)
+// The names that the command line and the client use.
+#define CLI_CO_TRY MOLDAU_CO_TRY
+#define CLI_CO_CHECK MOLDAU_CO_CHECK

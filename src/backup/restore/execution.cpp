@@ -23,7 +23,7 @@ enum class Stage : std::uint8_t { segments, all_records };
 
 /// Returns why the replicas are not as the plan has them after that stage.
 Task<Waiting> compare_logs(Session& session, const RestorePlan& plan, Stage stage) {
-    CLI_CO_TRY(overview, co_await client::fetch_mirrors(session));
+    MOLDAU_CO_TRY(overview, co_await client::fetch_mirrors(session));
     for (const auto& [name, topic] : plan.topics) {
         if (!topic.adopts()) continue;
         const auto present = overview.topics.find(name);
@@ -53,7 +53,7 @@ Task<Waiting> compare_logs(Session& session, const RestorePlan& plan, Stage stag
 
 /// The promotion opens the topics to clients, and aborts the transactions that were open at their ends.
 Task<Waiting> try_to_promote(Session& session, const RestorePlan& plan) {
-    CLI_CO_TRY(overview, co_await client::fetch_mirrors(session));
+    MOLDAU_CO_TRY(overview, co_await client::fetch_mirrors(session));
     const client::MirrorChanges promotion{
         {std::string(metadata::mirror_keys::state), std::string(name_of(MirrorState::promoted))}};
     std::vector<client::MirrorTopicChange> changes;
@@ -66,7 +66,7 @@ Task<Waiting> try_to_promote(Session& session, const RestorePlan& plan) {
             changes.push_back({name, MirrorState::adopting, promotion, present->second.partitions.size()});
     }
     const std::size_t count = changes.size();
-    CLI_CO_TRY(failures, co_await client::change_mirror_topics(session, std::move(changes)));
+    MOLDAU_CO_TRY(failures, co_await client::change_mirror_topics(session, std::move(changes)));
     if (!failures.empty()) co_return std::unexpected(failures.begin()->second);
     if (count == 0) co_return std::nullopt;
     co_return fmt::format("{} topics are being opened", count);
@@ -86,18 +86,18 @@ Task<Outcome<>> run_steps(const RestoreContext& context, const RestoreOptions& o
         std::erase_if(rules.config.emplace(*settings.config), std::not_fn(is_rule));
         std::erase_if(*settings.config, is_rule);
     }
-    CLI_CO_CHECK(co_await restore_settings(context, std::move(settings), plan));
-    CLI_CO_CHECK(co_await create_restored_topics(context, plan));
-    CLI_CO_CHECK(co_await restore_settings(context, std::move(rules), plan));
-    CLI_CO_CHECK(co_await restore_schemas(context, plan));
+    MOLDAU_CO_CHECK(co_await restore_settings(context, std::move(settings), plan));
+    MOLDAU_CO_CHECK(co_await create_restored_topics(context, plan));
+    MOLDAU_CO_CHECK(co_await restore_settings(context, std::move(rules), plan));
+    MOLDAU_CO_CHECK(co_await restore_schemas(context, plan));
     for (const auto& [name, topic] : plan.topics)
         for (const auto& [index, partition] : topic.partitions)
             progress.total_bytes += topic.adopts() ? partition.size_bytes() : 0;
-    CLI_CO_CHECK(co_await copy_restored_segments(context, plan, progress));
-    CLI_CO_CHECK(co_await wait_for([&] { return compare_logs(session, plan, Stage::segments); }));
-    CLI_CO_CHECK(co_await append_extents(context, options, plan, progress));
-    CLI_CO_CHECK(co_await wait_for([&] { return compare_logs(session, plan, Stage::all_records); }));
-    CLI_CO_CHECK(co_await restore_groups(context, options, plan));
+    MOLDAU_CO_CHECK(co_await copy_restored_segments(context, plan, progress));
+    MOLDAU_CO_CHECK(co_await wait_for([&] { return compare_logs(session, plan, Stage::segments); }));
+    MOLDAU_CO_CHECK(co_await append_extents(context, options, plan, progress));
+    MOLDAU_CO_CHECK(co_await wait_for([&] { return compare_logs(session, plan, Stage::all_records); }));
+    MOLDAU_CO_CHECK(co_await restore_groups(context, options, plan));
     co_return co_await wait_for([&] { return try_to_promote(session, plan); });
 }
 

@@ -155,7 +155,7 @@ Task<Outcome<>> fetch_defaults(client::Session& session, Target& target) {
     if (target.cluster.brokers.empty()) co_return Outcome<>();
     const client::ConfigEntity broker{client::ConfigEntity::Kind::broker,
                                       fmt::to_string(target.cluster.brokers.begin()->first)};
-    CLI_CO_TRY(entries, co_await client::fetch_configs(session, broker, {}));
+    MOLDAU_CO_TRY(entries, co_await client::fetch_configs(session, broker, {}));
     for (const client::ConfigEntry& entry : entries)
         if (entry.value) target.defaults[entry.name] = *entry.value;
     for (const auto& [key, unit_ms] : {std::pair("log.retention.minutes", 60'000), {"log.retention.hours", 3'600'000}})
@@ -257,24 +257,24 @@ Task<Outcome<>> with_store(const RestoreContext& context, std::function<Result<>
 
 Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const RestoreOptions& options) {
     client::Session& session = context.session;
-    CLI_CO_TRY(mirrors, co_await client::fetch_mirrors(session));
-    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    MOLDAU_CO_TRY(mirrors, co_await client::fetch_mirrors(session));
+    MOLDAU_CO_CHECK(co_await session.refresh(std::nullopt));
     Target target{session.cluster(), std::move(mirrors)};
     std::erase_if(target.cluster.topics, [](const auto& each) { return each.second.partitions.empty(); });
     if (const client::TopicInfo* own = session.topic(std::string(metadata::remote_metadata_topic)))
         target.owner = own->id;
     target.now = session.shard().clock().wall_time();
-    CLI_CO_CHECK(co_await fetch_defaults(session, target));
+    MOLDAU_CO_CHECK(co_await fetch_defaults(session, target));
     RestorePlan plan;
     Outcome<> chosen;
-    CLI_CO_CHECK(co_await with_store(context, [&]() -> Result<> {
+    MOLDAU_CO_CHECK(co_await with_store(context, [&]() -> Result<> {
         MOLDAU_TRY(stored, list_segments(context.store));
         plan.stored = std::move(stored);
         chosen = choose_backup(context.store, options, target, plan);
         if (chosen) chosen = select_topics(options, target.cluster.brokers.size(), plan);
         return chosen ? find_records(context.store, options, plan) : Result<>();
     }));
-    CLI_CO_CHECK(chosen);
+    MOLDAU_CO_CHECK(chosen);
     // An earlier run has copied segments to its new topics.
     std::erase_if(plan.omissions, [&](const Omission& omission) {
         const auto present = target.mirrors.topics.find(omission.topic);
@@ -287,7 +287,7 @@ Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const Res
         complete_settings(options, topic);
         drop_compaction(options, name, topic, target, plan);
     }
-    CLI_CO_CHECK(co_await choose_steps(session, target, plan));
+    MOLDAU_CO_CHECK(co_await choose_steps(session, target, plan));
     add_topic_notes(options, target, plan);
     co_return plan;
 }

@@ -47,7 +47,7 @@ Task<Waiting> try_to_produce(Session& session, const TopicPartition& name, const
 
 /// Returns why these topics cannot be used yet.
 Task<Waiting> find_topics(Session& session, const std::vector<std::string>& names) {
-    CLI_CO_CHECK(co_await session.refresh(names));
+    MOLDAU_CO_CHECK(co_await session.refresh(names));
     for (const std::string& name : names) {
         const client::TopicInfo* topic = session.topic(name);
         if (topic != nullptr && topic->error == protocol::ErrorCode::topic_authorization_failed)
@@ -72,7 +72,7 @@ Task<Outcome<>> record_copies(Session& session, const std::vector<SegmentCopy>& 
         std::vector<RawRecord> records;
         for (const Bytes& value : of_partition) records.push_back({std::nullopt, value});
         const TopicPartition name{std::string(metadata::remote_metadata_topic), index};
-        CLI_CO_CHECK(co_await write_in_order(session, name, std::move(records)));
+        MOLDAU_CO_CHECK(co_await write_in_order(session, name, std::move(records)));
     }
     co_return Outcome<>();
 }
@@ -125,7 +125,7 @@ struct ExtentQueue {
 
 Task<Waiting> try_to_append(Session& session, const ExtentQueue& queue, ByteView batches) {
     if (session.leader_of(queue.name.topic, queue.name.partition) == no_node)
-        CLI_CO_CHECK(co_await session.refresh(std::vector{queue.name.topic}));
+        MOLDAU_CO_CHECK(co_await session.refresh(std::vector{queue.name.topic}));
     const client::CallOptions options{.node = session.leader_of(queue.name.topic, queue.name.partition)};
     if (options.node == no_node) co_return fmt::format("{} has no leader", to_text(queue.name));
     protocol::RestoreRecordsRequest request;
@@ -140,7 +140,7 @@ Task<Waiting> try_to_append(Session& session, const ExtentQueue& queue, ByteView
     const client::Failure failure =
         answer ? client::failure_of(answer->message.error_code, to_text(queue.name), answer->message.error_message)
                : answer.error();
-    if (failure.retriable) CLI_CO_CHECK(co_await session.refresh(std::vector{queue.name.topic}));
+    if (failure.retriable) MOLDAU_CO_CHECK(co_await session.refresh(std::vector{queue.name.topic}));
     co_return std::unexpected(failure);
 }
 
@@ -164,7 +164,7 @@ Task<Outcome<>> append_first_extent(Session& session, runtime::Duration wait, Ex
     ByteView rest = queue.batches;
     do {
         const ByteView batches = next_request(rest);
-        CLI_CO_CHECK(co_await client::retry_until(
+        MOLDAU_CO_CHECK(co_await client::retry_until(
             session, runtime::after(session.shard().now(), wait),
             [&] { return try_to_append(session, queue, batches); }, retry_interval));
         rest = rest.subspan(batches.size());
@@ -216,7 +216,7 @@ Task<Outcome<>> write_in_order(Session& session, TopicPartition partition, std::
             builder.append(record);
         }
         const Bytes batch = builder.finish();
-        CLI_CO_CHECK(co_await client::retry_until(session, session.deadline(),
+        MOLDAU_CO_CHECK(co_await client::retry_until(session, session.deadline(),
                                                   [&] { return try_to_produce(session, partition, batch); }));
     }
     co_return Outcome<>();
@@ -230,7 +230,7 @@ Task<Outcome<>> copy_restored_segments(const RestoreContext& context, const Rest
     for (const auto& [name, topic] : plan.topics)
         if (topic.adopts() && std::ranges::any_of(topic.partitions, has_segments)) names.push_back(name);
     if (names.size() == 1) co_return Outcome<>();
-    CLI_CO_CHECK(
+    MOLDAU_CO_CHECK(
         co_await client::retry_until(session, session.deadline(), [&] { return find_topics(session, names); }));
     const std::size_t partitions = session.topic(names.front())->partitions.size();
     std::vector<SegmentCopy> copies;
@@ -238,7 +238,7 @@ Task<Outcome<>> copy_restored_segments(const RestoreContext& context, const Rest
         for (const auto& [index, partition] : plan.topics.at(name).partitions)
             for (const Manifest& source : partition.segments)
                 copies.push_back({&source, &partition, restored_segment(source, name, session.topic(name)->id)});
-    CLI_CO_CHECK(co_await record_copies(session, copies, partitions, SegmentState::copy_started));
+    MOLDAU_CO_CHECK(co_await record_copies(session, copies, partitions, SegmentState::copy_started));
     const auto copy_unless_stored = [&, now = session.shard().clock().wall_time()](std::size_t index) -> Result<> {
         const auto stored = plan.stored.find(copies[index].target.segment);
         if (stored == plan.stored.end() || !stored->second.size_of(ObjectKind::manifest))
@@ -246,15 +246,15 @@ Task<Outcome<>> copy_restored_segments(const RestoreContext& context, const Rest
         progress.done_bytes += copies[index].target.log_bytes;
         return {};
     };
-    CLI_CO_CHECK(
+    MOLDAU_CO_CHECK(
         co_await with_store(context, [&] { return context.store.for_each(copies.size(), copy_unless_stored); }));
     co_return co_await record_copies(session, copies, partitions, SegmentState::copy_finished);
 }
 
 Task<Outcome<>> append_extents(const RestoreContext& context, const RestoreOptions& options, const RestorePlan& plan,
                                RestoreProgress& progress) {
-    CLI_CO_TRY(overview, co_await client::fetch_mirrors(context.session));
-    CLI_CO_TRY(queues, list_queues(plan, overview, progress));
+    MOLDAU_CO_TRY(overview, co_await client::fetch_mirrors(context.session));
+    MOLDAU_CO_TRY(queues, list_queues(plan, overview, progress));
     while (!queues.empty()) {
         std::size_t count = 0;
         for (std::uint64_t bytes = 0;
@@ -271,12 +271,12 @@ Task<Outcome<>> append_extents(const RestoreContext& context, const RestoreOptio
             queues[index].batches = std::move(*batches);
             return {};
         };
-        CLI_CO_CHECK(co_await with_store(context, [&] { return context.store.for_each(count, read); }));
+        MOLDAU_CO_CHECK(co_await with_store(context, [&] { return context.store.for_each(count, read); }));
         std::vector<Task<Outcome<>>> appends;
         for (ExtentQueue& queue : std::span(queues).first(count))
             appends.push_back(append_first_extent(context.session, options.wait, queue, progress));
         const std::vector<Outcome<>> outcomes = co_await runtime::all(context.session.shard(), std::move(appends));
-        for (const Outcome<>& outcome : outcomes) CLI_CO_CHECK(outcome);
+        for (const Outcome<>& outcome : outcomes) MOLDAU_CO_CHECK(outcome);
         const auto sent_end = queues.begin() + static_cast<std::ptrdiff_t>(count);
         queues.erase(
             std::remove_if(queues.begin(), sent_end, [](const ExtentQueue& each) { return each.rest.empty(); }),

@@ -28,7 +28,7 @@ using runtime::Task;
 namespace {
 
 Task<Outcome<>> execute_or_fail(Session& session, const BrokerChanges& changes) {
-    CLI_CO_TRY(refusals, co_await declared::execute_changes(session, changes));
+    MOLDAU_CO_TRY(refusals, co_await declared::execute_changes(session, changes));
     if (!refusals.empty()) co_return std::unexpected(refusals.front());
     co_return Outcome<>();
 }
@@ -36,7 +36,7 @@ Task<Outcome<>> execute_or_fail(Session& session, const BrokerChanges& changes) 
 /// Makes one change. If the cluster rejects it, it costs only itself.
 Task<Outcome<>> execute_or_leave_out(Session& session, const BrokerChanges& one, std::string_view name,
                                      RestorePlan& plan) {
-    CLI_CO_TRY(refusals, co_await declared::execute_changes(session, one));
+    MOLDAU_CO_TRY(refusals, co_await declared::execute_changes(session, one));
     if (refusals.empty()) co_return Outcome<>();
     if (refusals.front().retriable || refusals.front().code == FailureKind::denied)
         co_return std::unexpected(refusals.front());
@@ -58,8 +58,8 @@ bool is_noop(const std::string& key) {
 Task<Outcome<std::vector<KeyedRecord>>> read_present_schemas(Session& session, const std::string& topic) {
     Outage outage(session.shard());
     const std::vector<std::int32_t> first{0};
-    CLI_CO_TRY(starts, co_await client::list_offsets(session, topic, first, client::earliest_offset, false, outage));
-    CLI_CO_TRY(ends, co_await client::list_offsets(session, topic, first, client::latest_offset, false, outage));
+    MOLDAU_CO_TRY(starts, co_await client::list_offsets(session, topic, first, client::earliest_offset, false, outage));
+    MOLDAU_CO_TRY(ends, co_await client::list_offsets(session, topic, first, client::latest_offset, false, outage));
     const std::unique_ptr<Session> reading = session.another();
     co_return co_await client::read_latest_records(*reading, topic, 0, starts.at(0), ends.at(0));
 }
@@ -85,13 +85,13 @@ PartitionOffsets restored_offsets(const RestoreOptions& options, const RestorePl
 /// Leaves out the topics that have other records than the backup's, so that no group is set to their beginning.
 Task<Outcome<>> drop_foreign_topics(Session& session, RestorePlan& plan) {
     client::TopicPartitionSet existing;
-    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    MOLDAU_CO_CHECK(co_await session.refresh(std::nullopt));
     for (const auto& [name, topic] : plan.topics)
         if (topic.step == RestoredTopic::Step::keep && !topic.has_records() && session.topic(name) != nullptr)
             for (const auto& [index, partition] : session.topic(name)->partitions) existing.insert({name, index});
     if (existing.empty()) co_return Outcome<>();
     Outage outage(session.shard());
-    CLI_CO_TRY(ends, co_await client::list_offsets(session, existing, client::latest_offset, false, outage));
+    MOLDAU_CO_TRY(ends, co_await client::list_offsets(session, existing, client::latest_offset, false, outage));
     for (const auto& [name, end] : ends)
         if (end > Offset(0))
             for (auto& [id, group] : plan.backup.groups) group.offsets.erase(plan.topics.at(name.topic).source);
@@ -105,12 +105,12 @@ Task<Outcome<>> restore_group(GroupClient& groups, const std::string& id, bool i
         if (!shared && shared.error().code != FailureKind::not_found) co_return std::unexpected(shared.error());
         if (shared) present = std::move(shared->starts);
     } else {
-        CLI_CO_TRY(committed, co_await groups.committed(id));
+        MOLDAU_CO_TRY(committed, co_await groups.committed(id));
         present = std::move(committed);
     }
     std::erase_if(offsets, [&present](const auto& each) { return present.contains(each.first); });
     if (offsets.empty()) co_return Outcome<>();
-    CLI_CO_TRY(errors, co_await (is_share ? groups.alter_share_offsets(id, offsets) : groups.commit(id, {}, offsets)));
+    MOLDAU_CO_TRY(errors, co_await (is_share ? groups.alter_share_offsets(id, offsets) : groups.commit(id, {}, offsets)));
     for (const auto& [name, error] : errors)
         if (error != protocol::ErrorCode::none) co_return std::unexpected(client::failure_of(error, to_text(name)));
     co_return Outcome<>();
@@ -129,7 +129,7 @@ Task<Outcome<>> restore_settings(const RestoreContext& context, declared::Cluste
             wanted.acls.reset();
         }
     }
-    CLI_CO_TRY(present, co_await declared::fetch_declared_sections(context.session, wanted));
+    MOLDAU_CO_TRY(present, co_await declared::fetch_declared_sections(context.session, wanted));
     // Each new cluster has this setting, so its lowest value counts as absent.
     if (present.config)
         std::erase_if(*present.config,
@@ -141,15 +141,15 @@ Task<Outcome<>> restore_settings(const RestoreContext& context, declared::Cluste
     const BrokerChanges changes = declared::find_broker_changes(declaration, present, report);
     if (!co_await execute_or_fail(context.session, {.quotas = changes.quotas, .new_acls = changes.new_acls})) {
         for (const declared::LimitsChange& quota : changes.quotas)
-            CLI_CO_CHECK(co_await execute_or_leave_out(context.session, {.quotas = {quota}}, "a quota", plan));
+            MOLDAU_CO_CHECK(co_await execute_or_leave_out(context.session, {.quotas = {quota}}, "a quota", plan));
         for (const metadata::Acl& acl : changes.new_acls)
-            CLI_CO_CHECK(co_await execute_or_leave_out(context.session, {.new_acls = {acl}}, "an ACL", plan));
+            MOLDAU_CO_CHECK(co_await execute_or_leave_out(context.session, {.new_acls = {acl}}, "an ACL", plan));
     }
     // A setting may name a listener or a file of the former cluster.
     for (const declared::SettingsChange& change : changes.settings) {
         for (const auto& setting : change.set) {
             const BrokerChanges one{.settings = {{.entity = change.entity, .set = {setting}, .place = change.place}}};
-            CLI_CO_CHECK(co_await execute_or_leave_out(context.session, one, setting.first, plan));
+            MOLDAU_CO_CHECK(co_await execute_or_leave_out(context.session, one, setting.first, plan));
         }
     }
     co_return Outcome<>();
@@ -160,11 +160,11 @@ Task<Outcome<>> create_restored_topics(const RestoreContext& context, RestorePla
     for (const auto& [name, topic] : plan.topics)
         if (topic.step == RestoredTopic::Step::create) changes.new_topics.push_back({name, topic.state});
     // A topic that the brokers reject costs only itself.
-    CLI_CO_TRY(refusals, co_await declared::validate_changes(context.session, changes));
+    MOLDAU_CO_TRY(refusals, co_await declared::validate_changes(context.session, changes));
     if (refusals.empty()) co_return co_await execute_or_fail(context.session, changes);
     for (const declared::TopicChange& topic : changes.new_topics) {
         const std::size_t problems = plan.problems.size();
-        CLI_CO_CHECK(co_await execute_or_leave_out(context.session, {.new_topics = {topic}},
+        MOLDAU_CO_CHECK(co_await execute_or_leave_out(context.session, {.new_topics = {topic}},
                                                    fmt::format("topic '{}'", topic.name), plan));
         if (plan.problems.size() == problems) continue;
         plan.problems.back() += "; --set replaces a setting, and 'moldau rule' changes a rule";
@@ -180,12 +180,12 @@ Task<Outcome<>> restore_schemas(const RestoreContext& context, RestorePlan& plan
     for (const auto& [key, value] : plan.backup.schemas)
         if (!is_noop(key)) missing[key] = &value;
     if (missing.empty()) co_return Outcome<>();
-    CLI_CO_CHECK(co_await session.refresh(std::vector{topic}));
+    MOLDAU_CO_CHECK(co_await session.refresh(std::vector{topic}));
     if (session.topic(topic)->partitions.empty()) {
-        CLI_CO_CHECK(co_await client::create_schemas_topic(session));
+        MOLDAU_CO_CHECK(co_await client::create_schemas_topic(session));
         co_await client::wait_until_known(session, std::vector{topic});
     }
-    CLI_CO_TRY(present, co_await read_present_schemas(session, topic));
+    MOLDAU_CO_TRY(present, co_await read_present_schemas(session, topic));
     bool has_others = false;
     for (const KeyedRecord& record : present) {
         const auto found = missing.find(record.key);
@@ -209,7 +209,7 @@ Task<Outcome<>> restore_schemas(const RestoreContext& context, RestorePlan& plan
 }
 
 Task<Outcome<>> restore_groups(const RestoreContext& context, const RestoreOptions& options, RestorePlan& plan) {
-    CLI_CO_CHECK(co_await drop_foreign_topics(context.session, plan));
+    MOLDAU_CO_CHECK(co_await drop_foreign_topics(context.session, plan));
     GroupClient groups(context.session, context.notice);
     for (const auto& [id, group] : plan.backup.groups) {
         PartitionOffsets offsets = restored_offsets(options, plan, group);

@@ -60,7 +60,7 @@ Task<Outcome<std::optional<client::WaitReason>>> check_commits(client::Transacti
                                                                std::optional<std::set<std::string>>& committing) {
     client::TransactionList filter;
     filter.states.emplace_back("PrepareCommit");
-    CLI_CO_TRY(listed, co_await transactions.list(filter));
+    MOLDAU_CO_TRY(listed, co_await transactions.list(filter));
     std::set<std::string> still;
     for (const client::ListedTransaction& each : listed)
         if (!committing || committing->contains(each.id)) still.insert(each.id);
@@ -82,7 +82,7 @@ Task<Outcome<client::ClusterInfo>> ClusterReader::read_topics(const RoundOptions
     Outcome<declared::ClusterState> fetched = co_await declared::fetch_whole_state(session_);
     if (!fetched && fetched.error().code == client::FailureKind::denied)
         fetched.error().message = fmt::format("name the brokers' user in super.users ({})", fetched.error().message);
-    CLI_CO_TRY(state, std::move(fetched));
+    MOLDAU_CO_TRY(state, std::move(fetched));
     client::ClusterInfo cluster = session_.cluster();
     for (const auto& [name, topic] : cluster.topics) {
         // An unfinished restore must find its source again, not itself.
@@ -131,7 +131,7 @@ Task<void> ClusterReader::read_groups(const client::ClusterInfo& cluster, const 
 
 Task<Outcome<>> ClusterReader::fetch_groups(const Backup& last, Backup& backup) {
     client::GroupClient groups(session_, [](const std::string&) {});
-    CLI_CO_TRY(listed, co_await groups.list({}, {}));
+    MOLDAU_CO_TRY(listed, co_await groups.list({}, {}));
     // The list may lack a group whose coordinator has moved between two of the brokers' responses.
     std::map<std::string, bool> is_share;
     for (const auto& [id, group] : last.groups) is_share[id] = group.is_share;
@@ -170,12 +170,12 @@ Task<Outcome<>> ClusterReader::fetch_schemas(TopicId topic) {
     const std::string name(client::schemas_topic);
     client::Outage outage(session_.shard());
     const std::vector<std::int32_t> first{0};
-    CLI_CO_TRY(starts, co_await client::list_offsets(session_, name, first, client::earliest_offset, false, outage));
-    CLI_CO_TRY(ends, co_await client::list_offsets(session_, name, first, client::latest_offset, false, outage));
+    MOLDAU_CO_TRY(starts, co_await client::list_offsets(session_, name, first, client::earliest_offset, false, outage));
+    MOLDAU_CO_TRY(ends, co_await client::list_offsets(session_, name, first, client::latest_offset, false, outage));
     if (schemas_end_ == std::pair(topic, ends.at(0))) co_return Outcome<>();
     if (is_closed_) co_return client::failed(client::FailureKind::other, "the broker stops");
     reading_ = session_.another();
-    CLI_CO_TRY(records, co_await client::read_latest_records(*reading_, name, 0, starts.at(0), ends.at(0)));
+    MOLDAU_CO_TRY(records, co_await client::read_latest_records(*reading_, name, 0, starts.at(0), ends.at(0)));
     schemas_.clear();
     for (client::KeyedRecord& each : records) schemas_.push_back({std::move(each.key), std::move(each.value)});
     schemas_end_ = {topic, ends.at(0)};

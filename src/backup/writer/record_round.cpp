@@ -72,7 +72,7 @@ Task<Outcome<client::Answer<protocol::BackUpRecordsResponse>>> RecordRound::ask(
                                       extents.empty() ? no_leader_epoch : extents.back().last_epoch,
                                       item->rewrite.value_or(no_offset)});
     }
-    CLI_CO_TRY(answer, co_await session_.call(request, options));
+    MOLDAU_CO_TRY(answer, co_await session_.call(request, options));
     if (answer->error_code != ErrorCode::none)
         co_return std::unexpected(
             client::failure_of(answer->error_code, fmt::format("broker {}", leader), answer->error_message));

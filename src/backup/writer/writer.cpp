@@ -79,12 +79,12 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     runtime::Clock& clock = session_.shard().clock();
     const Timestamp round_start = clock.wall_time();
     busy_since_ = busy_since_.value_or(round_start);
-    if (!last_) CLI_CO_CHECK(co_await with_store(report, [this] { return load_newest(); }));
-    CLI_CO_TRY(next, co_await collect(options, report));
+    if (!last_) MOLDAU_CO_CHECK(co_await with_store(report, [this] { return load_newest(); }));
+    MOLDAU_CO_TRY(next, co_await collect(options, report));
     if (!options.is_still_writer()) co_return Outcome<>();
     const std::optional<DeletedSegmentsByTopic> deleted = options.deleted_segments();
     const Timestamp now = clock.wall_time();
-    CLI_CO_CHECK(
+    MOLDAU_CO_CHECK(
         co_await with_store(report, [&] { return store_backup(std::move(next), deleted, options, now, report); }));
     if (!last_->is_complete())
         report.problem = fmt::format("the newest backup is incomplete: {}{}", last_->describe_lack(),
@@ -97,7 +97,7 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
 // So the starts of the logs are read before the offsets of the groups, and their ends afterwards.
 Task<Outcome<Backup>> Writer::collect(const RoundOptions& options, RoundReport& report) {
     Backup next{.cluster_id = cluster_id_};
-    CLI_CO_TRY(cluster, co_await reader_->read_topics(options, next));
+    MOLDAU_CO_TRY(cluster, co_await reader_->read_topics(options, next));
     RecordRound records(session_, owner_, cluster, options, *last_, next);
     co_await records.survey();
     co_await reader_->read_groups(cluster, *last_, next);
@@ -127,15 +127,14 @@ Result<> Writer::load_newest() {
 
 Result<> Writer::store_backup(Backup next, const std::optional<DeletedSegmentsByTopic>& deleted,
                               const RoundOptions& options, Timestamp now, RoundReport& report) {
-    const auto listed = list_own_objects(store_, owner_);
-    if (!listed) return std::unexpected(listed.error());
-    stored_packs_ = listed->packs;
+    MOLDAU_TRY(listed, list_own_objects(store_, owner_));
+    stored_packs_ = listed.packs;
     if (!last_name_ || !last_->defects.empty() || next.declaration != last_->declaration) check_declaration(next);
     if (compare_packs(next, stored_packs_))
         report.problem =
             "the store lacks packs that brokers have written. They are written again; if this lasts, give "
             "all brokers the same bucket and prefix, or the same shared mount";
-    series_.take_listing(listed->backups);
+    series_.take_listing(listed.backups);
     while (const auto time = series_.next_to_read(now, options.delete_delay_ms)) {
         const Result<Backup> earlier = read_backup(store_, {owner_, *time});
         if (!earlier && !is_of_one_object(earlier.error())) return std::unexpected(earlier.error());

@@ -88,15 +88,13 @@ Outcome<ExitCode> set_up(Environment& environment, const ContainerSetup& asked) 
     for (const std::string& warning : settings->warnings)
         environment.terminal().write_error(fmt::format("moldau: warning: {}\n", visible(warning)));
 
-    const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
-    if (!node) return std::unexpected(node.error());
-    const std::vector<LogDirectory> directories = inspect(environment.disk(), node->log_dirs);
+    MOLDAU_TRY(node, load_node_properties(environment, asked.config));
+    const std::vector<LogDirectory> directories = inspect(environment.disk(), node.log_dirs);
     const bool is_formatted = std::ranges::all_of(directories, [](const auto& each) { return each.meta.has_value(); });
     StorageFormat& format = settings->format;
     format.config = asked.config;
-    Outcome<std::vector<std::string>> scram_users = scram_arguments(*settings);
-    if (!scram_users) return std::unexpected(scram_users.error());
-    format.scram_users = std::move(*scram_users);
+    MOLDAU_TRY(scram_users, scram_arguments(*settings));
+    format.scram_users = std::move(scram_users);
     const bool has_run = std::ranges::any_of(directories, [](const auto& each) { return each.meta.has_value(); });
     if (has_run && !format.scram_users.empty())
         environment.terminal().write_error(
@@ -110,7 +108,7 @@ Outcome<ExitCode> set_up(Environment& environment, const ContainerSetup& asked) 
             if (each.meta && each.meta->contains("cluster.id")) format.cluster_id = each.meta->at("cluster.id");
     }
     if (format.cluster_id.empty()) {
-        const bool is_alone = !node->has_other_nodes && format.standalone;
+        const bool is_alone = !node.has_other_nodes && format.standalone;
         format.cluster_id = is_alone ? environment.random().uuid().to_string() : shared_cluster_id;
     }
     if (format.no_initial_controllers && !is_formatted)

@@ -36,10 +36,9 @@ Outcome<> read_source_config(MirrorCommand& asked) {
     ConnectOptions source{.bootstrap = asked.source_bootstrap,
                           .command_config = asked.source_config,
                           .is_bootstrap_default = asked.source_bootstrap.empty()};
-    Outcome<ClientSecurity> security = load_client_security(source);
-    if (!security) return std::unexpected(std::move(security).error());
+    MOLDAU_TRY(security, load_client_security(source));
     asked.source_bootstrap = std::move(source.bootstrap);
-    asked.source_security = std::make_shared<const ClientSecurity>(std::move(*security));
+    asked.source_security = std::make_shared<const ClientSecurity>(std::move(security));
     return {};
 }
 

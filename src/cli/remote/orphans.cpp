@@ -174,15 +174,13 @@ Result<std::set<objects::ObjectEntry>> list_temporary_files(const RemoteStore& s
 Task<Result<std::vector<Finding>>> find_temporary_files(const Context& context, const RemoteStore& store) {
     runtime::Shard& shard = context.world.shard;
     const auto list = [&store] { return list_temporary_files(store); };
-    const auto before = co_await runtime::run_blocking(context.world.disk, shard, list);
-    if (!before) co_return std::unexpected(before.error());
+    CLI_CO_TRY(before, co_await runtime::run_blocking(context.world.disk, shard, list));
     std::vector<Finding> findings;
-    if (before->empty()) co_return findings;
+    if (before.empty()) co_return findings;
     co_await runtime::sleep_until(shard, shard.now() + time_for_writes);
-    const auto after = co_await runtime::run_blocking(context.world.disk, shard, list);
-    if (!after) co_return std::unexpected(after.error());
-    for (const objects::ObjectEntry& file : *after)
-        if (before->contains(file)) findings.push_back({file.key, "temporary", file.size_bytes});
+    CLI_CO_TRY(after, co_await runtime::run_blocking(context.world.disk, shard, list));
+    for (const objects::ObjectEntry& file : after)
+        if (before.contains(file)) findings.push_back({file.key, "temporary", file.size_bytes});
     co_return findings;
 }
 

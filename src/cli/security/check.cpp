@@ -21,10 +21,9 @@ runtime::Task<Result<std::unique_ptr<net::Client>>> connect_with(const Context& 
 /// Returns the mechanisms that the listener offers; none if it has no SASL.
 runtime::Task<Result<std::vector<std::string>>> offered_mechanisms(const Context& context, net::Client& client) {
     const protocol::SaslHandshakeRequest request;
-    const auto reply = co_await client.call(request, 1, context.session.deadline());
-    if (!reply) co_return std::unexpected(reply.error());
+    MOLDAU_CO_TRY(reply, co_await client.call(request, 1, context.session.deadline()));
     std::vector<std::string> names;
-    for (const protocol::Text& name : reply->message.mechanisms) names.push_back(name.str());
+    for (const protocol::Text& name : reply.message.mechanisms) names.push_back(name.str());
     co_return names;
 }
 

@@ -8,15 +8,15 @@
 namespace moldau::console {
 
 Reply get_balancer(Call& call) {
-    CLI_CO_TRY(status, co_await client::fetch_balancer_status(call.session));
+    MOLDAU_CO_TRY(status, co_await client::fetch_balancer_status(call.session));
     Json json;
     co_return json_response(write_balancer_status(json, status));
 }
 
 Reply change_balancer_pause(Call& call) {
     const bool is_paused = call.input.flag("is_paused");
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_CHECK(co_await client::pause_balancer(call.session, is_paused));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_CHECK(co_await client::pause_balancer(call.session, is_paused));
     co_return done_response();
 }
 

@@ -86,8 +86,8 @@ Reply get_cluster(Call& call) {
     client::Session& session = call.session;
     // Each denial is audited, so a page that has met one does not ask again.
     bool may_describe = !call.input.flag("is_limited");
-    CLI_CO_TRY(brokers, co_await client::fetch_brokers(session));
-    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    MOLDAU_CO_TRY(brokers, co_await client::fetch_brokers(session));
+    MOLDAU_CO_CHECK(co_await session.refresh(std::nullopt));
     Json json;
     json.begin_object().field("id", brokers.cluster_id);
     client::ReplicationTargets targets;
@@ -121,7 +121,7 @@ Reply get_health(Call& call) {
     if (const auto quorum = co_await client::fetch_quorum(call.session);
         !quorum && quorum.error().code == client::FailureKind::denied)
         co_return std::unexpected(quorum.error());
-    CLI_CO_TRY(state, co_await client::survey_cluster(call.session));
+    MOLDAU_CO_TRY(state, co_await client::survey_cluster(call.session));
     Json json;
     json.begin_array();
     for (const client::Problem& problem : client::find_problems(state)) write_finding(json, problem, false);

@@ -21,8 +21,8 @@ client::ConfigEntity entity_of(Input& input) {
 
 Reply get_configs(Call& call) {
     const client::ConfigEntity entity = entity_of(call.input);
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(entries, co_await client::fetch_configs(call.session, entity, {}));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_TRY(entries, co_await client::fetch_configs(call.session, entity, {}));
     const auto table = metadata::config_table(static_cast<metadata::ResourceType>(entity.kind));
     // Brokers hide these until they are set, because tools copy a topic's settings to Apache Kafka.
     for (const metadata::ConfigDef& def : table) {
@@ -52,13 +52,13 @@ Reply change_config(Call& call) {
     const client::ConfigEntity entity = entity_of(call.input);
     const std::string key = call.input.text("key");
     const std::optional<std::string> value = call.input.optional_text("value");
-    CLI_CO_CHECK(call.input.check());
+    MOLDAU_CO_CHECK(call.input.check());
     client::KeyValues added;
     std::vector<std::string> removed;
     if (value) added.emplace_back(key, *value);
     if (!value) removed.push_back(key);
-    CLI_CO_CHECK(co_await client::check_table_release(call.session, entity, added, removed));
-    CLI_CO_CHECK(co_await client::change_configs(call.session, entity, added, removed, false));
+    MOLDAU_CO_CHECK(co_await client::check_table_release(call.session, entity, added, removed));
+    MOLDAU_CO_CHECK(co_await client::change_configs(call.session, entity, added, removed, false));
     co_return done_response();
 }
 

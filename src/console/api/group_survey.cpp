@@ -42,15 +42,15 @@ class GroupSurvey {
 
     runtime::Task<client::Outcome<>> run() {
         for (const GroupBatch& batch : batches_of(groups_)) {
-            CLI_CO_CHECK(co_await count_members(batch));
+            MOLDAU_CO_CHECK(co_await count_members(batch));
             auto progress = batch.type == "share" ? add_share_lags(batch) : add_offsets(batch);
-            CLI_CO_CHECK(co_await std::move(progress));
+            MOLDAU_CO_CHECK(co_await std::move(progress));
         }
         client::TopicPartitionSet partitions;
         for (const Progress& each : progress_) partitions.insert(each.row.partition);
         if (partitions.empty()) co_return client::Outcome<>();
         // Asking for the topics by name would be audited as a denial for each that the user may not see.
-        CLI_CO_CHECK(co_await session_.refresh(std::nullopt));
+        MOLDAU_CO_CHECK(co_await session_.refresh(std::nullopt));
         const client::PartitionOffsets ends = co_await read_offsets(session_, partitions, client::latest_offset);
         const client::PartitionOffsets starts = co_await read_offsets(session_, partitions, client::earliest_offset);
         for (auto& [row, group] : progress_) {
@@ -87,7 +87,7 @@ class GroupSurvey {
 
     template <class Request>
     runtime::Task<client::Outcome<>> describe(Request request, NodeId coordinator) {
-        CLI_CO_TRY(answer, co_await session_.call(request, {.node = coordinator}));
+        MOLDAU_CO_TRY(answer, co_await session_.call(request, {.node = coordinator}));
         for (const auto& entry : answer->groups)
             if (GroupSummary* summary = summary_of(entry)) summary->members = entry.members.size();
         co_return client::Outcome<>();
@@ -106,7 +106,7 @@ class GroupSurvey {
         protocol::OffsetFetchRequest request;
         for (const protocol::Text& id : batch.ids) request.groups.push_back({.group_id = id, .topics = std::nullopt});
         const client::CallOptions batched_with_names{.node = batch.coordinator, .max_version = 9, .min_version = 8};
-        CLI_CO_TRY(answer, co_await session_.call(request, batched_with_names));
+        MOLDAU_CO_TRY(answer, co_await session_.call(request, batched_with_names));
         for (const auto& entry : answer->groups) {
             GroupSummary* summary = summary_of(entry);
             if (summary == nullptr) continue;
@@ -124,7 +124,7 @@ class GroupSurvey {
     runtime::Task<client::Outcome<>> add_share_lags(const GroupBatch& batch) {
         protocol::DescribeShareGroupOffsetsRequest request;
         for (const protocol::Text& id : batch.ids) request.groups.push_back({.group_id = id, .topics = std::nullopt});
-        CLI_CO_TRY(answer, co_await session_.call(request, {.node = batch.coordinator}));
+        MOLDAU_CO_TRY(answer, co_await session_.call(request, {.node = batch.coordinator}));
         for (const auto& entry : answer->groups) {
             GroupSummary* summary = summary_of(entry);
             if (summary == nullptr) continue;
@@ -147,11 +147,11 @@ class GroupSurvey {
 
 runtime::Task<client::Outcome<GroupSummaries>> survey_groups(client::Session& session) {
     client::GroupClient client(session, {});
-    CLI_CO_TRY(listed, co_await client.list({}, {}));
+    MOLDAU_CO_TRY(listed, co_await client.list({}, {}));
     GroupSummaries groups;
     for (const client::ListedGroup& group : listed) groups[group.id].listed = group;
     GroupSurvey survey(session, groups);
-    CLI_CO_CHECK(co_await survey.run());
+    MOLDAU_CO_CHECK(co_await survey.run());
     co_return groups;
 }
 

@@ -58,7 +58,7 @@ runtime::Task<client::Outcome<client::TopicPartitionSet>> find_reset_partitions(
     if (topic) co_return co_await fetch_partitions(session, topic);
     client::TopicPartitionSet partitions;
     for (const auto& [partition, offset] : offsets) partitions.insert(partition);
-    CLI_CO_CHECK(co_await client::refresh_topics_of(session, partitions));
+    MOLDAU_CO_CHECK(co_await client::refresh_topics_of(session, partitions));
     std::erase_if(partitions, [&session](const auto& partition) { return !client::is_there(session, partition); });
     co_return partitions;
 }
@@ -76,7 +76,7 @@ client::Outcome<http::Response> response_of(const client::PartitionErrors& error
 }  // namespace
 
 Reply get_groups(Call& call) {
-    CLI_CO_TRY(groups, co_await survey_groups(call.session));
+    MOLDAU_CO_TRY(groups, co_await survey_groups(call.session));
     Json json;
     json.begin_array();
     for (const auto& [id, group] : groups) {
@@ -94,11 +94,11 @@ Reply get_groups(Call& call) {
 Reply get_group(Call& call) {
     const std::string name = call.input.text("name");
     const bool wants_past = call.input.flag("with_past");
-    CLI_CO_CHECK(call.input.check());
+    MOLDAU_CO_CHECK(call.input.check());
     client::GroupClient groups(call.session, {});
-    CLI_CO_TRY(group, co_await groups.describe(name));
-    if (group.type == "streams") CLI_CO_CHECK(co_await client::drop_absent_partitions(call.session, group));
-    CLI_CO_TRY(rows, co_await client::fetch_lag_rows(call.session, groups, group, client::IfOffline::skip));
+    MOLDAU_CO_TRY(group, co_await groups.describe(name));
+    if (group.type == "streams") MOLDAU_CO_CHECK(co_await client::drop_absent_partitions(call.session, group));
+    MOLDAU_CO_TRY(rows, co_await client::fetch_lag_rows(call.session, groups, group, client::IfOffline::skip));
     Json json;
     json.begin_object().field("name", group.id).field("type", group.type).field("state", group.state);
     json.field("protocol_type", group.protocol_type).field("assignor", group.protocol).field("epoch", group.epoch);
@@ -126,11 +126,11 @@ Reply plan_group_reset(Call& call) {
     const std::optional<std::string> topic = call.input.optional_text("topic");
     const std::vector<std::int32_t> indexes = call.input.indexes("partitions");
     const client::ResetTarget target = reset_target_of(call.input);
-    CLI_CO_CHECK(call.input.check());
+    MOLDAU_CO_CHECK(call.input.check());
     client::GroupClient groups(call.session, {});
-    CLI_CO_TRY(group, co_await groups.describe(name));
-    CLI_CO_TRY(offsets, co_await client::fetch_group_offsets(groups, name, group.type == "share"));
-    CLI_CO_TRY(partitions, co_await find_reset_partitions(call.session, topic, offsets));
+    MOLDAU_CO_TRY(group, co_await groups.describe(name));
+    MOLDAU_CO_TRY(offsets, co_await client::fetch_group_offsets(groups, name, group.type == "share"));
+    MOLDAU_CO_TRY(partitions, co_await find_reset_partitions(call.session, topic, offsets));
     if (topic && !indexes.empty()) {
         const std::size_t count = std::exchange(partitions, {}).size();
         for (const std::int32_t index : indexes) {
@@ -141,10 +141,10 @@ Reply plan_group_reset(Call& call) {
     }
     const auto time =
         target.kind == client::ResetTarget::Kind::time ? std::optional(Timestamp(target.value)) : std::nullopt;
-    CLI_CO_TRY(inputs, co_await client::fetch_reset_inputs(call.session, partitions, offsets, time, groups.outage()));
+    MOLDAU_CO_TRY(inputs, co_await client::fetch_reset_inputs(call.session, partitions, offsets, time, groups.outage()));
     if (target.kind == client::ResetTarget::Kind::shift)
         std::erase_if(inputs, [](const client::ResetInput& input) { return !input.committed; });
-    CLI_CO_TRY(steps, client::plan_reset(target, inputs));
+    MOLDAU_CO_TRY(steps, client::plan_reset(target, inputs));
     Json json;
     json.begin_object().field("members", group.members.size()).key("steps").begin_array();
     for (std::size_t i = 0; i < steps.size(); ++i) {
@@ -161,32 +161,32 @@ Reply reset_group(Call& call) {
     client::PartitionOffsets offsets;
     for (Input& step : call.input.objects("steps"))
         offsets[{step.text("topic"), step.index("partition")}] = Offset(step.integer("offset", 0, Input::max_int64));
-    CLI_CO_CHECK(call.input.check());
+    MOLDAU_CO_CHECK(call.input.check());
     client::GroupClient groups(call.session, {});
-    CLI_CO_TRY(group, co_await groups.describe(name));
+    MOLDAU_CO_TRY(group, co_await groups.describe(name));
     if (!group.members.empty())
         co_return client::failed(client::FailureKind::other,
                                  fmt::format("group '{}' has members; stop them first", name));
-    CLI_CO_TRY(errors, co_await client::set_group_offsets(groups, name, group.type == "share", std::move(offsets)));
+    MOLDAU_CO_TRY(errors, co_await client::set_group_offsets(groups, name, group.type == "share", std::move(offsets)));
     co_return response_of(errors);
 }
 
 Reply delete_group(Call& call) {
     const std::string name = call.input.text("name");
-    CLI_CO_CHECK(call.input.check());
+    MOLDAU_CO_CHECK(call.input.check());
     client::GroupClient groups(call.session, {});
-    CLI_CO_CHECK(co_await groups.remove(name));
+    MOLDAU_CO_CHECK(co_await groups.remove(name));
     co_return done_response();
 }
 
 Reply delete_group_offsets(Call& call) {
     const std::string name = call.input.text("name");
     const std::string topic = call.input.text("topic");
-    CLI_CO_CHECK(call.input.check());
+    MOLDAU_CO_CHECK(call.input.check());
     client::GroupClient groups(call.session, {});
-    CLI_CO_TRY(group, co_await groups.describe(name));
+    MOLDAU_CO_TRY(group, co_await groups.describe(name));
     const bool is_share_group = group.type == "share";
-    CLI_CO_TRY(offsets, co_await client::fetch_group_offsets(groups, name, is_share_group));
+    MOLDAU_CO_TRY(offsets, co_await client::fetch_group_offsets(groups, name, is_share_group));
     client::TopicPartitionSet partitions;
     for (const auto& [partition, offset] : offsets)
         if (partition.topic == topic) partitions.insert(partition);
@@ -195,7 +195,7 @@ Reply delete_group_offsets(Call& call) {
                                  fmt::format("group '{}' has no offsets of topic '{}'", name, topic));
     auto deletion =
         is_share_group ? groups.delete_share_offsets(name, partitions) : groups.delete_offsets(name, partitions);
-    CLI_CO_TRY(errors, co_await std::move(deletion));
+    MOLDAU_CO_TRY(errors, co_await std::move(deletion));
     co_return response_of(errors);
 }
 

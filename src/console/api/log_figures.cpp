@@ -24,11 +24,11 @@ runtime::Task<client::Outcome<client::TopicPartitionSet>> fetch_partitions(clien
                                                                            std::optional<std::string> topic) {
     client::TopicPartitionSet partitions;
     if (topic) {
-        CLI_CO_TRY(indexes, co_await client::find_partition_indexes(session, *topic, std::nullopt));
+        MOLDAU_CO_TRY(indexes, co_await client::find_partition_indexes(session, *topic, std::nullopt));
         for (const std::int32_t index : indexes) partitions.insert({*topic, index});
         co_return partitions;
     }
-    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    MOLDAU_CO_CHECK(co_await session.refresh(std::nullopt));
     for (const auto& [name, info] : session.cluster().topics)
         for (const auto& [index, partition] : info.partitions) partitions.insert(partitions.end(), {name, index});
     co_return partitions;

@@ -8,7 +8,7 @@
 namespace moldau::console {
 
 Reply get_mirrors(Call& call) {
-    CLI_CO_TRY(overview, co_await client::fetch_mirrors(call.session));
+    MOLDAU_CO_TRY(overview, co_await client::fetch_mirrors(call.session));
     Json json;
     json.begin_object().key("problems").begin_array();
     for (const client::Problem& problem : client::find_mirror_problems(overview))

@@ -115,9 +115,9 @@ runtime::Task<std::optional<std::string>> read_throttle(client::Session& session
 
 Reply get_moves(Call& call) {
     client::Session& session = call.session;
-    CLI_CO_TRY(running, co_await client::fetch_running_moves(session));
-    CLI_CO_TRY(missing, co_await client::fetch_missing_bytes(session, running));
-    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    MOLDAU_CO_TRY(running, co_await client::fetch_running_moves(session));
+    MOLDAU_CO_TRY(missing, co_await client::fetch_missing_bytes(session, running));
+    MOLDAU_CO_CHECK(co_await session.refresh(std::nullopt));
     client::TopicPartitionSet moving;
     for (const auto& [name, move] : running) moving.insert(name);
     PartitionSizes sizes = (co_await read_sizes(session, moving)).value_or(PartitionSizes());
@@ -142,9 +142,9 @@ Reply plan_moves(Call& call) {
         goals.replication_factors[call.input.text("topic")] =
             static_cast<std::size_t>(call.input.integer("replicas", 1, 32767));
     const MoveTargets targets = move_targets_of(call.input);
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(cluster, co_await client::fetch_layout(call.session));
-    CLI_CO_TRY(moves, goal == given ? checked_moves(cluster.layout, targets) : planned_moves(cluster.layout, goals));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_TRY(cluster, co_await client::fetch_layout(call.session));
+    MOLDAU_CO_TRY(moves, goal == given ? checked_moves(cluster.layout, targets) : planned_moves(cluster.layout, goals));
     Json json;
     json.begin_object().key("moves").begin_array();
     for (const auto& [name, move] : moves) write_move(json.begin_object(), name, move).end_object();
@@ -156,11 +156,11 @@ Reply start_moves(Call& call) {
     client::Session& session = call.session;
     const MoveTargets targets = move_targets_of(call.input);
     const auto throttle = call.input.optional_integer("throttle", 1, Input::max_int64);
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(cluster, co_await client::fetch_layout(session));
-    CLI_CO_TRY(planned, checked_moves(cluster.layout, targets));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_TRY(cluster, co_await client::fetch_layout(session));
+    MOLDAU_CO_TRY(planned, checked_moves(cluster.layout, targets));
     const client::Moves all = client::with_running(planned, cluster.running);
-    if (throttle) CLI_CO_CHECK(co_await client::throttle_moves(session, all, static_cast<std::size_t>(*throttle)));
+    if (throttle) MOLDAU_CO_CHECK(co_await client::throttle_moves(session, all, static_cast<std::size_t>(*throttle)));
     const auto refusals = co_await client::change_moves(session, planned, client::MoveChange::start);
     if (refusals) co_return response_of(*refusals, protocol::ErrorCode::none);
     if (throttle) static_cast<void>(co_await client::remove_throttles(session, all));  // running moves keep theirs
@@ -170,20 +170,20 @@ Reply start_moves(Call& call) {
 /// Cancels the listed moves, or all.
 Reply cancel_moves(Call& call) {
     const MoveTargets named = move_targets_of(call.input);
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(moves, co_await client::fetch_running_moves(call.session));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_TRY(moves, co_await client::fetch_running_moves(call.session));
     if (!named.empty()) std::erase_if(moves, [&named](const auto& each) { return !named.contains(each.first); });
-    CLI_CO_TRY(refusals, co_await client::change_moves(call.session, moves, client::MoveChange::cancel));
-    CLI_CO_CHECK(co_await client::remove_throttles(call.session, moves));
+    MOLDAU_CO_TRY(refusals, co_await client::change_moves(call.session, moves, client::MoveChange::cancel));
+    MOLDAU_CO_CHECK(co_await client::remove_throttles(call.session, moves));
     co_return response_of(refusals, protocol::ErrorCode::no_reassignment_in_progress);
 }
 
 /// Removes the throttles of moves that have ended, and elects the preferred leaders.
 Reply finish_moves(Call& call) {
-    CLI_CO_CHECK(co_await client::remove_throttles(call.session, {}));
-    CLI_CO_CHECK(co_await call.session.refresh(std::nullopt));
+    MOLDAU_CO_CHECK(co_await client::remove_throttles(call.session, {}));
+    MOLDAU_CO_CHECK(co_await call.session.refresh(std::nullopt));
     const client::TopicPartitionSet misled = misled_partitions(call.session.cluster());
-    CLI_CO_TRY(refusals, co_await client::elect_leaders(call.session, misled, client::Election::preferred));
+    MOLDAU_CO_TRY(refusals, co_await client::elect_leaders(call.session, misled, client::Election::preferred));
     co_return response_of(refusals, protocol::ErrorCode::election_not_needed);
 }
 

@@ -52,7 +52,7 @@ runtime::Task<client::Outcome<OptionalBytes>> encode_field(Call& call, Input fie
     const auto id = field.optional_text("subject") ? std::nullopt : field.optional_integer("id", 0, Input::max_int32);
     const std::string subject = format == by_schema && !id ? field.text("subject") : "";
     const std::string message = field.optional_text("message").value_or("");
-    CLI_CO_CHECK(field.check());
+    MOLDAU_CO_CHECK(field.check());
     if (!text || format == as_text) co_return text;
     if (format == as_hex) {
         if (OptionalBytes bytes = parse_hex(*text)) co_return bytes;
@@ -80,13 +80,13 @@ Bytes batch_of(const NewRecord& record, Timestamp now) {
 
 /// Does not try again, because the user can see whether the record has arrived, and a second try may duplicate it.
 Reply send_record(client::Session& session, Destination destination, const NewRecord& record) {
-    CLI_CO_TRY(indexes, co_await client::find_partition_indexes(session, destination.topic, destination.partition));
+    MOLDAU_CO_TRY(indexes, co_await client::find_partition_indexes(session, destination.topic, destination.partition));
     client::TopicPartition partition{destination.topic, indexes[session.shard().random().below(indexes.size())]};
     if (record.key && !destination.partition)
         partition.partition =
             client::partition_of_key(bytes_of(*record.key), static_cast<std::int32_t>(indexes.size()));
     const Bytes batch = batch_of(record, session.shard().clock().wall_time());
-    CLI_CO_TRY(offset, co_await client::produce_batch(session, partition, batch, {.timeout = std::chrono::seconds(8)}));
+    MOLDAU_CO_TRY(offset, co_await client::produce_batch(session, partition, batch, {.timeout = std::chrono::seconds(8)}));
     Json json;
     write_partition(json.begin_object(), partition).field("offset", offset_text(offset));
     co_return json_response(json.end_object());
@@ -99,8 +99,8 @@ Reply produce_record(Call& call) {
     NewRecord record;
     for (Input& header : call.input.objects("headers"))
         record.headers.emplace_back(header.text("name"), header.optional_text("value", std::string::npos));
-    CLI_CO_TRY(key, co_await encode_field(call, call.input.object("key"), "key"));
-    CLI_CO_TRY(value, co_await encode_field(call, call.input.object("value"), "value"));
+    MOLDAU_CO_TRY(key, co_await encode_field(call, call.input.object("key"), "key"));
+    MOLDAU_CO_TRY(value, co_await encode_field(call, call.input.object("value"), "value"));
     record.key = std::move(key);
     record.value = std::move(value);
     co_return co_await send_record(call.session, destination, record);
@@ -118,7 +118,7 @@ Reply copy_record(Call& call) {
         for (protocol::HeaderView header; headers.next(header);)
             record.headers.emplace_back(header.key, copy_of(header.value));
     };
-    CLI_CO_CHECK(co_await visit_record(call, viewer, take));
+    MOLDAU_CO_CHECK(co_await visit_record(call, viewer, take));
     co_return co_await send_record(call.session, destination, record);
 }
 

@@ -49,12 +49,12 @@ Reply search_records(Call& call) {
         if (!search.cursor)
             co_return client::failed(client::FailureKind::invalid, "'cursor' must be that of an earlier search");
     }
-    CLI_CO_TRY(options, feed_options_of(input));
+    MOLDAU_CO_TRY(options, feed_options_of(input));
     co_return Feed::start(make_search(call, std::move(options), std::move(search)));
 }
 
 Reply tail_records(Call& call) {
-    CLI_CO_TRY(options, feed_options_of(call.input));
+    MOLDAU_CO_TRY(options, feed_options_of(call.input));
     co_return Feed::start(make_tail(call, std::move(options)));
 }
 
@@ -63,7 +63,7 @@ Reply get_record(Call& call) {
     options.max_text_bytes = max_record_text_bytes;
     Viewer viewer(std::move(options), call.registry);
     Json json;
-    CLI_CO_CHECK(co_await visit_record(call, viewer, [&](const auto& record) { json.json(viewer.line_of(record)); }));
+    MOLDAU_CO_CHECK(co_await visit_record(call, viewer, [&](const auto& record) { json.json(viewer.line_of(record)); }));
     co_return json_response(json);
 }
 
@@ -79,7 +79,7 @@ Reply download_record(Call& call) {
         response.headers = {{"Content-Disposition", fmt::format("attachment; filename=\"{}\"", name)},
                             {"Cache-Control", "no-store"}};
     };
-    CLI_CO_CHECK(co_await visit_record(call, viewer, take));
+    MOLDAU_CO_CHECK(co_await visit_record(call, viewer, take));
     co_return response;
 }
 

@@ -8,8 +8,8 @@
 namespace moldau::console {
 
 Reply get_rules(Call& call) {
-    CLI_CO_TRY(rules, co_await client::fetch_rules(call.session));
-    CLI_CO_TRY(broken, co_await client::find_broken_rules(call.session, rules));
+    MOLDAU_CO_TRY(rules, co_await client::fetch_rules(call.session));
+    MOLDAU_CO_TRY(broken, co_await client::find_broken_rules(call.session, rules));
     Json json;
     client::write_rules(json.begin_object().key("rules"), rules);
     co_return json_response(client::write_broken_rules(json.key("broken"), broken).end_object());

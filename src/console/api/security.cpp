@@ -58,7 +58,7 @@ client::Outcome<http::Response> response_of(const client::AclChanges& changes) {
 }  // namespace
 
 Reply get_users(Call& call) {
-    CLI_CO_TRY(users, co_await client::fetch_users(call.session, std::nullopt));
+    MOLDAU_CO_TRY(users, co_await client::fetch_users(call.session, std::nullopt));
     Json json;
     json.begin_array();
     for (const auto& [name, credentials] : users) {
@@ -73,8 +73,8 @@ Reply set_user(Call& call) {
     const std::string name = call.input.text("name");
     client::Password password{call.input.text("password")};
     const bool is_new = call.input.flag("is_new");
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(users, co_await client::fetch_users(call.session, name));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_TRY(users, co_await client::fetch_users(call.session, name));
     if (is_new && users.contains(name))
         co_return client::failed(client::FailureKind::exists, fmt::format("user '{}' exists", name));
     if (!is_new && !users.contains(name)) co_return std::unexpected(client::no_such_user(name));
@@ -83,14 +83,14 @@ Reply set_user(Call& call) {
         password.mechanisms.emplace_back(name_of(mechanism));
         password.iterations = std::max(password.iterations, iterations);
     }
-    CLI_CO_CHECK(co_await client::set_password(call.session, name, password, users[name]));
+    MOLDAU_CO_CHECK(co_await client::set_password(call.session, name, password, users[name]));
     co_return done_response();
 }
 
 Reply delete_user(Call& call) {
     const std::string name = call.input.text("name");
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_CHECK(co_await client::delete_user(call.session, name));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_CHECK(co_await client::delete_user(call.session, name));
     co_return done_response();
 }
 
@@ -99,8 +99,8 @@ Reply get_acls(Call& call) {
     std::vector<metadata::AclFilter> filters(1);
     if (const auto topic = call.input.optional_text("topic"))
         filters.front() = {.resource = metadata::AclResource::topic, .pattern = AclPattern::match, .name = topic};
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(acls, co_await client::fetch_acls(call.session, filters));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_TRY(acls, co_await client::fetch_acls(call.session, filters));
     Json json;
     json.begin_array();
     for (const Acl& acl : acls)
@@ -117,8 +117,8 @@ Reply get_acls(Call& call) {
 }
 
 Reply add_acls(Call& call) {
-    CLI_CO_TRY(acls, acls_of(call.input));
-    for (const Acl& acl : acls) CLI_CO_CHECK(check_can_match(acl));
+    MOLDAU_CO_TRY(acls, acls_of(call.input));
+    for (const Acl& acl : acls) MOLDAU_CO_CHECK(check_can_match(acl));
     const client::AclChanges changes = co_await client::add_acls(call.session, acls);
     if (changes.failure) co_return std::unexpected(*changes.failure);
     Json json;
@@ -128,7 +128,7 @@ Reply add_acls(Call& call) {
 }
 
 Reply delete_acls(Call& call) {
-    CLI_CO_TRY(acls, acls_of(call.input));
+    MOLDAU_CO_TRY(acls, acls_of(call.input));
     std::vector<metadata::AclFilter> filters;
     for (const Acl& acl : acls) filters.push_back(client::exact_filter(acl));
     co_return response_of(co_await client::remove_acls(call.session, filters));

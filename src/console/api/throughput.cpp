@@ -27,8 +27,8 @@ Reply get_totals(Call& call) {
     const std::optional<std::string> topic = call.input.optional_text("topic");
     const bool wants_bytes = call.input.flag("with_bytes");
     const bool wants_past = call.input.flag("with_past");
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(partitions, co_await fetch_partitions(session, topic));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_TRY(partitions, co_await fetch_partitions(session, topic));
     if (!topic) std::erase_if(partitions, [&](const auto& each) { return is_internal(session.cluster(), each.topic); });
     const client::PartitionOffsets ends = co_await read_offsets(session, partitions, client::latest_offset);
     Json json;
@@ -61,8 +61,8 @@ Reply get_history(Call& call) {
     client::Session& session = call.session;
     const std::string topic = call.input.text("topic");
     const std::int64_t step_ms = call.input.integer("span_ms", history_steps, max_history_ms) / history_steps;
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(partitions, co_await fetch_partitions(session, topic));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_TRY(partitions, co_await fetch_partitions(session, topic));
     const Timestamp now = session.shard().clock().wall_time();
     client::PartitionOffsets later = co_await read_offsets(session, partitions, client::latest_offset);
     std::erase_if(partitions, [&later](const auto& each) { return !later.contains(each); });
@@ -71,7 +71,7 @@ Reply get_history(Call& call) {
     json.begin_object().field("step_ms", step_ms).key("steps").begin_array();
     for (std::int64_t step = 1; step <= history_steps; ++step) {
         const Timestamp begin = now - step * step_ms;
-        CLI_CO_TRY(found, co_await client::list_offsets(session, partitions, begin, false, outage));
+        MOLDAU_CO_TRY(found, co_await client::list_offsets(session, partitions, begin, false, outage));
         const std::uint64_t sum = sum_of(later);
         for (const auto& [partition, offset] : found)
             if (offset != no_offset) later[partition] = std::min(later[partition], offset);

@@ -41,8 +41,8 @@ struct LogFigures {
 
 runtime::Task<client::Outcome<LogFigures>> read_logs(Call& call, std::optional<std::string> topic) {
     const bool wants_bytes = call.input.flag("with_bytes");
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(partitions, co_await fetch_partitions(call.session, topic));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_TRY(partitions, co_await fetch_partitions(call.session, topic));
     LogFigures logs;
     logs.starts = co_await read_offsets(call.session, partitions, client::earliest_offset);
     if (!logs.starts.empty()) logs.ends = co_await read_offsets(call.session, partitions, client::latest_offset);
@@ -108,8 +108,8 @@ void write_topic_summary(Json& json, const client::ClusterInfo& cluster, const s
 
 /// Returns the partitions of a topic whose loss does not break the cluster.
 runtime::Task<client::Outcome<client::TopicPartitionSet>> fetch_user_topic(Call& call, std::string name) {
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(partitions, co_await fetch_partitions(call.session, name));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_TRY(partitions, co_await fetch_partitions(call.session, name));
     if (is_internal(call.session.cluster(), name))
         co_return client::failed(
             client::FailureKind::other,
@@ -120,7 +120,7 @@ runtime::Task<client::Outcome<client::TopicPartitionSet>> fetch_user_topic(Call&
 }  // namespace
 
 Reply get_topics(Call& call) {
-    CLI_CO_TRY(logs, co_await read_logs(call, std::nullopt));
+    MOLDAU_CO_TRY(logs, co_await read_logs(call, std::nullopt));
     Json json;
     json.begin_object().field("has_bytes", logs.sizes.has_value()).key("topics").begin_array();
     for (const auto& [name, topic] : call.session.cluster().topics) {
@@ -132,7 +132,7 @@ Reply get_topics(Call& call) {
 
 Reply get_topic(Call& call) {
     const std::string name = call.input.text("name");
-    CLI_CO_TRY(logs, co_await read_logs(call, name));
+    MOLDAU_CO_TRY(logs, co_await read_logs(call, name));
     const client::ClusterInfo& cluster = call.session.cluster();
     Json json;
     write_topic_summary(json.begin_object(), cluster, name, logs);
@@ -163,8 +163,8 @@ Reply create_topic(Call& call) {
     topic.replicas = static_cast<std::int16_t>(call.input.optional_integer("replicas", 1, 32767).value_or(-1));
     for (Input& setting : call.input.objects("configs"))
         topic.configs.push_back({setting.text("key"), setting.optional_text("value").value_or("")});
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_TRY(results,
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_TRY(results,
                co_await client::create_topics(call.session, std::vector{topic}, {.timeout = topic_request_timeout}));
     for (const client::TopicResult& result : results)
         if (!result.is_done()) co_return std::unexpected(result.failure());
@@ -175,18 +175,18 @@ Reply create_topic(Call& call) {
 Reply grow_topic(Call& call) {
     const std::string name = call.input.text("name");
     const std::int32_t count = call.input.index("partitions");
-    CLI_CO_CHECK(call.input.check());
-    CLI_CO_CHECK(co_await client::add_partitions(call.session, name, count, false));
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_CHECK(co_await client::add_partitions(call.session, name, count, false));
     co_return done_response();
 }
 
 Reply empty_topic(Call& call) {
-    CLI_CO_TRY(partitions, co_await fetch_user_topic(call, call.input.text("name")));
+    MOLDAU_CO_TRY(partitions, co_await fetch_user_topic(call, call.input.text("name")));
     for (const client::TopicPartition& each : partitions)
         if (call.session.leader_of(each.topic, each.partition) == no_node)
             co_return client::failed(client::FailureKind::other, to_text(each) + " is offline, so nothing was deleted");
     client::Outage outage(call.session.shard());
-    CLI_CO_TRY(ends, co_await client::list_offsets(call.session, partitions, client::latest_offset, false, outage));
+    MOLDAU_CO_TRY(ends, co_await client::list_offsets(call.session, partitions, client::latest_offset, false, outage));
     const auto failures = co_await client::delete_records(call.session, std::move(ends), outage);
     if (!failures.empty()) co_return std::unexpected(failures.begin()->second);
     co_return done_response();
@@ -194,8 +194,8 @@ Reply empty_topic(Call& call) {
 
 Reply delete_topic(Call& call) {
     const std::string name = call.input.text("name");
-    CLI_CO_CHECK(co_await fetch_user_topic(call, name));
-    CLI_CO_TRY(results, co_await client::delete_topics(call.session, std::vector{name}, topic_request_timeout));
+    MOLDAU_CO_CHECK(co_await fetch_user_topic(call, name));
+    MOLDAU_CO_TRY(results, co_await client::delete_topics(call.session, std::vector{name}, topic_request_timeout));
     for (const client::TopicResult& result : results)
         if (!result.is_done()) co_return std::unexpected(result.failure());
     co_return done_response();

@@ -52,10 +52,10 @@ runtime::Task<Result<Schemas::Registered>> Schemas::load_latest(std::string subj
 }
 
 runtime::Task<Result<Schemas::Registered>> Schemas::fetch(std::string target, std::string context) {
-    CLI_CO_TRY(version, co_await fetch_version(registry_, std::move(target), std::move(context)));
+    MOLDAU_CO_TRY(version, co_await fetch_version(registry_, std::move(target), std::move(context)));
     client::ReferenceResolver resolver(std::move(version.schema), referenced_);
     while (const auto request = resolver.advance()) {
-        CLI_CO_TRY(reference, co_await fetch_version(registry_, request->target, request->subject));
+        MOLDAU_CO_TRY(reference, co_await fetch_version(registry_, request->target, request->subject));
         resolver.supply(std::move(reference.schema));
     }
     if (!resolver.result()) co_return fail(Errc::invalid, resolver.result().error().message);

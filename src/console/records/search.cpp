@@ -52,12 +52,12 @@ class Search final : public Feed {
     Task<Outcome<>> run() override {
         runtime::Shard& shard = session().shard();
         const runtime::TimePoint deadline = runtime::after(shard.now(), max_search_time);
-        CLI_CO_TRY(ranges, co_await find_ranges());
+        MOLDAU_CO_TRY(ranges, co_await find_ranges());
         for (const auto& [index, range] : ranges) offsets_ += range.size();
         Scan& scan = scan_.emplace(options_.order, options_.limit, ranges);
         while (const std::optional<Scan::Read> read = scan.next_read()) {
             if (read_bytes_ >= max_search_bytes || shard.now() >= deadline) break;
-            CLI_CO_CHECK(co_await perform(*read));
+            MOLDAU_CO_CHECK(co_await perform(*read));
             lines_ += scan.take_ready();
         }
         lines_ += scan.take_all();
@@ -71,24 +71,24 @@ class Search final : public Feed {
 
     Task<Outcome<std::map<std::int32_t, Offset>>> find_ends(const std::vector<std::int32_t>& indexes) {
         // In this order, only an open transaction can make the second end the lower one.
-        CLI_CO_TRY(watermarks,
+        MOLDAU_CO_TRY(watermarks,
                    co_await client::list_offsets(session(), topic_, indexes, client::latest_offset, false, outage_));
         if (!read_committed_) co_return watermarks;
-        CLI_CO_TRY(ends, co_await offsets_at(indexes, client::latest_offset));
+        MOLDAU_CO_TRY(ends, co_await offsets_at(indexes, client::latest_offset));
         for (const auto& [index, end] : ends) has_open_transaction_ |= end < watermarks[index];
         co_return ends;
     }
 
     Task<Outcome<OffsetRanges>> find_ranges() {
-        CLI_CO_TRY(indexes, co_await client::find_partition_indexes(session(), topic_, partition_));
+        MOLDAU_CO_TRY(indexes, co_await client::find_partition_indexes(session(), topic_, partition_));
         if (options_.cursor) std::erase_if(indexes, [this](auto index) { return !options_.cursor->contains(index); });
         offline_ = std::erase_if(indexes, [this](auto index) { return session().leader_of(topic_, index) == no_node; });
-        CLI_CO_TRY(starts, co_await offsets_at(indexes, client::earliest_offset));
-        CLI_CO_TRY(ends, co_await find_ends(indexes));
+        MOLDAU_CO_TRY(starts, co_await offsets_at(indexes, client::earliest_offset));
+        MOLDAU_CO_TRY(ends, co_await find_ends(indexes));
         const bool is_forward = options_.order == Order::oldest_first;
         std::map<std::int32_t, Offset> at_time;
         if (options_.time && !options_.cursor) {
-            CLI_CO_TRY(found, co_await offsets_at(indexes, *options_.time + (is_forward ? 0 : 1)));
+            MOLDAU_CO_TRY(found, co_await offsets_at(indexes, *options_.time + (is_forward ? 0 : 1)));
             at_time = std::move(found);
         }
         OffsetRanges ranges;
@@ -109,7 +109,7 @@ class Search final : public Feed {
 
     Task<Outcome<>> perform(Scan::Read read) {
         client::FetchOrder order{{topic_, read.partition}, read.range.begin, read.max_bytes, read_committed_};
-        CLI_CO_TRY(fetched, co_await client::fetch_from_any_tier(session(), std::move(order)));
+        MOLDAU_CO_TRY(fetched, co_await client::fetch_from_any_tier(session(), std::move(order)));
         if (fetched.partitions.empty()) co_return co_await skip_deleted(read);
         const client::FetchedPartition& partition = fetched.partitions.front();
         const auto visit = [this](const ViewedRecord& record) {
@@ -117,7 +117,7 @@ class Search final : public Feed {
             scan_->see(record.time);
             return !viewer_.matches(record) || scan_->add(record.offset, record.time, viewer_.line_of(record));
         };
-        CLI_CO_CHECK(co_await viewer_.read(partition, read.range.end, visit));
+        MOLDAU_CO_CHECK(co_await viewer_.read(partition, read.range.end, visit));
         const Extent extent = extent_of(partition.records, read.range);
         count_read(extent.bytes);
         // Without a batch, compaction has removed the rest.
@@ -127,7 +127,7 @@ class Search final : public Feed {
 
     Task<Outcome<>> skip_deleted(Scan::Read read) {
         const std::vector indexes{read.partition};
-        CLI_CO_TRY(starts, co_await offsets_at(indexes, client::earliest_offset));
+        MOLDAU_CO_TRY(starts, co_await offsets_at(indexes, client::earliest_offset));
         if (starts[read.partition] <= read.range.begin)
             co_return client::failed(client::FailureKind::other,
                                      fmt::format("partition {} has become shorter; search again", read.partition));

@@ -19,9 +19,9 @@ class Tail final : public Feed {
 
  private:
     runtime::Task<client::Outcome<>> run() override {
-        CLI_CO_TRY(indexes, co_await client::find_partition_indexes(session(), topic_, partition_));
+        MOLDAU_CO_TRY(indexes, co_await client::find_partition_indexes(session(), topic_, partition_));
         client::Outage outage(session().shard());
-        CLI_CO_TRY(starts, co_await client::list_offsets(session(), topic_, indexes, client::latest_offset,
+        MOLDAU_CO_TRY(starts, co_await client::list_offsets(session(), topic_, indexes, client::latest_offset,
                                                          read_committed_, outage));
         const client::ConsumerOptions options{.topic = topic_,
                                               .read_committed = read_committed_,
@@ -41,11 +41,11 @@ class Tail final : public Feed {
                 co_await changed_.wait();
                 continue;
             }
-            CLI_CO_TRY(fetched, co_await consumer_->next());
+            MOLDAU_CO_TRY(fetched, co_await consumer_->next());
             if (!fetched) break;
             for (const client::FetchedPartition& partition : fetched->partitions) {
                 count_read(partition.records.size());
-                CLI_CO_CHECK(co_await viewer_.read(partition, Offset(Input::max_int64), visit));
+                MOLDAU_CO_CHECK(co_await viewer_.read(partition, Offset(Input::max_int64), visit));
             }
         }
         co_return client::Outcome<>();

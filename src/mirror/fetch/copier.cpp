@@ -97,7 +97,7 @@ Task<void> Copier::run(std::shared_ptr<Copier> /*self*/, runtime::Gate::Hold hol
 
 Task<Outcome<>> Copier::refresh(std::vector<std::string> topics) {
     if (!source_) {
-        CLI_CO_TRY(opened, co_await sessions_.open_source(name_, settings_));
+        MOLDAU_CO_TRY(opened, co_await sessions_.open_source(name_, settings_));
         source_ = std::move(opened);
     }
     const SessionPtr source = source_;

@@ -85,7 +85,7 @@ Task<void> Link::run(std::shared_ptr<Link> /*self*/, runtime::Gate::Hold hold) {
 }
 
 Task<Outcome<>> Link::work() {
-    CLI_CO_TRY(session, co_await copier_->connect(broker_));
+    MOLDAU_CO_TRY(session, co_await copier_->connect(broker_));
     session_ = std::move(session);
     while (!is_closed_) {
         std::vector<CopyPtr> obsolete;
@@ -106,7 +106,7 @@ Task<Outcome<>> Link::work() {
         const runtime::Duration throttle_time =
             std::max(copier_->traffic().throttle.wait_time(now), throttled_until_ - now);
         if (!to_compare.empty()) {
-            CLI_CO_CHECK(co_await compare(std::move(to_compare)));
+            MOLDAU_CO_CHECK(co_await compare(std::move(to_compare)));
         } else if (throttle_time > runtime::Duration{}) {
             co_await changed_.wait(now + std::min(throttle_time, longest_throttle_wait));
         } else if (to_fetch.empty()) {
@@ -114,7 +114,7 @@ Task<Outcome<>> Link::work() {
                 std::ranges::all_of(copies_, [](const auto& each) { return each.second->awaits_commit; });
             co_await changed_.wait(now + (all_await ? longest_throttle_wait : truncation_poll));
         } else {
-            CLI_CO_CHECK(co_await fetch(std::move(to_fetch)));
+            MOLDAU_CO_CHECK(co_await fetch(std::move(to_fetch)));
         }
     }
     co_return Outcome<>();
@@ -164,7 +164,7 @@ Task<Outcome<>> Link::fetch(std::vector<CopyPtr> copies) {
     if (std::ranges::any_of(copies, [](const CopyPtr& copy) { return copy->source_id.is_zero(); }))
         options.max_version = last_fetch_by_name;
     const runtime::TimePoint asked_at = shard_.now();
-    CLI_CO_TRY(answer, co_await session_->call(request, options));
+    MOLDAU_CO_TRY(answer, co_await session_->call(request, options));
     if (answer->error_code != ErrorCode::none)
         co_return std::unexpected(client::failure_of(answer->error_code, "Fetch"));
     throttled_until_ = shard_.now() + std::chrono::milliseconds(answer->throttle_time_ms);
@@ -186,7 +186,7 @@ Task<Outcome<>> Link::fetch(std::vector<CopyPtr> copies) {
             ByteView records = fetched.records.view();
             Bytes filled;
             if (auto gaps = epoch_gaps_of(*copy, records); !gaps.empty()) {
-                CLI_CO_TRY(batches, co_await with_epoch_starts(copy, records, std::move(gaps)));
+                MOLDAU_CO_TRY(batches, co_await with_epoch_starts(copy, records, std::move(gaps)));
                 filled = std::move(batches);
                 records = filled;
             }

@@ -33,9 +33,9 @@ Task<Outcome<>> Link::compare(std::vector<CopyPtr> copies) {
         log.drop_empty_epoch();
         comparisons.try_emplace(copy->name, copy, CommonEndSearch(log.epochs(), range_of(log), copy->source_epoch));
     }
-    CLI_CO_CHECK(co_await ask_source_ranges(comparisons));
-    CLI_CO_CHECK(co_await search_common_ends(comparisons));
-    CLI_CO_CHECK(co_await postpone_uncommitted(comparisons));
+    MOLDAU_CO_CHECK(co_await ask_source_ranges(comparisons));
+    MOLDAU_CO_CHECK(co_await search_common_ends(comparisons));
+    MOLDAU_CO_CHECK(co_await postpone_uncommitted(comparisons));
     for (const auto& [name, each] : comparisons)
         if (each.copy->is_current() && !is_closed_) continue_from(each.copy, each.source, each.search.common_end());
     co_return Outcome<>();
@@ -57,8 +57,8 @@ bool Link::accept_response(Comparisons& comparisons, const TopicPartition& name,
 Task<Outcome<>> Link::ask_source_ranges(Comparisons& comparisons) {
     EpochQuestions questions;
     for (const auto& [name, each] : comparisons) questions[name] = {each.copy->source_epoch, each.copy->source_epoch};
-    CLI_CO_TRY(starts, co_await ask_log_bounds(*session_, questions, client::earliest_offset));
-    CLI_CO_TRY(ends, co_await ask_epoch_ends(*session_, questions));
+    MOLDAU_CO_TRY(starts, co_await ask_log_bounds(*session_, questions, client::earliest_offset));
+    MOLDAU_CO_TRY(ends, co_await ask_epoch_ends(*session_, questions));
     for (const auto& [name, start] : starts)
         if (accept_response(comparisons, name, start) && accept_response(comparisons, name, ends[name]))
             comparisons.at(name).source = {start.offset, ends[name].offset};
@@ -71,7 +71,7 @@ Task<Outcome<>> Link::search_common_ends(Comparisons& comparisons) {
         for (const auto& [name, each] : comparisons)
             if (const auto epoch = each.search.question()) questions[name] = {each.copy->source_epoch, *epoch};
         if (questions.empty()) co_return Outcome<>();
-        CLI_CO_TRY(responses, co_await ask_epoch_ends(*session_, questions));
+        MOLDAU_CO_TRY(responses, co_await ask_epoch_ends(*session_, questions));
         for (auto& [name, response] : responses) {
             if (response.epoch < LeaderEpoch(0) || response.epoch > questions[name].asked) response.offset = no_offset;
             if (accept_response(comparisons, name, response))
@@ -87,7 +87,7 @@ Task<Outcome<>> Link::postpone_uncommitted(Comparisons& comparisons) {
     for (const auto& [name, each] : comparisons)
         if (each.copy->topic.first_own_epoch) questions[name] = {each.copy->source_epoch, each.copy->source_epoch};
     if (questions.empty()) co_return Outcome<>();
-    CLI_CO_TRY(committed, co_await ask_log_bounds(*session_, questions, client::latest_offset));
+    MOLDAU_CO_TRY(committed, co_await ask_log_bounds(*session_, questions, client::latest_offset));
     for (const auto& [name, end] : committed) {
         // A new leader reports no offset until it has committed the records of its predecessor.
         const bool is_unknown = end.error == ErrorCode::offset_not_available && comparisons.contains(name);
@@ -132,7 +132,7 @@ Task<Outcome<Bytes>> Link::with_epoch_starts(CopyPtr copy, ByteView records, std
     for (EpochGap& gap : gaps) {
         while (const auto epoch = gap.question()) {
             const EpochQuestions questions{{copy->name, {copy->source_epoch, *epoch}}};
-            CLI_CO_TRY(responses, co_await ask_epoch_ends(*session_, questions));
+            MOLDAU_CO_TRY(responses, co_await ask_epoch_ends(*session_, questions));
             const SourceOffset& end = responses.at(copy->name);
             if (end.error != ErrorCode::none)
                 co_return std::unexpected(client::failure_of(end.error, "OffsetForLeaderEpoch"));

@@ -15,7 +15,7 @@ using runtime::Task;
 namespace {
 
 Task<Outcome<std::set<Acl>>> selected_acls(client::Session& session, const Selection& selection) {
-    CLI_CO_TRY(acls, co_await client::fetch_acls(session, std::vector<metadata::AclFilter>(1)));
+    MOLDAU_CO_TRY(acls, co_await client::fetch_acls(session, std::vector<metadata::AclFilter>(1)));
     // Rights on the cluster would let the source's administrators manage this one.
     std::erase_if(acls, [&selection](const Acl& acl) {
         const bool is_of_data = acl.resource == metadata::AclResource::topic ||
@@ -46,8 +46,8 @@ std::string_view reason_not_to_follow(const Round& round) {
 
 Task<Outcome<>> synchronize_acls(Round& round) {
     if (round.selection.principals.empty() || !round.has_topic_in(metadata::is_copy)) co_return Outcome<>();
-    CLI_CO_TRY(theirs, co_await selected_acls(round.source, round.selection));
-    CLI_CO_TRY(own, co_await selected_acls(round.local, round.selection));
+    MOLDAU_CO_TRY(theirs, co_await selected_acls(round.source, round.selection));
+    MOLDAU_CO_TRY(own, co_await selected_acls(round.local, round.selection));
     std::vector<Acl> missing;
     std::ranges::set_difference(theirs, own, std::back_inserter(missing));
     std::vector<metadata::AclFilter> surplus;
@@ -63,8 +63,8 @@ Task<Outcome<>> synchronize_acls(Round& round) {
         co_return Outcome<>();
     }
     // Denials come first, so that a new right is never wider here than at the source.
-    CLI_CO_CHECK(co_await add_missing_acls(round, missing, metadata::AclPermission::deny));
-    CLI_CO_CHECK(co_await add_missing_acls(round, missing, metadata::AclPermission::allow));
+    MOLDAU_CO_CHECK(co_await add_missing_acls(round, missing, metadata::AclPermission::deny));
+    MOLDAU_CO_CHECK(co_await add_missing_acls(round, missing, metadata::AclPermission::allow));
     if (!surplus.empty()) {
         const client::AclChanges removed = co_await client::remove_acls(round.local, surplus);
         if (removed.failure && removed.failure->code != client::FailureKind::not_found)

@@ -32,7 +32,7 @@ Task<Outcome<>> check_right_to_read(client::Session& source, const std::vector<s
     request.allow_auto_topic_creation = false;
     request.include_topic_authorized_operations = true;
     for (const std::string& name : topics) request.topics->emplace_back().name = protocol::Text::borrow(name);
-    CLI_CO_TRY(answer, co_await source.call(request, {.min_version = first_metadata_with_rights}));
+    MOLDAU_CO_TRY(answer, co_await source.call(request, {.min_version = first_metadata_with_rights}));
     constexpr std::uint32_t read_bit = 1U << static_cast<unsigned>(metadata::AclOperation::read);
     for (const auto& topic : answer->topics) {
         const bool is_known = topic.name && topic.topic_authorized_operations != INT32_MIN;
@@ -73,8 +73,8 @@ Task<Outcome<>> check_source(Sessions& sessions, std::shared_ptr<const metadata:
     const Result<Selection> selection = settings ? Selection::compile(*settings) : std::unexpected(settings.error());
     if (!selection) co_return client::failed(FailureKind::invalid, selection.error().message);
     const std::string mirror = request.mirror.str();
-    CLI_CO_TRY(source, co_await sessions.open_source(mirror, *settings));
-    CLI_CO_CHECK(co_await refresh_source(*source, settings->source_cluster_id, std::nullopt));
+    MOLDAU_CO_TRY(source, co_await sessions.open_source(mirror, *settings));
+    MOLDAU_CO_CHECK(co_await refresh_source(*source, settings->source_cluster_id, std::nullopt));
     // Containers often share the id of their cluster, but not those of their topics.
     for (const auto& [name, topic] : source->cluster().topics)
         if (const metadata::TopicPtr own = image->find_topic(std::string_view(name)); own && own->id == topic.id)
@@ -82,13 +82,13 @@ Task<Outcome<>> check_source(Sessions& sessions, std::shared_ptr<const metadata:
     std::vector<std::string> topics;
     for (const auto& [name, topic] : source->cluster().topics)
         if (topic.error == protocol::ErrorCode::none && selection->has_topic(name)) topics.push_back(name);
-    if (!topics.empty()) CLI_CO_CHECK(co_await check_right_to_read(*source, topics));
-    CLI_CO_TRY(topic_settings, co_await ask_settings(*source, topics));
+    if (!topics.empty()) MOLDAU_CO_CHECK(co_await check_right_to_read(*source, topics));
+    MOLDAU_CO_TRY(topic_settings, co_await ask_settings(*source, topics));
     // This also reaches every broker at its advertised address.
     client::GroupClient groups(*source, [](const std::string&) {});
     groups.set_patience({});
-    CLI_CO_TRY(listed, co_await groups.list({}, {}));
-    CLI_CO_TRY(ends, co_await ask_log_ends(*source, topics));
+    MOLDAU_CO_TRY(listed, co_await groups.list({}, {}));
+    MOLDAU_CO_TRY(ends, co_await ask_log_ends(*source, topics));
 
     response.source_cluster_id = source->cluster().id;
     response.source_groups = static_cast<std::int32_t>(
@@ -106,7 +106,7 @@ Task<Outcome<>> check_source(Sessions& sessions, std::shared_ptr<const metadata:
     const auto acls = co_await client::fetch_acls(*source, std::vector<metadata::AclFilter>(1));
     if (!acls && acls.error().code == FailureKind::denied)
         co_return client::failed(FailureKind::denied, "the mirror's user lacks Describe on the cluster, to read ACLs");
-    CLI_CO_CHECK(acls);
+    MOLDAU_CO_CHECK(acls);
     co_return Outcome<>();
 }
 
@@ -119,8 +119,8 @@ Task<Outcome<>> list_source_ends(Sessions& sessions, std::shared_ptr<const metad
                   [&](const auto& each) { return each.second.mirror != mirror || !is_copy(each.second.state); });
     std::vector<std::string> topics;
     for (const auto& [name, copy] : copies) topics.push_back(name);
-    CLI_CO_TRY(source, co_await sessions.open_source(mirror, mirrors.at(mirror)));
-    CLI_CO_CHECK(co_await refresh_source(*source, mirrors.at(mirror).source_cluster_id, topics));
+    MOLDAU_CO_TRY(source, co_await sessions.open_source(mirror, mirrors.at(mirror)));
+    MOLDAU_CO_CHECK(co_await refresh_source(*source, mirrors.at(mirror).source_cluster_id, topics));
     std::erase_if(topics, [&](const std::string& name) {
         return !obstacle_at_source(source->topic(name), copies.at(name)).empty();
     });
@@ -129,8 +129,8 @@ Task<Outcome<>> list_source_ends(Sessions& sessions, std::shared_ptr<const metad
     for (const std::string& name : topics)
         for (const auto& [index, partition] : source->topic(name)->partitions)
             queries[{name, index}] = client::latest_offset;
-    CLI_CO_TRY(confirmations, co_await ask_leaders_for_offsets(*source, std::move(queries)));
-    CLI_CO_TRY(ends, co_await ask_log_ends(*source, std::move(topics)));
+    MOLDAU_CO_TRY(confirmations, co_await ask_leaders_for_offsets(*source, std::move(queries)));
+    MOLDAU_CO_TRY(ends, co_await ask_log_ends(*source, std::move(topics)));
     for (const auto& [name, confirmation] : confirmations) {
         std::vector<Offset>& of_topic = ends[name.topic];
         if (confirmation.error != protocol::ErrorCode::none && std::cmp_less(name.partition, of_topic.size()) &&

@@ -44,9 +44,9 @@ class LogRound {
             }
         }
         // After the offsets here were read, so that a deletion at the source cannot look like a loss.
-        CLI_CO_TRY(starts, co_await ask(std::move(queries)));
-        CLI_CO_CHECK(co_await compare_starts(starts));
-        CLI_CO_CHECK(co_await compare_transactions(starts));
+        MOLDAU_CO_TRY(starts, co_await ask(std::move(queries)));
+        MOLDAU_CO_CHECK(co_await compare_starts(starts));
+        MOLDAU_CO_CHECK(co_await compare_transactions(starts));
         for (auto& [key, message] : findings_) round_.report(key.first, key.second, std::move(message));
         co_return Outcome<>();
     }
@@ -63,7 +63,7 @@ class LogRound {
 
     /// Leaves out the partitions whose leaders have not responded.
     Task<Outcome<client::PartitionOffsets>> ask(OffsetQueries queries, bool reads_committed = false) {
-        CLI_CO_TRY(responses, co_await ask_leaders_for_offsets(round_.source, std::move(queries), reads_committed));
+        MOLDAU_CO_TRY(responses, co_await ask_leaders_for_offsets(round_.source, std::move(queries), reads_committed));
         client::PartitionOffsets offsets;
         for (const auto& [name, response] : responses) {
             if (response.error == ErrorCode::none) {
@@ -88,7 +88,7 @@ class LogRound {
             if (!retention.is_full(is_tiered ? -1 : own(name).size_bytes))
                 queries[name] = retention.kept_from(round_.now());
         }
-        CLI_CO_TRY(first_kept, co_await ask(std::move(queries)));
+        MOLDAU_CO_TRY(first_kept, co_await ask(std::move(queries)));
         std::erase_if(first_kept, [this](const auto& each) {
             return each.second == no_offset || each.second >= own(each.first).highest_start;
         });
@@ -97,8 +97,8 @@ class LogRound {
 
     Task<Outcome<>> compare_starts(client::PartitionOffsets starts) {
         std::erase_if(starts, [this](const auto& each) { return each.second >= own(each.first).highest_start; });
-        CLI_CO_TRY(kept_there, co_await find_unexpired(std::move(starts), true));
-        CLI_CO_TRY(kept_here, co_await find_unexpired(kept_there, false));
+        MOLDAU_CO_TRY(kept_there, co_await find_unexpired(std::move(starts), true));
+        MOLDAU_CO_TRY(kept_here, co_await find_unexpired(kept_there, false));
         for (const auto& [name, first] : kept_there) {
             const std::string lack =
                 fmt::format("lacks the source's offsets {} to {}", first, own(name).highest_start - 1);
@@ -119,8 +119,8 @@ class LogRound {
             if (const auto& partition = own(name); partition.open_transactions > 0 && partition.stable_end >= start &&
                                                    partition.phase == protocol::MirrorPhase::copying)
                 queries[name] = client::latest_offset;
-        CLI_CO_TRY(stable_ends, co_await ask(queries, true));
-        CLI_CO_TRY(ends, co_await ask(queries));
+        MOLDAU_CO_TRY(stable_ends, co_await ask(queries, true));
+        MOLDAU_CO_TRY(ends, co_await ask(queries));
         for (const auto& [name, end] : ends)
             if (const auto stable = stable_ends.find(name);
                 stable != stable_ends.end() && own(name).high_watermark >= end && own(name).stable_end < stable->second)
@@ -156,7 +156,7 @@ Task<Outcome<>> watch_idle_topics(Round& round) {
         if (topic.mirror == round.mirror && is_idle && has_writable_source(round, name, topic.state))
             names.push_back(name);
     }
-    CLI_CO_TRY(ends, co_await ask_log_ends(round.source, std::move(names)));
+    MOLDAU_CO_TRY(ends, co_await ask_log_ends(round.source, std::move(names)));
     for (const auto& [name, source_ends] : ends) {
         const client::MirroredTopic& topic = round.overview.topics.at(name);
         const bool is_paused = topic.state == MirrorState::paused;

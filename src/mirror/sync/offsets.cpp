@@ -75,12 +75,12 @@ class OffsetRound {
  private:
     Task<Outcome<>> synchronize_all() {
         if (!attached_.empty()) {
-            CLI_CO_TRY(own_groups, co_await local_.groups.list({}, {}));
+            MOLDAU_CO_TRY(own_groups, co_await local_.groups.list({}, {}));
             for (const client::ListedGroup& group : own_groups)
                 if (has_members(group)) busy_groups_.insert(group.id);
         }
-        CLI_CO_TRY(listed, co_await list_source_groups());
-        CLI_CO_TRY(unlisted, co_await find_unlisted_groups(listed));
+        MOLDAU_CO_TRY(listed, co_await list_source_groups());
+        MOLDAU_CO_TRY(unlisted, co_await find_unlisted_groups(listed));
         for (const std::string& id : unlisted)
             if (!co_await check_unlisted_group(id)) break;
         for (std::span<const client::ListedGroup> rest = listed; !rest.empty();) {
@@ -150,7 +150,7 @@ class OffsetRound {
         std::map<TopicPartition, Timestamp> queries;
         if (const client::TopicInfo* topic = round_.source.topic(name))
             for (const auto& [index, partition] : topic->partitions) queries[{name, index}] = client::earliest_offset;
-        CLI_CO_TRY(responses, co_await ask_leaders_for_offsets(round_.source, std::move(queries)));
+        MOLDAU_CO_TRY(responses, co_await ask_leaders_for_offsets(round_.source, std::move(queries)));
         for (const auto& [partition, response] : responses)
             if (protocol::is_retriable(response.error))
                 co_return client::failed(client::FailureKind::other, "a coordinator of the source is away");
@@ -159,10 +159,10 @@ class OffsetRound {
 
     /// A list has no group whose coordinator is away, or moves to a broker that was asked already.
     Task<Outcome<std::vector<client::ListedGroup>>> list_source_groups() {
-        CLI_CO_TRY(listed, co_await source_groups_.list({}, {}));
+        MOLDAU_CO_TRY(listed, co_await source_groups_.list({}, {}));
         if (needs_all_groups()) {
-            CLI_CO_CHECK(co_await check_source_coordinators());
-            CLI_CO_TRY(again, co_await source_groups_.list({}, {}));
+            MOLDAU_CO_CHECK(co_await check_source_coordinators());
+            MOLDAU_CO_TRY(again, co_await source_groups_.list({}, {}));
             std::vector<client::ListedGroup> both;
             std::ranges::set_union(again, listed, std::back_inserter(both), {}, &client::ListedGroup::id,
                                    &client::ListedGroup::id);
@@ -183,10 +183,10 @@ class OffsetRound {
         for (const auto& [id, group] : memory_)
             if (is_unlisted(id)) unlisted.insert(id);
         if (!needs_all_groups()) co_return unlisted;
-        CLI_CO_TRY(own_groups, co_await local_.groups.list({}, {}));
+        MOLDAU_CO_TRY(own_groups, co_await local_.groups.list({}, {}));
         for (const client::ListedGroup& group : own_groups) {
             if (!is_unlisted(group.id) || !round_.selection.has_group(group.id)) continue;
-            CLI_CO_TRY(offsets, co_await ask_local(group));
+            MOLDAU_CO_TRY(offsets, co_await ask_local(group));
             if (std::ranges::any_of(offsets, [this](const auto& each) { return find_copy(each.first.topic); }))
                 unlisted.insert(group.id);
         }
@@ -219,7 +219,7 @@ class OffsetRound {
 
     Task<Outcome<SourceGroup>> ask_source(const client::ListedGroup& group) {
         if (group.type == "share") {
-            CLI_CO_TRY(shared, co_await source_groups_.share_offsets(group.id));
+            MOLDAU_CO_TRY(shared, co_await source_groups_.share_offsets(group.id));
             std::erase_if(shared.starts, [this](const auto& each) { return find_copy(each.first.topic) == nullptr; });
             co_return SourceGroup{std::move(shared.starts)};
         }
@@ -231,7 +231,7 @@ class OffsetRound {
         // Otherwise the last round before a promotion could miss the offsets of a transaction that is just committing.
         request.require_stable = round_.kind.is_awaited;
         const client::CallOptions options{.node = group.coordinator, .max_version = last_offsets_by_name};
-        CLI_CO_TRY(answer, co_await round_.source.call(request, options));
+        MOLDAU_CO_TRY(answer, co_await round_.source.call(request, options));
         const ErrorCode error = answer->groups.empty() ? answer->error_code : answer->groups.front().error_code;
         if (error != ErrorCode::none && error != ErrorCode::group_id_not_found)
             co_return std::unexpected(client::failure_of(error, "its offsets at the source"));
@@ -279,13 +279,13 @@ class OffsetRound {
             }
         }
         if (confirmed.empty() && !resets) co_return Outcome<>();
-        CLI_CO_TRY(own, co_await local_.groups.committed(id));
+        MOLDAU_CO_TRY(own, co_await local_.groups.committed(id));
         client::TopicPartitionSet surplus;
         for (const auto& [name, offset] : own)
             if (find_offset(confirmed, name) == offset || (resets && attached_.contains(name.topic) && is_absent(name)))
                 surplus.insert(name);
         if (!surplus.empty()) {
-            CLI_CO_TRY(errors, co_await local_.groups.delete_offsets(id, std::move(surplus)));
+            MOLDAU_CO_TRY(errors, co_await local_.groups.delete_offsets(id, std::move(surplus)));
             for (const auto& [name, error] : errors)
                 if (error != ErrorCode::none && attached_.contains(name.topic)) groups_in_use_[name.topic] = id;
         }
@@ -299,21 +299,21 @@ class OffsetRound {
     }
 
     Task<Outcome<>> synchronize(const client::ListedGroup& group) {
-        CLI_CO_TRY(theirs, co_await ask_source(group));
-        if (group.type != "share") CLI_CO_CHECK(co_await remove_surplus(group.id, theirs, !attached_.empty()));
+        MOLDAU_CO_TRY(theirs, co_await ask_source(group));
+        if (group.type != "share") MOLDAU_CO_CHECK(co_await remove_surplus(group.id, theirs, !attached_.empty()));
         for (const TopicPartition& name : theirs.unknown)
             if (!memory_[group.id].offsets.contains(name)) unreset_.insert(name.topic);
         if (theirs.offsets.empty()) co_return Outcome<>();
         if (has_members(group)) round_.active_groups.push_back(group.id);
         const GroupMemory& before = memory_[group.id];
         if (before.is_settled && before.offsets == theirs.offsets && !round_.kind.is_full) co_return Outcome<>();
-        CLI_CO_CHECK(co_await copy_offsets(group, theirs));
+        MOLDAU_CO_CHECK(co_await copy_offsets(group, theirs));
         if (is_before_promotion()) co_return co_await compare_offsets(group, theirs.offsets);
         co_return Outcome<>();
     }
 
     Task<Outcome<>> copy_offsets(const client::ListedGroup& group, const SourceGroup& theirs) {
-        CLI_CO_TRY(own, co_await ask_local(group));
+        MOLDAU_CO_TRY(own, co_await ask_local(group));
         GroupMemory after = memory_[group.id];
         after.is_settled = true;
         PartitionOffsets commits;
@@ -341,7 +341,7 @@ class OffsetRound {
             if (const auto wanted = offset_to_commit({offset, former, here}, {copy->log_start, copy->high_watermark}))
                 commits[name] = *wanted;
         }
-        CLI_CO_TRY(is_accepted, co_await commit(group, commits, theirs));
+        MOLDAU_CO_TRY(is_accepted, co_await commit(group, commits, theirs));
         for (const auto& [name, offset] : commits)
             if (is_accepted && group.type != "share") after.copied[name] = offset;
         // A member may have read further than it has committed.
@@ -363,7 +363,7 @@ class OffsetRound {
 
     /// Holds a promotion back if the group would repeat or skip records. Only the operator knows where it has read.
     Task<Outcome<>> compare_offsets(const client::ListedGroup& group, const PartitionOffsets& theirs) {
-        CLI_CO_TRY(own, co_await ask_local(group));
+        MOLDAU_CO_TRY(own, co_await ask_local(group));
         for (const auto& [name, offset] : theirs) {
             const client::MirrorPartition* copy = find_copying(name);
             if (copy == nullptr) continue;
@@ -409,7 +409,7 @@ class OffsetRound {
                         return partition.error_code;
             return ErrorCode::none;
         };
-        CLI_CO_TRY(answer, co_await local_.coordinators.ask(group.id, request, error_of,
+        MOLDAU_CO_TRY(answer, co_await local_.coordinators.ask(group.id, request, error_of,
                                                             {.max_version = last_offsets_by_name}));
         const ErrorCode error = error_of(answer.message);
         if (error == ErrorCode::none || is_in_local_use(error)) co_return error == ErrorCode::none;
@@ -417,9 +417,9 @@ class OffsetRound {
     }
 
     Task<Outcome<bool>> set_share_starts(std::string group, PartitionOffsets offsets) {
-        CLI_CO_TRY(info, co_await local_.groups.describe_share_group(group));
+        MOLDAU_CO_TRY(info, co_await local_.groups.describe_share_group(group));
         if (info && !info->members.empty()) co_return false;
-        CLI_CO_TRY(errors, co_await local_.groups.alter_share_offsets(group, std::move(offsets)));
+        MOLDAU_CO_TRY(errors, co_await local_.groups.alter_share_offsets(group, std::move(offsets)));
         for (const auto& [name, error] : errors)
             if (error != ErrorCode::none) co_return std::unexpected(client::failure_of(error, to_text(name)));
         co_return true;

@@ -65,10 +65,10 @@ RecordCheck::RecordCheck(SessionPtr source, SessionPtr local)
 
 Task<Outcome<>> RecordCheck::begin(std::shared_ptr<const metadata::Image> image, std::string source_cluster_id,
                                    std::vector<std::string> topics) {
-    CLI_CO_CHECK(co_await refresh_source(*source_, std::move(source_cluster_id), topics));
-    CLI_CO_CHECK(co_await local_->refresh(topics));
-    CLI_CO_TRY(their_settings, co_await ask_settings(*source_, topics));
-    CLI_CO_TRY(own_settings, co_await ask_settings(*local_, topics));
+    MOLDAU_CO_CHECK(co_await refresh_source(*source_, std::move(source_cluster_id), topics));
+    MOLDAU_CO_CHECK(co_await local_->refresh(topics));
+    MOLDAU_CO_TRY(their_settings, co_await ask_settings(*source_, topics));
+    MOLDAU_CO_TRY(own_settings, co_await ask_settings(*local_, topics));
     std::vector<client::TopicPartition> partitions;
     std::set<std::string> compacted;
     for (const std::string& name : topics) {
@@ -78,8 +78,8 @@ Task<Outcome<>> RecordCheck::begin(std::shared_ptr<const metadata::Image> image,
             co_return client::failed(
                 client::FailureKind::invalid,
                 fmt::format("topic '{}': {}", name, obstacle.empty() ? "it is no copy" : obstacle));
-        CLI_CO_CHECK(their_settings.at(name));
-        CLI_CO_CHECK(own_settings.at(name));
+        MOLDAU_CO_CHECK(their_settings.at(name));
+        MOLDAU_CO_CHECK(own_settings.at(name));
         const bool has_own_policy = !metadata::settings_owned_by_mirror(*image, name).contains("cleanup.policy");
         if (retention_in(*their_settings.at(name)).compacts ||
             (has_own_policy && retention_in(*own_settings.at(name)).compacts))
@@ -88,7 +88,7 @@ Task<Outcome<>> RecordCheck::begin(std::shared_ptr<const metadata::Image> image,
         topics_[name] = own->id;
         for (const auto& [index, partition] : own->partitions) partitions.push_back({name, index.value()});
     }
-    CLI_CO_TRY(starts, co_await ask_common_starts(std::move(partitions)));
+    MOLDAU_CO_TRY(starts, co_await ask_common_starts(std::move(partitions)));
     for (const auto& [name, start] : starts) {
         const bool is_compacted = compacted.contains(name.topic);
         if (is_compacted || !metadata::mirror_topic_of(*image, name.topic).current_at) {
@@ -118,7 +118,7 @@ Task<Outcome<client::PartitionOffsets>> RecordCheck::ask_common_starts(std::vect
     for (TopicPartition& name : partitions) queries.emplace(std::move(name), client::earliest_offset);
     client::PartitionOffsets starts;
     for (client::Session* session : {source_.get(), local_.get()}) {
-        CLI_CO_TRY(responses, co_await ask_leaders_for_offsets(*session, queries));
+        MOLDAU_CO_TRY(responses, co_await ask_leaders_for_offsets(*session, queries));
         for (const auto& [name, response] : responses) {
             if (response.error != protocol::ErrorCode::none)
                 co_return std::unexpected(client::failure_of(response.error, to_text(name)));
@@ -135,7 +135,7 @@ Task<Outcome<>> RecordCheck::work(runtime::TimePoint deadline) {
     for (std::size_t i = 0; i < partitions_at_once; ++i) workers.push_back(work_on_queue(deadline));
     const std::vector<Outcome<>> outcomes = co_await runtime::all(local_->shard(), std::move(workers));
     used_at_ = local_->shard().now();
-    for (const Outcome<>& outcome : outcomes) CLI_CO_CHECK(outcome);
+    for (const Outcome<>& outcome : outcomes) MOLDAU_CO_CHECK(outcome);
     co_return Outcome<>();
 }
 
@@ -148,7 +148,7 @@ Task<Outcome<>> RecordCheck::work_on_queue(runtime::TimePoint deadline) {
             const Outcome<> read = co_await read_page(job, *side);
             compared_offsets_ += job.comparison.position() - before;
             queue_.push_front(std::move(job));
-            CLI_CO_CHECK(read);
+            MOLDAU_CO_CHECK(read);
         } else if (const auto& difference = job.comparison.difference()) {
             differences_.try_emplace(job.name.topic, problem_of(job.name, *difference));
         }
@@ -161,10 +161,10 @@ Task<Outcome<>> RecordCheck::read_page(Job& job, RecordComparison::Side side) {
     const bool is_own = side == RecordComparison::Side::own;
     client::Session& session = is_own ? *local_ : *source_;
     const client::FetchOrder order{job.name, from, page_bytes, true, 0, is_own ? job.replica : no_node};
-    CLI_CO_TRY(fetched, co_await client::fetch_once(session, order));
+    MOLDAU_CO_TRY(fetched, co_await client::fetch_once(session, order));
     const auto& state = fetched.answer->responses.front().partitions.front();
     if (fetched.partitions.empty()) {
-        CLI_CO_TRY(starts, co_await ask_common_starts({job.name}));
+        MOLDAU_CO_TRY(starts, co_await ask_common_starts({job.name}));
         job.comparison.skip_to(std::max(starts.at(job.name), state.log_start_offset));
     } else {
         const client::FetchedPartition& partition = fetched.partitions.front();

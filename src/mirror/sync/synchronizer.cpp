@@ -71,9 +71,9 @@ Task<Outcome<client::RecordProgress>> Synchronizer::compare_records(std::vector<
     if (!check) {
         if (record_checks_.size() >= max_record_checks)
             co_return client::failed(client::FailureKind::other, "other comparisons of records are running");
-        CLI_CO_TRY(source, co_await sessions_.open_source(mirror_, settings_));
+        MOLDAU_CO_TRY(source, co_await sessions_.open_source(mirror_, settings_));
         check = std::make_unique<RecordCheck>(std::move(source), sessions_.local(local_transport_));
-        CLI_CO_CHECK(co_await check->begin(node_.view(shard_).image, settings_.source_cluster_id, std::move(topics)));
+        MOLDAU_CO_CHECK(co_await check->begin(node_.view(shard_).image, settings_.source_cluster_id, std::move(topics)));
         id = ++last_record_check_;
     }
     const Outcome<> worked = co_await check->work(shard_.now() + record_check_step);
@@ -81,7 +81,7 @@ Task<Outcome<client::RecordProgress>> Synchronizer::compare_records(std::vector<
     if (check->has_ended()) co_return client::RecordProgress{0, compared, check->conclude(verdicts_)};
     // The command learns the id of a new comparison only from a success.
     if (worked || known) record_checks_[id] = std::move(check);
-    CLI_CO_CHECK(worked);
+    MOLDAU_CO_CHECK(worked);
     co_return client::RecordProgress{id, compared};
 }
 
@@ -127,7 +127,7 @@ Task<void> Synchronizer::run(std::shared_ptr<Synchronizer> /*self*/, runtime::Ga
 
 Task<Outcome<>> Synchronizer::reach_source() {
     if (!source_) {
-        CLI_CO_TRY(opened, co_await sessions_.open_source(mirror_, settings_));
+        MOLDAU_CO_TRY(opened, co_await sessions_.open_source(mirror_, settings_));
         source_ = std::move(opened);
     }
     co_return co_await refresh_source(*source_, settings_.source_cluster_id, std::nullopt);
@@ -141,7 +141,7 @@ Task<Outcome<>> Synchronizer::run_round(RoundKind kind) {
     Round round{mirror_, settings_, std::move(*selection), image, node_.config(*image), verdicts_, *source_,
                 *local_, kind};
     if (scheduler_.is_stopped()) co_return Outcome<>();
-    CLI_CO_CHECK(co_await run_steps(round));
+    MOLDAU_CO_CHECK(co_await run_steps(round));
     succeeded_at_ = shard_.now();
     active_groups_ = std::move(round.active_groups);
     std::ranges::sort(active_groups_);
@@ -151,18 +151,18 @@ Task<Outcome<>> Synchronizer::run_round(RoundKind kind) {
 
 Task<Outcome<>> Synchronizer::run_steps(Round& round) {
     if (const std::string& id = round.source.cluster().id; round.settings.source_cluster_id.empty() && !id.empty())
-        CLI_CO_CHECK(co_await client::change_mirror(round.local, mirror_, {{"source.cluster.id", id}}, false));
-    CLI_CO_TRY(overview, co_await client::fetch_mirrors(round.local));
+        MOLDAU_CO_CHECK(co_await client::change_mirror(round.local, mirror_, {{"source.cluster.id", id}}, false));
+    MOLDAU_CO_TRY(overview, co_await client::fetch_mirrors(round.local));
     round.overview = std::move(overview);
     const Outcome<> topics = co_await synchronize_topics(round);
     for (const std::string& topic : round.attached_topics) {
         memory_.on_attachment(topic);
         verdicts_.equal_at.erase(round.image->find_topic(std::string_view(topic))->id);
     }
-    CLI_CO_CHECK(topics);
+    MOLDAU_CO_CHECK(topics);
     report_verdicts(round);
-    CLI_CO_CHECK(co_await watch_idle_topics(round));
-    if (round.kind.compares_logs) CLI_CO_CHECK(co_await compare_logs(round));
+    MOLDAU_CO_CHECK(co_await watch_idle_topics(round));
+    if (round.kind.compares_logs) MOLDAU_CO_CHECK(co_await compare_logs(round));
     // After a promotion this cluster's groups are its own.
     if (round.has_topic_in([](metadata::MirrorState state) { return state == metadata::MirrorState::mirroring; }))
         co_await synchronize_offsets(round, local_groups_, memory_);

@@ -79,7 +79,7 @@ class TopicRound {
             names.push_back(name);
             pairs.push_back(std::move(pair));
         }
-        CLI_CO_TRY(settings, co_await ask_settings(round_.source, std::move(names)));
+        MOLDAU_CO_TRY(settings, co_await ask_settings(round_.source, std::move(names)));
         for (const Pair& pair : pairs) {
             const Outcome<SourceSettings>& of_topic = settings.at(pair.name);
             if (of_topic) {
@@ -88,7 +88,7 @@ class TopicRound {
                 round_.report(round_problems::topic, pair.name, of_topic.error().message);
             }
         }
-        CLI_CO_CHECK(co_await create_topics());
+        MOLDAU_CO_CHECK(co_await create_topics());
         warn_of_few_replicas();
         co_return co_await alter_topics();
     }
@@ -290,17 +290,17 @@ class TopicRound {
         protocol::CreateTopicsRequest trial = creations_.front();
         trial.validate_only = true;
         for (auto& topic : trial.topics) topic.replication_factor = -1;
-        CLI_CO_TRY(answer, co_await round_.local.call(trial));
+        MOLDAU_CO_TRY(answer, co_await round_.local.call(trial));
         co_return std::ranges::any_of(answer->topics, [](const auto& topic) { return topic.replication_factor > 1; });
     }
 
     Task<Outcome<>> create_topics() {
         if (creations_.empty()) co_return Outcome<>();
-        CLI_CO_TRY(has_default, co_await has_default_replicas());
+        MOLDAU_CO_TRY(has_default, co_await has_default_replicas());
         for (protocol::CreateTopicsRequest& request : creations_) {
             for (auto& topic : request.topics)
                 if (has_default) topic.replication_factor = -1;
-            CLI_CO_TRY(answer, co_await round_.local.call(request));
+            MOLDAU_CO_TRY(answer, co_await round_.local.call(request));
             for (const auto& topic : answer->topics) {
                 if (topic.error_code == ErrorCode::none) {
                     log::info("mirror {}: created topic {}", round_.mirror, topic.name);
@@ -315,7 +315,7 @@ class TopicRound {
     }
 
     Task<Outcome<>> alter_topics() {
-        CLI_CO_TRY(failures, co_await client::change_mirror_topics(round_.local, std::move(changes_)));
+        MOLDAU_CO_TRY(failures, co_await client::change_mirror_topics(round_.local, std::move(changes_)));
         for (const auto& [name, failure] : failures)
             round_.report(failure.retriable ? round_problems::incomplete : round_problems::topic, name,
                           failure.message);
@@ -365,7 +365,7 @@ Task<Outcome<std::map<std::string, Outcome<SourceSettings>>>> ask_settings(clien
             settings[name] = client::failed(client::FailureKind::other, "the source does not describe its settings");
         const auto request =
             client::configs_request(client::ConfigEntity::Kind::topic, {part.begin(), part.end()}, keys);
-        CLI_CO_TRY(answer, co_await source.call(request));
+        MOLDAU_CO_TRY(answer, co_await source.call(request));
         for (const auto& result : answer->results) settings[result.resource_name.str()] = settings_in(result);
     }
     co_return settings;

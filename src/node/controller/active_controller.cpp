@@ -25,9 +25,8 @@ runtime::Task<Result<>> ActiveController::decide_and_show(runtime::Shard& home, 
                                                           ImageTest shows_it, runtime::Duration timeout,
                                                           const net::Origin* origin) {
     const runtime::TimePoint deadline = runtime::after(home.now(), timeout);
-    const Result<Offset> end = co_await decide(home, proposal, call, timeout, origin);
-    if (!end) co_return std::unexpected(end.error());
-    co_return co_await runtime::run_on(home, first_, [&] { return wait_until_shown(*end, shows_it, deadline); });
+    MOLDAU_CO_TRY(end, co_await decide(home, proposal, call, timeout, origin));
+    co_return co_await runtime::run_on(home, first_, [&] { return wait_until_shown(end, shows_it, deadline); });
 }
 
 runtime::Task<Result<>> ActiveController::wait_until_shown(Offset end, ImageTest shows_it,

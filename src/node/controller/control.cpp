@@ -111,8 +111,7 @@ Task<Result<>> Control::open(storage::LogDirectory& directory, Declarations decl
         if (auto works = check_features(image); !works) co_return works;
         // In a directory that is Moldau's already, only the tiered replicas stay offline.
         if (directory.written_by_kafka()) {
-            if (auto works = metadata::check_tiered_replicas(image, options_.id, options_.file); !works)
-                co_return works;
+            MOLDAU_CO_CHECK(metadata::check_tiered_replicas(image, options_.id, options_.file));
         }
     } else {
         const auto bootstrap = co_await runtime::run_blocking(world_.disk, first_, [this] {

@@ -121,12 +121,11 @@ Task<Result<>> Node::Life::register_broker() {
             if (auto works = control_.check_features(latest); !works) co_return works;
             knows_features = latest.metadata_version() != 0;
         }
-        const Result<Registration> state = lifecycle_->on_registration(response, knows_features, shard_.now());
-        if (!state) co_return std::unexpected(state.error());
-        if (*state == Registration::done) break;
-        if (is_first && *state == Registration::awaits_controller)
+        MOLDAU_CO_TRY(state, lifecycle_->on_registration(response, knows_features, shard_.now()));
+        if (state == Registration::done) break;
+        if (is_first && state == Registration::awaits_controller)
             log::info("node {} is not registered yet: {}", options_.id, response.error().message);
-        if (is_first && *state == Registration::awaits_session)
+        if (is_first && state == Registration::awaits_session)
             log::info(
                 "node {} is not registered yet: {}; another process has a session with this node.id. A session of its "
                 "last run ends within seconds; if another broker runs with this id, the start fails",

@@ -59,20 +59,18 @@ Task<Result<protocol::ErrorCode>> Node::Life::send_assignments(std::span<const P
     while (!replicas.empty()) {
         const auto part = replicas.first(std::min(replicas.size(), max_assignments_per_request));
         const auto request = assignment_of(part, directory, options_.id, lifecycle_->epoch());
-        const auto response = co_await controller_->ask(shard_, request, assignment_timeout);
-        if (!response) co_return std::unexpected(response.error());
-        if (response->error_code != protocol::ErrorCode::none) co_return response->error_code;
+        MOLDAU_CO_TRY(response, co_await controller_->ask(shard_, request, assignment_timeout));
+        if (response.error_code != protocol::ErrorCode::none) co_return response.error_code;
         replicas = replicas.subspan(part.size());
     }
     co_return protocol::ErrorCode::none;
 }
 
 Task<Result<>> Node::Life::assign_replicas(std::span<const PartitionKey> replicas, Uuid directory) {
-    const Result<protocol::ErrorCode> code = co_await send_assignments(replicas, directory);
-    if (!code) co_return std::unexpected(code.error());
-    if (*code == protocol::ErrorCode::none) co_return Result<>{};
-    co_return fail(*code == protocol::ErrorCode::unsupported_version ? Errc::unsupported : Errc::invalid,
-                   fmt::format("the controller responds with {}", *code));
+    MOLDAU_CO_TRY(code, co_await send_assignments(replicas, directory));
+    if (code == protocol::ErrorCode::none) co_return Result<>{};
+    co_return fail(code == protocol::ErrorCode::unsupported_version ? Errc::unsupported : Errc::invalid,
+                   fmt::format("the controller responds with {}", code));
 }
 
 ReplicaStore::Ports Node::Life::store_ports() {

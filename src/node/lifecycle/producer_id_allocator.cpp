@@ -15,8 +15,7 @@ runtime::Task<Result<ProducerId>> ProducerIdAllocator::take_next() {
     const auto deadline = runtime::after(shard_.now(), ActiveController::default_patience);
     while (true) {
         while (next_ == end_)
-            if (auto more = co_await allocate_block(deadline); !more)
-                co_return std::unexpected(std::move(more).error());
+            MOLDAU_CO_CHECK(co_await allocate_block(deadline));
         const ProducerId id = next_;
         ++next_;
         if (!partitions_.is_taken(id)) co_return id;

@@ -189,8 +189,7 @@ Task<Result<>> ReplicaStore::commit_log_starts(std::vector<std::shared_ptr<repli
         by_home[*home].push_back(std::move(partition));
     }
     for (auto& [home, partitions] : by_home)
-        if (auto committed = co_await members_[home].manager->commit_log_starts(std::move(partitions)); !committed)
-            co_return committed;
+        MOLDAU_CO_CHECK(co_await members_[home].manager->commit_log_starts(std::move(partitions)));
     co_return Result<>{};
 }
 

@@ -357,9 +357,8 @@ Task<Result<Offset>> ReplicaFetcher::leader_offset(const Followed& followed, con
     partition.current_leader_epoch = followed.epoch;
     partition.timestamp = query;
     const auto channel = channel_;
-    const auto reply = co_await channel->call(request, runtime::after(shard_.now(), answer_time));
-    if (!reply) co_return std::unexpected(reply.error());
-    const auto& topics = reply->message.topics;
+    MOLDAU_CO_TRY(reply, co_await channel->call(request, runtime::after(shard_.now(), answer_time)));
+    const auto& topics = reply.message.topics;
     if (topics.empty() || topics.front().partitions.empty()) co_return fail(Errc::invalid, "an empty answer");
     const auto& told = topics.front().partitions.front();
     if (told.error_code != ErrorCode::none) co_return fail(Errc::invalid, fmt::format("{}", told.error_code));

@@ -87,10 +87,9 @@ Page KafkaTopic::restart() {
 }
 
 Task<Outcome<Page>> KafkaTopic::read(Offset from) {
-    const auto leader = co_await find_leader();
-    if (!leader) co_return std::unexpected(leader.error());
-    const bool is_other_topic = leader_ && (!*leader || (*leader)->topic_id != leader_->topic_id);
-    leader_ = *leader;
+    MOLDAU_CO_TRY(leader, co_await find_leader());
+    const bool is_other_topic = leader_ && (!leader || leader->topic_id != leader_->topic_id);
+    leader_ = leader;
     if (is_other_topic) co_return restart();
     if (!leader_) co_return Page{};
     Outcome<Page> page = co_await read_from(*leader_, from);
@@ -117,25 +116,23 @@ Task<Outcome<Offset>> KafkaTopic::find_offset(Leader leader, std::int64_t timest
 }
 
 Task<Outcome<Page>> KafkaTopic::read_from(Leader leader, Offset from) {
-    const Outcome<Offset> end = co_await find_offset(leader, latest_offset);
-    if (!end) co_return std::unexpected(end.error());
+    MOLDAU_CO_TRY(end, co_await find_offset(leader, latest_offset));
     // The fetch also runs without new records, because only it checks the topic's id and compares the logs.
     const auto request = fetch_request(leader.topic_id, leader.epoch, from, last_batch_epoch_);
     const auto response = co_await session_.call(request, {.node = leader.node});
     if (!response) co_return retry_after(response.error());
     if (const ErrorCode error = error_of(response->message); error == ErrorCode::offset_out_of_range) {
-        if (from > *end) co_return restart();
-        const Outcome<Offset> start = co_await find_offset(leader, earliest_offset);
-        if (!start) co_return std::unexpected(start.error());
+        if (from > end) co_return restart();
+        MOLDAU_CO_TRY(start, co_await find_offset(leader, earliest_offset));
         last_batch_epoch_ = no_leader_epoch;
-        co_return Page{.next = std::max(from, *start), .end = *end};
+        co_return Page{.next = std::max(from, start), .end = end};
     } else if (error != ErrorCode::none) {
         co_return retry_after(error);
     }
     const auto& partition = response->message.responses[0].partitions[0];
     if (partition.diverging_epoch.end_offset != no_offset) co_return restart();
 
-    Page page{.next = from, .end = *end};
+    Page page{.next = from, .end = end};
     const auto add = [&](Offset offset, Timestamp /*time*/, const protocol::RecordView& record) {
         const auto text = [](ByteView bytes) { return std::string(text_of(bytes)); };
         page.records.emplace_back(offset, Record{text(record.key.value_or(ByteView())), record.value.transform(text)});
@@ -149,7 +146,7 @@ Task<Outcome<Page>> KafkaTopic::read_from(Leader leader, Offset from) {
         last_batch_epoch_ = batch.partition_leader_epoch();
     }
     // Compaction may have removed all records before the end.
-    if (partition.records.view().empty()) page.next = std::max(from, std::min(*end, partition.high_watermark));
+    if (partition.records.view().empty()) page.next = std::max(from, std::min(end, partition.high_watermark));
     co_return page;
 }
 

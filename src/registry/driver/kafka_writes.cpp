@@ -161,8 +161,7 @@ Task<Outcome<>> KafkaTopic::connect_writer(NodeId leader) {
 Task<Outcome<Appended>> KafkaTopic::append(Offset expected_end, std::span<const Record> records) {
     if (!leader_) co_return retry_after(ErrorCode::unknown_topic_or_partition);
     const Leader leader = *leader_;
-    if (const Outcome<> connected = co_await connect_writer(leader.node); !connected)
-        co_return std::unexpected(connected.error());
+    MOLDAU_CO_CHECK(co_await connect_writer(leader.node));
     const Bytes batch = batch_of(records, shard_.clock().wall_time());
     protocol::ProduceRequest request;
     request.acks = -1;

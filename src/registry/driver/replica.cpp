@@ -75,10 +75,9 @@ void Replica::report(const Outcome<>& round) {
 Task<Outcome<>> Replica::read_to_end() {
     const TimePoint began = shard_.now();
     for (std::optional<Offset> end; !end || position_ < *end;) {
-        const Outcome<Page> page = co_await topic_.read(position_);
-        if (!page) co_return std::unexpected(page.error());
-        apply(*page);
-        end = page->is_restart ? std::nullopt : std::optional(end.value_or(page->end));
+        MOLDAU_CO_TRY(page, co_await topic_.read(position_));
+        apply(page);
+        end = page.is_restart ? std::nullopt : std::optional(end.value_or(page.end));
     }
     if (!std::exchange(is_loaded_, true) && position_ > Offset(0))
         log::info("schema registry: loaded {} schemas in {} subjects in {} ms", store_.id_count(),

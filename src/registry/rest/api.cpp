@@ -52,13 +52,11 @@ Task<http::Response> Api::serve(const service::Principal& principal, http::Reque
 }
 
 Task<Outcome<Change>> Api::decide(const service::Principal& principal, http::Request& request) {
-    const Outcome<Match> match = match_route(request);
-    if (!match) co_return std::unexpected(match.error());
-    const Route& route = *match->route;
-    const Outcome<boost::json::object> body = body_of(request);
-    if (!body) co_return std::unexpected(body.error());
+    MOLDAU_CO_TRY(match, match_route(request));
+    const Route& route = *match.route;
+    MOLDAU_CO_TRY(body, body_of(request));
     const service::Users::TopicFilter filter = co_await users_.visible_topics(principal);
-    Call call{request, *body, replica_.store(), replica_.schemas(), filter, match->context, ""};
+    Call call{request, body, replica_.store(), replica_.schemas(), filter, match.context, ""};
 
     if (route.freshness == Freshness::known && replica_.is_loaded())
         if (Outcome<Change> known = route.handle(call)) co_return known;
@@ -88,8 +86,7 @@ Task<Outcome<Change>> Api::run(const service::Principal& principal, const Route&
     // Protobuf's serializers look up or register each import, which has a subject of its own.
     if (route.finds_by_schema() && !call.may_read(call.subject) && handlers::sends_readable_version(call))
         if (Outcome<Change> known = route.handle(call); known && known->records.empty()) co_return known;
-    if (Outcome<> allowed = co_await authorize(principal, route.need, call); !allowed)
-        co_return std::unexpected(std::move(allowed).error());
+    MOLDAU_CO_CHECK(co_await authorize(principal, route.need, call));
     call.may_write = co_await authorize_options(principal, route, call);
     co_return route.handle(call);
 }

@@ -227,8 +227,7 @@ std::vector<tiering::SegmentPtr> Feed::newest_copies(std::size_t count) const {
 }
 
 Task<Result<CopiesSnapshot>> Feed::record(tiering::SegmentPtr segment, tiering::SegmentState state) {
-    const Result<> recorded = co_await record_all(std::vector(1, segment), state);
-    if (!recorded) co_return std::unexpected(recorded.error());
+    MOLDAU_CO_CHECK(co_await record_all(std::vector(1, segment), state));
     co_return snapshot_of(segment->partition());
 }
 

@@ -116,9 +116,8 @@ Task<Result<>> Remover::confirm_store(const Batch& batch) {
     for (const tiering::Deletions* deletions : feed_.deletions(false))
         if (!deletions->segments().empty()) witnesses.push_back(*deletions->segments().rbegin());
     std::ranges::move(feed_.newest_copies(copies_that_identify_store), std::back_inserter(witnesses));
-    const Result<bool> is_right = co_await store_check_.has_any_of(std::move(witnesses));
-    if (!is_right) co_return std::unexpected(is_right.error());
-    if (*is_right) co_return Result<>();
+    MOLDAU_CO_TRY(is_right, co_await store_check_.has_any_of(std::move(witnesses)));
+    if (is_right) co_return Result<>();
     co_return fail(Errc::not_found,
                    "this broker finds none of the cluster's copies, so it may see another store or an empty mount "
                    "point. If they are gone already, the deletion is finished after the cluster's next copy");

@@ -36,9 +36,8 @@ Task<Result<>> StoreCheck::confirm(std::vector<tiering::SegmentPtr> earlier) {
     if (earlier.size() < copies_that_identify_store)
         std::ranges::move(feed_.newest_copies(copies_that_identify_store), std::back_inserter(earlier));
     if (earlier.empty()) co_return co_await confirm_markers();
-    const Result<bool> is_right = co_await has_any_of(earlier);
-    if (!is_right) co_return std::unexpected(is_right.error());
-    if (*is_right) co_return Result<>();
+    MOLDAU_CO_TRY(is_right, co_await has_any_of(earlier));
+    if (is_right) co_return Result<>();
     co_return fail(Errc::not_found,
                    fmt::format("there is no object '{}'; nothing is copied into a store that lacks the earlier copies",
                                earlier.front()->key_of(tiering::ObjectKind::log, bucket_.options().key_prefix)));

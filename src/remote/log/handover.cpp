@@ -21,22 +21,20 @@ Task<Result<>> reorder_replicas(runtime::Shard& home, node::Node& node, std::str
     protocol::AlterPartitionReassignmentsRequest request;
     request.topics.emplace_back().name = topic;
     request.topics.back().partitions.push_back({index, std::move(replicas)});
-    const auto response = co_await node.controller().ask(home, request, handover_timeout);
-    if (!response) co_return std::unexpected(response.error());
-    const bool has_result = !response->responses.empty() && !response->responses.front().partitions.empty();
-    co_return check_controller_error(has_result ? response->responses.front().partitions.front().error_code
-                                                : response->error_code);
+    MOLDAU_CO_TRY(response, co_await node.controller().ask(home, request, handover_timeout));
+    const bool has_result = !response.responses.empty() && !response.responses.front().partitions.empty();
+    co_return check_controller_error(has_result ? response.responses.front().partitions.front().error_code
+                                                : response.error_code);
 }
 
 Task<Result<>> elect_preferred(runtime::Shard& home, node::Node& node, std::string topic, PartitionIndex index) {
     protocol::ElectLeadersRequest request;
     request.topic_partitions.emplace().push_back({protocol::Text(topic), {index}});
-    const auto response = co_await node.controller().ask(home, request, handover_timeout);
-    if (!response) co_return std::unexpected(response.error());
-    const auto& results = response->replica_election_results;
+    MOLDAU_CO_TRY(response, co_await node.controller().ask(home, request, handover_timeout));
+    const auto& results = response.replica_election_results;
     const bool has_result = !results.empty() && !results.front().partition_result.empty();
     co_return check_controller_error(has_result ? results.front().partition_result.front().error_code
-                                                : response->error_code);
+                                                : response.error_code);
 }
 
 }  // namespace

@@ -32,9 +32,8 @@ Task<Result<ReplicaSurvey::LocalStarts>> ReplicaSurvey::ask_followers(tiering::P
         // A follower that lags may skip to the end of a copy at any moment.
         if (std::ranges::count(partition->isr, replica) == 0)
             co_return fail(Errc::would_block, fmt::format("the replica on broker {} is not in sync", replica));
-        const Result<Offset> start = co_await ask_replica(replica, name);
-        if (!start) co_return std::unexpected(start.error());
-        starts[replica] = *start;
+        MOLDAU_CO_TRY(start, co_await ask_replica(replica, name));
+        starts[replica] = start;
     }
     const metadata::Partition* present = node_.view(shard_).image->find_partition(key.first, key.second);
     if (present == nullptr || present->partition_epoch != partition->partition_epoch) co_return changed();

@@ -177,11 +177,9 @@ Task<Result<bool>> TieredLog::adopt_copies() {
         if (!last || segment->end > last->end) last = segment;
     }
     if (!epoch || !last || last->end <= log().log_end()) co_return false;
-    Result<storage::LogState> state = co_await tools_.bucket.load_state(tools_.shard, *last);
-    if (!state) co_return std::unexpected(state.error());
-    static_cast<void>(state->epochs.truncate_from_start(start));
-    if (const Result<> restarted = co_await partition_->restart_at(std::move(*state), *epoch); !restarted)
-        co_return std::unexpected(restarted.error());
+    MOLDAU_CO_TRY(state, co_await tools_.bucket.load_state(tools_.shard, *last));
+    static_cast<void>(state.epochs.truncate_from_start(start));
+    MOLDAU_CO_CHECK(co_await partition_->restart_at(std::move(state), *epoch));
     log::info("{}-{}: the offsets {} to {} are restored from remote storage", last->name.topic, key_.second, start,
               last->end - 1);
     co_return true;
@@ -262,8 +260,7 @@ Task<Result<bool>> TieredLog::delete_copies(std::vector<SegmentPtr> copies) {
     const auto record_deletion = [this, &copies] {
         return tools_.feed.record_all(std::move(copies), SegmentState::delete_started);
     };
-    const Result<> recorded = co_await runtime::run_on(tools_.shard, tools_.first, record_deletion);
-    if (!recorded) co_return std::unexpected(recorded.error());
+    MOLDAU_CO_CHECK(co_await runtime::run_on(tools_.shard, tools_.first, record_deletion));
     take(co_await runtime::call_on(tools_.shard, tools_.first, [this] { return tools_.feed.snapshot_of(key_); }));
     co_return false;
 }
@@ -279,8 +276,7 @@ Task<Result<bool>> TieredLog::delete_obsolete(LeaderEpoch epoch) {
     const auto still_leads = [&] { return is_active() && snapshot_.copies && partition_->led_epoch() == epoch; };
     for (const SegmentPtr& segment : superseded) {
         if (!deleted || !still_leads()) break;
-        const Result<> confirmed = co_await confirm_offsets(segment->name.start, segment->end);
-        if (!confirmed) co_return std::unexpected(confirmed.error());
+        MOLDAU_CO_CHECK(co_await confirm_offsets(segment->name.start, segment->end));
         if (still_leads() && snapshot_.copies->find(segment->name) == segment)
             deleted = co_await delete_copies(std::vector(1, segment));
     }
@@ -289,20 +285,19 @@ Task<Result<bool>> TieredLog::delete_obsolete(LeaderEpoch epoch) {
 
 // The catalogue is not enough: this broker may see another store than the one that has the objects.
 Task<Result<bool>> TieredLog::release_copied() {
-    const Result<Offset> expired_end = log().locally_expired_end(tools_.shard.clock().wall_time());
-    if (!expired_end) co_return std::unexpected(expired_end.error());
+    MOLDAU_CO_TRY(expired_end, log().locally_expired_end(tools_.shard.clock().wall_time()));
     const Offset start = log().local_start();
     const std::uint64_t truncations = log().truncations();
     std::vector<tiering::Link> links;
     Offset end = start;
     const Offset least_end = log().segment_end(start);
     for (const tiering::Link& link : tiering::links_from(committed_chain(), start)) {
-        if (link.start > end || end >= *expired_end) break;
+        if (link.start > end || end >= expired_end) break;
         if (links.size() >= max_confirmations_in_round && end >= least_end) break;
         links.push_back(link);
         end = link.end;
     }
-    end = std::min(end, *expired_end);
+    end = std::min(end, expired_end);
     if (end < least_end || least_end <= start || log().segment_count() == 1) {
         links.clear();
         if (!log().has_unfinished_release()) co_return false;
@@ -339,9 +334,8 @@ Task<Result<storage::LogState>> TieredLog::download_state(Offset offset, AskLead
                 candidates.push_back(each);
         std::ranges::sort(candidates, {}, [](const SegmentPtr& each) { return std::pair(each->end, each->name.id); });
         for (const SegmentPtr& segment : candidates) {
-            const Result<storage::EpochEnd> end = co_await end_of_epoch(segment->last_epoch());
-            if (!end) co_return std::unexpected(end.error());
-            if (end->epoch == segment->last_epoch() && end->end_offset >= segment->end)
+            MOLDAU_CO_TRY(end, co_await end_of_epoch(segment->last_epoch()));
+            if (end.epoch == segment->last_epoch() && end.end_offset >= segment->end)
                 co_return co_await tools_.bucket.load_state(tools_.shard, *segment);
         }
     }

@@ -174,8 +174,7 @@ Task<Result<>> TieredLog::settle_attempts() {
         if (!recorded) stays = co_await runtime::call_on(tools_.shard, tools_.first, is_retained);
         if (!stays) co_return std::unexpected(stays.error());
         if (!*stays)
-            if (Result<> removed = co_await tools_.bucket.remove(tools_.shard, *each->segment); !removed)
-                co_return removed;
+            MOLDAU_CO_CHECK(co_await tools_.bucket.remove(tools_.shard, *each->segment));
         each = attempts_.erase(each);
     }
     co_return Result<>();

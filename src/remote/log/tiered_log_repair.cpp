@@ -98,9 +98,8 @@ Task<Result<>> TieredLog::replace(SegmentPtr damaged) {
                                        "another one does, put the object back, or give up the records before offset "
                                        "{} by 'moldau topic trim'",
                                        confirmed.error().message, log().local_start(), link->end));
-        const Result<bool> has_copied = co_await copy_next(link);
-        if (!has_copied) co_return std::unexpected(has_copied.error());
-        if (!*has_copied) co_return confirmed;
+        MOLDAU_CO_TRY(has_copied, co_await copy_next(link));
+        if (!has_copied) co_return confirmed;
     }
     const std::uint64_t truncations = log().truncations();
     if (Result<> covered = co_await confirm_offsets(link->start, link->end); !covered) co_return covered;
