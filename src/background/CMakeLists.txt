@@ -1,1 +1,1 @@
-moldau_module(background SOURCES duty.cpp scheduler.cpp USES moldau::client moldau::node COLD . PRECOMPILED node)
+moldau_module(background SOURCES duty.cpp USES moldau::client moldau::node COLD . PRECOMPILED node)

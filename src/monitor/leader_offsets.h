@@ -8,10 +8,11 @@
 
 #include <moldau/coordinator/group_machine.h>
 #include <moldau/node/broker_links.h>
+#include <moldau/node/high_watermarks.h>
 
 namespace moldau::monitor {
 
-using LeaderOffsets = std::map<std::pair<std::string, PartitionIndex>, Offset>;
+using node::LeaderOffsets;
 
 /// Asks all leaders at once, with one request each. Leaves out the partitions of leaders that do not respond within two
 /// seconds. Requires: on `home`, the shard of `links`; the arguments outlive the call.

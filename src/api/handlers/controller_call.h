@@ -19,10 +19,10 @@ runtime::Task<Result<typename Request::Response>> decide(Call& call, const Reque
     co_return co_await controller.call(call.shard(), request, patience, &origin, more...);
 }
 
-/// Answers a request that is decided as a whole if the client may alter the cluster. Requires: as decide().
+/// Answers a request that is decided as a whole if the client has `right` on the cluster. Requires: as decide().
 template <class Request>
-runtime::Task<net::Response> answer_by_controller(Call& call, const Request& request, runtime::Duration patience) {
-    if (!call.allows(Operation::alter, ResourceType::cluster, cluster_resource))
+runtime::Task<net::Response> answer_by_controller(Call& call, const Request& request, runtime::Duration patience, Operation right = Operation::alter) {
+    if (!call.allows(right, ResourceType::cluster, cluster_resource))
         co_return refuse(call.request, {protocol::ErrorCode::cluster_authorization_failed, ""});
     auto answer = co_await decide(call, request, patience);
     if (!answer) co_return refuse(call.request, {error_of(answer.error()), answer.error().message});

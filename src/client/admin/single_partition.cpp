@@ -1,6 +1,6 @@
 #include <moldau/client/offsets.h>
 #include <moldau/client/single_partition.h>
-#include <moldau/protocol/messages/produce.h>
+#include <moldau/protocol/produce_batch.h>
 
 namespace moldau::client {
 namespace {
@@ -53,14 +53,7 @@ runtime::Task<Outcome<Fetched>> fetch_from_replica(Session& session, const Fetch
 
 runtime::Task<Outcome<Offset>> produce_to_leader(Session& session, const TopicPartition& partition, ByteView batch,
                                                  NodeId leader, runtime::Duration timeout) {
-    protocol::ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = static_cast<std::int32_t>(timeout / std::chrono::milliseconds(1));
-    auto& topic = request.topic_data.emplace_back();
-    topic.name = protocol::Text::borrow(partition.topic);
-    auto& data = topic.partition_data.emplace_back();
-    data.index = PartitionIndex(partition.partition);
-    data.records = protocol::Records::borrow(batch);
+    const auto request = protocol::produce_request_for(partition.topic, TopicId(), PartitionIndex(partition.partition), batch, timeout / std::chrono::milliseconds(1));
     CLI_CO_TRY(answer, co_await session.call(request, {.node = leader, .max_version = last_version_with_topic_names}));
     if (answer->responses.empty() || answer->responses.front().partition_responses.empty())
         co_return failed(FailureKind::other, "the broker's response names no partition");

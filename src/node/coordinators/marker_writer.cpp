@@ -22,28 +22,11 @@ ErrorCode as_of_partition(ErrorCode error) {
     }
 }
 
-/// REQUEST_TIMED_OUT if the records before `end` are not committed by then.
-Task<ErrorCode> acknowledged(replication::Partition& partition, Offset end, runtime::TimePoint deadline) {
-    struct Outcome {
-        explicit Outcome(runtime::Shard& shard) : changed(shard) {}
-        std::optional<ErrorCode> error;
-        runtime::Signal changed;
-    };
-    const auto outcome = std::make_shared<Outcome>(partition.shard());
-    partition.when_acknowledged(end, [outcome](ErrorCode error) {
-        outcome->error = error;
-        outcome->changed.notify_all();
-    });
-    while (!outcome->error)
-        if (!co_await outcome->changed.wait(deadline)) co_return ErrorCode::request_timed_out;
-    co_return *outcome->error;
-}
-
 Task<ErrorCode> append_and_wait(std::shared_ptr<replication::Partition> partition, TransactionEnd end,
                                 runtime::TimePoint deadline) {
     const replication::AppendOutcome appended = partition->append_marker(end);
     if (appended.error != ErrorCode::none) co_return appended.error;
-    co_return co_await acknowledged(*partition, appended.end, deadline);
+    co_return co_await partition->acknowledged_by(appended.end, deadline);
 }
 
 Task<ErrorCode> write_one(runtime::Shard& home, const View& view, NodeId self, const NamedPartition& name,

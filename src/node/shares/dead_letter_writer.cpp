@@ -7,7 +7,7 @@
 #include <moldau/base/log.h>
 #include <moldau/config/config_def.h>
 #include <moldau/protocol/messages/create_topics.h>
-#include <moldau/protocol/messages/produce.h>
+#include <moldau/protocol/produce_batch.h>
 
 namespace moldau::node {
 namespace {
@@ -84,15 +84,7 @@ Task<LetterResult> DeadLetterWriter::create(const std::string& topic) {
 
 Task<LetterResult> DeadLetterWriter::send_to(NodeId leader, const metadata::Topic& topic, PartitionIndex index,
                                              const Bytes& batch) {
-    protocol::ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = static_cast<std::int32_t>(letter_timeout.count());
-    auto& topic_data = request.topic_data.emplace_back();
-    topic_data.name = protocol::Text::borrow(topic.name);
-    topic_data.topic_id = topic.id;
-    auto& partition_data = topic_data.partition_data.emplace_back();
-    partition_data.index = index;
-    partition_data.records = protocol::Records::borrow(batch);
+    const auto request = protocol::produce_request_for(topic.name, topic.id, index, batch, letter_timeout.count());
     const auto reply = co_await links_.call(leader, request, runtime::after(shard_.now(), 2 * letter_timeout));
     if (!reply) co_return LetterResult{ErrorCode::network_exception, reply.error().message};
     const auto& topics = reply->message.responses;

@@ -8,7 +8,7 @@
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/protocol/messages/describe_groups.h>
 #include <moldau/protocol/messages/find_coordinator.h>
-#include <moldau/protocol/messages/produce.h>
+#include <moldau/protocol/produce_batch.h>
 
 #include "kafka_topic.h"
 
@@ -163,14 +163,8 @@ Task<Outcome<Appended>> KafkaTopic::append(Offset expected_end, std::span<const 
     const Leader leader = *leader_;
     MOLDAU_CO_CHECK(co_await connect_writer(leader.node));
     const Bytes batch = batch_of(records, shard_.clock().wall_time());
-    protocol::ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = request_timeout_ms;
-    auto& topic = request.topic_data.emplace_back();
-    topic.topic_id = leader.topic_id;
-    auto& partition = topic.partition_data.emplace_back();
-    partition.records = protocol::Records::borrow(batch);
-    partition.expected_log_end = expected_end;
+    auto request = protocol::produce_request_for("", leader.topic_id, PartitionIndex(0), batch, request_timeout_ms);
+    request.topic_data[0].partition_data[0].expected_log_end = expected_end;
     const auto reply = co_await call_over(*writer_, request, produce_with_topic_ids, shard_.now() + writer_timeout);
     if (reply) co_return outcome_of(reply->message);
     writer_.reset();

@@ -10,7 +10,7 @@
 #include <moldau/protocol/messages/create_topics.h>
 #include <moldau/protocol/messages/fetch.h>
 #include <moldau/protocol/messages/list_offsets.h>
-#include <moldau/protocol/messages/produce.h>
+#include <moldau/protocol/produce_batch.h>
 
 namespace moldau::remote {
 
@@ -108,15 +108,7 @@ Task<Result<Offset>> MetadataTopic::append(metadata::TopicPtr topic, PartitionIn
 Task<Result<Offset>> MetadataTopic::produce(const metadata::Topic& topic, PartitionIndex index, NodeId leader,
                                             const Bytes& batch, std::int64_t count) {
     if (leader == no_node) co_return metadata_unavailable(ErrorCode::leader_not_available);
-    protocol::ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = static_cast<std::int32_t>(request_timeout.count());
-    auto& topic_data = request.topic_data.emplace_back();
-    topic_data.name = protocol::Text::borrow(topic.name);
-    topic_data.topic_id = topic.id;
-    auto& partition_data = topic_data.partition_data.emplace_back();
-    partition_data.index = index;
-    partition_data.records = protocol::Records::borrow(batch);
+    const auto request = protocol::produce_request_for(topic.name, topic.id, index, batch, request_timeout.count());
     const auto reply = co_await links_->call(leader, request, shard_.now() + 2 * request_timeout);
     if (!reply) co_return metadata_unavailable(reply.error().message);
     const auto& topics = reply->message.responses;

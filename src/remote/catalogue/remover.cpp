@@ -29,8 +29,8 @@ constexpr std::chrono::hours temporary_lifetime(24);
 Remover::Remover(runtime::Shard& shard, Feed& feed, StoreCheck& store_check, Bucket& bucket, runtime::Duration interval,
                  std::int64_t delay_ms)
     : shard_(shard), feed_(feed), store_check_(store_check), bucket_(bucket), interval_(interval), delay_ms_(delay_ms) {
-    runtime::spawn(shard_, run(tasks_.enter()));
-    runtime::spawn(shard_, tidy_daily(tasks_.enter()));
+    scheduler_.spawn(run());
+    scheduler_.spawn(tidy_daily());
 }
 
 void Remover::set_delay(std::int64_t delay_ms) {
@@ -51,19 +51,19 @@ std::vector<Remover::Batch> Remover::due_batches() const {
     return batches;
 }
 
-Task<void> Remover::run([[maybe_unused]] runtime::Gate::Hold hold) {
+Task<void> Remover::run() {
     std::string problem;
-    for (runtime::Backoff backoff(first_removal_backoff); !is_closed_;) {
+    for (runtime::Backoff backoff(first_removal_backoff); !scheduler_.is_stopped();) {
         const std::int64_t delay_ms = delay_ms_;
         const std::vector<Batch> batches = due_batches();
         Result<> outcome;
         const auto finds_nothing = [&outcome] { return !outcome && outcome.error().code == Errc::not_found; };
         for (const Batch& batch : batches) {
-            if (is_closed_ || delay_ms_ != delay_ms || finds_nothing()) break;
+            if (scheduler_.is_stopped() || delay_ms_ != delay_ms || finds_nothing()) break;
             Result<> finished = co_await finish(batch);
             if (!finished) outcome = std::move(finished);
         }
-        if (is_closed_) break;
+        if (scheduler_.is_stopped()) break;
         if (outcome) {
             problem.clear();
             backoff.reset();
@@ -74,23 +74,23 @@ Task<void> Remover::run([[maybe_unused]] runtime::Gate::Hold hold) {
             std::exchange(problem, outcome.error().message) != outcome.error().message)
             log::warn("the objects of deleted segments stay for now: {}", problem);
         const runtime::Duration pause = backoff.next(interval_);
-        for (int round = finds_nothing() ? rounds_after_finding_nothing : 1; round > 0 && !is_closed_; --round)
-            co_await closed_.wait(runtime::after(shard_.now(), pause));
+        for (int round = finds_nothing() ? rounds_after_finding_nothing : 1; round > 0 && !scheduler_.is_stopped(); --round)
+            co_await scheduler_.wait(runtime::after(shard_.now(), pause));
     }
 }
 
-Task<void> Remover::tidy_daily([[maybe_unused]] runtime::Gate::Hold hold) {
-    while (!is_closed_) {
+Task<void> Remover::tidy_daily() {
+    while (!scheduler_.is_stopped()) {
         // The search visits every file of the store, and would slow down the reading of the catalogue at a start.
         const bool was_loaded = feed_.is_loaded();
-        co_await closed_.wait(runtime::after(shard_.now(), interval_));
-        if (is_closed_ || !was_loaded || !feed_.leads_first_partition()) continue;
+        co_await scheduler_.wait(runtime::after(shard_.now(), interval_));
+        if (scheduler_.is_stopped() || !was_loaded || !feed_.leads_first_partition()) continue;
         const Timestamp limit = shard_.clock().wall_time() - temporary_lifetime / std::chrono::milliseconds(1);
         const Result<std::size_t> count = co_await bucket_.remove_temporary(shard_, limit);
-        if (is_closed_) break;
+        if (scheduler_.is_stopped()) break;
         if (!count) log::warn("old temporary files may stay in the store: {}", count.error().message);
         if (count && *count > 0) log::info("{} temporary files of killed writers are removed from the store", *count);
-        co_await closed_.wait(shard_.now() + temporary_lifetime);
+        co_await scheduler_.wait(shard_.now() + temporary_lifetime);
     }
 }
 
@@ -134,10 +134,8 @@ Task<Result<>> Remover::remove_objects(const Batch& batch, std::size_t& next, Ba
 }
 
 Task<void> Remover::close() {
-    is_closed_ = true;
     changed_.notify_all();
-    closed_.notify_all();
-    co_await tasks_.close();
+    co_await scheduler_.join();
 }
 
 }  // namespace moldau::remote

@@ -6,6 +6,8 @@
 
 #include <vector>
 
+#include <moldau/background/scheduler.h>
+
 #include "catalogue/feed.h"
 #include "catalogue/store_check.h"
 #include "store/bucket.h"
@@ -28,8 +30,8 @@ class Remover {
  private:
     using Batch = std::vector<tiering::SegmentPtr>;
 
-    runtime::Task<void> run(runtime::Gate::Hold hold);
-    runtime::Task<void> tidy_daily(runtime::Gate::Hold hold);
+    runtime::Task<void> run();
+    runtime::Task<void> tidy_daily();
     /// Returns one for each partition that has due deletions.
     std::vector<Batch> due_batches() const;
     runtime::Task<Result<>> finish(const Batch& batch);
@@ -44,10 +46,8 @@ class Remover {
     Bucket& bucket_;
     const runtime::Duration interval_;
     std::int64_t delay_ms_;
-    bool is_closed_ = false;
+    background::Scheduler scheduler_{shard_};
     runtime::Signal changed_{shard_};
-    runtime::Signal closed_{shard_};
-    runtime::Gate tasks_{shard_};
 };
 
 }  // namespace moldau::remote

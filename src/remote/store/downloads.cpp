@@ -42,12 +42,12 @@ Downloads::Downloads(runtime::Shard& shard, Bucket& bucket, std::size_t budget_b
       ports_(std::move(ports)) {}
 
 Result<std::shared_ptr<tiering::SegmentIndex>> Downloads::index(const SegmentPtr& segment) {
-    if (is_closed_) return nullptr;
+    if (scheduler_.is_stopped()) return nullptr;
     const auto [entry, is_new] = indexes_.try_emplace(segment->name.id);
     entry->second.used_at = shard_.now();
     if (entry->second.failure) return std::unexpected(*entry->second.failure);
     if (!is_new) return entry->second.index;
-    runtime::spawn(shard_, load_index(segment, tasks_.enter()));
+    scheduler_.spawn(load_index(segment));
     start_upkeep();
     return nullptr;
 }
@@ -74,7 +74,7 @@ tiering::ObjectPart Downloads::plan_piece(const PieceKey& key, const tiering::Se
 
 Result<std::shared_ptr<const PieceFile>> Downloads::piece(const SegmentPtr& segment, const tiering::SegmentIndex& index,
                                                           Offset from, std::size_t wanted_bytes) {
-    if (is_closed_) return nullptr;
+    if (scheduler_.is_stopped()) return nullptr;
     const tiering::ObjectPart part = index.piece_for(from);
     MOLDAU_ASSERT(part.size_bytes > 0);
     const PieceKey key{segment->name.id, part.position};
@@ -106,7 +106,7 @@ const Downloads::PieceEntry* Downloads::piece_ahead(const SegmentPtr& segment, c
     }
     const tiering::ObjectPart part = plan_piece(key, index, wanted_bytes);
     const bool is_throttled = bucket_.traffic().downloads.wait_time(shard_.now()) > runtime::Duration();
-    if (is_closed_ || !queue_.empty() || is_throttled || !make_room(weight_of(part.size_bytes), false)) return nullptr;
+    if (scheduler_.is_stopped() || !queue_.empty() || is_throttled || !make_room(weight_of(part.size_bytes), false)) return nullptr;
     PieceEntry& entry = pieces_[key] = {.segment = segment, .part = part};
     begin_download(key, entry);
     start_upkeep();
@@ -174,7 +174,7 @@ bool Downloads::make_room(std::size_t bytes, bool is_for_reader) {
 }
 
 void Downloads::admit_queued() {
-    while (!is_closed_ && !queue_.empty()) {
+    while (!scheduler_.is_stopped() && !queue_.empty()) {
         const PieceKey key = queue_.front();
         PieceEntry& entry = pieces_.at(key);
         if (shard_.now() - entry.used_at > piece_lifetime) {
@@ -195,11 +195,11 @@ void Downloads::begin_download(const PieceKey& key, PieceEntry& entry) {
     entry.bytes = weight_of(entry.part.size_bytes);
     piece_bytes_used_ += entry.bytes;
     bucket_.traffic().downloads.record(entry.part.size_bytes, shard_.now());
-    runtime::spawn(shard_, load_piece(key, tasks_.enter()));
+    scheduler_.spawn(load_piece(key));
 }
 
 // Only this task erases an entry that is being loaded.
-Task<void> Downloads::load_piece(PieceKey key, [[maybe_unused]] runtime::Gate::Hold hold) {
+Task<void> Downloads::load_piece(PieceKey key) {
     PieceEntry& entry = pieces_.at(key);
     const SegmentPtr segment = entry.segment;
     Result<tiering::Piece> piece = co_await bucket_.load_piece(shard_, *segment, entry.part);
@@ -228,7 +228,7 @@ Task<void> Downloads::isolate_damage(const tiering::RemoteSegment& segment, tier
     if (*intact) entry->second.index->split_at(**intact);
 }
 
-Task<void> Downloads::load_index(SegmentPtr segment, [[maybe_unused]] runtime::Gate::Hold hold) {
+Task<void> Downloads::load_index(SegmentPtr segment) {
     const std::size_t mark_distance_bytes =
         std::min(std::max<std::size_t>(segment->size_bytes / max_marks, min_mark_distance_bytes), piece_bytes_);
     Result<tiering::SegmentIndex> index = co_await bucket_.load_index(shard_, *segment, mark_distance_bytes);
@@ -247,7 +247,7 @@ Task<void> Downloads::load_index(SegmentPtr segment, [[maybe_unused]] runtime::G
 
 Task<void> Downloads::hold_failure(const tiering::RemoteSegment& segment, const Error& error,
                                    std::optional<Error>& failure) {
-    if (is_closed_) co_return;
+    if (scheduler_.is_stopped()) co_return;
     if (error.code == Errc::corrupt || error.code == Errc::unsupported || error.code == Errc::not_found) {
         // Consumers would take not_found for a deleted offset, and reset their position.
         failure = Error{error.code == Errc::corrupt ? Errc::corrupt : Errc::io, error.message};
@@ -256,7 +256,7 @@ Task<void> Downloads::hold_failure(const tiering::RemoteSegment& segment, const 
         ports_.warn(fmt::format("{}-{}: readers wait for remote storage: {}", segment.name.topic,
                                 segment.name.partition, error.message));
     }
-    co_await closed_.wait(shard_.now() + retry_interval);
+    co_await scheduler_.wait(shard_.now() + retry_interval);
 }
 
 void Downloads::drop_idle() {
@@ -278,12 +278,12 @@ void Downloads::drop_idle() {
 }
 
 void Downloads::start_upkeep() {
-    if (!std::exchange(has_upkeep_, true)) runtime::spawn(shard_, run_upkeep(tasks_.enter()));
+    if (!std::exchange(has_upkeep_, true)) scheduler_.spawn(run_upkeep());
 }
 
-Task<void> Downloads::run_upkeep([[maybe_unused]] runtime::Gate::Hold hold) {
-    while (!is_closed_ && !(pieces_.empty() && indexes_.empty())) {
-        co_await closed_.wait(shard_.now() + (pieces_.empty() ? retry_interval : upkeep_interval));
+Task<void> Downloads::run_upkeep() {
+    while (!scheduler_.is_stopped() && !(pieces_.empty() && indexes_.empty())) {
+        co_await scheduler_.wait(shard_.now() + (pieces_.empty() ? retry_interval : upkeep_interval));
         drop_idle();
         admit_queued();
     }
@@ -291,9 +291,7 @@ Task<void> Downloads::run_upkeep([[maybe_unused]] runtime::Gate::Hold hold) {
 }
 
 Task<void> Downloads::close() {
-    is_closed_ = true;
-    closed_.notify_all();
-    co_await tasks_.close();
+    co_await scheduler_.join();
 }
 
 }  // namespace moldau::remote

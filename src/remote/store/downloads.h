@@ -13,6 +13,7 @@
 #include <set>
 #include <span>
 
+#include <moldau/background/scheduler.h>
 #include <moldau/tiering/chain.h>
 
 #include "store/bucket.h"
@@ -80,8 +81,8 @@ class Downloads {
     const PieceEntry* piece_ahead(const tiering::SegmentPtr& segment, const tiering::SegmentIndex& index,
                                   std::uint64_t position, std::size_t wanted_bytes);
 
-    runtime::Task<void> load_index(tiering::SegmentPtr segment, runtime::Gate::Hold hold);
-    runtime::Task<void> load_piece(PieceKey key, runtime::Gate::Hold hold);
+    runtime::Task<void> load_index(tiering::SegmentPtr segment);
+    runtime::Task<void> load_piece(PieceKey key);
     /// Ends a damaged piece before its next intact batch, so that the later records stay readable.
     runtime::Task<void> isolate_damage(const tiering::RemoteSegment& segment, tiering::ObjectPart damaged);
     /// Sets `failure` for an error that readers should get. Completes when the download may be tried again.
@@ -94,7 +95,7 @@ class Downloads {
     bool make_room(std::size_t bytes, bool is_for_reader);
     void drop_idle();
     void start_upkeep();
-    runtime::Task<void> run_upkeep(runtime::Gate::Hold hold);
+    runtime::Task<void> run_upkeep();
 
     runtime::Shard& shard_;
     Bucket& bucket_;
@@ -108,9 +109,7 @@ class Downloads {
     std::size_t piece_bytes_used_ = 0;
     std::size_t index_bytes_used_ = 0;
     bool has_upkeep_ = false;
-    bool is_closed_ = false;
-    runtime::Signal closed_{shard_};
-    runtime::Gate tasks_{shard_};
+    background::Scheduler scheduler_{shard_};
 };
 
 }  // namespace moldau::remote

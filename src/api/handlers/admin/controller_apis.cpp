@@ -87,11 +87,7 @@ Task<net::Response> unregister_controller(Call& call, protocol::UnregisterContro
 }
 
 Task<net::Response> list_reassignments(Call& call, protocol::ListPartitionReassignmentsRequest& request) {
-    if (!call.allows(Operation::describe, ResourceType::cluster, cluster_resource))
-        co_return refuse(call.request, {ErrorCode::cluster_authorization_failed, ""});
-    const auto answer = co_await decide(call, request, patience_of(request.timeout_ms));
-    if (!answer) co_return refuse(call.request, {error_of(answer.error()), answer.error().message});
-    co_return encode_response(call.request, *answer);
+    return answer_by_controller(call, request, patience_of(request.timeout_ms), Operation::describe);
 }
 
 template <class Request>

@@ -3,6 +3,7 @@
 // kept on the node of the active controller. A request is throttled as a whole.
 
 #include <moldau/api/security.h>
+#include <moldau/protocol/messages/create_topics.h>
 
 #include "../../security/quotas.h"
 #include "../controller_call.h"
@@ -36,6 +37,15 @@ runtime::Task<Result<typename Request::Response>> decide_mutation(Call& call, co
     if (answer && meter)
         throttle(call.request, meter->charge(static_cast<double>(count(*image, *answer)), shard.now()), shard.now());
     co_return answer;
+}
+
+/// Creates topics that a client has not asked for. They count against its quota, which is then always strict.
+inline auto create_for_client(Call& call, const protocol::CreateTopicsRequest& request) {
+    return decide_mutation(call, request, 0, [](const metadata::Image&, const auto& response) {
+        std::int64_t partitions = 0;
+        for (const auto& topic : response.topics) partitions += std::max(topic.num_partitions, 0);
+        return partitions;
+    });
 }
 
 }  // namespace moldau::api

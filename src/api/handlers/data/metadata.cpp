@@ -133,14 +133,8 @@ runtime::Task<std::map<std::string, ErrorCode>> create_missing(Call& call, const
             file.contains("default.replication.factor") ? config.default_replication_factor : std::int16_t{-1};
     }
     if (creation.topics.empty()) co_return answers;
-    constexpr std::int16_t always_strict = 0;
-    const auto count = [](const metadata::Image&, const protocol::CreateTopicsResponse& response) {
-        std::int64_t partitions = 0;
-        for (const auto& topic : response.topics) partitions += std::max(topic.num_partitions, 0);
-        return partitions;
-    };
     creation.timeout_ms = 0;
-    const auto created = co_await decide_mutation(call, creation, always_strict, count);
+    const auto created = co_await create_for_client(call, creation);
     log_creation(call, creation, created, "asked for its metadata");
     if (!created) {
         // Of the codes that say "ask again", the one that every client takes for that here.

@@ -61,13 +61,7 @@ runtime::Task<std::optional<std::string>> create_streams_topics(
     protocol::CreateTopicsRequest creation;
     creation.topics = std::move(topics);
     creation.timeout_ms = internal_topics_timeout_ms;
-    constexpr std::int16_t always_strict = 0;
-    const auto count = [](const metadata::Image&, const protocol::CreateTopicsResponse& response) {
-        std::int64_t partitions = 0;
-        for (const auto& topic : response.topics) partitions += std::max(topic.num_partitions, 0);
-        return partitions;
-    };
-    const auto created = co_await decide_mutation(call, creation, always_strict, count);
+    const auto created = co_await create_for_client(call, creation);
     log_creation(call, creation, created, "has it in its topology");
     if (!created) co_return failure(creation.topics.front().name, created.error().message);
     // Another member may have been faster.
