@@ -1,7 +1,6 @@
 #include "spelling.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include <moldau/base/text.h>
 

@@ -1,5 +1,3 @@
-#include <algorithm>
-
 #include <moldau/background/duty.h>
 #include <moldau/base/log.h>
 #include <moldau/mirror/mirrors.h>

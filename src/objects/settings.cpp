@@ -1,5 +1,3 @@
-#include <algorithm>
-#include <cctype>
 #include <set>
 
 #include <fmt/format.h>

@@ -1,5 +1,3 @@
-#include <cctype>
-
 #include <moldau/base/text.h>
 #include <moldau/base/utf8.h>
 #include <moldau/schema/schema.h>

@@ -1,9 +1,6 @@
 #pragma once
 
 #include <algorithm>
-#include <cctype>
-
-#include <fmt/format.h>
 
 #include <moldau/base/base64.h>
 #include <moldau/base/percent_encoding.h>

@@ -1,7 +1,6 @@
 #include "scope.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include <fmt/format.h>
 

@@ -39,13 +39,6 @@ Result<MetaProperties> decode_meta_properties(std::string_view text) {
     return out;
 }
 
-std::string encode_meta_properties(const MetaProperties& properties) {
-    std::string text = fmt::format("#\nnode.id={}\n", properties.node_id);
-    if (properties.directory_id) text += fmt::format("directory.id={}\n", *properties.directory_id);
-    text += fmt::format("version=1\ncluster.id={}\n", properties.cluster_id);
-    return text;
-}
-
 Result<std::optional<MetaProperties>> read_meta_properties(runtime::Disk& disk, const std::string& directory) {
     const std::string path = runtime::join_path(directory, meta_properties_name);
     auto content = runtime::read_whole(disk, path);

@@ -2,7 +2,6 @@
 // Asks the coordinators of groups or of transactional ids: finds them, finds them again after they moved, and waits for
 // one that is not ready, until the session's timeout. Owned by one command; on its shard.
 
-#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>

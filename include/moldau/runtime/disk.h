@@ -147,7 +147,6 @@ class Turns {
  public:
     using Held = std::unique_lock<std::mutex>;
     [[nodiscard]] Held take() { return Held(mutex_); }
-    [[nodiscard]] Held take_if_free() { return Held(mutex_, std::try_to_lock); }
 
  private:
     std::mutex mutex_;

@@ -25,7 +25,6 @@ inline constexpr std::string_view advice_on_zookeeper_directory =
 
 /// Version 1, in the format of Java's properties. Errors: invalid.
 Result<MetaProperties> decode_meta_properties(std::string_view text);
-std::string encode_meta_properties(const MetaProperties& properties);
 
 /// Nothing when the directory was never formatted.
 Result<std::optional<MetaProperties>> read_meta_properties(runtime::Disk& disk, const std::string& directory);

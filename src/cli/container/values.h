@@ -1,8 +1,6 @@
 #pragma once
 // Small operations on a container's variables and settings, shared by their readers. Pure.
 
-#include <algorithm>
-#include <cctype>
 #include <map>
 #include <string>
 #include <string_view>

@@ -1,7 +1,5 @@
 #include "declared/files.h"
 
-#include <algorithm>
-#include <cctype>
 #include <filesystem>
 #include <set>
 

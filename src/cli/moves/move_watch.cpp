@@ -1,6 +1,5 @@
 #include "moves/move_watch.h"
 
-#include <algorithm>
 #include <deque>
 
 #include <moldau/runtime/backoff.h>

@@ -1,7 +1,6 @@
 #include "addresses.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include <moldau/base/percent_encoding.h>
 #include <moldau/http/message.h>

@@ -2,7 +2,6 @@
 // Lets backup::Writer run its rounds, while this is the active broker with the lowest id among those with a store.
 // Owned by the remote storage; on the first shard.
 
-#include <memory>
 #include <optional>
 #include <string>
 

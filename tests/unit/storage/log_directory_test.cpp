@@ -251,7 +251,6 @@ TEST_F(LogDirectoryTest, MetaPropertiesAreReadAsKafkaWritesThem) {
     EXPECT_EQ(directory->meta()->node_id, NodeId(1));
     EXPECT_EQ(directory->meta()->cluster_id, "4L6g3nShT-eMCtK--X86sw");
     EXPECT_EQ(directory->meta()->directory_id->to_string(), "ubMFLxu6SCeXWM9IMrj4lA");
-    EXPECT_EQ(*decode_meta_properties(encode_meta_properties(*directory->meta())), *directory->meta());
     EXPECT_FALSE(decode_meta_properties("version=2\nnode.id=1\ncluster.id=x\n"));
     EXPECT_TRUE(decode_meta_properties("version=0\nbroker.id=1\n").error().message.contains("ZooKeeper"));
     EXPECT_EQ(decode_meta_properties("\xEF\xBB\xBFversion=1\r\ncluster.id = x \r\nnode.id=1\r\n"),
