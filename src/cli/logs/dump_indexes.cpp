@@ -85,7 +85,7 @@ Result<std::optional<Offset>> last_offset_at(const runtime::File& log, std::uint
 }
 
 /// Compares the time index with the headers of the batches, which both ascend.
-Result<> check_times(runtime::Disk& disk, const std::string& path, const Index& index,
+Result<> check_entries(runtime::Disk& disk, const std::string& path, const Index& index,
                      const std::vector<TimeEntry>& entries, DumpWriter& writer) {
     MOLDAU_TRY(log, BatchFile::open(disk, index.log_path, std::numeric_limits<std::uint64_t>::max()));
     Result<bool> has_batch = log.next();
@@ -114,14 +114,7 @@ Result<> check_times(runtime::Disk& disk, const std::string& path, const Index& 
     return {};
 }
 
-/// Tells of a segment that is not there; other failures are the caller's.
-Result<> unless_missing(Result<> checked, const Index& index, DumpWriter& writer) {
-    if (checked || checked.error().code != Errc::not_found) return checked;
-    writer.note(fmt::format("{} is not there to compare the index with", index.log_path));
-    return {};
-}
-
-Result<> check_positions(runtime::Disk& disk, const std::string& path, const Index& index,
+Result<> check_entries(runtime::Disk& disk, const std::string& path, const Index& index,
                          const std::vector<OffsetEntry>& entries, DumpWriter& writer) {
     MOLDAU_TRY(log, disk.open(index.log_path, runtime::OpenMode::read));
     for (const OffsetEntry& entry : entries) {
@@ -133,46 +126,40 @@ Result<> check_positions(runtime::Disk& disk, const std::string& path, const Ind
     return {};
 }
 
+template <class Entry>
+Result<> dump_index(runtime::Disk& disk, const std::string& path, const LogDump& asked, DumpWriter& writer, Entry (*parse)(const std::uint8_t*, Offset)) {
+    constexpr bool is_of_times = std::is_same_v<Entry, TimeEntry>;
+    constexpr std::size_t entry_bytes = is_of_times ? 12 : 8;
+    MOLDAU_TRY(index, read_index(disk, path, is_of_times ? storage::suffix::time_index : storage::suffix::index));
+    const auto entries = entries_of(index, entry_bytes, parse);
+    if (asked.sanity_only) {
+        check_sanity(path, index, entry_bytes, entries.empty() ? index.base : entries.back().offset, writer);
+        return {};
+    }
+    writer.begin_rows("entries");
+    for (const Entry& entry : entries) {
+        if (asked.verify_only || !writer.is_read()) break;
+        writer.begin_row();
+        if constexpr (is_of_times) writer.field("timestamp", entry.timestamp.value());
+        writer.field("offset", entry.offset.value());
+        if constexpr (!is_of_times) writer.field("position", entry.position);
+        writer.end_row();
+    }
+    writer.end_rows();
+    Result<> checked = check_entries(disk, path, index, entries, writer);
+    if (checked || checked.error().code != Errc::not_found) return checked;
+    writer.note(fmt::format("{} is not there to compare the index with", index.log_path));
+    return {};
+}
+
 }  // namespace
 
 Result<> dump_offset_index(runtime::Disk& disk, const std::string& path, const LogDump& asked, DumpWriter& writer) {
-    constexpr std::size_t entry_bytes = 8;
-    MOLDAU_TRY(index, read_index(disk, path, storage::suffix::index));
-    const auto entries = entries_of(index, entry_bytes, parse_offset_entry);
-    if (asked.sanity_only) {
-        check_sanity(path, index, entry_bytes, entries.empty() ? index.base : entries.back().offset, writer);
-        return {};
-    }
-    writer.begin_rows("entries");
-    for (const OffsetEntry& entry : entries) {
-        if (asked.verify_only || !writer.is_read()) break;
-        writer.begin_row();
-        writer.field("offset", entry.offset.value());
-        writer.field("position", entry.position);
-        writer.end_row();
-    }
-    writer.end_rows();
-    return unless_missing(check_positions(disk, path, index, entries, writer), index, writer);
+    return dump_index(disk, path, asked, writer, parse_offset_entry);
 }
 
 Result<> dump_time_index(runtime::Disk& disk, const std::string& path, const LogDump& asked, DumpWriter& writer) {
-    constexpr std::size_t entry_bytes = 12;
-    MOLDAU_TRY(index, read_index(disk, path, storage::suffix::time_index));
-    const auto entries = entries_of(index, entry_bytes, parse_time_entry);
-    if (asked.sanity_only) {
-        check_sanity(path, index, entry_bytes, entries.empty() ? index.base : entries.back().offset, writer);
-        return {};
-    }
-    writer.begin_rows("entries");
-    for (const TimeEntry& entry : entries) {
-        if (asked.verify_only || !writer.is_read()) break;
-        writer.begin_row();
-        writer.field("timestamp", entry.timestamp.value());
-        writer.field("offset", entry.offset.value());
-        writer.end_row();
-    }
-    writer.end_rows();
-    return unless_missing(check_times(disk, path, index, entries, writer), index, writer);
+    return dump_index(disk, path, asked, writer, parse_time_entry);
 }
 
 Result<> dump_aborted_transactions(runtime::Disk& disk, const std::string& path, DumpWriter& writer) {

@@ -101,21 +101,6 @@ bool ClassicGroup::is_subscribed_to(std::string_view topic) const {
     return subscribed_topics_ ? subscribed_topics_->contains(topic) : is_of_consumers();
 }
 
-Member* ClassicGroup::find(std::string_view member_id) {
-    const auto found = members_.find(member_id);
-    return found == members_.end() ? nullptr : &found->second;
-}
-
-const Member* ClassicGroup::find(std::string_view member_id) const {
-    const auto found = members_.find(member_id);
-    return found == members_.end() ? nullptr : &found->second;
-}
-
-const std::string* ClassicGroup::find_static(std::string_view instance_id) const {
-    const auto found = static_members_.find(instance_id);
-    return found == static_members_.end() ? nullptr : &found->second;
-}
-
 ErrorCode ClassicGroup::check_member(std::string_view member_id,
                                      const std::optional<protocol::Text>& instance_id) const {
     if (instance_id) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include <moldau/base/bytes.h>
+#include <moldau/base/find_value.h>
 #include <moldau/base/ids.h>
 #include <moldau/coordinator/machine.h>
 #include <moldau/protocol/error_code.h>
@@ -111,9 +112,9 @@ class ClassicGroup final : public GroupKind {
     const std::map<std::string, Member, std::less<>>& members() const { return members_; }
     bool has(std::string_view member_id) const { return members_.contains(member_id); }
     /// Null when there is none.
-    Member* find(std::string_view member_id);
-    const Member* find(std::string_view member_id) const;
-    const std::string* find_static(std::string_view instance_id) const;
+    Member* find(std::string_view member_id) { return find_value(members_, member_id); }
+    const Member* find(std::string_view member_id) const { return find_value(members_, member_id); }
+    const std::string* find_static(std::string_view instance_id) const { return find_value(static_members_, instance_id); }
     /// none, UNKNOWN_MEMBER_ID, or FENCED_INSTANCE_ID where the instance has another member id.
     protocol::ErrorCode check_member(std::string_view member_id,
                                      const std::optional<protocol::Text>& instance_id) const;

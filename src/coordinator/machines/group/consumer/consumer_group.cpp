@@ -30,16 +30,6 @@ SharedAssignment ConsumerGroup::target_of(std::string_view member_id) const {
     return found == targets_.end() ? nullptr : found->second;
 }
 
-const ConsumerMember* ConsumerGroup::find(std::string_view member_id) const {
-    const auto found = members_.find(member_id);
-    return found == members_.end() ? nullptr : &found->second;
-}
-
-const std::string* ConsumerGroup::find_static(std::string_view instance_id) const {
-    const auto found = static_members_.find(instance_id);
-    return found == static_members_.end() ? nullptr : &found->second;
-}
-
 bool ConsumerGroup::is_subscribed_to(std::string_view topic) const {
     return std::ranges::any_of(members_,
                                [&](const auto& entry) {

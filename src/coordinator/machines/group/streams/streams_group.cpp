@@ -9,21 +9,6 @@
 
 namespace moldau::coordinator::streams {
 
-const Tasks* StreamsGroup::target_of(std::string_view member_id) const {
-    const auto found = targets_.find(member_id);
-    return found == targets_.end() ? nullptr : &found->second;
-}
-
-const StreamsMember* StreamsGroup::find(std::string_view member_id) const {
-    const auto found = members_.find(member_id);
-    return found == members_.end() ? nullptr : &found->second;
-}
-
-const std::string* StreamsGroup::find_static(std::string_view instance_id) const {
-    const auto found = static_members_.find(instance_id);
-    return found == static_members_.end() ? nullptr : &found->second;
-}
-
 std::span<const Holder> StreamsGroup::holders_of(std::string_view subtopology, PartitionIndex partition) const {
     const std::vector<Holder>* holders = find_task(holders_, subtopology, partition);
     return holders == nullptr ? std::span<const Holder>() : *holders;

@@ -11,6 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include <moldau/base/find_value.h>
+
 #include "../group_kind.h"
 #include "layout.h"
 #include "tasks.h"
@@ -129,12 +131,12 @@ class StreamsGroup final : public ManagedGroup {
     std::int32_t target_epoch() const { return target_epoch_; }
     Timestamp target_computed_at() const { return target_computed_at_; }
     /// Returns null if the member has no target.
-    const Tasks* target_of(std::string_view member_id) const;
+    const Tasks* target_of(std::string_view member_id) const { return find_value(targets_, member_id); }
 
     const Members& members() const { return members_; }
     /// Both return null if there is no such member.
-    const StreamsMember* find(std::string_view member_id) const;
-    const std::string* find_static(std::string_view instance_id) const;
+    const StreamsMember* find(std::string_view member_id) const { return find_value(members_, member_id); }
+    const std::string* find_static(std::string_view instance_id) const { return find_value(static_members_, instance_id); }
     std::span<const Holder> holders_of(std::string_view subtopology, PartitionIndex partition) const;
 
     SoftState& soft() { return soft_; }
