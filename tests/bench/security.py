@@ -158,7 +158,8 @@ def measure_acls(table: Table, brokers: dict[str, Any], rounds: int, scale: int)
 
 
 def measure(
-    table: Table, names: list[str], rounds: int, directory: pathlib.Path, page_cache: Any, is_quick: bool
+    table: Table, names: list[str], rounds: int, directory: pathlib.Path, page_cache: Any, is_quick: bool,
+    only_tls: bool = False,
 ) -> None:
     scale = 1000 if is_quick else 1
     authority = secured.Authority(contestants.fresh(directory))
@@ -168,6 +169,8 @@ def measure(
     ):
         brokers = {name: stack.enter_context(contextlib.closing(start(name, directory, authority))) for name in names}
         measure_tls(table, brokers, authority, rounds, scale, page_cache.fill if page_cache else lambda: None)
+        if only_tls:
+            return
         measure_quota(table, brokers, scale)
     enforced = {"authorizer.class.name": secured.AUTHORIZER, "allow.everyone.if.no.acl.found": "true"}
     with contextlib.ExitStack() as stack:

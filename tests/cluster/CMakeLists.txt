@@ -18,10 +18,15 @@ gtest_discover_tests(cluster_load_test DISCOVERY_TIMEOUT 30 PROPERTIES LABELS cl
 
 file(GLOB tests CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_test.py")
 list(FILTER tests EXCLUDE REGEX "/system_[^/]*$")  # They need Java and Apache Kafka's jars.
+set(basic_tests acknowledged_changes_test kill_test leader_return_test rolling_restart_test truncation_test)
 foreach(test IN LISTS tests)
   get_filename_component(name "${test}" NAME_WE)
+  set(labels cluster)
+  if(name IN_LIST basic_tests)
+    list(APPEND labels basic)
+  endif()
   add_test(NAME cluster.${name} COMMAND "${Python3_EXECUTABLE}" "${test}" -v)
-  set_tests_properties(cluster.${name} PROPERTIES TIMEOUT 300 LABELS cluster SKIP_REGULAR_EXPRESSION "OK \\(skipped="
-    RESOURCE_LOCK cluster COST 100  # One at a time, from the start, beside the other tests.
+  set_tests_properties(cluster.${name} PROPERTIES TIMEOUT 300 LABELS "${labels}" SKIP_REGULAR_EXPRESSION "OK \\(skipped="
+    PROCESSORS 2 COST 10  # Three nodes and their load count as two tests.
     ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>;CLUSTER_LOAD=$<TARGET_FILE:cluster_load>;MOLDAU_SHARDS=2")
 endforeach()

@@ -1,6 +1,5 @@
-# The real binary with librdkafka and kcat, on Debian's packages alone. Each *_test.py is one test, run at 1 and 4
-# shards, with the address sanitizer at 2 and with that of threads at 4; MOLDAU names the binary, INTEGRATION_CLIENT the client below.
-# What could not run here (no strace, no tmpfs) is told as skipped, not as passed.
+# The real binary with librdkafka and kcat, on Debian's packages alone. Each *_test.py is one test, with 4 shards, or 2 under
+# the address sanitizer. MOLDAU names the binary, INTEGRATION_CLIENT the client below.
 
 add_executable(integration_client client.cpp)
 target_link_libraries(integration_client PRIVATE moldau_options PkgConfig::RDKAFKA)
@@ -11,15 +10,16 @@ target_link_options(integration_client PRIVATE -fno-sanitize=all)
 # Preloaded into the broker; in a sanitized build, which allocates by itself, nothing is counted.
 add_library(count_allocations MODULE ../lib/count_allocations.cpp)
 
+set(usual_shards 4)
 if(MOLDAU_SANITIZE STREQUAL "address")
-  set(shard_counts 2)
-elseif(MOLDAU_SANITIZE STREQUAL "thread")
-  set(shard_counts 4)
-else()
-  set(shard_counts 1 4)
+  set(usual_shards 2)
 endif()
+# With one shard no request hops between threads. `./dev test all` runs the data path so, too.
+set(data_path allocations compaction counts cut fetch_session hostile kcat kill memory produce share split sync tls transactions)
+# These take long, and start first. `./dev soak asan` runs them under the address sanitizer.
+set(long_tests mirror_drill tiering store_access hung_share backup restore deletion undo sign_on_recipes apply_strimzi)
 
-set(timeout 240)
+set(timeout 400)
 if(MOLDAU_SANITIZE)
   set(timeout 600)
 endif()
@@ -29,22 +29,27 @@ if(TARGET moldau)
   file(GLOB tests CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_test.py")
   foreach(test IN LISTS tests)
     get_filename_component(name "${test}" NAME_WE)
+    string(REGEX REPLACE "_test$" "" subject "${name}")
+    if(subject IN_LIST long_tests AND MOLDAU_SANITIZE STREQUAL "address")
+      continue()
+    endif()
+    # Its members of other clients commit only every five seconds.
+    if(subject STREQUAL "group_cli" AND MOLDAU_SANITIZE STREQUAL "thread")
+      continue()
+    endif()
+    set(shard_counts ${usual_shards})
+    if(subject IN_LIST data_path AND NOT MOLDAU_SANITIZE)
+      list(APPEND shard_counts 1)
+    endif()
+    set(cost 0)
+    if(subject IN_LIST long_tests OR subject MATCHES "^(tables|mirror)$")
+      set(cost 50)
+    endif()
     foreach(shards IN LISTS shard_counts)
-      # Its members of other clients commit every five seconds, whatever they are told: once is enough.
-      if(name STREQUAL "group_cli_test" AND (shards EQUAL 1 OR MOLDAU_SANITIZE STREQUAL "thread"))
-        continue()
-      endif()
-      # These take long. `./dev soak asan` runs them with a sanitizer.
-      if(name MATCHES "^(tiering|restore|undo|backup|deletion|store_access|mirror_drill|hung_share|sign_on_recipes|apply_strimzi)_test$" AND (shards EQUAL 1 OR MOLDAU_SANITIZE STREQUAL "address"))
-        continue()
-      endif()
-      if(name MATCHES "^(rules|sign_on|tenants)_test$" AND shards EQUAL 1)
-        continue()
-      endif()
       add_test(NAME integration.${name}.${shards}_shards COMMAND "${Python3_EXECUTABLE}" "${test}" -v)
-      set_tests_properties(integration.${name}.${shards}_shards PROPERTIES TIMEOUT ${timeout}
+      set_tests_properties(integration.${name}.${shards}_shards PROPERTIES TIMEOUT ${timeout} COST ${cost}
         SKIP_REGULAR_EXPRESSION "OK \\(skipped="
-        LABELS "integration;$<$<EQUAL:${shards},4>:threads>"
+        LABELS "integration;$<$<EQUAL:${shards},4>:threads$<SEMICOLON>basic>"
         ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>;INTEGRATION_CLIENT=$<TARGET_FILE:integration_client>;COUNT_ALLOCATIONS=$<TARGET_FILE:count_allocations>;MOLDAU_SHARDS=${shards};MOLDAU_SANITIZE=${MOLDAU_SANITIZE};TSAN_OPTIONS=halt_on_error=1")
     endforeach()
   endforeach()

@@ -61,8 +61,9 @@ std::expected<std::vector<SessionPartition>, ErrorCode> Sessions::fetch(const Se
 std::expected<std::vector<SessionPartition>, ErrorCode> Sessions::acknowledge(const SessionKey& key,
                                                                               std::int32_t epoch) {
     if (epoch == opening_epoch) return std::unexpected(ErrorCode::invalid_share_session_epoch);
-    MOLDAU_TRY(found, advance(key, epoch));
-    return epoch == closing_epoch ? close(found) : std::vector<SessionPartition>();
+    const auto found = advance(key, epoch);
+    if (!found) return std::unexpected(found.error());
+    return epoch == closing_epoch ? close(*found) : std::vector<SessionPartition>();
 }
 
 std::vector<ClosedSession> Sessions::close_all_of(std::uint64_t connection) {
