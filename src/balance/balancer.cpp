@@ -164,7 +164,8 @@ class BrokerBalancer final : public background::Service, public api::BalancePort
     }
 
     Task<void> take_turn(bool has_new_settings) {
-        if (!term_) term_ = std::make_unique<Term>(shard_, node_.options(), *local_, "moldau-balancer", request_timeout);
+        if (!term_)
+            term_ = std::make_unique<Term>(shard_, node_.options(), *local_, "moldau-balancer", request_timeout);
         const bool has_other_brokers = std::exchange(brokers_, image()->brokers) != image()->brokers;
         const bool is_due = has_new_settings || has_other_brokers || shard_.now() >= term_->next_survey_at;
         if (!is_due && state_ != State::moving) co_return;

@@ -146,7 +146,8 @@ class ChangeSender {
         for (const auto batch : request_batches(changes_.new_topics, records_of)) {
             std::vector<NewTopic> topics;
             for (const TopicChange& change : batch) topics.push_back(new_topic(change));
-            MOLDAU_CO_TRY(results, co_await client::create_topics(session_, std::move(topics), {.dry_run = validates_}));
+            MOLDAU_CO_TRY(results,
+                          co_await client::create_topics(session_, std::move(topics), {.dry_run = validates_}));
             for (const TopicResult& result : results) {
                 if (result.is_done()) {
                     created.push_back(result.name);

@@ -47,7 +47,8 @@ Task<Outcome<std::map<std::string, SettingStates>>> fetch_own_settings(Session& 
 }
 
 Task<Outcome<>> fetch_cluster_settings(Session& session, ClusterState& state) {
-    MOLDAU_CO_TRY(settings, co_await fetch_own_settings(session, ConfigEntity::Kind::broker, std::vector<std::string>(1)));
+    MOLDAU_CO_TRY(settings,
+                  co_await fetch_own_settings(session, ConfigEntity::Kind::broker, std::vector<std::string>(1)));
     state.config = std::move(settings[""]);
     co_return Outcome<>();
 }

@@ -328,7 +328,8 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
 
 }  // namespace
 
-std::unique_ptr<background::Service> make_mirrors(const runtime::World& world, node::Node& node, MirrorOptions options) {
+std::unique_ptr<background::Service> make_mirrors(const runtime::World& world, node::Node& node,
+                                                  MirrorOptions options) {
     return std::make_unique<BrokerMirrors>(world, node, std::move(options));
 }
 

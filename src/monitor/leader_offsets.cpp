@@ -30,7 +30,8 @@ runtime::Task<LeaderOffsets> fetch_leader_offsets(runtime::Shard& home, node::Br
     std::vector<runtime::Task<LeaderOffsets>> calls;
     calls.reserve(by_leader.size());
     for (auto& [leader, partitions] : by_leader)
-        calls.push_back(node::ask_for_watermarks(links, leader, std::move(partitions), runtime::after(home.now(), leader_timeout)));
+        calls.push_back(
+            node::ask_for_watermarks(links, leader, std::move(partitions), runtime::after(home.now(), leader_timeout)));
     std::vector<LeaderOffsets> responses = co_await runtime::all(home, std::move(calls));
     LeaderOffsets offsets;
     for (LeaderOffsets& response : responses) offsets.merge(response);

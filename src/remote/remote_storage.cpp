@@ -139,7 +139,9 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
         if (interval > runtime::Duration()) backups_.emplace(first_, node_, *feed_, bucket_, local, interval);
     }
 
-    background::StopRule stop_rule() const override { return {.follows_leave = true, .hanging_part = "remote storage"}; }
+    background::StopRule stop_rule() const override {
+        return {.follows_leave = true, .hanging_part = "remote storage"};
+    }
 
     Task<void> stop() override {
         if (!std::exchange(is_running_, false)) co_return;
@@ -336,7 +338,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
 }  // namespace
 
 std::unique_ptr<background::Service> make_remote_storage(const runtime::World& world, node::Node& node,
-                                                   RemoteOptions options) {
+                                                         RemoteOptions options) {
     return std::make_unique<BrokerStorage>(world, node, std::move(options));
 }
 

@@ -32,7 +32,8 @@ class Transfer {
         set_options();
         const CURLcode code = curl().perform(handle_);
         if (failure_) return std::unexpected(*failure_);
-        if (code != CURLE_OK && !has_enough_) return std::unexpected(options.explain({code_of(code), curl().describe(code)}));
+        if (code != CURLE_OK && !has_enough_)
+            return std::unexpected(options.explain({code_of(code), curl().describe(code)}));
         curl().get(handle_, CURLINFO_RESPONSE_CODE, &response_.status);
         return std::move(response_);
     }
@@ -127,7 +128,8 @@ class Transfer {
             return !has_enough_;
         }
         response_.body += piece;
-        if (response_.body.size() > request_.max_buffered_bytes) failure_ = Error{Errc::io, "the response is too large"};
+        if (response_.body.size() > request_.max_buffered_bytes)
+            failure_ = Error{Errc::io, "the response is too large"};
         return !failure_;
     }
 

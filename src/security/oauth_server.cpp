@@ -80,8 +80,7 @@ std::optional<std::string_view> find_bearer_token(const std::vector<std::string_
     for (const std::string_view field : fields) {
         if (!field.starts_with(key)) continue;
         const auto words = split_fields(field.substr(key.size()), ' ', 2);
-        if (words.size() == 2 && upper_case(std::string(words[0])) == "BEARER")
-            return trimmed(words[1]);
+        if (words.size() == 2 && upper_case(std::string(words[0])) == "BEARER") return trimmed(words[1]);
     }
     return std::nullopt;
 }

@@ -125,8 +125,7 @@ Result<> Scope::check_built_in(std::initializer_list<std::string_view> names) co
 Result<TlsSettings> read_tls_settings(const Scope& scope) {
     MOLDAU_CHECK(scope.check_built_in({"ssl.engine.factory.class"}));
     for (const std::string_view name : {"ssl.keystore.type", "ssl.truststore.type"})
-        if (const std::string type = upper_case(scope.get(name));
-            type != "JKS" && type != "PKCS12" && type != "PEM")
+        if (const std::string type = upper_case(scope.get(name)); type != "JKS" && type != "PKCS12" && type != "PEM")
             return fail(Errc::unsupported,
                         fmt::format("{}={}: the types are PEM, PKCS12 and JKS", scope.key(name), type));
     const std::string client_auth = scope.get("ssl.client.auth");

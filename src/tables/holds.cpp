@@ -46,8 +46,7 @@ Task<void> Holds::run() {
             first_due = std::min(first_due, at);
         }
         due = std::move(later);
-        if (tables == tables_)
-            co_await scheduler_.wait(std::max(first_due, shard_.now() + shortest_refresh_interval));
+        if (tables == tables_) co_await scheduler_.wait(std::max(first_due, shard_.now() + shortest_refresh_interval));
     }
 }
 

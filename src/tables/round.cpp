@@ -137,8 +137,8 @@ class Round {
         if (client_.session.topic(table_.topic)->id != table_.topic_id)
             co_return fail(Errc::io, "the topic was created again");
         client::Outage outage(shard_);
-        const auto starts =
-            co_await client::list_offsets(client_.session, table_.topic, *indexes, client::earliest_offset, false, outage);
+        const auto starts = co_await client::list_offsets(client_.session, table_.topic, *indexes,
+                                                          client::earliest_offset, false, outage);
         if (!starts) co_return cluster_error(starts.error());
         const auto ends =
             co_await client::list_offsets(client_.session, table_.topic, *indexes, client::latest_offset, true, outage);
@@ -280,7 +280,9 @@ Task<void> Rounds::stop() {
 
 registry::Directory& Rounds::schemas() {
     MOLDAU_ASSERT(!is_stopped_);
-    if (!schemas_) schemas_ = registry::make_directory(shard_, local_, {background::own_endpoint(node_), node_.broker_credentials});
+    if (!schemas_)
+        schemas_ =
+            registry::make_directory(shard_, local_, {background::own_endpoint(node_), node_.broker_credentials});
     return *schemas_;
 }
 

@@ -10,7 +10,9 @@ class Scheduler {
     explicit Scheduler(runtime::Shard& shard) : shard_(shard), changed_(shard), tasks_(shard) {}
 
     /// Starts a task that join() waits for. Requires: it ends soon once is_stopped().
-    void spawn(runtime::Task<void> task) { runtime::spawn(shard_, runtime::run_holding(std::move(task), tasks_.enter())); }
+    void spawn(runtime::Task<void> task) {
+        runtime::spawn(shard_, runtime::run_holding(std::move(task), tasks_.enter()));
+    }
 
     /// Completes with false at `deadline` or once stopped, and with true after wake().
     runtime::Task<bool> wait(runtime::TimePoint deadline = runtime::never) {

@@ -26,6 +26,7 @@ struct MirrorOptions {
 };
 
 /// Registers the result with `node`. Requires: the shards do not run yet.
-std::unique_ptr<background::Service> make_mirrors(const runtime::World& world, node::Node& node, MirrorOptions options = {});
+std::unique_ptr<background::Service> make_mirrors(const runtime::World& world, node::Node& node,
+                                                  MirrorOptions options = {});
 
 }  // namespace moldau::mirror

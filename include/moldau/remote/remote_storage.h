@@ -26,6 +26,6 @@ struct RemoteOptions {
 
 /// Registers the result with `node`. Requires: the shards do not run yet.
 std::unique_ptr<background::Service> make_remote_storage(const runtime::World& world, node::Node& node,
-                                                   RemoteOptions options);
+                                                         RemoteOptions options);
 
 }  // namespace moldau::remote

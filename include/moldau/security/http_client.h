@@ -44,7 +44,7 @@ struct HttpCall {
     std::string posted{};  ///< a short body in place of `body`; a form unless the headers name another type
     std::chrono::milliseconds connect_timeout = std::chrono::seconds(10);  ///< `stall_timeout` may shorten it
     std::size_t max_buffered_bytes = 16 << 20;                             ///< of HttpResponse::body
-    bool keeps_dots = true;          ///< otherwise libcurl resolves "." and ".." in the path
+    bool keeps_dots = true;  ///< otherwise libcurl resolves "." and ".." in the path
     bool allows_http2 = false;
     bool follows_redirects = false;  ///< but never from HTTPS to HTTP
 };

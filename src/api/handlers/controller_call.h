@@ -21,7 +21,8 @@ runtime::Task<Result<typename Request::Response>> decide(Call& call, const Reque
 
 /// Answers a request that is decided as a whole if the client has `right` on the cluster. Requires: as decide().
 template <class Request>
-runtime::Task<net::Response> answer_by_controller(Call& call, const Request& request, runtime::Duration patience, Operation right = Operation::alter) {
+runtime::Task<net::Response> answer_by_controller(Call& call, const Request& request, runtime::Duration patience,
+                                                  Operation right = Operation::alter) {
     if (!call.allows(right, ResourceType::cluster, cluster_resource))
         co_return refuse(call.request, {protocol::ErrorCode::cluster_authorization_failed, ""});
     auto answer = co_await decide(call, request, patience);

@@ -217,7 +217,7 @@ Task<Outcome<>> write_in_order(Session& session, TopicPartition partition, std::
         }
         const Bytes batch = builder.finish();
         MOLDAU_CO_CHECK(co_await client::retry_until(session, session.deadline(),
-                                                  [&] { return try_to_produce(session, partition, batch); }));
+                                                     [&] { return try_to_produce(session, partition, batch); }));
     }
     co_return Outcome<>();
 }

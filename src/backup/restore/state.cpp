@@ -110,7 +110,8 @@ Task<Outcome<>> restore_group(GroupClient& groups, const std::string& id, bool i
     }
     std::erase_if(offsets, [&present](const auto& each) { return present.contains(each.first); });
     if (offsets.empty()) co_return Outcome<>();
-    MOLDAU_CO_TRY(errors, co_await (is_share ? groups.alter_share_offsets(id, offsets) : groups.commit(id, {}, offsets)));
+    MOLDAU_CO_TRY(errors,
+                  co_await (is_share ? groups.alter_share_offsets(id, offsets) : groups.commit(id, {}, offsets)));
     for (const auto& [name, error] : errors)
         if (error != protocol::ErrorCode::none) co_return std::unexpected(client::failure_of(error, to_text(name)));
     co_return Outcome<>();
@@ -165,7 +166,7 @@ Task<Outcome<>> create_restored_topics(const RestoreContext& context, RestorePla
     for (const declared::TopicChange& topic : changes.new_topics) {
         const std::size_t problems = plan.problems.size();
         MOLDAU_CO_CHECK(co_await execute_or_leave_out(context.session, {.new_topics = {topic}},
-                                                   fmt::format("topic '{}'", topic.name), plan));
+                                                      fmt::format("topic '{}'", topic.name), plan));
         if (plan.problems.size() == problems) continue;
         plan.problems.back() += "; --set replaces a setting, and 'moldau rule' changes a rule";
         plan.topics.erase(topic.name);

@@ -78,8 +78,7 @@ Result<std::vector<std::string>> parse_setting_names(std::string_view text) {
     std::vector<std::string> names;
     while (!text.empty()) {
         const std::size_t comma = text.find(',');
-        if (const std::string_view name = trimmed(text.substr(0, comma)); !name.empty())
-            names.emplace_back(name);
+        if (const std::string_view name = trimmed(text.substr(0, comma)); !name.empty()) names.emplace_back(name);
         text.remove_prefix(comma == std::string_view::npos ? text.size() : comma + 1);
     }
     if (names.empty()) return fail(Errc::invalid, "it must not be empty");

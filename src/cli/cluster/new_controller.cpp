@@ -26,8 +26,8 @@ Outcome<NewController> read_new_controller(Environment& environment, const std::
                                   "machine and start the node, then add it",
                                   node.metadata_dir));
     if ((*meta)->node_id != node.node_id)
-        return failed(FailureKind::other, fmt::format("{} belongs to node {}, but {} has node.id={}",
-                                                      node.metadata_dir, (*meta)->node_id, config, node.node_id));
+        return failed(FailureKind::other, fmt::format("{} belongs to node {}, but {} has node.id={}", node.metadata_dir,
+                                                      (*meta)->node_id, config, node.node_id));
     return NewController{.cluster_id = (*meta)->cluster_id,
                          .node = node.node_id,
                          .directory_id = *(*meta)->directory_id,

@@ -86,7 +86,7 @@ Result<std::optional<Offset>> last_offset_at(const runtime::File& log, std::uint
 
 /// Compares the time index with the headers of the batches, which both ascend.
 Result<> check_entries(runtime::Disk& disk, const std::string& path, const Index& index,
-                     const std::vector<TimeEntry>& entries, DumpWriter& writer) {
+                       const std::vector<TimeEntry>& entries, DumpWriter& writer) {
     MOLDAU_TRY(log, BatchFile::open(disk, index.log_path, std::numeric_limits<std::uint64_t>::max()));
     Result<bool> has_batch = log.next();
     Timestamp before = no_timestamp;
@@ -115,7 +115,7 @@ Result<> check_entries(runtime::Disk& disk, const std::string& path, const Index
 }
 
 Result<> check_entries(runtime::Disk& disk, const std::string& path, const Index& index,
-                         const std::vector<OffsetEntry>& entries, DumpWriter& writer) {
+                       const std::vector<OffsetEntry>& entries, DumpWriter& writer) {
     MOLDAU_TRY(log, disk.open(index.log_path, runtime::OpenMode::read));
     for (const OffsetEntry& entry : entries) {
         MOLDAU_TRY(last, last_offset_at(*log, static_cast<std::uint32_t>(entry.position)));
@@ -127,7 +127,8 @@ Result<> check_entries(runtime::Disk& disk, const std::string& path, const Index
 }
 
 template <class Entry>
-Result<> dump_index(runtime::Disk& disk, const std::string& path, const LogDump& asked, DumpWriter& writer, Entry (*parse)(const std::uint8_t*, Offset)) {
+Result<> dump_index(runtime::Disk& disk, const std::string& path, const LogDump& asked, DumpWriter& writer,
+                    Entry (*parse)(const std::uint8_t*, Offset)) {
     constexpr bool is_of_times = std::is_same_v<Entry, TimeEntry>;
     constexpr std::size_t entry_bytes = is_of_times ? 12 : 8;
     MOLDAU_TRY(index, read_index(disk, path, is_of_times ? storage::suffix::time_index : storage::suffix::index));

@@ -43,7 +43,8 @@ class MoveWatch {
             if (is_done) deadline = context_.session.deadline();
             if (!is_done && (shard_.now() >= deadline || is_done.error().code == FailureKind::denied))
                 co_return failed(is_done.error().code, fmt::format("{}. {}", is_done.error().message, continuation));
-            if (!is_interrupted_) static_cast<void>(co_await interrupt_.wait(runtime::after(shard_.now(), polls.next())));
+            if (!is_interrupted_)
+                static_cast<void>(co_await interrupt_.wait(runtime::after(shard_.now(), polls.next())));
             if (is_interrupted_) co_return failed(FailureKind::other, fmt::format("interrupted. {}", continuation));
         }
     }

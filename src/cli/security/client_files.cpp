@@ -47,8 +47,7 @@ std::map<std::string, std::string> parse_scram_options(std::string_view text) {
             entry += character;
         } else {
             const std::size_t equals = std::min(entry.find('='), entry.size());
-            options[std::string(trimmed(entry.substr(0, equals)))] =
-                entry.substr(std::min(equals + 1, entry.size()));
+            options[std::string(trimmed(entry.substr(0, equals)))] = entry.substr(std::min(equals + 1, entry.size()));
             entry.clear();
         }
     }
@@ -168,8 +167,7 @@ std::string client_file(const std::vector<runtime::Endpoint>& bootstrap, metadat
     if (trusted_pem.empty()) return text;
     // The certificates are in the file itself, so that it works wherever it is copied to.
     text += "ssl.truststore.type=PEM\nssl.truststore.certificates=";
-    for (const char character : trimmed(trusted_pem))
-        text += character == '\n' ? " \\\n  " : std::string(1, character);
+    for (const char character : trimmed(trusted_pem)) text += character == '\n' ? " \\\n  " : std::string(1, character);
     return text + "\n";
 }
 

@@ -53,7 +53,8 @@ runtime::Task<Outcome<Fetched>> fetch_from_replica(Session& session, const Fetch
 
 runtime::Task<Outcome<Offset>> produce_to_leader(Session& session, const TopicPartition& partition, ByteView batch,
                                                  NodeId leader, runtime::Duration timeout) {
-    const auto request = protocol::produce_request_for(partition.topic, TopicId(), PartitionIndex(partition.partition), batch, timeout / std::chrono::milliseconds(1));
+    const auto request = protocol::produce_request_for(partition.topic, TopicId(), PartitionIndex(partition.partition),
+                                                       batch, timeout / std::chrono::milliseconds(1));
     CLI_CO_TRY(answer, co_await session.call(request, {.node = leader, .max_version = last_version_with_topic_names}));
     if (answer->responses.empty() || answer->responses.front().partition_responses.empty())
         co_return failed(FailureKind::other, "the broker's response names no partition");

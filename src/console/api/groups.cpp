@@ -141,7 +141,8 @@ Reply plan_group_reset(Call& call) {
     }
     const auto time =
         target.kind == client::ResetTarget::Kind::time ? std::optional(Timestamp(target.value)) : std::nullopt;
-    MOLDAU_CO_TRY(inputs, co_await client::fetch_reset_inputs(call.session, partitions, offsets, time, groups.outage()));
+    MOLDAU_CO_TRY(inputs,
+                  co_await client::fetch_reset_inputs(call.session, partitions, offsets, time, groups.outage()));
     if (target.kind == client::ResetTarget::Kind::shift)
         std::erase_if(inputs, [](const client::ResetInput& input) { return !input.committed; });
     MOLDAU_CO_TRY(steps, client::plan_reset(target, inputs));

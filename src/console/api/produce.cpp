@@ -86,7 +86,8 @@ Reply send_record(client::Session& session, Destination destination, const NewRe
         partition.partition =
             client::partition_of_key(bytes_of(*record.key), static_cast<std::int32_t>(indexes.size()));
     const Bytes batch = batch_of(record, session.shard().clock().wall_time());
-    MOLDAU_CO_TRY(offset, co_await client::produce_batch(session, partition, batch, {.timeout = std::chrono::seconds(8)}));
+    MOLDAU_CO_TRY(offset,
+                  co_await client::produce_batch(session, partition, batch, {.timeout = std::chrono::seconds(8)}));
     Json json;
     write_partition(json.begin_object(), partition).field("offset", offset_text(offset));
     co_return json_response(json.end_object());

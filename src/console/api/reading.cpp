@@ -63,7 +63,8 @@ Reply get_record(Call& call) {
     options.max_text_bytes = max_record_text_bytes;
     Viewer viewer(std::move(options), call.registry);
     Json json;
-    MOLDAU_CO_CHECK(co_await visit_record(call, viewer, [&](const auto& record) { json.json(viewer.line_of(record)); }));
+    MOLDAU_CO_CHECK(
+        co_await visit_record(call, viewer, [&](const auto& record) { json.json(viewer.line_of(record)); }));
     co_return json_response(json);
 }
 

@@ -165,7 +165,7 @@ Reply create_topic(Call& call) {
         topic.configs.push_back({setting.text("key"), setting.optional_text("value").value_or("")});
     MOLDAU_CO_CHECK(call.input.check());
     MOLDAU_CO_TRY(results,
-               co_await client::create_topics(call.session, std::vector{topic}, {.timeout = topic_request_timeout}));
+                  co_await client::create_topics(call.session, std::vector{topic}, {.timeout = topic_request_timeout}));
     for (const client::TopicResult& result : results)
         if (!result.is_done()) co_return std::unexpected(result.failure());
     co_await client::wait_until_known(call.session, std::vector{name});

@@ -72,7 +72,7 @@ class Search final : public Feed {
     Task<Outcome<std::map<std::int32_t, Offset>>> find_ends(const std::vector<std::int32_t>& indexes) {
         // In this order, only an open transaction can make the second end the lower one.
         MOLDAU_CO_TRY(watermarks,
-                   co_await client::list_offsets(session(), topic_, indexes, client::latest_offset, false, outage_));
+                      co_await client::list_offsets(session(), topic_, indexes, client::latest_offset, false, outage_));
         if (!read_committed_) co_return watermarks;
         MOLDAU_CO_TRY(ends, co_await offsets_at(indexes, client::latest_offset));
         for (const auto& [index, end] : ends) has_open_transaction_ |= end < watermarks[index];

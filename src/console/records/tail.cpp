@@ -22,7 +22,7 @@ class Tail final : public Feed {
         MOLDAU_CO_TRY(indexes, co_await client::find_partition_indexes(session(), topic_, partition_));
         client::Outage outage(session().shard());
         MOLDAU_CO_TRY(starts, co_await client::list_offsets(session(), topic_, indexes, client::latest_offset,
-                                                         read_committed_, outage));
+                                                            read_committed_, outage));
         const client::ConsumerOptions options{.topic = topic_,
                                               .read_committed = read_committed_,
                                               .max_bytes = tail_fetch_bytes,

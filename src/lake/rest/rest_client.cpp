@@ -106,7 +106,8 @@ Result<RestReply> RestClient::transmit(const RestCall& call, std::initializer_li
 }
 
 Result<std::string> RestClient::current_token(std::string_view rejected) {
-    return tokens_.get([this] { return connections_.host().wall_time(); }, [this] { return request_token(); }, rejected);
+    return tokens_.get([this] { return connections_.host().wall_time(); }, [this] { return request_token(); },
+                       rejected);
 }
 
 Result<RestClient::Token> RestClient::request_token() const {

@@ -410,7 +410,7 @@ class OffsetRound {
             return ErrorCode::none;
         };
         MOLDAU_CO_TRY(answer, co_await local_.coordinators.ask(group.id, request, error_of,
-                                                            {.max_version = last_offsets_by_name}));
+                                                               {.max_version = last_offsets_by_name}));
         const ErrorCode error = error_of(answer.message);
         if (error == ErrorCode::none || is_in_local_use(error)) co_return error == ErrorCode::none;
         co_return std::unexpected(client::failure_of(error, "committing its offsets here"));

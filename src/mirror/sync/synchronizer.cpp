@@ -73,7 +73,8 @@ Task<Outcome<client::RecordProgress>> Synchronizer::compare_records(std::vector<
             co_return client::failed(client::FailureKind::other, "other comparisons of records are running");
         MOLDAU_CO_TRY(source, co_await sessions_.open_source(mirror_, settings_));
         check = std::make_unique<RecordCheck>(std::move(source), sessions_.local(local_transport_));
-        MOLDAU_CO_CHECK(co_await check->begin(node_.view(shard_).image, settings_.source_cluster_id, std::move(topics)));
+        MOLDAU_CO_CHECK(
+            co_await check->begin(node_.view(shard_).image, settings_.source_cluster_id, std::move(topics)));
         id = ++last_record_check_;
     }
     const Outcome<> worked = co_await check->work(shard_.now() + record_check_step);

@@ -14,8 +14,7 @@ runtime::Task<Result<ProducerId>> ProducerIdAllocator::next(const metadata::Imag
 runtime::Task<Result<ProducerId>> ProducerIdAllocator::take_next() {
     const auto deadline = runtime::after(shard_.now(), ActiveController::default_patience);
     while (true) {
-        while (next_ == end_)
-            MOLDAU_CO_CHECK(co_await allocate_block(deadline));
+        while (next_ == end_) MOLDAU_CO_CHECK(co_await allocate_block(deadline));
         const ProducerId id = next_;
         ++next_;
         if (!partitions_.is_taken(id)) co_return id;

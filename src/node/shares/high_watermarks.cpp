@@ -24,7 +24,7 @@ HighWatermarks read_watermarks(std::vector<LocalPartition> partitions) {
 }  // namespace
 
 Task<LeaderOffsets> ask_for_watermarks(BrokerLinks& links, NodeId leader, PartitionsByTopic partitions,
-                                        runtime::TimePoint deadline) {
+                                       runtime::TimePoint deadline) {
     constexpr Timestamp latest{-1};
     protocol::ListOffsetsRequest request;
     request.replica_id = no_node;  // as a consumer, because a follower gets the log end

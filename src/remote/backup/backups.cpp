@@ -38,8 +38,8 @@ bool backs_up_records(const node::Node& node, const metadata::Image& image) {
     return false;
 }
 
-Backups::Backups(runtime::Shard& shard, const node::Node& node, const Feed& feed, Bucket& bucket, runtime::Transport& local,
-                 runtime::Duration interval)
+Backups::Backups(runtime::Shard& shard, const node::Node& node, const Feed& feed, Bucket& bucket,
+                 runtime::Transport& local, runtime::Duration interval)
     : shard_(shard),
       node_(node),
       feed_(feed),
@@ -119,12 +119,13 @@ Task<backup::RoundReport> Backups::run_round(TopicId owner) {
         for (const auto& [name, topic] : node_.view(shard_).image->topics_by_name) names.insert(name);
         return names;
     };
-    return writer_->run_round({.list_topics = list_topics,
-                               .rule_of = [this](const std::string& topic) { return rule_of(topic); },
-                               .deleted_segments = [this] { return deleted_segments(); },
-                               .is_still_writer = [this, owner] { return !scheduler_.is_stopped() && find_owner() == owner; },
-                               .delete_delay_ms = delay_ms,
-                               .time_for_packs = time_for_packs(interval_)});
+    return writer_->run_round(
+        {.list_topics = list_topics,
+         .rule_of = [this](const std::string& topic) { return rule_of(topic); },
+         .deleted_segments = [this] { return deleted_segments(); },
+         .is_still_writer = [this, owner] { return !scheduler_.is_stopped() && find_owner() == owner; },
+         .delete_delay_ms = delay_ms,
+         .time_for_packs = time_for_packs(interval_)});
 }
 
 backup::TopicRule Backups::rule_of(const std::string& topic) const {

@@ -74,7 +74,8 @@ Task<void> Remover::run() {
             std::exchange(problem, outcome.error().message) != outcome.error().message)
             log::warn("the objects of deleted segments stay for now: {}", problem);
         const runtime::Duration pause = backoff.next(interval_);
-        for (int round = finds_nothing() ? rounds_after_finding_nothing : 1; round > 0 && !scheduler_.is_stopped(); --round)
+        for (int round = finds_nothing() ? rounds_after_finding_nothing : 1; round > 0 && !scheduler_.is_stopped();
+             --round)
             co_await scheduler_.wait(runtime::after(shard_.now(), pause));
     }
 }

@@ -106,7 +106,8 @@ const Downloads::PieceEntry* Downloads::piece_ahead(const SegmentPtr& segment, c
     }
     const tiering::ObjectPart part = plan_piece(key, index, wanted_bytes);
     const bool is_throttled = bucket_.traffic().downloads.wait_time(shard_.now()) > runtime::Duration();
-    if (scheduler_.is_stopped() || !queue_.empty() || is_throttled || !make_room(weight_of(part.size_bytes), false)) return nullptr;
+    if (scheduler_.is_stopped() || !queue_.empty() || is_throttled || !make_room(weight_of(part.size_bytes), false))
+        return nullptr;
     PieceEntry& entry = pieces_[key] = {.segment = segment, .part = part};
     begin_download(key, entry);
     start_upkeep();

@@ -124,7 +124,9 @@ class ConsumerGroup final : public ManagedGroup {
     const Members& members() const { return members_; }
     /// Null if there is none.
     const ConsumerMember* find(std::string_view member_id) const { return find_value(members_, member_id); }
-    const std::string* find_static(std::string_view instance_id) const { return find_value(static_members_, instance_id); }
+    const std::string* find_static(std::string_view instance_id) const {
+        return find_value(static_members_, instance_id);
+    }
     bool is_empty() const override { return members_.empty(); }
     /// Whether any member has the partition, or still has to give it up.
     bool is_held(const TopicId& topic, PartitionIndex index) const { return holders_.contains({topic, index}); }

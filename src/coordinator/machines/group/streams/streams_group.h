@@ -136,7 +136,9 @@ class StreamsGroup final : public ManagedGroup {
     const Members& members() const { return members_; }
     /// Both return null if there is no such member.
     const StreamsMember* find(std::string_view member_id) const { return find_value(members_, member_id); }
-    const std::string* find_static(std::string_view instance_id) const { return find_value(static_members_, instance_id); }
+    const std::string* find_static(std::string_view instance_id) const {
+        return find_value(static_members_, instance_id);
+    }
     std::span<const Holder> holders_of(std::string_view subtopology, PartitionIndex partition) const;
 
     SoftState& soft() { return soft_; }
