@@ -49,15 +49,4 @@ const std::string* Image::find_config(const ConfigResource& resource, std::strin
     return found == nullptr ? nullptr : found->find(key);
 }
 
-bool same_content(const Image& a, const Image& b) {
-    const auto same_topic = [](const auto& x, const auto& y) {
-        return x.first == y.first && (x.second == y.second || *x.second == *y.second);
-    };
-    return a.features == b.features && a.brokers == b.brokers && a.controllers == b.controllers &&
-           a.topics_by_id.size() == b.topics_by_id.size() &&
-           std::equal(a.topics_by_id.begin(), a.topics_by_id.end(), b.topics_by_id.begin(), same_topic) &&
-           a.configs == b.configs && a.next_producer_id == b.next_producer_id && a.client_quotas == b.client_quotas &&
-           a.acls == b.acls && a.scram_credentials == b.scram_credentials && a.delegation_tokens == b.delegation_tokens;
-}
-
 }  // namespace moldau::metadata

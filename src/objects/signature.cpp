@@ -16,9 +16,7 @@ namespace {
 using security::Digest;
 
 std::string hexadecimal(std::string_view bytes) {
-    std::string text;
-    for (const char byte : bytes) text += fmt::format("{:02x}", static_cast<unsigned char>(byte));
-    return text;
+    return fmt::format("{:02x}", fmt::join(bytes_of(bytes), ""));
 }
 
 /// Unlike percent_encoded(), it leaves "." and ".." alone.

@@ -10,6 +10,7 @@
 #include <moldau/storage/journal_bytes.h>
 #include <moldau/storage/journal_format.h>
 
+#include "../support/same_content.h"
 #include "tiered/store.h"
 
 namespace moldau::sim {

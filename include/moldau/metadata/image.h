@@ -146,7 +146,4 @@ struct Image {
     const std::string* find_config(const ConfigResource& resource, std::string_view key) const;
 };
 
-/// Whether both say the same, whichever part of the log they stand for.
-bool same_content(const Image& a, const Image& b);
-
 }  // namespace moldau::metadata

@@ -173,7 +173,9 @@ Task<Result<>> TieredLog::settle_attempts() {
         Result<bool> stays = true;
         if (!recorded) stays = co_await runtime::call_on(tools_.shard, tools_.first, is_retained);
         if (!stays) co_return std::unexpected(stays.error());
-        if (!*stays) MOLDAU_CO_CHECK(co_await tools_.bucket.remove(tools_.shard, *each->segment));
+        if (!*stays)
+            if (Result<> removed = co_await tools_.bucket.remove(tools_.shard, *each->segment); !removed)
+                co_return removed;
         each = attempts_.erase(each);
     }
     co_return Result<>();

@@ -5,6 +5,7 @@
 #include <moldau/protocol/writer.h>
 
 #include "cluster.h"
+#include "support/same_content.h"
 
 namespace moldau::controller {
 namespace {

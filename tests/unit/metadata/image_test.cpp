@@ -6,6 +6,8 @@
 #include <moldau/metadata/image_writer.h>
 #include <moldau/protocol/writer.h>
 
+#include "support/same_content.h"
+
 namespace moldau::metadata {
 namespace {
 
