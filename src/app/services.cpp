@@ -65,14 +65,11 @@ registry::Brokers Services::own_brokers() const {
     return {background::own_endpoint(options_.node), options_.node.broker_credentials};
 }
 
-Endpoint Services::advertised(const std::string& listener) const {
+service::KafkaListener Services::describe(const std::string& listener) const {
     const auto found = std::ranges::find(options_.listeners.all, listener, &ListenerOptions::name);
     MOLDAU_ASSERT(found != options_.listeners.all.end());
-    return {found->advertised.host, static_cast<std::uint16_t>(found->advertised.port)};
-}
-
-service::KafkaListener Services::describe(const std::string& listener) const {
-    service::KafkaListener described{listener, advertised(listener), security_.anonymous_tls_of(listener)};
+    const Endpoint advertised{found->advertised.host, found->advertised.port};
+    service::KafkaListener described{listener, advertised, security_.anonymous_tls_of(listener)};
     if (const security::ListenerSecurity* settings = security_.for_services().settings.find(listener))
         for (const auto& [name, mechanism] : settings->mechanisms) described.mechanisms.push_back(name);
     return described;

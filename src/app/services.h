@@ -39,7 +39,6 @@ class Services {
 
     runtime::Task<Result<>> start(const Kind& kind, const ServiceOptions& options, Make make);
     registry::Brokers own_brokers() const;
-    runtime::Endpoint advertised(const std::string& listener) const;
     service::KafkaListener describe(const std::string& listener) const;
 
     const BrokerOptions& options_;

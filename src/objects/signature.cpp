@@ -3,6 +3,7 @@
 #include <memory>
 
 #include <fmt/chrono.h>
+#include <fmt/ranges.h>
 #include <openssl/evp.h>
 
 #include <moldau/base/base64.h>

@@ -23,7 +23,7 @@ def is_strict():
 
 
 def find_reasons(output, is_skipped=False):
-    """Returns the reasons of the skips in the output of unittest, GoogleTest or a script. `is_skipped`: there is one."""
+    """Returns the reasons of the skips in the output of unittest, GoogleTest or a script; one if `is_skipped`."""
     reasons = [reason for _, reason in re.findall(r"(?m)\bskipped (['\"])(.*)\1$", output)]
     counted = sum(int(count) for count in re.findall(r"(?m)^(?:OK|FAILED) \(.*\bskipped=(\d+)", output))
     if counted > len(reasons):
@@ -63,7 +63,7 @@ def check_report(path):
 
 def run(name, command):
     lines = []
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace") as test:
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace") as test:
         for line in test.stdout:
             print(line, end="", flush=True)
             lines.append(line)

@@ -57,7 +57,7 @@ def main(arguments, parts=PARTS, root=ROOT):
     parser = argparse.ArgumentParser(
         "./dev release", description=__doc__, epilog=f"parts:\n{listing}", formatter_class=argparse.RawTextHelpFormatter
     )
-    parser.add_argument("--status", action="store_true", help="run nothing; say which parts have passed on which commit")
+    parser.add_argument("--status", action="store_true", help="only say which parts have passed on which commit")
     parser.add_argument("names", nargs="*", metavar="part", help="run only these, also if they have passed")
     chosen = parser.parse_args(arguments)
     if unknown := set(chosen.names) - set(names):
