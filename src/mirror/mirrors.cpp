@@ -24,10 +24,6 @@ bool fetches(MirrorState state) {
     return state == MirrorState::mirroring || state == MirrorState::restoring;
 }
 
-std::int64_t ms_of(runtime::Duration duration) {
-    return duration / std::chrono::milliseconds(1);
-}
-
 ErrorCode error_code_of(client::FailureKind kind) {
     if (kind == client::FailureKind::invalid) return ErrorCode::invalid_config;
     if (kind == client::FailureKind::denied) return ErrorCode::sasl_authentication_failed;
@@ -85,7 +81,7 @@ class ShardMirrors {
             partition.phase = static_cast<std::int8_t>(copy->phase);
             partition.source_end = copy->lag.source_end();
             partition.common_end = copy->common_end;
-            partition.lag_ms = ms_of(copy->lag.at(sessions.shard().now()));
+            partition.lag_ms = copy->lag.at(sessions.shard().now()) / std::chrono::milliseconds(1);
             partition.has_caught_up = copy->lag.has_caught_up();
             partition.problem = protocol::error_text(copy->problem);
         }
@@ -278,7 +274,7 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
         for (const auto& [key, value] : metadata::stored_mirror_settings(image, name))
             report.settings.push_back({key, value});
         if (synchronizer == nullptr) return report;
-        report.round_age_ms = ms_of(synchronizer->age());
+        report.round_age_ms = synchronizer->age() / std::chrono::milliseconds(1);
         report.compares_logs = true;
         std::size_t of_groups = 0;
         for (const auto& [kind, subject, message] : synchronizer->problems())
