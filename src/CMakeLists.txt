@@ -16,7 +16,8 @@ foreach(header IN ITEMS std asio node client)
   moldau_precompile(moldau_cold_pch ${header} -O0)
 endforeach()
 
+# Ninja starts units in this order. Those of cli are long, and must not be the last ones, while other cores idle.
 foreach(module IN ITEMS base parquet schema iceberg protocol metrics runtime http storage raft config security tls objects lake tiering metadata telemetry controller replication share coordinator
-        net service node monitor api posix client declared backup background mirror remote balance registry validation tables broker console cli app)
+        net service node monitor api posix client declared backup cli background mirror remote balance registry validation tables broker console app)
   add_subdirectory(${module})
 endforeach()

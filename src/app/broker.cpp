@@ -304,7 +304,7 @@ int run_broker(BrokerOptions options, std::unique_ptr<runtime::Disk> disk) {
         return static_cast<int>(cli::ExitCode::usage);
     }
     return std::make_unique<Process>(std::move(options), std::move(disk), std::move(*security), std::move(tiered),
-                                    std::move(*tables))
+                                     std::move(*tables))
         ->run();
 }
 

@@ -60,7 +60,8 @@ Result<> check_quorum(const Properties& properties, const Roles& roles) {
     const std::string listener = controller_listener(properties);
     const std::string value = property_of(properties, "controller.quorum.voters");
     MOLDAU_TRY(voters, parse_quorum_voters(value, listener));
-    MOLDAU_TRY(servers, parse_bootstrap_servers(property_of(properties, "controller.quorum.bootstrap.servers"), listener));
+    MOLDAU_TRY(servers,
+               parse_bootstrap_servers(property_of(properties, "controller.quorum.bootstrap.servers"), listener));
     const auto self = static_cast<std::int32_t>(parse_integer(property_of(properties, "node.id")));
     const bool votes = voters.contains(NodeId(self));
     if (roles.controller && !voters.empty() && !votes)
@@ -187,8 +188,8 @@ Result<Supported> check_supported(const Properties& properties) {
     supported.controller_listener = controller_listener(properties);
     supported.static_voters =
         *parse_quorum_voters(property_of(properties, "controller.quorum.voters"), supported.controller_listener);
-    supported.bootstrap_servers = *parse_bootstrap_servers(property_of(properties, "controller.quorum.bootstrap.servers"),
-                                                           supported.controller_listener);
+    supported.bootstrap_servers = *parse_bootstrap_servers(
+        property_of(properties, "controller.quorum.bootstrap.servers"), supported.controller_listener);
     if (roles.broker)
         supported.inter_broker_listener = *inter_broker_listener(properties, *parse_listeners(properties));
     return supported;

@@ -77,7 +77,8 @@ class GroupClient {
  private:
     /// Asks for a group of the kind that `Request` describes. `nullopt` if there is none. `name` is for messages.
     template <class Request>
-    runtime::Task<Outcome<std::optional<GroupInfo>>> describe_by(std::string group, std::string name, GroupInfo (*convert)(const typename Request::Response::DescribedGroup&)) {
+    runtime::Task<Outcome<std::optional<GroupInfo>>> describe_by(
+        std::string group, std::string name, GroupInfo (*convert)(const typename Request::Response::DescribedGroup&)) {
         using enum protocol::ErrorCode;
         if (!session_.offers(Request::api_key)) co_return std::nullopt;
         Request request;

@@ -2,7 +2,6 @@
 // The tiered storage of a broker (ADR 0020): it follows the catalogue of remote segments, and gives each tiered replica
 // a task that copies, releases and deletes. It also writes the backups. Owned by the broker; on the first shard.
 
-#include <functional>
 #include <memory>
 #include <string>
 

@@ -94,7 +94,8 @@ DirectoriesReport report_on(const std::vector<LogDirectory>& directories, NodeId
         for (const char* key : {"cluster.id", "node.id"}) {
             if (property_of(*directory.meta, key, "") == property_of(*first, key, "")) continue;
             problems.push_back(fmt::format("{} has {}={}, but other directories have {}", directory.path, key,
-                                           property_of(*directory.meta, key, "(none)"), property_of(*first, key, "(none)")));
+                                           property_of(*directory.meta, key, "(none)"),
+                                           property_of(*first, key, "(none)")));
         }
     }
     DirectoriesReport report{section("Found log directory", "Found log directories", found), !problems.empty()};

@@ -109,9 +109,11 @@ Task<Outcome<GroupInfo>> GroupClient::describe(std::string group) {
     if (error == ErrorCode::none && answer->groups.front().group_state == "Dead") error = ErrorCode::group_id_not_found;
     GroupInfo info;
     if (error == ErrorCode::group_id_not_found) {
-        CLI_CO_TRY(consumers, co_await describe_by<protocol::ConsumerGroupDescribeRequest>(group, in_quotes(group), info_of));
+        CLI_CO_TRY(consumers,
+                   co_await describe_by<protocol::ConsumerGroupDescribeRequest>(group, in_quotes(group), info_of));
         if (!consumers) {
-            CLI_CO_TRY(streams, co_await describe_by<protocol::StreamsGroupDescribeRequest>(group, in_quotes(group), info_of));
+            CLI_CO_TRY(streams,
+                       co_await describe_by<protocol::StreamsGroupDescribeRequest>(group, in_quotes(group), info_of));
             consumers = std::move(streams);
         }
         if (!consumers) {

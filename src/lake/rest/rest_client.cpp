@@ -33,10 +33,12 @@ void summarize(RestReply& reply, std::initializer_list<std::string_view> secrets
 Result<RestReply> RestClient::send(const RestCall& call) {
     if (!settings_.signing_name.empty()) return send_signed(call);
     if (settings_.credential.empty()) return send_with_token(call, settings_.token);
-    MOLDAU_TRY(token, current_token(""));
+    const auto now = [this] { return connections_.host().wall_time(); };
+    const auto obtain = [this] { return request_token(); };
+    MOLDAU_TRY(token, tokens_.get(now, obtain));
     MOLDAU_TRY(reply, send_with_token(call, token));
     if (!reply.rejects_login()) return reply;
-    MOLDAU_TRY(fresh_token, current_token(token));
+    MOLDAU_TRY(fresh_token, tokens_.get(now, obtain, token));
     return send_with_token(call, fresh_token);
 }
 
@@ -103,11 +105,6 @@ Result<RestReply> RestClient::transmit(const RestCall& call, std::initializer_li
     if (parsed && parsed->is_object()) reply.body = std::move(*parsed);
     summarize(reply, secrets);
     return reply;
-}
-
-Result<std::string> RestClient::current_token(std::string_view rejected) {
-    return tokens_.get([this] { return connections_.host().wall_time(); }, [this] { return request_token(); },
-                       rejected);
 }
 
 Result<RestClient::Token> RestClient::request_token() const {

@@ -50,8 +50,7 @@ class RestClient {
     Result<RestReply> send_with_token(RestCall call, const std::string& token);
     /// Hides `secrets` in the summary.
     Result<RestReply> transmit(const RestCall& call, std::initializer_list<std::string_view> secrets) const;
-    /// Renews the token after half its lifetime, or if it equals `rejected`. If that fails, a valid one serves on.
-    Result<std::string> current_token(std::string_view rejected);
+    /// The token is due after half its lifetime.
     Result<Token> request_token() const;
 
     Connections& connections_;

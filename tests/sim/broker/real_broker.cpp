@@ -127,13 +127,14 @@ class RealBroker final : public BrokerProcess, broker::Host {
         broker::Options options{.node = node_options_of(start),
                                 .mirrors = {.round_interval = std::chrono::seconds(1)},
                                 .has_balancer = start.settings.contains("moldau.balance.enable"),
-.abandons_hung_stops = false};
+                                .abandons_hung_stops = false};
         for (const metadata::Endpoint& each : options.node.controller_endpoints)
             options.listeners.push_back({each.name, {each.host, each.port}, true});
         for (const metadata::Endpoint& each : options.node.advertised)
             options.listeners.push_back({each.name, {each.host, each.port}});
         const metadata::Image no_image;
-        options.server.max_connections = metadata::ConfigView(no_image, start.id, start.settings).broker().max_connections;
+        options.server.max_connections =
+            metadata::ConfigView(no_image, start.id, start.settings).broker().max_connections;
         options.controller_server = options.server;
         if (StoreAccess* store = start.store.get())
             options.remote.emplace(*store, "", *store, *store, piece_bytes, start.max_pack_bytes);

@@ -88,8 +88,7 @@ struct Group {
 
     const StoredMember* stored_member(std::string_view member_id) const {
         if (!stored) return nullptr;
-        const auto found = stored->members.find(member_id);
-        return found == stored->members.end() ? nullptr : &found->second;
+        return find_value(stored->members, member_id);
     }
 };
 

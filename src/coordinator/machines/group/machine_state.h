@@ -28,8 +28,7 @@ struct GroupMachine::State {
 
     Turn turn(const Context& context, GroupOutput& out) { return {options, timers, context, out}; }
     Group* find(std::string_view id) {
-        const auto found = groups.find(id);
-        return found == groups.end() ? nullptr : &found->second;
+        return find_value(groups, id);
     }
     Group& find_or_add(std::string_view id) {
         return groups.try_emplace(std::string(id), Group{.id = std::string(id)}).first->second;

@@ -71,8 +71,7 @@ bool is_of_another(const CommittedOffset& committed, const TopicId& asked) {
 
 const OffsetsOfTopic* find_topic(const Group* group, std::string_view topic) {
     if (group == nullptr) return nullptr;
-    const auto found = group->offsets.find(topic);
-    return found == group->offsets.end() ? nullptr : &found->second;
+    return find_value(group->offsets, topic);
 }
 
 const CommittedOffset* find_offset(const OffsetsOfTopic* offsets, PartitionIndex index) {

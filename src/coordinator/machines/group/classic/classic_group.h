@@ -114,7 +114,9 @@ class ClassicGroup final : public GroupKind {
     /// Null when there is none.
     Member* find(std::string_view member_id) { return find_value(members_, member_id); }
     const Member* find(std::string_view member_id) const { return find_value(members_, member_id); }
-    const std::string* find_static(std::string_view instance_id) const { return find_value(static_members_, instance_id); }
+    const std::string* find_static(std::string_view instance_id) const {
+        return find_value(static_members_, instance_id);
+    }
     /// none, UNKNOWN_MEMBER_ID, or FENCED_INSTANCE_ID where the instance has another member id.
     protocol::ErrorCode check_member(std::string_view member_id,
                                      const std::optional<protocol::Text>& instance_id) const;
