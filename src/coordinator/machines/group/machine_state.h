@@ -27,9 +27,7 @@ struct GroupMachine::State {
     std::string next_to_expire{};  ///< where the search for expired offsets goes on; empty: from the first
 
     Turn turn(const Context& context, GroupOutput& out) { return {options, timers, context, out}; }
-    Group* find(std::string_view id) {
-        return find_value(groups, id);
-    }
+    Group* find(std::string_view id) { return find_value(groups, id); }
     Group& find_or_add(std::string_view id) {
         return groups.try_emplace(std::string(id), Group{.id = std::string(id)}).first->second;
     }
