@@ -12,7 +12,7 @@ import unittest
 from unittest import mock
 
 import release
-from schedule import Kind, Part
+from schedule import Kind, Part, Runner
 
 
 def part(name, kind=Kind.COMPUTES, command="true"):
@@ -98,9 +98,10 @@ class ReleaseTest(unittest.TestCase):
         ]
         self.assertEqual(self.release(parts)[0], 0)
 
-    def test_interruption_ends_the_running_part_and_keeps_earlier_results(self):
+    @mock.patch.object(Runner, "cleanup_timeout_s", 0.2)
+    def test_interruption_ends_even_a_stubborn_part_and_keeps_earlier_results(self):
         self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
-        hangs = f"test -e build/fixed || {{ kill -INT {os.getpid()}; sleep 600; }}"
+        hangs = f"test -e build/fixed || {{ trap '' TERM; kill -INT {os.getpid()}; sleep 600; }}"
         parts = [part("first"), part("hangs", Kind.QUIET, hangs), part("last", Kind.QUIET)]
         self.assertEqual(self.release(parts), (1, ["first", "hangs"]))
         (self.root / "build/fixed").touch()

@@ -1,6 +1,7 @@
 """Runs the parts of a release on all cores, and remembers on which commit each has passed."""
 
 import concurrent.futures
+import contextlib
 import dataclasses
 import enum
 import json
@@ -75,6 +76,8 @@ class Ledger:
 
 
 class Runner:
+    cleanup_timeout_s = 30  # of an interrupted part, which is then killed
+
     def __init__(self, ledger, cores, environment):
         self._environment = environment
         self._ledger = ledger
@@ -91,6 +94,9 @@ class Runner:
             pools = {kind: concurrent.futures.ThreadPoolExecutor(count) for kind, count in at_once.items()}
             try:
                 runs = [pools[part.kind].submit(self._run_part, part) for part in parts if part.kind in pools]
+                # Python misses a signal that arrives just before a wait without a timeout.
+                while concurrent.futures.wait(runs, timeout=1).not_done:
+                    pass
                 has_passed = [run.result() for run in runs].count(False) == 0
             except KeyboardInterrupt:
                 self._interrupt()
@@ -104,9 +110,15 @@ class Runner:
     def _interrupt(self):
         with self._lock:
             self._is_interrupted = True
-            for process in self._running:
-                if process.poll() is None:
-                    os.killpg(process.pid, signal.SIGTERM)
+            running = list(self._running)
+        for number in (signal.SIGTERM, signal.SIGKILL):
+            for process in running:
+                with contextlib.suppress(ProcessLookupError):
+                    if process.poll() is None:
+                        os.killpg(process.pid, number)
+            for process in running:
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    process.wait(self.cleanup_timeout_s)
 
     def _run_part(self, part):
         command = ["nice", "-n", "10" if part.kind is Kind.COMPUTES else "0", "bash", "-ec", part.command]
