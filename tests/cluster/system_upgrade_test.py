@@ -102,7 +102,9 @@ class MirrorTest(unittest.TestCase):
         a, b = Site(source.address), Site(cluster.bootstrap)
         a.run("topic", "create", "t", "--config", "cleanup.policy=compact")
         b.run("mirror", "create", "dr", "--source", a.bootstrap, "--topics", "t", "--execute")
-        self.assertIn("older release", b.attempt("mirror", "verify", "dr").stdout)
+        version = moldau_broker.run("version", executable=BEFORE).stdout.split()[1]
+        compares_records = tuple(map(int, version.split("."))) >= (0, 4)
+        self.assertEqual("older release" not in b.attempt("mirror", "verify", "dr").stdout, compares_records)
         for node in cluster.nodes:
             node.stop()
             node.program = MoldauProgram()
