@@ -30,7 +30,16 @@ bool AclIndex::Entry::applies_to(const Access& access) const {
     return hosts && address && hosts->contains(*address);
 }
 
+void AclIndex::count_grant(const Acl& acl, int change) {
+    if (acl.permission != AclPermission::allow) return;
+    Grant grant{acl.principal, acl.resource, acl.operation, acl.pattern, acl.name};
+    const int* before = grants_.find(grant);
+    const int count = change + (before == nullptr ? 0 : *before);
+    count > 0 ? grants_.set(std::move(grant), count) : grants_.erase(grant);
+}
+
 void AclIndex::add(const Uuid& id, Acl acl) {
+    count_grant(acl, 1);
     Key<std::string> key{acl.resource, acl.pattern, acl.name};
     const ByPrincipal* known = resources_.find(key);
     ByPrincipal principals = known == nullptr ? ByPrincipal() : *known;
@@ -49,7 +58,7 @@ void AclIndex::remove(const Uuid& id, const Acl& acl) {
     if (known == nullptr || !known->contains(acl.principal)) return;
     ByPrincipal principals = *known;
     std::vector<Entry> entries = *principals.find(acl.principal);
-    std::erase_if(entries, [&id](const Entry& entry) { return entry.id == id; });
+    if (std::erase_if(entries, [&id](const Entry& entry) { return entry.id == id; }) > 0) count_grant(acl, -1);
     if (entries.empty()) {
         principals.erase(acl.principal);
     } else {
@@ -149,11 +158,27 @@ bool AclIndex::is_overruled(const Acl& allow, Access access) const {
 }
 
 bool AclIndex::allows_any(const Access& access) const {
-    return std::ranges::any_of(resources_, [&](const auto& resource) {
-        AclVerdict verdict;
-        if (resource.first.resource == access.resource) consider(&resource.second, access, verdict);
-        return verdict.is_allowed(false) && !is_overruled(*verdict.acl, access);
-    });
+    const auto is_granted_to = [&](std::string_view principal) {
+        auto each = grants_.lower_bound(Grant(principal, access.resource, AclOperation(), AclPattern(), ""));
+        while (each != grants_.end()) {
+            const auto& [owner, resource, operation, pattern, name] = each->first;
+            if (owner != principal || resource != access.resource) return false;
+            if (operation != AclOperation::all && operation != access.operation &&
+                !grants(operation, access.operation)) {
+                const auto next = static_cast<AclOperation>(std::to_underlying(operation) + 1);
+                each = next > operation ? grants_.lower_bound(Grant(principal, resource, next, AclPattern(), ""))
+                                        : grants_.end();
+                continue;
+            }
+            AclVerdict verdict;
+            consider(resources_.find(KeyView{resource, pattern, name}), access, verdict);
+            if (verdict.is_allowed(false) && !is_overruled(*verdict.acl, access)) return true;
+            ++each;
+        }
+        return false;
+    };
+    return is_granted_to(access.principal) || is_granted_to(every_principal) ||
+           std::ranges::any_of(access.groups, is_granted_to);
 }
 
 }  // namespace moldau::metadata

@@ -1,5 +1,6 @@
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/image_builder.h>
+#include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/record.h>
 #include <moldau/protocol/writer.h>
 
@@ -36,6 +37,29 @@ Partition partition_of(const PartitionRecord& record) {
 
 constexpr NodeId leader_unchanged{-2};
 
+void apply_change(const PartitionChangeRecord& record, Partition& partition) {
+    if (record.isr) partition.isr = *record.isr;
+    if (record.replicas) partition.replicas = *record.replicas;
+    if (record.directories) partition.directories = *record.directories;
+    partition.directories.resize(partition.replicas.size(), migrating_directory);
+    if (record.removing_replicas) partition.removing_replicas = *record.removing_replicas;
+    if (record.adding_replicas) partition.adding_replicas = *record.adding_replicas;
+    if (record.eligible_leader_replicas) partition.elr = *record.eligible_leader_replicas;
+    if (record.last_known_elr) partition.last_known_elr = *record.last_known_elr;
+    if (record.leader_recovery_state >= 0) {
+        partition.leader_recovery_state = static_cast<LeaderRecoveryState>(record.leader_recovery_state);
+    }
+    if (record.leader != leader_unchanged) {
+        partition.leader = record.leader;
+        partition.leader_epoch = partition.leader_epoch + 1;
+    }
+    ++partition.partition_epoch;
+}
+
+std::string similar_name_entry(const std::string& topic) {
+    return collision_key(topic) + ' ' + topic;
+}
+
 void remove_acl(Image& image, const Uuid& id) {
     if (const auto record = find_raw<AccessControlEntryRecord>(image.acls, raw_key(id)))
         image.acl_index.remove(id, to_acl(*record, record->pattern_type));
@@ -49,16 +73,25 @@ bool Delta::empty() const {
            !client_quotas && !acls && !scram_credentials && !delegation_tokens;
 }
 
-Delta::TopicChange& ImageBuilder::touch(const TopicId& id) {
+void ImageBuilder::touch(const TopicId& id, std::optional<PartitionIndex> partition) {
+    if (ignores_delta_) return;
     const auto [entry, is_new] = delta_.topics.try_emplace(id);
     if (is_new) entry->second.before = image_.find_topic(id);
-    return entry->second;
+    if (partition) entry->second.partitions.insert(entry->second.partitions.end(), *partition);
 }
 
-void ImageBuilder::put_topic(TopicPtr topic) {
-    image_.topics_by_name.set(topic->name, topic);
-    const TopicId id = topic->id;
-    image_.topics_by_id.set(id, std::move(topic));
+void ImageBuilder::ignore_delta() {
+    ignores_delta_ = true;
+    delta_ = delta_before_transaction_ = {};
+}
+
+void ImageBuilder::change_topic(const TopicId& id, auto change) {
+    image_.topics_by_id.update(id, [&](TopicPtr& by_id) {
+        image_.topics_by_name.update(by_id->name, [&](TopicPtr& by_name) {
+            if (!is_unshared(by_id, 2)) by_id = by_name = std::make_shared<Topic>(*by_id);
+            change(const_cast<Topic&>(*by_id));  // no topic is created const
+        });
+    });
 }
 
 Result<> ImageBuilder::change_broker(NodeId id, BrokerEpoch epoch, auto change) {
@@ -135,54 +168,35 @@ Result<> ImageBuilder::apply(const TopicRecord& record) {
             fmt::format("topic {} of id {} is created but is there already", record.name, record.topic_id));
     }
     touch(record.topic_id);
-    put_topic(std::make_shared<const Topic>(Topic{record.name.str(), record.topic_id, {}}));
+    const TopicPtr topic = std::make_shared<Topic>(Topic{record.name.str(), record.topic_id, {}});
+    image_.topics_by_name.set(topic->name, topic);
+    image_.topics_by_id.set(topic->id, topic);
+    if (has_collision_characters(topic->name)) image_.similar_names.set(similar_name_entry(topic->name), true);
     return {};
 }
 
 template <>
 Result<> ImageBuilder::apply(const PartitionRecord& record) {
-    const TopicPtr topic = image_.find_topic(record.topic_id);
-    if (topic == nullptr) {
+    if (!image_.topics_by_id.contains(record.topic_id)) {
         return contradiction(
             fmt::format("partition {} belongs to the unknown topic id {}", record.partition_id, record.topic_id));
     }
-    touch(record.topic_id).partitions.insert(record.partition_id);
-    auto changed = std::make_shared<Topic>(*topic);
-    changed->partitions.set(record.partition_id, partition_of(record));
-    put_topic(std::move(changed));
+    touch(record.topic_id, record.partition_id);
+    change_topic(record.topic_id,
+                 [&](Topic& topic) { topic.partitions.set(record.partition_id, partition_of(record)); });
     return {};
 }
 
 template <>
 Result<> ImageBuilder::apply(const PartitionChangeRecord& record) {
-    const TopicPtr topic = image_.find_topic(record.topic_id);
-    const Partition* found = topic == nullptr ? nullptr : topic->partitions.find(record.partition_id);
-    if (found == nullptr) {
+    if (image_.find_partition(record.topic_id, record.partition_id) == nullptr) {
         return contradiction(
             fmt::format("partition {} of topic id {} changes but is not there", record.partition_id, record.topic_id));
     }
-    Partition partition = *found;
-    if (record.isr) partition.isr = *record.isr;
-    if (record.replicas) partition.replicas = *record.replicas;
-    if (record.directories) partition.directories = *record.directories;
-    partition.directories.resize(partition.replicas.size(), migrating_directory);
-    if (record.removing_replicas) partition.removing_replicas = *record.removing_replicas;
-    if (record.adding_replicas) partition.adding_replicas = *record.adding_replicas;
-    if (record.eligible_leader_replicas) partition.elr = *record.eligible_leader_replicas;
-    if (record.last_known_elr) partition.last_known_elr = *record.last_known_elr;
-    if (record.leader_recovery_state >= 0) {
-        partition.leader_recovery_state = static_cast<LeaderRecoveryState>(record.leader_recovery_state);
-    }
-    if (record.leader != leader_unchanged) {
-        partition.leader = record.leader;
-        partition.leader_epoch = partition.leader_epoch + 1;
-    }
-    ++partition.partition_epoch;
-
-    touch(record.topic_id).partitions.insert(record.partition_id);
-    auto changed = std::make_shared<Topic>(*topic);
-    changed->partitions.set(record.partition_id, std::move(partition));
-    put_topic(std::move(changed));
+    touch(record.topic_id, record.partition_id);
+    change_topic(record.topic_id, [&](Topic& topic) {
+        topic.partitions.update(record.partition_id, [&](Partition& partition) { apply_change(record, partition); });
+    });
     return {};
 }
 
@@ -195,6 +209,7 @@ Result<> ImageBuilder::apply(const RemoveTopicRecord& record) {
     touch(record.topic_id);
     image_.topics_by_id.erase(topic->id);
     image_.topics_by_name.erase(topic->name);
+    image_.similar_names.erase(similar_name_entry(topic->name));
     // A topic's settings go with it, without records of their own.
     const ConfigResource resource{ResourceType::topic, topic->name};
     if (image_.configs.contains(resource)) {
@@ -206,21 +221,20 @@ Result<> ImageBuilder::apply(const RemoveTopicRecord& record) {
 
 template <>
 Result<> ImageBuilder::apply(const ClearElrRecord& record) {
+    constexpr PartitionMarks marks = PartitionMarks::with_eligible_leaders();
+    const auto forget = [](Partition& partition) {
+        partition.elr.clear();
+        partition.last_known_elr.clear();
+    };
     const auto clear = [&](const TopicPtr& topic) {
-        auto changed = std::make_shared<Topic>(*topic);
-        for (const auto& [index, partition] : topic->partitions) {
-            if (partition.elr.empty() && partition.last_known_elr.empty()) continue;
-            Partition without = partition;
-            without.elr.clear();
-            without.last_known_elr.clear();
-            touch(topic->id).partitions.insert(index);
-            changed->partitions.set(index, std::move(without));
+        for (const auto& [index, partition] : topic->partitions.matching(marks)) {
+            touch(topic->id, index);
+            change_topic(topic->id, [&](Topic& changed) { changed.partitions.update(index, forget); });
         }
-        put_topic(std::move(changed));
     };
     if (record.topic_name.empty()) {
-        const auto topics = image_.topics_by_name;
-        for (const auto& [name, topic] : topics) clear(topic);
+        const auto topics = image_.topics_by_id;
+        for (const auto& [id, topic] : topics.matching(marks)) clear(topic);
         return {};
     }
     const TopicPtr topic = image_.find_topic(record.topic_name.view());
@@ -383,17 +397,20 @@ Delta ImageBuilder::take_delta() {
     return taken;
 }
 
+Result<> replay_record(const protocol::BatchView& batch, const protocol::RecordView& record, ImageBuilder& into) {
+    if (!record.value) return fail(Errc::corrupt, "a metadata record without value");
+    const Provenance provenance{.last_offset = batch.base_offset() + record.offset_delta,
+                                .last_epoch = batch.partition_leader_epoch(),
+                                .last_timestamp = protocol::timestamp_of(batch, record)};
+    if (auto replayed = into.replay_frame(*record.value, provenance); !replayed)
+        return std::unexpected(
+            std::move(replayed).error().within(fmt::format("metadata record {}", provenance.last_offset)));
+    return {};
+}
+
 Result<> replay_batch(const protocol::BatchView& batch, ImageBuilder& into) {
     protocol::RecordIterator records(batch.records(), batch.count());
-    for (protocol::RecordView record; records.next(record);) {
-        if (!record.value) return fail(Errc::corrupt, "a metadata record without value");
-        const Provenance provenance{.last_offset = batch.base_offset() + record.offset_delta,
-                                    .last_epoch = batch.partition_leader_epoch(),
-                                    .last_timestamp = protocol::timestamp_of(batch, record)};
-        if (auto replayed = into.replay_frame(*record.value, provenance); !replayed)
-            return std::unexpected(
-                std::move(replayed).error().within(fmt::format("metadata record {}", provenance.last_offset)));
-    }
+    for (protocol::RecordView record; records.next(record);) MOLDAU_CHECK(replay_record(batch, record, into));
     if (!records.damage().empty()) return fail(Errc::corrupt, std::string(records.damage()));
     return {};
 }

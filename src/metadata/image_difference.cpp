@@ -4,9 +4,8 @@ namespace moldau::metadata {
 namespace {
 
 /// Calls `report` with each key that only one of the maps has, or whose values differ.
-template <class Key, class Value, class Report>
-void for_each_difference(const PersistentMap<Key, Value>& before, const PersistentMap<Key, Value>& after,
-                         Report report) {
+template <class Map, class Report>
+void for_each_difference(const Map& before, const Map& after, Report report) {
     auto old = before.begin();
     auto now = after.begin();
     while (old != before.end() || now != after.end()) {

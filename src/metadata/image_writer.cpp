@@ -11,9 +11,10 @@ namespace {
 
 class ImageWriter {
  public:
-    explicit ImageWriter(const Image& image) : image_(image), metadata_version_(image.metadata_version()) {}
+    ImageWriter(const Image& image, FunctionRef<void(VersionedRecord)> take)
+        : image_(image), metadata_version_(image.metadata_version()), take_(take) {}
 
-    std::vector<VersionedRecord> write() && {
+    void write() {
         features();
         for (const auto& [id, broker] : image_.brokers) add(record_of(broker));
         for (const auto& [id, controller] : image_.controllers) add(record_of(controller));
@@ -24,11 +25,10 @@ class ImageWriter {
         raw(image_.acls);
         raw(image_.scram_credentials);
         raw(image_.delegation_tokens);
-        return std::move(records_);
     }
 
  private:
-    void add(MetadataRecord record) { records_.push_back(versioned(std::move(record), metadata_version_)); }
+    void add(MetadataRecord record) { take_(versioned(std::move(record), metadata_version_)); }
 
     void feature(std::string_view name, std::int16_t level) {
         FeatureLevelRecord record;
@@ -84,7 +84,7 @@ class ImageWriter {
 
     const Image& image_;
     std::int16_t metadata_version_;
-    std::vector<VersionedRecord> records_;
+    FunctionRef<void(VersionedRecord)> take_;
 };
 
 }  // namespace
@@ -108,7 +108,13 @@ PartitionRecord partition_record(const TopicId& topic, PartitionIndex index, con
 }
 
 std::vector<VersionedRecord> write_image(const Image& image) {
-    return ImageWriter(image).write();
+    std::vector<VersionedRecord> records;
+    write_image(image, [&records](VersionedRecord record) { records.push_back(std::move(record)); });
+    return records;
+}
+
+void write_image(const Image& image, FunctionRef<void(VersionedRecord)> take) {
+    ImageWriter(image, take).write();
 }
 
 }  // namespace moldau::metadata

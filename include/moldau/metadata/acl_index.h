@@ -5,12 +5,13 @@
 #include <functional>
 #include <span>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <moldau/base/ip_address.h>
+#include <moldau/base/persistent_map.h>
 #include <moldau/base/uuid.h>
 #include <moldau/metadata/acl.h>
-#include <moldau/metadata/persistent_map.h>
 
 namespace moldau::metadata {
 
@@ -74,8 +75,12 @@ class AclIndex {
     static void consider(const ByPrincipal* entries, const Access& access, AclVerdict& verdict);
     void consider_prefixes(const Access& access, AclVerdict& verdict) const;
     bool is_overruled(const Acl& allow, Access access) const;
+    void count_grant(const Acl& acl, int change);
 
     PersistentMap<Key<std::string>, ByPrincipal> resources_;
+    /// The number of Allows by principal, type of resource, operation, pattern and name.
+    using Grant = std::tuple<std::string, AclResource, AclOperation, AclPattern, std::string>;
+    PersistentMap<Grant, int> grants_;
 };
 
 }  // namespace moldau::metadata

@@ -13,11 +13,11 @@
 
 #include <moldau/base/bytes.h>
 #include <moldau/base/ids.h>
+#include <moldau/base/persistent_map.h>
 #include <moldau/base/uuid.h>
 #include <moldau/config/endpoint.h>
 #include <moldau/config/resource_type.h>
 #include <moldau/metadata/acl_index.h>
-#include <moldau/metadata/persistent_map.h>
 
 namespace moldau::metadata {
 
@@ -55,14 +55,37 @@ inline constexpr Uuid migrating_directory = Uuid::from_halves(0, 2);
 /// Moldau's own: the replica was on a volume that is lost or restored. Other controllers see an offline directory.
 inline constexpr Uuid replaced_directory = Uuid::from_halves(0x6d6f6c646175, 1);
 
+struct Topic;
+using TopicPtr = std::shared_ptr<const Topic>;
+
+/// The index by which the controller finds the partitions of one broker, or in a rare state, without visiting the
+/// others. Brokers may share a mark, so a match must be checked.
+struct PartitionMarks {
+    std::uint64_t low = 0;
+    std::uint64_t high = 0;
+
+    static constexpr PartitionMarks leaderless() { return {1}; }
+    /// The first replica is not the leader.
+    static constexpr PartitionMarks displaced() { return {2}; }
+    /// `elr` or `last_known_elr` is not empty.
+    static constexpr PartitionMarks with_eligible_leaders() { return {4}; }
+    static constexpr PartitionMarks moving() { return {8}; }
+    /// The broker is in `isr` or `elr`.
+    static PartitionMarks candidate(NodeId broker);
+
+    static PartitionMarks of(const Partition& partition);
+    static PartitionMarks of(const TopicPtr& topic);
+    constexpr PartitionMarks operator|(PartitionMarks other) const { return {low | other.low, high | other.high}; }
+    constexpr bool intersects(PartitionMarks other) const { return ((low & other.low) | (high & other.high)) != 0; }
+};
+
 struct Topic {
     std::string name;
     TopicId id;
-    PersistentMap<PartitionIndex, Partition> partitions;
+    PersistentMap<PartitionIndex, Partition, PartitionMarks> partitions;
 
     bool operator==(const Topic&) const = default;
 };
-using TopicPtr = std::shared_ptr<const Topic>;
 
 struct SupportedFeature {
     std::string name;
@@ -122,7 +145,9 @@ struct Image {
     PersistentMap<NodeId, BrokerRegistration> brokers;
     PersistentMap<NodeId, ControllerRegistration> controllers;
     PersistentMap<std::string, TopicPtr> topics_by_name;  ///< the same topics as by id
-    PersistentMap<TopicId, TopicPtr> topics_by_id;
+    PersistentMap<TopicId, TopicPtr, PartitionMarks> topics_by_id;
+    /// Topics with '.' or '_' in their names: the collision key, a space and the name. The values mean nothing.
+    PersistentMap<std::string, bool> similar_names;
     PersistentMap<ConfigResource, ConfigMap> configs;  ///< no empty maps
     ProducerId next_producer_id = no_producer_id;      ///< −1 before the first block was given away
     RawRecords client_quotas;
@@ -138,6 +163,8 @@ struct Image {
     /// Null when there is none.
     TopicPtr find_topic(std::string_view name) const;
     TopicPtr find_topic(const TopicId& id) const;
+    /// Returns the name of a topic that differs from `name` at most in '.' and '_', if `name` has either.
+    std::optional<std::string_view> find_similar_name(std::string_view name) const;
     const Partition* find_partition(const TopicId& id, PartitionIndex index) const;
     const BrokerRegistration* find_broker(NodeId id) const { return brokers.find(id); }
     /// Empty when nothing is set.

@@ -10,6 +10,7 @@
 #include <moldau/base/ids.h>
 #include <moldau/base/result.h>
 #include <moldau/metadata/image.h>
+#include <moldau/protocol/record.h>
 #include <moldau/protocol/record_batch.h>
 #include <moldau/protocol/records/metadata_record.h>
 
@@ -57,17 +58,21 @@ class ImageBuilder {
 
     /// What changed from the last call to stable_image(); changes of an open transaction stay for the next call.
     Delta take_delta();
+    /// Stops tracking changed topics, which makes their replay cheaper. For an owner that never calls take_delta().
+    void ignore_delta();
 
  private:
     template <class Record>
     Result<> apply(const Record& record);
 
     Result<> change_broker(NodeId id, BrokerEpoch epoch, auto change);
-    void put_topic(TopicPtr topic);
-    Delta::TopicChange& touch(const TopicId& id);
+    /// Calls `change(topic)`. Requires: the topic exists.
+    void change_topic(const TopicId& id, auto change);
+    void touch(const TopicId& id, std::optional<PartitionIndex> partition = std::nullopt);
 
     Image image_;
     Delta delta_;
+    bool ignores_delta_ = false;
     // While a transaction is open: what was before it, to which an abort returns.
     std::optional<Image> before_transaction_;
     Delta delta_before_transaction_;
@@ -75,5 +80,7 @@ class ImageBuilder {
 
 /// Replays a data batch of the metadata log or of a snapshot; what is kept of it is copied.
 Result<> replay_batch(const protocol::BatchView& batch, ImageBuilder& into);
+/// Replays one record of such a batch.
+Result<> replay_record(const protocol::BatchView& batch, const protocol::RecordView& record, ImageBuilder& into);
 
 }  // namespace moldau::metadata

@@ -1,7 +1,6 @@
 moldau_unit_test(metadata
   SOURCES
     image_test.cpp
-    persistent_map_test.cpp
     acl_index_test.cpp
     replica_placement_test.cpp
     setting_warnings_test.cpp

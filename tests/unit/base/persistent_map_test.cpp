@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include <moldau/metadata/persistent_map.h>
+#include <moldau/base/persistent_map.h>
 
-namespace moldau::metadata {
+namespace moldau {
 namespace {
 
 std::map<int, int> contents(const PersistentMap<int, int>& map) {
@@ -52,5 +52,39 @@ TEST(PersistentMap, lower_bound_begins_at_the_first_key_that_is_not_less) {
     EXPECT_TRUE(map.lower_bound(99) == map.end());
 }
 
+struct ParityMarks {
+    bool has_odd = false;
+    static ParityMarks of(int value) { return {value % 2 != 0}; }
+    ParityMarks operator|(ParityMarks other) const { return {has_odd || other.has_odd}; }
+    bool intersects(ParityMarks other) const { return has_odd && other.has_odd; }
+};
+
+TEST(PersistentMap, marks_follow_changes_in_place_that_leave_copies_alone) {
+    std::mt19937 random(3);
+    PersistentMap<int, int, ParityMarks> map, copy;
+    std::map<int, int> expected, expected_copy;
+    for (int step = 0; step < 5000; ++step) {
+        const int key = static_cast<int>(random() % 200);
+        if (!map.contains(key)) {
+            map.set(key, expected[key] = step);
+        } else if (random() % 4 == 0) {
+            map.erase(key);
+            expected.erase(key);
+        } else {
+            map.update(key, [](int& value) { ++value; });
+            ++expected[key];
+        }
+        std::vector<int> found, odd;
+        for (const auto& [each, value] : map.matching({true}, &key)) found.push_back(each);
+        for (const auto& [each, value] : expected)
+            if (each > key && value % 2 != 0) odd.push_back(each);
+        ASSERT_EQ(found, odd);
+        if (random() % 50 != 0) continue;
+        ASSERT_EQ((std::map<int, int>(copy.begin(), copy.end())), expected_copy);
+        copy = map;
+        expected_copy = expected;
+    }
+}
+
 }  // namespace
-}  // namespace moldau::metadata
+}  // namespace moldau

@@ -1,28 +1,51 @@
 #pragma once
-// PersistentMap: an ordered map whose copies cost nothing and share their nodes. A change copies the O(log n) nodes on
-// its path (an AVL tree), so that an image of ten thousand topics and the next one with one topic more have nearly all
-// in common. Nodes are immutable: copies may be read on any shard.
+// PersistentMap: an ordered map whose copies cost nothing and share their nodes. A change copies the O(log n) shared
+// nodes on its path (an AVL tree), so that an image of ten thousand topics and the next one with one topic more have
+// nearly all in common. Shared nodes are immutable: copies may be read on any shard.
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
+#include <cstdlib>
 #include <iterator>
 #include <memory>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
-namespace moldau::metadata {
+namespace moldau {
 
-template <class Key, class Value>
+/// Returns true if `pointer` has no more than `owners` owners. All that former owners have read happens before then.
+template <class T>
+bool is_unshared(const std::shared_ptr<T>& pointer, long owners = 1) {
+    if (pointer.use_count() > owners) return false;
+#if __has_feature(thread_sanitizer)
+    static_cast<void>(std::shared_ptr<T>(pointer));  // it knows no fences, but the release of a copy synchronises too
+#endif
+    std::atomic_thread_fence(std::memory_order_acquire);
+    return true;
+}
+
+struct NoMarks {
+    static NoMarks of(const auto& /*value*/) { return {}; }
+    NoMarks operator|(NoMarks /*other*/) const { return {}; }
+};
+
+/// `Marks` is a set of bits, which `Marks::of(value)` derives from a value. Each node has the union of its tree, so
+/// matching() skips the values without a mark.
+template <class Key, class Value, class Marks = NoMarks>
 class PersistentMap {
     struct Node;
-    using NodePtr = std::shared_ptr<const Node>;
-    using ItemPtr = std::shared_ptr<const std::pair<Key, Value>>;
+    using NodePtr = std::shared_ptr<Node>;
+    using ItemPtr = std::shared_ptr<std::pair<Key, Value>>;
 
     struct Node {
         ItemPtr item;  // of its own: a copied path shares what it holds
         NodePtr left, right;
-        int height;        // of the tree under it: 1 + the higher child's
-        std::size_t size;  // of the tree under it: 1 + both children's
+        Marks own_marks;
+        Marks marks{};         // of the tree under it
+        int height = 0;        // of the tree under it: 1 + the higher child's
+        std::size_t size = 0;  // of the tree under it: 1 + both children's
     };
 
  public:
@@ -108,8 +131,32 @@ class PersistentMap {
         return find(key) != nullptr;
     }
 
+    /// Returns the union of the marks of all values.
+    Marks marks() const { return root_ == nullptr ? Marks{} : root_->marks; }
+    /// The items with one of some marks, in order of key. Valid as an iterator is.
+    struct Matches {
+        const Node* root;
+        Marks wanted;
+        const value_type* item;
+
+        Matches begin() const { return *this; }
+        std::default_sentinel_t end() const { return {}; }
+        const value_type& operator*() const { return *item; }
+        void operator++() { item = next_match(root, &item->first, wanted); }
+        bool operator==(std::default_sentinel_t /*end*/) const { return item == nullptr; }
+    };
+    /// `after`: only higher keys count; may be null.
+    Matches matching(Marks wanted, const Key* after = nullptr) const {
+        return {root_.get(), wanted, next_match(root_.get(), after, wanted)};
+    }
+
     /// Inserts or replaces.
-    void set(Key key, Value value) { root_ = inserted(root_, std::move(key), std::move(value)); }
+    void set(Key key, Value value) { insert(root_, std::move(key), std::move(value)); }
+    /// Calls `change(value)`, which is cheaper than set(). Requires: the key is there.
+    template <class K, class Change>
+    void update(const K& key, Change change) {
+        update(root_, key, change);
+    }
     template <class K>
     void erase(const K& key) {
         if (contains(key)) root_ = erased(root_, key);
@@ -125,13 +172,36 @@ class PersistentMap {
     static int height_of(const NodePtr& node) { return node == nullptr ? 0 : node->height; }
 
     static ItemPtr item_of(Key&& key, Value&& value) {
-        return std::make_shared<const value_type>(std::move(key), std::move(value));
+        return std::make_shared<value_type>(std::move(key), std::move(value));
+    }
+
+    static void refresh(Node& node) {
+        node.height = 1 + std::max(height_of(node.left), height_of(node.right));
+        node.size = 1 + size_of(node.left) + size_of(node.right);
+        node.marks = node.own_marks;
+        if (node.left != nullptr) node.marks = node.marks | node.left->marks;
+        if (node.right != nullptr) node.marks = node.marks | node.right->marks;
     }
 
     static NodePtr make(ItemPtr item, NodePtr left, NodePtr right) {
-        const int height = 1 + std::max(height_of(left), height_of(right));
-        const std::size_t size = 1 + size_of(left) + size_of(right);
-        return std::make_shared<const Node>(Node{std::move(item), std::move(left), std::move(right), height, size});
+        const Marks marks = Marks::of(item->second);
+        NodePtr node = std::make_shared<Node>(Node{std::move(item), std::move(left), std::move(right), marks});
+        refresh(*node);
+        return node;
+    }
+
+    /// Requires: all nodes above `shared` belong to this map alone.
+    template <class T>
+    static T& unshare(std::shared_ptr<T>& shared) {
+        if (!is_unshared(shared)) shared = std::make_shared<T>(*shared);
+        return *shared;
+    }
+
+    static const value_type* next_match(const Node* node, const Key* after, const Marks& wanted) {
+        if (node == nullptr || !node->marks.intersects(wanted)) return nullptr;
+        if (after != nullptr && !(*after < node->item->first)) return next_match(node->right.get(), after, wanted);
+        if (const value_type* found = next_match(node->left.get(), after, wanted)) return found;
+        return node->own_marks.intersects(wanted) ? node->item.get() : next_match(node->right.get(), nullptr, wanted);
     }
 
     /// Joins two trees whose heights differ by at most two.
@@ -155,15 +225,37 @@ class PersistentMap {
         return make(std::move(item), std::move(left), std::move(right));
     }
 
-    static NodePtr inserted(const NodePtr& node, Key&& key, Value&& value) {
-        if (node == nullptr) return make(item_of(std::move(key), std::move(value)), nullptr, nullptr);
-        if (key < node->item->first) {
-            return balanced(node->item, inserted(node->left, std::move(key), std::move(value)), node->right);
+    static void insert(NodePtr& tree, Key&& key, Value&& value) {
+        if (tree == nullptr) {
+            tree = make(item_of(std::move(key), std::move(value)), nullptr, nullptr);
+            return;
         }
-        if (node->item->first < key) {
-            return balanced(node->item, node->left, inserted(node->right, std::move(key), std::move(value)));
+        Node& node = unshare(tree);
+        if (key < node.item->first) {
+            insert(node.left, std::move(key), std::move(value));
+        } else if (node.item->first < key) {
+            insert(node.right, std::move(key), std::move(value));
+        } else {
+            node.own_marks = Marks::of(value);
+            node.item = item_of(std::move(key), std::move(value));
         }
-        return make(item_of(std::move(key), std::move(value)), node->left, node->right);
+        refresh(node);
+        if (std::abs(height_of(node.left) - height_of(node.right)) > 1)
+            tree = balanced(node.item, node.left, node.right);
+    }
+
+    template <class K, class Change>
+    static void update(NodePtr& tree, const K& key, Change& change) {
+        Node& node = unshare(tree);
+        if (key < node.item->first) {
+            update(node.left, key, change);
+        } else if (node.item->first < key) {
+            update(node.right, key, change);
+        } else {
+            change(unshare(node.item).second);
+            node.own_marks = Marks::of(node.item->second);
+        }
+        if constexpr (!std::is_same_v<Marks, NoMarks>) refresh(node);
     }
 
     static NodePtr without_first(const NodePtr& node) {
@@ -185,4 +277,4 @@ class PersistentMap {
     NodePtr root_;
 };
 
-}  // namespace moldau::metadata
+}  // namespace moldau
