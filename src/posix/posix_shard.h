@@ -3,6 +3,8 @@
 // lock-free mailbox (other threads); sockets and the timer come through the io_context. Owned by Shards.
 
 #include <atomic>
+#include <deque>
+#include <string>
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -17,11 +19,14 @@ namespace moldau::posix {
 
 class PosixShard final : public runtime::Shard {
  public:
-    PosixShard(unsigned index, std::chrono::steady_clock::time_point start, runtime::Duration slow_turn_limit);
+    /// `name`: for the log.
+    PosixShard(unsigned index, std::string name, std::chrono::steady_clock::time_point start,
+               runtime::Duration slow_turn_limit);
     ~PosixShard() override;
 
     using Shard::post;
     void post(runtime::Work& work) override;
+    void post_slice(runtime::Work& work) override;
     bool is_current() const override { return current_ == this; }
     unsigned index() const override { return index_; }
     runtime::Clock& clock() override { return clock_; }
@@ -59,14 +64,18 @@ class PosixShard final : public runtime::Shard {
 
     void schedule_drain();
     void drain();
+    void run_slice();
     void take_mailbox();
     void arm(runtime::TimePoint deadline);
     void fire_timers();
     void end_turn(runtime::TimePoint begin, unsigned pieces);
+    /// Returns at least the processor time of the turn that has just ended, and at most about 20 ms more.
+    runtime::Duration processor_time_of(runtime::Duration turn);
 
     static thread_local const PosixShard* current_;
 
     const unsigned index_;
+    const std::string name_;
     const runtime::Duration slow_turn_limit_;
     PosixClock clock_;
     PosixRandom random_;
@@ -79,6 +88,11 @@ class PosixShard final : public runtime::Shard {
     alignas(64) runtime::Work* first_ = nullptr;
     runtime::Work* last_ = nullptr;  // meaningless while first_ is null
     bool drain_scheduled_ = false;   // by this thread, or running now
+    std::deque<runtime::Work*> slices_;
+    bool slice_scheduled_ = false;
+    runtime::Duration owed_time_{};        // queued work may take so long before the next slice
+    runtime::Duration unmeasured_time_{};  // of the turns since processor_time_ was read
+    runtime::Duration processor_time_{};
     runtime::TimerQueue timers_;
     runtime::TimePoint armed_ = runtime::never;  // when timer_ will fire
 

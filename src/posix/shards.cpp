@@ -21,7 +21,8 @@ Shards::Shards(ShardsOptions options) {
     const unsigned count = options.count > 0 ? options.count : available_processors();
     const auto start = std::chrono::steady_clock::now();
     for (unsigned i = 0; i < count + (options.with_control ? 1 : 0); ++i) {
-        shards_.push_back(std::make_unique<PosixShard>(i, start, options.slow_turn_limit));
+        std::string name = i < count ? fmt::format("shard {}", i) : "the control thread";
+        shards_.push_back(std::make_unique<PosixShard>(i, std::move(name), start, options.slow_turn_limit));
         if (i < count) views_.push_back(shards_.back().get());
     }
 }

@@ -63,6 +63,27 @@ void Signal::notify_all() {
     }
 }
 
+Task<void> next_slice(Shard& shard) {
+    co_await async<>(
+        [&shard](Handler<> done) { shard.post_slice(*new detail::CallableWork<Handler<>>(std::move(done))); });
+}
+
+Mutex::Lock::~Lock() {
+    if (!line_) return;
+    const bool was_held = place_ == line_->begin();
+    line_->erase(place_);
+    if (was_held && !line_->empty()) line_->front().notify_all();
+}
+
+Task<Mutex::Lock> Mutex::lock(TimePoint deadline) {
+    Lock lock;
+    lock.line_ = line_;
+    lock.place_ = line_->emplace(line_->end(), shard_);
+    while (lock.place_ != lock.line_->begin())
+        if (!co_await lock.place_->wait(deadline)) co_return Lock();
+    co_return lock;
+}
+
 Task<bool> Gate::close(TimePoint deadline) {
     closing_ = true;
     while (inside_ > 0)

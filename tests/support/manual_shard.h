@@ -61,6 +61,7 @@ class ManualShard final : public Shard {
             Work* work = queue_.front();
             queue_.pop_front();
             work->run();
+            longest_turn = std::max(longest_turn, finish_turn().cost);
             any = true;
         }
         running_ = false;
@@ -80,6 +81,9 @@ class ManualShard final : public Shard {
         }
         clock_.set(end);
     }
+
+    using Shard::set_weight;
+    Duration longest_turn{};  ///< as charged
 
  private:
     unsigned index_;

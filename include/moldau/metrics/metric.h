@@ -2,6 +2,7 @@
 // The kinds of metrics that a shard keeps: plain numbers that only this shard changes. A scrape copies the numbers of
 // each shard on that shard and adds them up elsewhere.
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -102,6 +103,26 @@ class Gauge final : public Number {
         : Number(list, name, help, Type::gauge, scope, false) {}
     void raise() { ++value_; }
     void lower() { --value_; }
+};
+
+/// The longest duration of the last one to two minutes, for each shard.
+class RecentPeak final : public Number {
+ public:
+    RecentPeak(MetricList& list, std::string_view name, std::string_view help)
+        : Number(list, name, help, Type::gauge, Scope::shard, true) {}
+    /// `now`: on a monotonic clock.
+    void record(std::chrono::nanoseconds duration, std::chrono::nanoseconds now) {
+        if (now >= period_end_) {
+            value_ = std::exchange(of_period_, 0);
+            period_end_ = now + std::chrono::minutes(1);
+        }
+        of_period_ = std::max(of_period_, static_cast<std::uint64_t>(duration.count()));
+        value_ = std::max(value_, of_period_);
+    }
+
+ private:
+    std::uint64_t of_period_ = 0;
+    std::chrono::nanoseconds period_end_{};
 };
 
 /// Counts durations by size.

@@ -43,6 +43,10 @@ struct ShardMetrics : MetricList {
     TimeCounter busy{*this, "moldau_shard_busy_seconds_total",
                      "Time that a shard spent on work. Its rate is the share of a processor that it uses.",
                      Scope::shard};
+    RecentPeak longest_turn{*this, "moldau_shard_longest_turn_seconds",
+                            "Longest time of the last one to two minutes for which a shard took no other work."};
+    RecentPeak longest_turn_cpu{*this, "moldau_shard_longest_turn_cpu_seconds",
+                                "The same in processor time, without the waits for a processor or a disk."};
 
     Counter in_sync_shrinks{*this, "moldau_in_sync_shrinks_total",
                             "Removals from the in-sync replicas that this node has caused as a leader."};

@@ -3,6 +3,7 @@
 
 #include <exception>
 #include <list>
+#include <memory>
 #include <optional>
 #include <type_traits>
 #include <utility>
@@ -170,6 +171,39 @@ inline auto yield(Shard& shard) {
         shard.post([handler = std::move(handler)]() mutable { std::move(handler)(true); });
     });
 }
+
+/// Completes once it is the turn of a chore's next slice. Requires: called on `shard`.
+Task<void> next_slice(Shard& shard);
+
+/// Lets the tasks of one shard take turns, in the order of their arrival.
+class Mutex {
+    using Line = std::list<Signal>;  ///< the first one holds the mutex
+
+ public:
+    explicit Mutex(Shard& shard) : shard_(shard) {}
+
+    /// Moves; does not copy. May outlive the mutex.
+    class Lock {
+     public:
+        Lock() = default;
+        Lock(Lock&& other) noexcept = default;
+        Lock& operator=(Lock&&) = delete;
+        ~Lock();
+        explicit operator bool() const { return line_ != nullptr; }
+
+     private:
+        friend class Mutex;
+        std::shared_ptr<Line> line_;
+        Line::iterator place_;
+    };
+
+    /// Returns a lock that is false if `deadline` comes first.
+    Task<Lock> lock(TimePoint deadline = never);
+
+ private:
+    Shard& shard_;
+    const std::shared_ptr<Line> line_ = std::make_shared<Line>();
+};
 
 /// Counts what runs inside something that will be closed, and lets the closer wait until all of it has left.
 /// Lives on one shard.

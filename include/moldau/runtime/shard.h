@@ -2,8 +2,11 @@
 // A shard is one thread's share of the broker: it owns connections and partitions, and nothing of it is touched from
 // another. Executor lets Asio's coroutines run on it, in production and in the simulator alike.
 
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <memory>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
@@ -35,6 +38,21 @@ class Work {
     ~Work() = default;
 };
 
+/// A kind of work whose amount grows with the cluster. It is done in slices (ADR 0025).
+struct Chore {
+    std::string_view name;  ///< for the log, in static storage
+    Duration cost;          ///< of one item on a slow processor; not zero
+};
+
+/// The estimated cost after which a chore lets other work run.
+inline constexpr Duration slice_time = std::chrono::milliseconds(5);
+
+/// What a shard has done since it last looked for other work.
+struct Turn {
+    Duration cost{};                          ///< as charged
+    std::array<std::string_view, 3> names{};  ///< of its last kinds of work, newest first
+};
+
 class Executor;
 
 class Shard {
@@ -44,6 +62,25 @@ class Shard {
 
     /// Queues `work` behind what is queued. From any thread; of one poster in order. A shard that has ended drops it.
     virtual void post(Work& work) = 0;
+
+    /// Queues the next slice of a chore. Ordinary work goes first. On this shard only.
+    virtual void post_slice(Work& work) { post(work); }
+
+    /// Adds items of a chore to the current turn. Returns true if the turn is used up: await next_slice() then.
+    /// On this shard only.
+    bool charge(const Chore& chore, std::size_t items = 1) {
+        name_work(chore.name);
+        turn_.cost += chore.cost * weight_ * static_cast<std::int64_t>(items);
+        return turn_.cost >= slice_time;
+    }
+    /// Returns how many items fill a slice; at least one. On any thread.
+    std::size_t slice_items(const Chore& chore) const {
+        return static_cast<std::size_t>(std::max<std::int64_t>(slice_time / (chore.cost * weight_), 1));
+    }
+    /// Names work of the current turn for the log. `name` is in static storage. On this shard only.
+    void name_work(std::string_view name) {
+        if (name.data() != turn_.names[0].data()) turn_.names = {name, turn_.names[0], turn_.names[1]};
+    }
 
     /// True on the shard's own thread, while it runs work.
     virtual bool is_current() const = 0;
@@ -63,8 +100,16 @@ class Shard {
     template <class F>
     void post(F callable);
 
+ protected:
+    Turn finish_turn() { return std::exchange(turn_, {}); }
+    bool is_turn_used_up() const { return turn_.cost >= slice_time; }
+    /// Lets each item of a chore count as so many. The simulator makes a small cluster behave like a large one so.
+    void set_weight(std::int64_t weight) { weight_ = weight; }
+
  private:
     std::unique_ptr<metrics::ShardMetrics> metrics_;
+    Turn turn_;
+    std::int64_t weight_ = 1;
 };
 
 namespace detail {
