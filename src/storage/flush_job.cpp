@@ -19,6 +19,12 @@ Result<FlushOutcome> FlushJob::run(runtime::Disk& disk) const {
         outcome.token = token;
         names_changed = true;
     }
+    for (const Snapshot& each : roll_snapshots) {
+        auto written = runtime::overwrite(disk, each.path, each.producers.encode_snapshot());
+        if (!written && !is_shortage(written.error())) return std::unexpected(std::move(written).error());
+        if (!written) outcome.roll_snapshots_written = false;
+        names_changed = true;
+    }
     if (auto left = leave_snapshot(disk); !left) {
         if (!is_shortage(left.error())) return std::unexpected(std::move(left).error());
         outcome.checkpoint_refused = std::move(left).error();
@@ -32,7 +38,7 @@ Result<FlushOutcome> FlushJob::run(runtime::Disk& disk) const {
 }
 
 Result<> FlushJob::leave_snapshot(runtime::Disk& disk) const {
-    if (snapshot) MOLDAU_CHECK(runtime::overwrite(disk, snapshot->path, snapshot->content));
+    if (snapshot) MOLDAU_CHECK(runtime::overwrite(disk, snapshot->path, snapshot->producers.encode_snapshot()));
     if (snapshot_to_sync.empty()) return {};
     return runtime::sync_file(disk, snapshot_to_sync);
 }

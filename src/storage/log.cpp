@@ -115,7 +115,7 @@ Result<> Log::append(std::span<const ByteView> batches, Timestamp now) {
         if (!fits(first, {}, now)) {
             // The end, so that a segment begins where the one before ends: recovery can tell a lost tail.
             const bool near = first.last_offset() - log_end_ <= INT32_MAX;
-            MOLDAU_CHECK(roll_at(near ? log_end_ : first.base_offset(), now));
+            MOLDAU_CHECK(roll_at(near ? log_end_ : first.base_offset(), now, true));
         }
         Pending pending;
         while (pending.batches < batches.size()) {
@@ -196,7 +196,7 @@ Result<> Log::roll(Timestamp now) {
     return roll_at(log_end_, now);
 }
 
-Result<> Log::roll_at(Offset base, Timestamp now) {
+Result<> Log::roll_at(Offset base, Timestamp now, bool precedes_append) {
     settled_ = false;
     Segment& old = active();
     // An empty segment that begins too early for the next batch.
@@ -226,7 +226,8 @@ Result<> Log::roll_at(Offset base, Timestamp now) {
     }
     segments_.push_back(std::move(segment));
     recent_.fill({});
-    auto snapshot = snapshots_.write(producers_, log_end_, directory_dirty_);
+    auto snapshot = precedes_append ? snapshots_.write_soon(producers_, log_end_, directory_dirty_)
+                                    : snapshots_.write(producers_, log_end_, directory_dirty_);
     // Without one the next start reads more.
     if (!snapshot && !is_shortage(snapshot.error())) return broken(std::move(snapshot).error());
     if (!snapshot) log::warn("{}: no producer snapshot at {}: {}", directory_, log_end_, snapshot.error().message);
@@ -282,6 +283,7 @@ Result<FlushJob> Log::begin_flush(FlushKind kind, JournalToken next_token) {
         if (segment.transactions_dirty) job.index_paths.push_back(segment.path(suffix::txn_index));
         segment.dirty = segment.index_dirty = segment.transactions_dirty = false;
     }
+    snapshots_.add_deferred_to(job);
     if (job.kind == FlushKind::checkpoint) {
         snapshots_.add_to(job, producers_, active().base());
         bytes_since_checkpoint_ = 0;
@@ -309,6 +311,7 @@ void Log::finish_flush(FlushJob job, const Result<FlushOutcome>& outcome) {
         has_journal_entries_ = false;
     }
     const bool is_checkpoint = job.kind == FlushKind::checkpoint && outcome->complete && !outcome->checkpoint_refused;
+    snapshots_.finish_deferred(job, outcome->roll_snapshots_written && job.truncations == truncations_);
     if (job.snapshot && (!is_checkpoint || job.truncations != truncations_)) snapshots_.remove(job.covers_to);
     if (job.truncations != truncations_) {
         // What it synced may have been cut since, and what came after needs another.

@@ -84,9 +84,12 @@ std::unique_ptr<CleaningJob> Log::begin_cleaning(const Cleanable& what, const Cl
                            .truncations = truncations_,
                            .sources = {}};
     for (const auto& [id, entry] : producers_.producers()) {
-        for (const ProducerBatch& batch : entry.batches())
-            if (batch.last_offset < what.end) plan.rules.marks.push_back({id, batch.last_offset});
-        if (entry.count == 0) plan.rules.fences.push_back({id, entry.epoch});
+        // Only the last batch, because kafka-go panics at several empty ones in a row. Snapshots have the others.
+        if (entry.count == 0) {
+            plan.rules.fences.push_back({id, entry.epoch});
+        } else if (const Offset last = entry.batches().back().last_offset; last < what.end) {
+            plan.rules.marks.push_back({id, last});
+        }
     }
     plan.rules.first_dirty = what.first_dirty;
     std::ranges::sort(plan.rules.marks);

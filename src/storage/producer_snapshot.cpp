@@ -37,8 +37,15 @@ std::int32_t foreign_span(const ProducerEntry& entry) {
     return std::in_range<std::int32_t>(span) ? static_cast<std::int32_t>(span) : 0;
 }
 
-void add_entries(ProducerSnapshot& snapshot, ProducerId id, const ProducerEntry& entry) {
-    const std::span<const ProducerBatch> batches = entry.batches();
+void add_entries(ProducerSnapshot& snapshot, ProducerId id, const ProducerEntry& entry,
+                 std::span<const ProducerBatch> earlier = {}) {
+    std::vector<ProducerBatch> joined;
+    std::span<const ProducerBatch> batches = entry.batches();
+    if (!earlier.empty() && !batches.empty()) {
+        joined.assign(earlier.begin(), earlier.end());
+        joined.insert(joined.end(), batches.begin(), batches.end());
+        batches = joined;
+    }
     if (batches.empty())
         snapshot.producer_entries.emplace_back(base_entry(id, entry)).offset_delta = foreign_span(entry);
     for (std::size_t i = 0; i < batches.size(); ++i) {
@@ -75,8 +82,11 @@ void restore(ProducerEntry& entry, const ProducerSnapshot::ProducerEntry& from, 
 
 Bytes ProducerState::encode_snapshot() const {
     ProducerSnapshot snapshot;
-    for (const auto& [id, entry] : producers_)
-        if (!set_aside_.contains(id)) add_entries(snapshot, id, entry);
+    for (const auto& [id, entry] : producers_) {
+        if (set_aside_.contains(id)) continue;
+        const Earlier* earlier = earlier_.find(id);
+        add_entries(snapshot, id, entry, earlier != nullptr ? earlier->batches : std::span<const ProducerBatch>());
+    }
     for (const auto& [id, deleted] : set_aside_) {
         const ProducerEntry* later = find(id);
         ProducerEntry entry = later != nullptr ? *later : deleted;
@@ -93,7 +103,8 @@ Bytes ProducerState::encode_snapshot() const {
 
 std::uint64_t ProducerState::max_snapshot_bytes() const {
     return without_entries_bytes +
-           (producers_.size() + set_aside_.size()) * ProducerEntry::retained_batches * entry_bytes;
+           (producers_.size() + set_aside_.size()) * ProducerEntry::retained_batches * entry_bytes +
+           earlier_.size() * max_earlier_batches * entry_bytes;
 }
 
 Result<> ProducerState::decode_snapshot(ByteView file, Offset end) {
@@ -107,8 +118,18 @@ Result<> ProducerState::decode_snapshot(ByteView file, Offset end) {
     if (snapshot.crc != crc32c(file.subspan(entries_position)))
         return fail(Errc::corrupt, "the CRC of a producer snapshot is wrong");
     clear(end);
-    for (const ProducerSnapshot::ProducerEntry& entry : snapshot.producer_entries)
-        restore(producers_[entry.producer_id], entry, end);
+    for (const ProducerSnapshot::ProducerEntry& stored : snapshot.producer_entries) {
+        const ProducerId id = stored.producer_id;
+        if (!producers_.contains(id)) producers_.set(id, {});
+        producers_.update(id, [&](ProducerEntry& entry) {
+            if (entry.epoch != stored.epoch) {
+                earlier_.erase(id);
+            } else if (entry.count == ProducerEntry::retained_batches && stored.last_offset >= Offset(0)) {
+                keep_earlier(id, entry.batch.front(), stored.timestamp);
+            }
+            restore(entry, stored, end);
+        });
+    }
     for (const auto& [id, entry] : producers_)
         if (entry.in_transaction()) open_transactions_[entry.current_txn_first_offset] = id;
     return {};

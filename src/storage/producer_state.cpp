@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <utility>
 
 #include <moldau/base/assert.h>
 #include <moldau/protocol/batch_builder.h>
@@ -22,12 +23,38 @@ ProducerVerdict check_sequence(const ProducerEntry& entry, const BatchView& batc
     return in_order ? ProducerVerdict::ok : ProducerVerdict::out_of_order_sequence;
 }
 
-const ProducerBatch* find_duplicate(const ProducerEntry& entry, const BatchView& batch) {
-    if (batch.producer_epoch() != entry.epoch) return nullptr;
-    for (const ProducerBatch& known : entry.batches())
+const ProducerBatch* find_in(std::span<const ProducerBatch> batches, const BatchView& batch) {
+    for (const ProducerBatch& known : batches)
         if (known.first_sequence() == batch.base_sequence() && known.last_sequence == batch.last_sequence())
             return &known;
     return nullptr;
+}
+
+const ProducerBatch* find_duplicate(const ProducerEntry& entry, const BatchView& batch) {
+    return batch.producer_epoch() == entry.epoch ? find_in(entry.batches(), batch) : nullptr;
+}
+
+/// Sequences wrap around at 2^31, so the farther half of the later ones counts as earlier.
+bool precedes(std::int32_t sequence, std::int32_t other) {
+    const std::uint32_t distance =
+        (static_cast<std::uint32_t>(other) - static_cast<std::uint32_t>(sequence)) & 0x7fffffffU;
+    return distance > 0 && distance < 0x40000000U;
+}
+
+template <class Map, class Predicate>
+void erase_where(Map& map, Predicate is_erased) {
+    std::vector<ProducerId> ids;
+    for (const auto& [id, value] : map)
+        if (is_erased(id, value)) ids.push_back(id);
+    for (const ProducerId id : ids) map.erase(id);
+}
+
+template <class Map, class Change>
+void change_all(Map& map, Change change) {
+    std::vector<ProducerId> ids;
+    ids.reserve(map.size());
+    for (const auto& [id, value] : map) ids.push_back(id);
+    for (const ProducerId id : ids) map.update(id, change);
 }
 
 struct Marker {
@@ -124,7 +151,56 @@ ProducerCheck ProducerState::check(const BatchView& batch, ProducerOrigin origin
                                    std::int16_t transaction_version) const {
     if (!batch.has_producer_id()) return {};
     const ProducerEntry* entry = find(batch.producer_id());
-    return check_against(entry == nullptr ? ProducerEntry{} : *entry, batch, origin, transaction_version);
+    const ProducerCheck check =
+        check_against(entry == nullptr ? ProducerEntry{} : *entry, batch, origin, transaction_version);
+    if (check.verdict != ProducerVerdict::out_of_order_sequence) return check;
+    return find_earlier(*entry, batch).value_or(check);
+}
+
+std::optional<ProducerCheck> ProducerState::find_earlier(const ProducerEntry& entry, const BatchView& batch) const {
+    const Earlier* earlier = earlier_.find(batch.producer_id());
+    if (earlier == nullptr || entry.count == 0 || entry.epoch != batch.producer_epoch()) return std::nullopt;
+    if (const ProducerBatch* original = find_in(earlier->batches, batch)) {
+        // No batch of an ended transaction is retried, but librdkafka gives its sequences to new records.
+        const bool is_open = entry.in_transaction() && original->last_offset >= entry.current_txn_first_offset;
+        if (batch.is_transactional() && !is_open) return std::nullopt;
+        return ProducerCheck{ProducerVerdict::duplicate, *original};
+    }
+    if (batch.is_transactional() || earlier->compacted_before == no_sequence ||
+        !precedes(batch.last_sequence(), earlier->compacted_before))
+        return std::nullopt;
+    return ProducerCheck{ProducerVerdict::duplicate, entry.batches().back(), true};
+}
+
+void ProducerState::change_entry(ProducerId id, auto change) {
+    if (!producers_.contains(id)) producers_.set(id, {});
+    producers_.update(id, change);
+}
+
+void ProducerState::keep_earlier(ProducerId id, const ProducerBatch& batch, Timestamp now) {
+    if (!earlier_.contains(id)) earlier_.set(id, {});
+    earlier_.update(id, [&](Earlier& earlier) {
+        if (earlier.batches.size() == max_earlier_batches) earlier.batches.erase(earlier.batches.begin());
+        earlier.batches.push_back(batch);
+        earlier.changed_at = now;
+    });
+}
+
+void ProducerState::track_earlier(const ProducerEntry& entry, const BatchView& batch, Timestamp used_at) {
+    const ProducerId id = batch.producer_id();
+    const bool continues = entry.count > 0 && entry.epoch == batch.producer_epoch();
+    if (!continues) earlier_.erase(id);
+    if (continues && entry.count == ProducerEntry::retained_batches && entry.batch.front().last_offset < leader_start_)
+        keep_earlier(id, entry.batch.front(), used_at);
+    // Without a recent gap in the offsets, a gap in the sequences belongs to a producer whose state had expired.
+    if (!gap_seen_at_ || *gap_seen_at_ < used_at - earlier_lifetime_ms || batch.base_sequence() == no_sequence ||
+        follows(continues ? entry.last_sequence() : no_sequence, batch.base_sequence()))
+        return;
+    if (!earlier_.contains(id)) earlier_.set(id, {});
+    earlier_.update(id, [&](Earlier& earlier) {
+        earlier.compacted_before = batch.base_sequence();
+        earlier.changed_at = used_at;
+    });
 }
 
 std::optional<CompletedTransaction> ProducerState::apply(const BatchView& batch, Timestamp used_at,
@@ -133,31 +209,41 @@ std::optional<CompletedTransaction> ProducerState::apply(const BatchView& batch,
     const ProducerEntry* known = find(batch.producer_id());
     const bool ends_foreign = batch.is_control() && known != nullptr && known->in_transaction() && known->count == 0;
     const auto completed = apply_own(batch, used_at);
-    const auto producer = producers_.find(batch.producer_id());
-    if (producer == producers_.end() || (batch.partition_leader_epoch() >= foreign_end && !ends_foreign))
+    const ProducerEntry* producer = find(batch.producer_id());
+    if (producer == nullptr || (batch.partition_leader_epoch() >= foreign_end && !ends_foreign)) return completed;
+    if (!producer->in_transaction()) {
+        producers_.erase(batch.producer_id());
         return completed;
-    producer->second.count = 0;
-    producer->second.foreign_last_offset = batch.last_offset();
-    if (!producer->second.in_transaction()) producers_.erase(producer);
+    }
+    producers_.update(batch.producer_id(), [&batch](ProducerEntry& entry) {
+        entry.count = 0;
+        entry.foreign_last_offset = batch.last_offset();
+    });
     return completed;
 }
 
 void ProducerState::make_foreign() {
-    std::erase_if(producers_, [](const auto& each) { return !each.second.in_transaction(); });
-    for (auto& [id, producer] : producers_) {
+    producers_ = producers_in_transaction();
+    earlier_.clear();
+    change_all(producers_, [](ProducerEntry& producer) {
         if (producer.count > 0) producer.foreign_last_offset = producer.batches().back().last_offset;
         producer.count = 0;
-    }
+    });
 }
 
 std::optional<CompletedTransaction> ProducerState::apply_own(const BatchView& batch, Timestamp used_at) {
+    if (batch.base_offset() > end_offset_) gap_seen_at_ = used_at;
+    if (std::exchange(leader_epoch_, batch.partition_leader_epoch()) != batch.partition_leader_epoch())
+        leader_start_ = batch.base_offset();
     end_offset_ = std::max(end_offset_, batch.next_offset());
     if (!batch.has_producer_id()) return std::nullopt;
     if (batch.is_control()) return end_transaction(batch, used_at);
-    ProducerEntry& entry = producers_[batch.producer_id()];
-    entry.last_used = used_at;
     if (!batch.is_transactional()) set_aside_.erase(batch.producer_id());
-    if (note_data(entry, batch)) open_transactions_[batch.base_offset()] = batch.producer_id();
+    change_entry(batch.producer_id(), [&](ProducerEntry& entry) {
+        entry.last_used = used_at;
+        track_earlier(entry, batch, used_at);
+        if (note_data(entry, batch)) open_transactions_[batch.base_offset()] = batch.producer_id();
+    });
     return std::nullopt;
 }
 
@@ -165,10 +251,12 @@ std::optional<CompletedTransaction> ProducerState::end_transaction(const BatchVi
     const auto marker = marker_in(batch);
     if (!marker) return std::nullopt;
     const ProducerId id = batch.producer_id();
-    ProducerEntry& entry = producers_[id];
-    entry.last_used = used_at;
-    Offset first = entry.current_txn_first_offset;
-    note_marker(entry, batch, *marker);
+    Offset first = no_offset;
+    change_entry(id, [&](ProducerEntry& entry) {
+        entry.last_used = used_at;
+        first = entry.current_txn_first_offset;
+        note_marker(entry, batch, *marker);
+    });
     if (first != no_offset) {
         open_transactions_.erase(first);
         unreplicated_[first] = {batch.base_offset()};
@@ -182,35 +270,47 @@ std::optional<CompletedTransaction> ProducerState::end_transaction(const BatchVi
 }
 
 const ProducerEntry* ProducerState::find(ProducerId id) const {
-    const auto found = producers_.find(id);
-    return found == producers_.end() ? nullptr : &found->second;
+    return producers_.find(id);
+}
+
+Producers ProducerState::producers_in_transaction() const {
+    Producers open;
+    for (const auto& [first_offset, id] : open_transactions_)
+        if (const ProducerEntry* entry = find(id)) open.set(id, *entry);
+    return open;
 }
 
 void ProducerState::remove_expired(Timestamp now, std::int64_t expiration_ms) {
-    std::erase_if(producers_, [&](const auto& item) {
-        return !item.second.in_transaction() && now - item.second.last_used >= expiration_ms;
+    erase_where(producers_, [&](ProducerId, const ProducerEntry& entry) {
+        return !entry.in_transaction() && now - entry.last_used >= expiration_ms;
+    });
+    erase_where(earlier_, [&](ProducerId id, const Earlier& earlier) {
+        return now - earlier.changed_at >= earlier_lifetime_ms || !producers_.contains(id);
     });
     std::erase_if(set_aside_, [&](const auto& item) { return now - item.second.last_used >= expiration_ms; });
 }
 
 void ProducerState::set_deleted_transactions_aside(Offset log_start) {
     for (auto open = open_transactions_.begin(); open != open_transactions_.end() && open->first < log_start;) {
-        const auto producer = producers_.find(open->second);
-        ProducerEntry& entry = producer->second;
+        const ProducerId id = open->second;
+        ProducerEntry entry = *find(id);
         if ((entry.count == 0 ? entry.foreign_last_offset : entry.batches().back().last_offset) >= log_start) {
             ++open;
             continue;
         }
-        set_aside_.try_emplace(producer->first, entry);
+        set_aside_.try_emplace(id, entry);
         entry.current_txn_first_offset = no_offset;
-        if (entry.count == 0) producers_.erase(producer);
+        entry.count == 0 ? producers_.erase(id) : producers_.set(id, entry);
         open = open_transactions_.erase(open);
     }
 }
 
 void ProducerState::on_recovered(Timestamp now, std::int64_t expiration_ms) {
     const Timestamp earliest = now - (expiration_ms - std::min(recovery_grace_ms, expiration_ms));
-    for (auto& [id, entry] : producers_) entry.last_used = std::clamp(entry.last_timestamp, earliest, now);
+    change_all(producers_,
+               [&](ProducerEntry& entry) { entry.last_used = std::clamp(entry.last_timestamp, earliest, now); });
+    change_all(earlier_, [now](Earlier& earlier) { earlier.changed_at = now; });
+    gap_seen_at_.reset();
 }
 
 std::optional<Offset> ProducerState::first_unstable_offset() const {
@@ -226,10 +326,7 @@ void ProducerState::on_high_watermark(Offset high_watermark) {
 }
 
 void ProducerState::clear(Offset end) {
-    producers_.clear();
-    open_transactions_.clear();
-    unreplicated_.clear();
-    set_aside_.clear();
+    *this = {};
     end_offset_ = end;
 }
 

@@ -47,14 +47,35 @@ Result<> SnapshotSet::write(ProducerState& producers, Offset log_end, bool& dire
     return {};
 }
 
-// To encode many producers takes the shard's time: no more of it than for the bytes that were appended meanwhile. A
+Result<> SnapshotSet::write_soon(ProducerState& producers, Offset log_end, bool& directory_dirty) {
+    constexpr std::size_t max_producers_at_once = 10'000;
+    if (producers.producers().size() <= max_producers_at_once) return write(producers, log_end, directory_dirty);
+    producers.set_end_offset(log_end);
+    deferred_.push_back({path_of(log_end), producers});
+    return {};
+}
+
+// One at the log's end waits, because write() may write the same file while the flush runs.
+void SnapshotSet::add_deferred_to(FlushJob& job) {
+    for (FlushJob::Snapshot& each : std::exchange(deferred_, {})) {
+        const Offset end = each.producers.end_offset();
+        if (!offsets_.contains(end)) (end < job.covers_to ? job.roll_snapshots : deferred_).push_back(std::move(each));
+    }
+}
+
+void SnapshotSet::finish_deferred(const FlushJob& job, bool are_valid) {
+    for (const FlushJob::Snapshot& each : job.roll_snapshots)
+        are_valid ? on_found(each.producers.end_offset()) : remove(each.producers.end_offset());
+}
+
+// To encode many producers takes time: no more of it than for the bytes that were appended meanwhile. A
 // start reads what is behind the newest snapshot, which no checkpoint leaves before the active segment's first batch.
 void SnapshotSet::add_to(FlushJob& job, ProducerState& producers, Offset active_base) {
     const bool has_one = !offsets_.empty() && *offsets_.rbegin() >= active_base;
     if (!has_one || bytes_since_newest_ >= producers.max_snapshot_bytes()) {
         producers.set_end_offset(job.covers_to);
         // From now on a roll at the same end leaves it alone.
-        if (offsets_.insert(job.covers_to).second) job.snapshot = {path_of(job.covers_to), producers.encode_snapshot()};
+        if (offsets_.insert(job.covers_to).second) job.snapshot = {path_of(job.covers_to), producers};
         bytes_since_newest_ = 0;
     }
     job.newest_snapshot = *offsets_.rbegin();
@@ -83,6 +104,7 @@ void SnapshotSet::remove_superseded(Offset newest, const std::function<bool(Offs
 
 Result<> SnapshotSet::remove_after(Offset end, bool& directory_dirty) {
     if (durable_ > end) durable_ = no_offset;
+    std::erase_if(deferred_, [end](const FlushJob::Snapshot& each) { return each.producers.end_offset() > end; });
     while (!offsets_.empty() && *offsets_.rbegin() > end) {
         MOLDAU_CHECK(runtime::remove_if_exists(disk_, path_of(*offsets_.rbegin())));
         offsets_.erase(std::prev(offsets_.end()));

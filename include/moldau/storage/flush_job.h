@@ -13,6 +13,7 @@
 #include <moldau/base/result.h>
 #include <moldau/runtime/disk.h>
 #include <moldau/storage/journal_format.h>
+#include <moldau/storage/producer_state.h>
 
 namespace moldau::storage {
 
@@ -25,6 +26,7 @@ enum class FlushKind : std::uint8_t {
 struct FlushOutcome {
     bool complete = true;  ///< else it makes nothing durable; the files of records are synced all the same
     bool epochs_written = true;
+    bool roll_snapshots_written = true;
     std::optional<Error> checkpoint_refused;  ///< a shortage: the records are durable all the same
     JournalToken token = JournalToken::none;  ///< of the log's marker, if the job has changed that
 };
@@ -46,6 +48,11 @@ struct FlushJob {
         std::string path;
         Bytes content;
     };
+    /// Encoded on the I/O pool, because a log may have millions of producers.
+    struct Snapshot {
+        std::string path;
+        ProducerState producers;
+    };
     /// Replaces the marker that makes the log's journal entries count. Either token may be `none`.
     struct MarkerChange {
         JournalToken from;
@@ -61,7 +68,8 @@ struct FlushJob {
     std::vector<std::string> index_paths;  ///< of closed segments
     Offset first_dirty = no_offset;        ///< base of the first segment that it covers
     std::optional<Replacement> epochs;     ///< replaced atomically
-    std::optional<Replacement> snapshot;   ///< its CRC tells when it was torn
+    std::optional<Snapshot> snapshot;      ///< its CRC tells when it was torn
+    std::vector<Snapshot> roll_snapshots;  ///< that rolls have left to this flush
     Offset newest_snapshot = no_offset;    ///< of a checkpoint: that one, or the one that has to do
     std::string snapshot_to_sync;          ///< path of the newest; empty: none
     std::optional<MarkerChange> marker;
@@ -69,8 +77,8 @@ struct FlushJob {
 
     /// All there is to do is to sync that file: FlushScheduler then needs no job on the pool.
     runtime::File* only_file() const {
-        const bool plain =
-            index_paths.empty() && !epochs && !snapshot && snapshot_to_sync.empty() && !marker && !sync_directory;
+        const bool plain = index_paths.empty() && !epochs && !snapshot && roll_snapshots.empty() &&
+                           snapshot_to_sync.empty() && !marker && !sync_directory;
         return plain && files.size() == 1 ? files.front().get() : nullptr;
     }
 

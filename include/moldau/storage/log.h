@@ -314,7 +314,7 @@ class Log {
     bool fits(const protocol::BatchView& batch, const Pending& pending, Timestamp now);
     Result<> append_to_active(std::span<const ByteView> batches, std::uint64_t bytes, Timestamp now);
     void note_appended(const protocol::BatchView& batch, std::uint64_t position, Timestamp now);
-    Result<> roll_at(Offset base, Timestamp now);
+    Result<> roll_at(Offset base, Timestamp now, bool precedes_append = false);
     void write_back_if_due();
     void note_aborted(const CompletedTransaction& transaction);
 

@@ -2,6 +2,8 @@
 // What a log remembers of its idempotent and transactional producers: the last five batches of each, so that a retry is
 // answered as the duplicate that it is, and the transactions that are open. Owned by the Log, on its shard; pure.
 // The rules are Apache Kafka's; its `.snapshot` files are read and written, with all five batches (docs/formats).
+// For a while it also knows the batches that a former leader may not have acknowledged. A copy is cheap, and may be
+// read on any thread.
 
 #include <array>
 #include <cstdint>
@@ -12,6 +14,7 @@
 
 #include <moldau/base/bytes.h>
 #include <moldau/base/ids.h>
+#include <moldau/base/persistent_map.h>
 #include <moldau/base/result.h>
 #include <moldau/protocol/record_batch.h>
 
@@ -49,6 +52,8 @@ struct ProducerEntry {
     friend bool operator==(const ProducerEntry&, const ProducerEntry&) = default;
 };
 
+using Producers = PersistentMap<ProducerId, ProducerEntry>;
+
 /// Who appends: sequences are checked for clients alone, epochs for all but replicas.
 enum class ProducerOrigin : std::uint8_t { client, coordinator, replication };
 
@@ -64,6 +69,7 @@ enum class ProducerVerdict : std::uint8_t {
 struct ProducerCheck {
     ProducerVerdict verdict = ProducerVerdict::ok;
     ProducerBatch original = {};
+    bool is_compacted = false;  ///< compaction has removed the repeated batch, and `original` is a later one
 };
 
 struct CompletedTransaction {
@@ -96,7 +102,8 @@ class ProducerState {
                                               LeaderEpoch foreign_end = LeaderEpoch(0));
 
     const ProducerEntry* find(ProducerId id) const;
-    const std::map<ProducerId, ProducerEntry>& producers() const { return producers_; }
+    const Producers& producers() const { return producers_; }
+    Producers producers_in_transaction() const;
 
     /// All before it is reflected here.
     Offset end_offset() const { return end_offset_; }
@@ -137,14 +144,39 @@ class ProducerState {
         Offset last_offset;
     };
 
+    /// Stored batches of a producer's current epoch that its entry does not list, and that it may still send again.
+    ///
+    /// A client sends new batches to a new leader while its requests to the old one are open. They push the earlier
+    /// batches out of the entry before these are retried.
+    struct Earlier {
+        std::vector<ProducerBatch> batches;  ///< oldest first
+        /// This replica has copied a compacted log, which lacked batches before this sequence.
+        std::int32_t compacted_before = protocol::no_sequence;
+        Timestamp changed_at = no_timestamp;
+    };
+    /// The last five batches of each of three leaders.
+    static constexpr std::size_t max_earlier_batches = 3 * ProducerEntry::retained_batches;
+    /// Far longer than clients wait for a response.
+    static constexpr std::int64_t earlier_lifetime_ms = 900'000;
+
+    /// Calls `change(entry)`, for a new entry if the producer is unknown.
+    void change_entry(ProducerId id, auto change);
+    void keep_earlier(ProducerId id, const ProducerBatch& batch, Timestamp now);
+    /// Call it before `batch` enters `entry`.
+    void track_earlier(const ProducerEntry& entry, const protocol::BatchView& batch, Timestamp used_at);
+    std::optional<ProducerCheck> find_earlier(const ProducerEntry& entry, const protocol::BatchView& batch) const;
     std::optional<CompletedTransaction> apply_own(const protocol::BatchView& batch, Timestamp used_at);
     std::optional<CompletedTransaction> end_transaction(const protocol::BatchView& batch, Timestamp used_at);
 
-    std::map<ProducerId, ProducerEntry> producers_;
+    Producers producers_;
+    PersistentMap<ProducerId, Earlier> earlier_;
     std::map<Offset, ProducerId> open_transactions_;    // by first offset
     std::map<Offset, ClosedTransaction> unreplicated_;  // by first offset; marker not below the high watermark
     std::map<ProducerId, ProducerEntry> set_aside_;     // as they were while their transactions counted as open
     Offset end_offset_{0};
+    LeaderEpoch leader_epoch_ = no_leader_epoch;  // of the last batch that was applied
+    Offset leader_start_{0};                      // of the first batch that was applied with this epoch
+    std::optional<Timestamp> gap_seen_at_;        // when a batch last followed missing offsets
 };
 
 }  // namespace moldau::storage

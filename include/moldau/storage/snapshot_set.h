@@ -9,6 +9,7 @@
 #include <functional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include <moldau/runtime/disk.h>
 #include <moldau/storage/flush_job.h>
@@ -38,6 +39,12 @@ class SnapshotSet {
     void on_appended(std::uint64_t bytes) { bytes_since_newest_ += bytes; }
     /// Writes a snapshot at `log_end`, unless there is one.
     Result<> write(ProducerState& producers, Offset log_end, bool& directory_dirty);
+    /// As write(), for a roll that an append causes. With many producers the next flush writes it.
+    Result<> write_soon(ProducerState& producers, Offset log_end, bool& directory_dirty);
+    /// Hands those to a flush of any kind.
+    void add_deferred_to(FlushJob& job);
+    /// `are_valid`: they were written, and the log was not truncated meanwhile.
+    void finish_deferred(const FlushJob& job, bool are_valid);
     /// Lets a checkpoint write a snapshot if one is due, and sync one if the active segment has no durable one.
     void add_to(FlushJob& job, ProducerState& producers, Offset active_base);
     void on_synced(Offset end);
@@ -53,6 +60,7 @@ class SnapshotSet {
     runtime::Disk& disk_;
     const std::string& directory_;
     std::set<Offset> offsets_;
+    std::vector<FlushJob::Snapshot> deferred_;  ///< not among offsets_ until they are written
     Offset durable_ = no_offset;
     std::uint64_t bytes_since_newest_ = 0;
 };

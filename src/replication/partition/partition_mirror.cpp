@@ -76,13 +76,12 @@ void Partition::restart_leadership() {
 std::optional<MirrorPosition> Partition::mirror_position() const {
     if (check_leading(no_leader_epoch) != ErrorCode::none) return std::nullopt;
     const Offset end = log_->log_end();
-    const auto& producers = log_->producers().producers();
-    MirrorPosition position{.leader_epoch = core_.leader_epoch(),
-                            .log_start = log_->log_start(),
-                            .log_end = end,
-                            .high_watermark = core_.high_watermark(),
-                            .open_transactions = static_cast<std::int32_t>(std::ranges::count_if(
-                                producers, [](const auto& each) { return each.second.in_transaction(); }))};
+    MirrorPosition position{
+        .leader_epoch = core_.leader_epoch(),
+        .log_start = log_->log_start(),
+        .log_end = end,
+        .high_watermark = core_.high_watermark(),
+        .open_transactions = static_cast<std::int32_t>(log_->producers().producers_in_transaction().size())};
     if (followers_.highest_log_start() > position.log_start) position.follower_start = followers_.highest_log_start();
     if (!log_->has_unsynced_truncation())
         position.replicated_end =
@@ -111,8 +110,7 @@ bool Partition::abort_foreign_transactions() {
     if (!has_foreign_transactions_) return true;
     const LeaderEpoch first_own = log_->config().foreign_end;
     std::vector<TransactionEnd> aborts;
-    for (const auto& [id, producer] : log_->producers().producers()) {
-        if (!producer.in_transaction()) continue;
+    for (const auto& [id, producer] : log_->producers().producers_in_transaction()) {
         // Foreign batches leave no sequences. Own ones may date from before the topic was attached.
         if (producer.count > 0 && log_->epochs().epoch_of(producer.batches().back().last_offset) >= first_own) continue;
         aborts.push_back({.producer_id = id,

@@ -13,7 +13,7 @@
 
 namespace moldau::storage {
 
-/// A batch that tells of a producer that is still known: a retry of it must be.
+/// The last batch of a producer that is still known. Replicas that copy the log learn the producer's sequence from it.
 struct ProducerMark {
     ProducerId producer;
     Offset last_offset;

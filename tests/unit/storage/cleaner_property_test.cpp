@@ -89,10 +89,11 @@ class CleanerPropertyTest : public CleanerTest {
 
     /// Expects that the reopened log knows the last batches of each producer. After a crash, a snapshot may restore
     /// producers that had expired. Compaction may have removed their batches, so these are not expected.
-    void expect_known(const std::map<ProducerId, ProducerEntry>& known) {
+    void expect_known(const Producers& known) {
         for (const auto& [id, entry] : known) {
-            const auto kept = std::ranges::count_if(
-                entry.batches(), [&](const auto& batch) { return batch.last_offset >= forgotten_end; });
+            auto kept = std::ranges::count_if(entry.batches(),
+                                              [&](const auto& batch) { return batch.last_offset >= forgotten_end; });
+            if (has_lost_snapshots) kept = std::min<std::ptrdiff_t>(kept, 1);  // a compacted log has only the last one
             if (kept == 0 && !entry.in_transaction()) continue;
             const ProducerEntry* found = log->producers().find(id);
             ASSERT_NE(found, nullptr) << id.value();
@@ -110,6 +111,8 @@ class CleanerPropertyTest : public CleanerTest {
             }
         }
     }
+
+    bool has_lost_snapshots = false;
 
     void run_seed(std::uint64_t seed) {
         SCOPED_TRACE("seed " + std::to_string(seed));
@@ -154,6 +157,7 @@ class CleanerPropertyTest : public CleanerTest {
                     break;
                 case 3:
                     recover_from_the_log_alone();
+                    has_lost_snapshots = true;
                     break;
                 default:
                     break;

@@ -56,6 +56,21 @@ TEST_F(ProducerStateTest, SequencesWrapToZero) {
     EXPECT_EQ(check(by(2)), ok);
 }
 
+TEST_F(ProducerStateTest, BatchesOfAFormerLeaderStayKnownAfterFiveOfTheNextAndInASnapshot) {
+    for (int i = 0; i < 16; ++i) {
+        Produced produced = by(i);
+        produced.leader_epoch = LeaderEpoch(i < 7 ? 0 : 1);
+        apply(produced);
+    }
+    ProducerState copy;
+    ASSERT_TRUE(copy.decode_snapshot(state.encode_snapshot(), state.end_offset()));
+    state = copy;
+    for (int i = 0; i < 16; ++i)
+        EXPECT_EQ(check(by(i)), (i >= 2 && i < 7) || i >= 11 ? duplicate : out_of_order_sequence) << i;
+    apply(by(0, 1));
+    EXPECT_EQ(check(by(3, 1)), out_of_order_sequence) << "another epoch";
+}
+
 TEST_F(ProducerStateTest, TheLastFiveBatchesAreKnownAsDuplicates) {
     for (int i = 0; i < 6; ++i) apply(by(i * 2), 2);
     EXPECT_EQ(check(by(0), 2), out_of_order_sequence);
