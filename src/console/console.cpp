@@ -120,6 +120,7 @@ class Console final : public service::Service {
         ++requests_;
         const std::shared_ptr<Login> login = logins_.find(request);
         if (!login) co_return error_response(401, "log in first");
+        recorder_.on_request();
         if (route.kind == Route::Kind::change && options_.is_read_only)
             co_return error_response(403, "this console is read-only, by moldau.console.read.only");
         const Input input = input_of(request);

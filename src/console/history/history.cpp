@@ -9,6 +9,8 @@ namespace moldau::console {
 namespace {
 
 constexpr float unknown_value = std::numeric_limits<float>::quiet_NaN();
+/// Somewhat more than the usual samples span.
+constexpr std::int64_t max_age_ms = 4'500'000;
 
 }  // namespace
 
@@ -23,6 +25,8 @@ History::Series* History::find_or_add(const std::string& name) {
 void History::add(Timestamp time, const std::optional<Values>& values) {
     ++sample_count_;
     if (samples_.size() == max_samples) samples_.pop_front();
+    // An unwatched console samples a large cluster less often.
+    while (!samples_.empty() && time - samples_.front().time > max_age_ms) samples_.pop_front();
     std::erase_if(series_, [this](const auto& each) { return sample_count_ - each.second.last_use >= max_samples; });
     Sample& sample = samples_.emplace_back(time, sample_count_ % max_samples, values ? 0 : unknown_value);
     for (auto& [name, series] : series_) series.slots.at(sample.slot) = sample.others;

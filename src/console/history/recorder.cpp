@@ -1,6 +1,7 @@
 #include "history/recorder.h"
 
 #include <moldau/client/offsets.h>
+#include <moldau/metrics/shard_metrics.h>
 #include <moldau/runtime/backoff.h>
 
 #include "api/group_survey.h"
@@ -12,6 +13,10 @@ namespace {
 constexpr runtime::Duration first_sample_interval = std::chrono::seconds(1);
 constexpr runtime::Duration usual_sample_interval = std::chrono::seconds(3600 / History::max_samples);
 constexpr runtime::Duration sample_timeout = std::chrono::seconds(5);
+/// Unwatched, the recorder rests so many times as long as a sample has kept its thread busy. The brokers work for it
+/// too.
+constexpr int rest_per_work = 400;
+constexpr runtime::Duration watch_time = std::chrono::minutes(2);
 
 /// Returns the growth of each topic in a second. It is unknown if a partition lacks a figure, or has shrunk.
 template <class Figures>
@@ -46,17 +51,28 @@ void Recorder::start() {
 
 runtime::Task<void> Recorder::stop() {
     is_stopping_ = true;
-    stopped_.notify_all();
+    changed_.notify_all();
     session_.close();
     co_await running_.close();
 }
 
 runtime::Task<void> Recorder::run([[maybe_unused]] runtime::Gate::Hold hold) {
+    runtime::TimePoint rest_end{};
     for (runtime::Backoff intervals(first_sample_interval, usual_sample_interval); !is_stopping_;) {
-        co_await stopped_.wait(shard_.now() + intervals.next());
+        const runtime::TimePoint usual = shard_.now() + intervals.next();
+        const auto due = [&] { return shard_.now() < watched_until_ ? usual : std::max(usual, rest_end); };
+        while (!is_stopping_ && shard_.now() < due()) co_await changed_.wait(due());
+        const runtime::Duration busy_before = shard_.metrics().busy.total();
         if (!is_stopping_) co_await sample_logs();
         if (!is_stopping_) co_await sample_lags();
+        co_await runtime::next_slice(shard_);  // a turn is counted at its end
+        const runtime::Duration rest = (shard_.metrics().busy.total() - busy_before) * rest_per_work;
+        rest_end = shard_.now() + (rest > usual_sample_interval ? rest : runtime::Duration());
     }
+}
+
+void Recorder::on_request() {
+    if (std::exchange(watched_until_, shard_.now() + watch_time) <= shard_.now()) changed_.notify_all();
 }
 
 runtime::Task<void> Recorder::sample_logs() {

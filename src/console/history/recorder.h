@@ -1,6 +1,7 @@
 #pragma once
 // Samples the throughput of all topics and the lag of all groups, so that charts open with the last hour. It asks with
 // the node's credentials, so a handler must choose only series that its user may see. On the console's shard.
+// While nobody uses the console, a large cluster is sampled less often.
 
 #include <moldau/client/net_connector.h>
 #include <moldau/registry/registry.h>
@@ -16,6 +17,8 @@ class Recorder {
 
     void start();
     runtime::Task<void> stop();
+    /// Somebody uses the console.
+    void on_request();
     const Histories& histories() const { return histories_; }
 
  private:
@@ -36,7 +39,8 @@ class Recorder {
     Histories histories_;
     std::optional<Logs> last_logs_;
     bool is_stopping_ = false;
-    runtime::Signal stopped_{shard_};
+    runtime::TimePoint watched_until_{};
+    runtime::Signal changed_{shard_};
     runtime::Gate running_{shard_};
 };
 
