@@ -41,6 +41,7 @@ moldau_module(api
     handlers/data/partition_reads.cpp
     handlers/data/produce.cpp
     handlers/data/report_synced.cpp
+    handlers/data/topic_listing.cpp
     handlers/groups/consumer_group_describe.cpp
     handlers/groups/consumer_group_heartbeat.cpp
     handlers/groups/delete_groups.cpp

@@ -37,7 +37,8 @@ void serve(Shell& shell, net::Request request, runtime::Handler<net::Response> d
 
 inline ServedApi api(std::int16_t key, decltype(ServedApi::serve) serve) {
     const protocol::ApiInfo& info = *protocol::find_api(key);
-    return {key, info.min_version, info.stable_version, info.min_version, info.on_broker, info.on_controller, serve};
+    return {key,   info.min_version, info.stable_version, info.min_version, info.on_broker, info.on_controller,
+            serve, info.name};
 }
 
 template <class Request, auto handle>

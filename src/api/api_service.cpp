@@ -2,6 +2,7 @@
 
 #include <moldau/api/api_service.h>
 #include <moldau/config/config_def.h>
+#include <moldau/metadata/mirrors.h>
 #include <moldau/protocol/api_table.h>
 #include <moldau/protocol/messages/add_partitions_to_txn.h>
 #include <moldau/protocol/messages/api_versions.h>
@@ -51,6 +52,7 @@ class ApiService final : public net::Service {
         const ServedApi* api = find_served(request.api_key, controller);
         if (is_disabled_telemetry_api(shell_.telemetry, request.api_key)) api = nullptr;
         if (api != nullptr && api->min_version <= request.api_version && request.api_version <= api->max_version) {
+            shell_.shard.name_work(api->name);
             if (controller || image().client_quotas.empty())
                 return api->serve(shell_, std::move(request), std::move(done));
             return serve_with_quotas(*api, std::move(request), std::move(done));
@@ -63,8 +65,8 @@ class ApiService final : public net::Service {
 
     // Other brokers may send many transactions or share partitions on one connection, and each waits for a commit.
     bool may_overlap(std::int16_t api_key) const override {
-        return api_key == protocol::ProduceRequest::api_key ||
-               api_key == protocol::AddPartitionsToTxnRequest::api_key ||
+        if (api_key == protocol::ProduceRequest::api_key) return !has_kafka_broker();
+        return api_key == protocol::AddPartitionsToTxnRequest::api_key ||
                api_key == protocol::WriteTxnMarkersRequest::api_key || is_share_state_api(api_key);
     }
 
@@ -81,6 +83,16 @@ class ApiService final : public net::Service {
 
  private:
     const metadata::Image& image() const { return *shell_.node.view(shell_.shard).image; }
+
+    /// Apache Kafka remembers only five batches of a producer. That is enough for the next leader only if this broker
+    /// serves one Produce at a time, because the client sends on while earlier requests wait here.
+    bool has_kafka_broker() const {
+        if (std::exchange(brokers_checked_at_, image().provenance.last_offset) != image().provenance.last_offset)
+            has_kafka_broker_ = std::ranges::any_of(image().brokers, [](const auto& each) {
+                return !each.second.fenced && !metadata::announces(each.second.features, metadata::mirror_feature);
+            });
+        return has_kafka_broker_;
+    }
 
     /// Whether request_percentage leaves the request out. Fetch decides for itself, once it knows who asks.
     bool is_exempt(const net::Request& request) const {
@@ -134,6 +146,8 @@ class ApiService final : public net::Service {
     }
 
     Shell& shell_;
+    mutable Offset brokers_checked_at_ = no_offset;
+    mutable bool has_kafka_broker_ = false;
 };
 
 /// Settings that do not change while the broker runs.

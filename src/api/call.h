@@ -33,6 +33,7 @@ class BalancePort;
 class CheckedProduces;
 struct ClientTelemetry;
 struct Security;
+class TopicListings;
 class TransactionalAppends;
 
 /// One a shard; owned by ApiService.
@@ -50,6 +51,7 @@ struct Shell {
     ClientTelemetry* telemetry = nullptr;  ///< null without an HTTP listener
     std::shared_ptr<CheckedProduces> checked_produces{};  ///< null without a checker
     BalancePort* balance = nullptr;
+    std::shared_ptr<TopicListings> topic_listings{};  ///< null until a client needs one
 
     Shell& on_shard(unsigned index) const { return *all[index]; }
     unsigned shard_count() const { return static_cast<unsigned>(all.size()); }

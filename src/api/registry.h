@@ -16,6 +16,7 @@ struct ServedApi {
     bool on_broker;
     bool on_controller;
     void (*serve)(Shell& shell, net::Request request, runtime::Handler<net::Response> done);
+    std::string_view name{};
 };
 
 /// In order of key. A key may stand there twice: once for brokers' listeners, once for controllers'.

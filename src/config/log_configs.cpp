@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 123> log_config_table{{
+const std::array<ConfigDef, 124> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -135,6 +135,8 @@ const std::array<ConfigDef, 123> log_config_table{{
      "Longest time for which the journal gathers appends for its next sync; 0 turns that off."},
     {"moldau.leader.confirmation.enable", boolean, "true", any, medium, read_only, works,
      "Whether a leader or coordinator that may have been replaced rejects clients. false: it serves, as Kafka does."},
+    {"moldau.metrics.group.detail", string, "partition", one_of("partition, topic, group"), low, cluster_wide, works,
+     "Whether /metrics has a group's committed offsets and lag for each partition, or their sums by topic or group."},
     {"moldau.metrics.kafka.exporter.names", boolean, "true", any, low, cluster_wide, works,
      "Whether Kafka's names include those of kafka_exporter. Set it to false while that program runs."},
     {"moldau.metrics.kafka.names", boolean, "false", any, medium, cluster_wide, works,

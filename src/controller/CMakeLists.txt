@@ -21,6 +21,7 @@ moldau_module(controller
     reassignment_control.cpp
     replicas.cpp
     scram_control.cpp
+    steps.cpp
     token_control.cpp
     topic_control.cpp
   USES moldau::metadata moldau::security

@@ -82,6 +82,15 @@ class BrokerSessions {
         return lowest;
     }
 
+    /// Returns the brokers that should succeed a leader only if no other can: those that have moved, and those that
+    /// have been silent for half a session, as the other brokers of a lost zone are.
+    std::set<NodeId> doubtful_brokers(std::int64_t now_ms) const {
+        std::set<NodeId> brokers = moved_brokers_;
+        for (const auto& [id, session] : sessions_)
+            if (!is_valid(id, now_ms + timeout_ms_ / 2)) brokers.insert(id);
+        return brokers;
+    }
+
     const std::set<NodeId>& moved_brokers() const { return moved_brokers_; }
     void set_moved_brokers(std::set<NodeId> brokers) { moved_brokers_ = std::move(brokers); }
 

@@ -13,6 +13,7 @@ namespace moldau::controller {
 
 using metadata::BrokerRegistration;
 using metadata::Partition;
+using metadata::PartitionMarks;
 using protocol::ErrorCode;
 
 namespace {
@@ -25,16 +26,6 @@ protocol::BrokerRegistrationChangeRecord change_of(const BrokerRegistration& bro
     record.broker_id = broker.id;
     record.broker_epoch = broker.epoch;
     return record;
-}
-
-std::function<bool(const Partition&)> in_sync_at(NodeId broker) {
-    return [broker](const Partition& partition) { return contains(partition.isr, broker); };
-}
-
-std::function<bool(const Partition&)> in_sync_or_eligible_at(NodeId broker) {
-    return [broker](const Partition& partition) {
-        return contains(partition.isr, broker) || contains(partition.elr, broker);
-    };
 }
 
 /// Returns the directories that the registration still lists as online.
@@ -122,12 +113,10 @@ ErrorCode ClusterControl::check_registration(const protocol::BrokerRegistrationR
     return supports_finalized_features(image, request) ? ErrorCode::none : ErrorCode::unsupported_version;
 }
 
-Outcome<protocol::BrokerRegistrationResponse> ClusterControl::register_broker(
-    const protocol::BrokerRegistrationRequest& request, std::string_view cluster_id, bool previous_is_dead) const {
-    Outcome<protocol::BrokerRegistrationResponse> outcome;
-    outcome.is_atomic = false;  // a broker may be in sync in more partitions than one batch holds changes of
-    outcome.response.error_code = check_registration(request, cluster_id, previous_is_dead);
-    if (outcome.response.error_code != ErrorCode::none) return outcome;
+Steps ClusterControl::register_broker(const protocol::BrokerRegistrationRequest& request, std::string_view cluster_id,
+                                      bool previous_is_dead, protocol::BrokerRegistrationResponse& response) const {
+    response.error_code = check_registration(request, cluster_id, previous_is_dead);
+    if (response.error_code != ErrorCode::none) co_return;
 
     const BrokerRegistration* existing = image.find_broker(request.broker_id);
     protocol::RegisterBrokerRecord record;
@@ -143,18 +132,17 @@ Outcome<protocol::BrokerRegistrationResponse> ClusterControl::register_broker(
         record.in_controlled_shutdown = existing->in_controlled_shutdown;
     } else {
         record.broker_epoch = BrokerEpoch(context.next_offset.value());
-        end_previous_process(existing, request, outcome.records);
+        co_yield end_previous_process(existing, request);
         sessions.forget(request.broker_id);
     }
     sessions.renew(request.broker_id, context.now_ms);
-    outcome.response.broker_epoch = record.broker_epoch;
-    outcome.records.push_back(metadata::versioned(std::move(record), image.metadata_version()));
-    return outcome;
+    response.broker_epoch = record.broker_epoch;
+    co_yield metadata::versioned(std::move(record), image.metadata_version());
 }
 
 // The previous process no longer leads, and what it had not written to disk may be lost.
-void ClusterControl::end_previous_process(const BrokerRegistration* previous,
-                                          const protocol::BrokerRegistrationRequest& next, Records& records) const {
+Steps ClusterControl::end_previous_process(const BrokerRegistration* previous,
+                                           const protocol::BrokerRegistrationRequest& next) const {
     const bool has_lost_directory = previous != nullptr && lacks_any_of(next.log_dirs, previous->log_dirs);
     // Only after a clean shutdown does a broker know the epoch that it had.
     const bool was_clean = previous != nullptr && previous->epoch == next.previous_broker_epoch && !has_lost_directory;
@@ -167,9 +155,12 @@ void ClusterControl::end_previous_process(const BrokerRegistration* previous,
         // Below metadata.version 17 a replaced disk goes unnoticed. Only the first broker that returns stays in sync.
         could_lead = [this](NodeId id) { return sessions.was_heard(id); };
     }
-    LeaderChanges{
-        image, config, {.leaves = next.broker_id, .may_have_lost_data = may_have_lost_data}, std::move(could_lead)}
-        .add_to(records, may_have_lost_data ? in_sync_or_eligible_at(next.broker_id) : in_sync_at(next.broker_id));
+    const NodeId id = next.broker_id;
+    LeaderChanges changes{
+        image, config, {.leaves = id, .may_have_lost_data = may_have_lost_data}, std::move(could_lead)};
+    co_yield changes.apply(PartitionMarks::candidate(id), [&](const Partition& partition) {
+        return contains(partition.isr, id) || (may_have_lost_data && contains(partition.elr, id));
+    });
 }
 
 // A broker opens its logs before it is unfenced, and may find them damaged.
@@ -180,57 +171,63 @@ std::function<bool(NodeId)> ClusterControl::is_serving() const {
     };
 }
 
-// The records need not be committed together. The broker is fenced last, so that the next controller repeats the rest.
-void ClusterControl::fence(const BrokerRegistration& broker, Records& records) const {
-    const BrokerChange change{.leaves = broker.id, .avoided = &sessions.moved_brokers()};
-    LeaderChanges{image, config, change, is_serving()}.add_to(records, in_sync_at(broker.id));
+Steps ClusterControl::fence(const BrokerRegistration& broker) const {
+    const std::set<NodeId> avoided = sessions.doubtful_brokers(context.now_ms);
+    LeaderChanges changes{image, config, {.leaves = broker.id, .avoided = &avoided}, is_serving()};
+    co_yield changes.leave_in_sync_replicas();
     auto record = change_of(broker);
     record.fenced = 1;
-    records.push_back(metadata::versioned(std::move(record), image.metadata_version()));
+    co_yield metadata::versioned(std::move(record), image.metadata_version());
 }
 
-void ClusterControl::unfence(const BrokerRegistration& broker, Records& records) const {
+// No fenced broker may lead, and nothing would make the next controller complete the elections. So all come together.
+Steps ClusterControl::unfence(const BrokerRegistration& broker) const {
+    co_yield Grouping::together;
     auto record = change_of(broker);
     record.fenced = -1;
-    records.push_back(metadata::versioned(std::move(record), image.metadata_version()));
-    LeaderChanges{image, config, {.arrives = broker.id}}.add_to(
-        records, [](const Partition& partition) { return partition.leader == no_node; });
+    co_yield metadata::versioned(std::move(record), image.metadata_version());
+    LeaderChanges changes{image, config, {.arrives = broker.id}};
+    co_yield changes.apply(PartitionMarks::leaderless(), [](const Partition&) { return true; });
 }
 
-void ClusterControl::hand_over(const BrokerRegistration& broker, Records& records) const {
+// The broker repeats its wish to stop until it leads nothing.
+Steps ClusterControl::hand_over(const BrokerRegistration& broker) const {
+    const std::set<NodeId> avoided = sessions.doubtful_brokers(context.now_ms);
+    LeaderChanges changes{image, config, {.leaves = broker.id, .avoided = &avoided}};
     if (!broker.in_controlled_shutdown) {
         auto record = change_of(broker);
         record.in_controlled_shutdown = 1;
-        records.push_back(metadata::versioned(std::move(record), image.metadata_version()));
+        co_yield metadata::versioned(std::move(record), image.metadata_version());
     }
-    const BrokerChange change{.leaves = broker.id, .avoided = &sessions.moved_brokers()};
-    LeaderChanges{image, config, change}.add_to(records, in_sync_at(broker.id));
-    const auto last = static_cast<std::int64_t>(records.size()) - 1;
-    sessions.of(broker.id).hand_over_offset = context.next_offset + last;
+    co_yield changes.leave_in_sync_replicas();
+    const std::int64_t records = changes.record_count + (broker.in_controlled_shutdown ? 0 : 1);
+    sessions.of(broker.id).hand_over_offset = context.next_offset + (records - 1);
 }
 
-void ClusterControl::take_directories_offline(const BrokerRegistration& broker, const std::vector<Uuid>& offline,
-                                              State state, Records& records) const {
-    const std::vector<Uuid> lost = newly_offline(broker, offline);
-    if (lost.empty() || lost.size() == broker.log_dirs.size()) return;
+Steps ClusterControl::take_directories_offline(const BrokerRegistration& broker, std::vector<Uuid> lost,
+                                               State state) const {
+    if (lost.empty() || lost.size() == broker.log_dirs.size()) co_return;
     const auto is_lost = [&](const Partition& partition) {
         return contains(partition.isr, broker.id) && std::ranges::count(lost, directory_of(partition, broker.id)) > 0;
     };
     // In the other states the broker leads nothing, or has just left all in-sync replicas.
-    if (state == State::unfenced) LeaderChanges{image, config, {.leaves = broker.id}}.add_to(records, is_lost);
+    LeaderChanges changes{image, config, {.leaves = broker.id}};
+    if (state == State::unfenced) co_yield changes.apply(PartitionMarks::candidate(broker.id), is_lost);
     auto record = change_of(broker);
     record.log_dirs = broker.log_dirs;
     std::erase_if(record.log_dirs, [&](const Uuid& directory) { return std::ranges::count(lost, directory) > 0; });
-    records.push_back(metadata::versioned(std::move(record), image.metadata_version()));
+    co_yield metadata::versioned(std::move(record), image.metadata_version());
 }
 
-void ClusterControl::cordon_directories(const BrokerRegistration& broker, const std::vector<Uuid>& cordoned,
-                                        Records& records) const {
-    if (image.metadata_version() < metadata::metadata_version_with_cordoning) return;
-    if (broker.cordoned_log_dirs && std::ranges::is_permutation(*broker.cordoned_log_dirs, cordoned)) return;
+std::optional<VersionedRecord> ClusterControl::cordon_directories(
+    const BrokerRegistration& broker, const protocol::BrokerHeartbeatRequest& request) const {
+    const auto& cordoned = request.cordoned_log_dirs;
+    if (!cordoned || image.metadata_version() < metadata::metadata_version_with_cordoning) return std::nullopt;
+    if (broker.cordoned_log_dirs && std::ranges::is_permutation(*broker.cordoned_log_dirs, *cordoned))
+        return std::nullopt;
     auto record = change_of(broker);
-    record.cordoned_log_dirs = cordoned;
-    records.push_back(metadata::versioned(std::move(record), image.metadata_version()));
+    record.cordoned_log_dirs = *cordoned;
+    return metadata::versioned(std::move(record), image.metadata_version());
 }
 
 ClusterControl::State ClusterControl::next_state(const BrokerRegistration& broker,
@@ -259,21 +256,27 @@ ClusterControl::State ClusterControl::next_state(const BrokerRegistration& broke
     return leads_any_partition(image, broker.id) ? State::hands_over : State::may_stop;
 }
 
-Outcome<protocol::BrokerHeartbeatResponse> ClusterControl::heartbeat(
-    const protocol::BrokerHeartbeatRequest& request) const {
-    Outcome<protocol::BrokerHeartbeatResponse> outcome;
-    outcome.is_atomic = false;
-    outcome.response.error_code = check_broker_epoch(image, request.broker_id, request.broker_epoch);
-    if (outcome.response.error_code != ErrorCode::none) return outcome;
+bool ClusterControl::is_routine(const protocol::BrokerHeartbeatRequest& request) const {
+    if (check_broker_epoch(image, request.broker_id, request.broker_epoch) != ErrorCode::none) return true;
+    const BrokerRegistration& broker = *image.find_broker(request.broker_id);
+    if (request.want_shut_down || broker.in_controlled_shutdown) return false;
+    return newly_offline(broker, request.offline_log_dirs).empty() && !cordon_directories(broker, request) &&
+           next_state(broker, request) == (broker.fenced ? State::fenced : State::unfenced);
+}
+
+Steps ClusterControl::heartbeat(const protocol::BrokerHeartbeatRequest& request,
+                                protocol::BrokerHeartbeatResponse& response) const {
+    response.error_code = check_broker_epoch(image, request.broker_id, request.broker_epoch);
+    if (response.error_code != ErrorCode::none) co_return;
 
     const BrokerRegistration& broker = *image.find_broker(request.broker_id);
     const State state = next_state(broker, request);
     const bool is_fenced = state == State::fenced || state == State::may_stop;
-    if (is_fenced && !broker.fenced) fence(broker, outcome.records);
-    if (state == State::unfenced && broker.fenced) unfence(broker, outcome.records);
-    if (state == State::hands_over) hand_over(broker, outcome.records);
-    take_directories_offline(broker, request.offline_log_dirs, state, outcome.records);
-    if (request.cordoned_log_dirs) cordon_directories(broker, *request.cordoned_log_dirs, outcome.records);
+    if (is_fenced && !broker.fenced) co_yield fence(broker);
+    if (state == State::unfenced && broker.fenced) co_yield unfence(broker);
+    if (state == State::hands_over) co_yield hand_over(broker);
+    co_yield take_directories_offline(broker, newly_offline(broker, request.offline_log_dirs), state);
+    co_yield cordon_directories(broker, request);
 
     BrokerSessions::Session& session = sessions.of(broker.id);
     session.metadata_offset = request.current_metadata_offset;
@@ -282,30 +285,27 @@ Outcome<protocol::BrokerHeartbeatResponse> ClusterControl::heartbeat(
     } else {
         sessions.renew(broker.id, context.now_ms);
     }
-    outcome.response.is_caught_up = request.current_metadata_offset >= session.registration_offset;
-    outcome.response.is_fenced = is_fenced;
-    outcome.response.should_shut_down = state == State::may_stop;
-    return outcome;
+    response.is_caught_up = request.current_metadata_offset >= session.registration_offset;
+    response.is_fenced = is_fenced;
+    response.should_shut_down = state == State::may_stop;
 }
 
-Outcome<protocol::UnregisterBrokerResponse> ClusterControl::unregister_broker(
-    const protocol::UnregisterBrokerRequest& request) const {
-    Outcome<protocol::UnregisterBrokerResponse> outcome;
-    outcome.is_atomic = false;
-    outcome.response.error_message.reset();
+Steps ClusterControl::unregister_broker(const protocol::UnregisterBrokerRequest& request,
+                                        protocol::UnregisterBrokerResponse& response) const {
+    response.error_message.reset();
     const BrokerRegistration* broker = image.find_broker(request.broker_id);
     if (broker == nullptr) {
-        outcome.response.error_code = ErrorCode::broker_id_not_registered;
-        outcome.response.error_message =
+        response.error_code = ErrorCode::broker_id_not_registered;
+        response.error_message =
             protocol::Text(fmt::format("Broker ID {} is not currently registered", request.broker_id));
-        return outcome;
+        co_return;
     }
-    LeaderChanges{image, config, {.leaves = broker->id}}.add_to(outcome.records, in_sync_at(broker->id));
+    LeaderChanges changes{image, config, {.leaves = broker->id}};
+    co_yield changes.leave_in_sync_replicas();
     protocol::UnregisterBrokerRecord record;
     record.broker_id = broker->id;
     record.broker_epoch = broker->epoch;
-    outcome.records.push_back({record, 0});
-    return outcome;
+    co_yield VersionedRecord{record, 0};
 }
 
 Outcome<protocol::ControllerRegistrationResponse> ClusterControl::register_controller(
@@ -348,22 +348,20 @@ Outcome<protocol::UnregisterControllerResponse> ClusterControl::unregister_contr
     return outcome;
 }
 
-Records ClusterControl::fence_one_stale() const {
-    Records records;
-    const auto next = sessions.next_to_end(image);
-    if (next && next->second <= context.now_ms) fence(*image.find_broker(next->first), records);
-    return records;
-}
-
-Records ClusterControl::fence_dead(NodeId id, BrokerEpoch epoch) const {
-    Records records;
-    if (check_broker_epoch(image, id, epoch) != ErrorCode::none) return records;
+Steps ClusterControl::fence_dead(NodeId id, BrokerEpoch epoch) const {
+    if (check_broker_epoch(image, id, epoch) != ErrorCode::none) co_return;
     const BrokerRegistration& broker = *image.find_broker(id);
-    if (!broker.fenced) fence(broker, records);
-    const auto is_unclean = [this](const VersionedRecord& each) { return elects_uncleanly(image, each.record); };
-    if (std::ranges::any_of(records, is_unclean)) return {};
+    Slice all;
+    if (!broker.fenced) {
+        Steps fencing = fence(broker);
+        for (std::size_t checked = 0; fencing.advance(all, all.effort + 1);) {
+            for (; checked < all.records.size(); ++checked)
+                if (elects_uncleanly(image, all.records[checked].record)) co_return;
+            co_yield Effort{};
+        }
+    }
+    for (VersionedRecord& record : all.records) co_yield std::move(record);
     sessions.end(id);
-    return records;
 }
 
 }  // namespace moldau::controller

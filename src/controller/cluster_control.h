@@ -1,5 +1,8 @@
 #pragma once
 // Brokers and controllers: registration, heartbeats, fencing, leaving.
+//
+// The next controller may find only a prefix of a decision's records. The record that ends the reason for the decision
+// therefore comes last, so that the same request or the same silence makes any controller do the rest.
 
 #include <functional>
 
@@ -15,18 +18,18 @@ struct ClusterControl {
     BrokerSessions& sessions;
     const Context& context;
 
-    Outcome<protocol::BrokerRegistrationResponse> register_broker(const protocol::BrokerRegistrationRequest& request,
-                                                                  std::string_view cluster_id,
-                                                                  bool previous_is_dead) const;
-    Outcome<protocol::BrokerHeartbeatResponse> heartbeat(const protocol::BrokerHeartbeatRequest& request) const;
-    Outcome<protocol::UnregisterBrokerResponse> unregister_broker(
-        const protocol::UnregisterBrokerRequest& request) const;
+    Steps register_broker(const protocol::BrokerRegistrationRequest& request, std::string_view cluster_id,
+                          bool previous_is_dead, protocol::BrokerRegistrationResponse& response) const;
+    Steps heartbeat(const protocol::BrokerHeartbeatRequest& request, protocol::BrokerHeartbeatResponse& response) const;
+    bool is_routine(const protocol::BrokerHeartbeatRequest& request) const;
+    Steps unregister_broker(const protocol::UnregisterBrokerRequest& request,
+                            protocol::UnregisterBrokerResponse& response) const;
     Outcome<protocol::ControllerRegistrationResponse> register_controller(
         const protocol::ControllerRegistrationRequest& request) const;
     Outcome<protocol::UnregisterControllerResponse> unregister_controller(
         const protocol::UnregisterControllerRequest& request) const;
-    Records fence_one_stale() const;
-    Records fence_dead(NodeId id, BrokerEpoch epoch) const;
+    Steps fence(const metadata::BrokerRegistration& broker) const;
+    Steps fence_dead(NodeId id, BrokerEpoch epoch) const;
 
  private:
     enum class State : std::uint8_t {
@@ -40,17 +43,16 @@ struct ClusterControl {
     protocol::ErrorCode check_registration(const protocol::BrokerRegistrationRequest& request,
                                            std::string_view cluster_id, bool previous_is_dead) const;
     State next_state(const metadata::BrokerRegistration& broker, const protocol::BrokerHeartbeatRequest& request) const;
-    void end_previous_process(const metadata::BrokerRegistration* previous,
-                              const protocol::BrokerRegistrationRequest& next, Records& records) const;
+    Steps end_previous_process(const metadata::BrokerRegistration* previous,
+                               const protocol::BrokerRegistrationRequest& next) const;
     /// Tells which brokers are unfenced and were heard of since this controller is active.
     std::function<bool(NodeId)> is_serving() const;
-    void fence(const metadata::BrokerRegistration& broker, Records& records) const;
-    void unfence(const metadata::BrokerRegistration& broker, Records& records) const;
-    void hand_over(const metadata::BrokerRegistration& broker, Records& records) const;
-    void take_directories_offline(const metadata::BrokerRegistration& broker, const std::vector<Uuid>& offline,
-                                  State state, Records& records) const;
-    void cordon_directories(const metadata::BrokerRegistration& broker, const std::vector<Uuid>& cordoned,
-                            Records& records) const;
+    Steps unfence(const metadata::BrokerRegistration& broker) const;
+    Steps hand_over(const metadata::BrokerRegistration& broker) const;
+    Steps take_directories_offline(const metadata::BrokerRegistration& broker, std::vector<Uuid> lost,
+                                   State state) const;
+    std::optional<VersionedRecord> cordon_directories(const metadata::BrokerRegistration& broker,
+                                                      const protocol::BrokerHeartbeatRequest& request) const;
 };
 
 /// Returns STALE_BROKER_EPOCH unless the broker is registered with this epoch.

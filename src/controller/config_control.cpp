@@ -232,9 +232,10 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
 }
 
 template <class Response, class Request>
-Outcome<Response> alter_all(const metadata::Image& image, const metadata::ConfigView& config, const Request& request,
-                            const RandomBits& random) {
-    Outcome<Response> outcome;
+Steps alter_all(const metadata::Image& image, const metadata::ConfigView& config, const Request& request,
+                const RandomBits& random, Response& response) {
+    co_yield Grouping::atomic;
+    Records records;
     const metadata::TopicRules rules(image);
     std::set<std::pair<std::int8_t, std::string_view>> resources;
     std::set<std::pair<std::int8_t, std::string_view>> twice;
@@ -256,17 +257,17 @@ Outcome<Response> alter_all(const metadata::Image& image, const metadata::Config
                 error = check_rules_after(rules, image, config, resource.resource_name.str(), made);
             if (!error.is_error() && is_topic && !is_from_mirror)
                 note_compaction(image, resource.resource_name.str(), made);
-            if (!error.is_error()) std::ranges::move(made, std::back_inserter(outcome.records));
+            if (!error.is_error()) std::ranges::move(made, std::back_inserter(records));
         }
-        auto& result = outcome.response.responses.emplace_back();
+        auto& result = response.responses.emplace_back();
         result.error_code = error.code;
         result.error_message = error_text(error);
         result.resource_type = resource.resource_type;
         result.resource_name = resource.resource_name.owned();
+        co_yield settings_effort;
     }
-    clear_eligible_leaders(image, outcome.records);
-    if (request.validate_only) outcome.records.clear();
-    return outcome;
+    clear_eligible_leaders(image, records);
+    if (!request.validate_only) co_yield std::move(records);
 }
 
 }  // namespace
@@ -358,15 +359,16 @@ ApiError change_settings(const metadata::Image& image, const metadata::ConfigVie
     return {};
 }
 
-Outcome<protocol::IncrementalAlterConfigsResponse> alter_configs(
-    const metadata::Image& image, const metadata::ConfigView& config,
-    const protocol::IncrementalAlterConfigsRequest& request, const RandomBits& random) {
-    return alter_all<protocol::IncrementalAlterConfigsResponse>(image, config, request, random);
+Steps alter_configs(const metadata::Image& image, const metadata::ConfigView& config,
+                    const protocol::IncrementalAlterConfigsRequest& request, const RandomBits& random,
+                    protocol::IncrementalAlterConfigsResponse& response) {
+    return alter_all(image, config, request, random, response);
 }
 
-Outcome<protocol::AlterConfigsResponse> alter_configs(const metadata::Image& image, const metadata::ConfigView& config,
-                                                      const protocol::AlterConfigsRequest& request, const RandomBits& random) {
-    return alter_all<protocol::AlterConfigsResponse>(image, config, request, random);
+Steps alter_configs(const metadata::Image& image, const metadata::ConfigView& config,
+                    const protocol::AlterConfigsRequest& request, const RandomBits& random,
+                    protocol::AlterConfigsResponse& response) {
+    return alter_all(image, config, request, random, response);
 }
 
 }  // namespace moldau::controller

@@ -43,10 +43,14 @@ Records settle_min_in_sync(const metadata::Image& image, const metadata::ConfigV
 /// Returns the record that sets min.insync.replicas for the cluster to the value in server.properties.
 VersionedRecord min_in_sync_of_cluster(const metadata::ConfigView& config);
 
-Outcome<protocol::IncrementalAlterConfigsResponse> alter_configs(
-    const metadata::Image& image, const metadata::ConfigView& config,
-    const protocol::IncrementalAlterConfigsRequest& request, const RandomBits& random);
-Outcome<protocol::AlterConfigsResponse> alter_configs(const metadata::Image& image, const metadata::ConfigView& config,
-                                                      const protocol::AlterConfigsRequest& request, const RandomBits& random);
+/// Of checking the settings of one resource.
+inline constexpr Effort settings_effort{20};
+
+Steps alter_configs(const metadata::Image& image, const metadata::ConfigView& config,
+                    const protocol::IncrementalAlterConfigsRequest& request, const RandomBits& random,
+                    protocol::IncrementalAlterConfigsResponse& response);
+Steps alter_configs(const metadata::Image& image, const metadata::ConfigView& config,
+                    const protocol::AlterConfigsRequest& request, const RandomBits& random,
+                    protocol::AlterConfigsResponse& response);
 
 }  // namespace moldau::controller

@@ -3,7 +3,6 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/controller/controller.h>
-#include <moldau/metadata/topic_name.h>
 
 #include "broker_sessions.h"
 #include "cluster_control.h"
@@ -31,12 +30,21 @@ bool finalizes_eligible_leaders(const Records& records) {
 
 }  // namespace
 
+/// The state at the start of a decision.
+struct Controller::Frozen {
+    explicit Frozen(const Controller& controller) : image(controller.image()), config(controller.config().at(image)) {}
+    Frozen(const Frozen&) = delete;
+
+    const metadata::Image image;
+    const metadata::ConfigView config;
+};
+
 Controller::Controller(ControllerOptions options, metadata::ImageBuilder state, std::int64_t now_ms)
     : options_(std::move(options)), builder_(std::move(state)) {
     const metadata::Image& stable = builder_.stable_image();
     const metadata::ConfigView settings(stable, options_.node, options_.file);
     sessions_ = std::make_unique<BrokerSessions>(settings.broker().session_timeout_ms, stable, now_ms);
-    index_topic_names();
+    builder_.ignore_delta();
 }
 
 Controller::~Controller() = default;
@@ -45,13 +53,6 @@ Controller& Controller::operator=(Controller&&) noexcept = default;
 
 metadata::ConfigView Controller::config() const {
     return {builder_.image(), options_.node, options_.file};
-}
-
-void Controller::index_topic_names() {
-    similar_names_.clear();
-    for (const auto& [name, topic] : builder_.image().topics_by_name) {
-        if (metadata::has_collision_characters(name)) similar_names_[metadata::collision_key(name)].insert(name);
-    }
 }
 
 Records Controller::activate() const {
@@ -81,97 +82,94 @@ Records Controller::no_op() const {
 }
 
 Result<> Controller::replay(const protocol::MetadataRecord& record, Offset offset) {
-    std::string removed;
-    if (const auto* remove = std::get_if<protocol::RemoveTopicRecord>(&record)) {
-        if (const auto topic = builder_.image().find_topic(remove->topic_id)) removed = topic->name;
-    }
     MOLDAU_CHECK(builder_.replay(record));
     builder_.take_delta();  // the controller looks at the whole image
-    if (const auto* topic = std::get_if<protocol::TopicRecord>(&record)) {
-        if (metadata::has_collision_characters(topic->name)) {
-            similar_names_[metadata::collision_key(topic->name)].insert(topic->name.str());
-        }
-    } else if (metadata::has_collision_characters(removed)) {
-        const auto similar = similar_names_.find(metadata::collision_key(removed));
-        similar->second.erase(removed);
-        if (similar->second.empty()) similar_names_.erase(similar);
-    } else if (const auto* registered = std::get_if<protocol::RegisterBrokerRecord>(&record)) {
+    if (const auto* registered = std::get_if<protocol::RegisterBrokerRecord>(&record)) {
         sessions_->of(registered->broker_id).registration_offset = offset;
     } else if (const auto* change = std::get_if<protocol::BrokerRegistrationChangeRecord>(&record)) {
         // Its lease begins again only once it knows which partitions it has lost.
         if (change->fenced > 0) sessions_->of(change->broker_id).registration_offset = offset;
     } else if (const auto* unregistered = std::get_if<protocol::UnregisterBrokerRecord>(&record)) {
         sessions_->forget(unregistered->broker_id);
-    } else if (std::holds_alternative<protocol::AbortTransactionRecord>(record)) {
-        index_topic_names();
     }
     return {};
 }
 
-Outcome<protocol::CreateTopicsResponse> Controller::handle(const protocol::CreateTopicsRequest& request,
-                                                           const Context& context) {
-    return TopicControl{image(), config(), similar_names_, context}.create(request);
+Steps Controller::decide(const protocol::CreateTopicsRequest& request, protocol::CreateTopicsResponse& response,
+                         Context context) {
+    const Frozen state(*this);
+    co_yield TopicControl{state.image, state.config, context}.create(request, response);
 }
 
 Outcome<protocol::DeleteTopicsResponse> Controller::handle(const protocol::DeleteTopicsRequest& request,
                                                            const Context& context) {
-    return TopicControl{image(), config(), similar_names_, context}.remove(request);
+    return TopicControl{image(), config(), context}.remove(request);
 }
 
 Outcome<protocol::CreatePartitionsResponse> Controller::handle(const protocol::CreatePartitionsRequest& request,
                                                                const Context& context) {
-    return TopicControl{image(), config(), similar_names_, context}.add_partitions(request);
+    return TopicControl{image(), config(), context}.add_partitions(request);
 }
 
-Outcome<protocol::ElectLeadersResponse> Controller::handle(const protocol::ElectLeadersRequest& request,
-                                                           const Context&) {
-    return elect_leaders(image(), config(), request, sessions_->moved_brokers());
+Steps Controller::decide(const protocol::ElectLeadersRequest& request, protocol::ElectLeadersResponse& response,
+                         Context) {
+    const Frozen state(*this);
+    co_yield elect_leaders(state.image, state.config, request, sessions_->moved_brokers(), response);
 }
 
-Outcome<protocol::AlterPartitionResponse> Controller::handle(const protocol::AlterPartitionRequest& request,
-                                                             const Context&) {
-    return alter_partitions(image(), config(), request);
+Steps Controller::decide(const protocol::AlterPartitionRequest& request, protocol::AlterPartitionResponse& response,
+                         Context) {
+    const Frozen state(*this);
+    co_yield alter_partitions(state.image, state.config, request, response);
 }
 
-Outcome<protocol::AssignReplicasToDirsResponse> Controller::handle(const protocol::AssignReplicasToDirsRequest& request,
-                                                                   const Context&) {
-    return assign_replicas_to_directories(image(), config(), request);
+Steps Controller::decide(const protocol::AssignReplicasToDirsRequest& request,
+                         protocol::AssignReplicasToDirsResponse& response, Context) {
+    const Frozen state(*this);
+    co_yield assign_replicas_to_directories(state.image, state.config, request, response);
 }
 
-Outcome<protocol::AlterPartitionReassignmentsResponse> Controller::handle(
-    const protocol::AlterPartitionReassignmentsRequest& request, const Context&) {
-    return alter_reassignments(image(), config(), request);
+Steps Controller::decide(const protocol::AlterPartitionReassignmentsRequest& request,
+                         protocol::AlterPartitionReassignmentsResponse& response, Context) {
+    const Frozen state(*this);
+    co_yield alter_reassignments(state.image, state.config, request, response);
 }
 
-Outcome<protocol::ListPartitionReassignmentsResponse> Controller::handle(
-    const protocol::ListPartitionReassignmentsRequest& request, const Context&) {
-    return {.records = {}, .response = list_reassignments(image(), request)};
+Steps Controller::decide(const protocol::ListPartitionReassignmentsRequest& request,
+                         protocol::ListPartitionReassignmentsResponse& response, Context) {
+    const Frozen state(*this);
+    co_yield list_reassignments(state.image, request, response);
 }
 
-Outcome<protocol::IncrementalAlterConfigsResponse> Controller::handle(
-    const protocol::IncrementalAlterConfigsRequest& request, const Context& context) {
-    return alter_configs(image(), config(), request, context.random);
+Steps Controller::decide(const protocol::IncrementalAlterConfigsRequest& request,
+                         protocol::IncrementalAlterConfigsResponse& response, Context context) {
+    const Frozen state(*this);
+    co_yield alter_configs(state.image, state.config, request, context.random, response);
 }
 
-Outcome<protocol::AlterConfigsResponse> Controller::handle(const protocol::AlterConfigsRequest& request,
-                                                           const Context& context) {
-    return alter_configs(image(), config(), request, context.random);
+Steps Controller::decide(const protocol::AlterConfigsRequest& request, protocol::AlterConfigsResponse& response,
+                         Context context) {
+    const Frozen state(*this);
+    co_yield alter_configs(state.image, state.config, request, context.random, response);
 }
 
-Outcome<protocol::BrokerRegistrationResponse> Controller::handle(const protocol::BrokerRegistrationRequest& request,
-                                                                 const Context& context, bool previous_is_dead) {
-    return ClusterControl{image(), config(), *sessions_, context}.register_broker(request, options_.cluster_id,
-                                                                                  previous_is_dead);
+Steps Controller::decide(const protocol::BrokerRegistrationRequest& request,
+                         protocol::BrokerRegistrationResponse& response, Context context, bool previous_is_dead) {
+    const Frozen state(*this);
+    co_yield ClusterControl{state.image, state.config, *sessions_, context}.register_broker(
+        request, options_.cluster_id, previous_is_dead, response);
 }
 
-Outcome<protocol::BrokerHeartbeatResponse> Controller::handle(const protocol::BrokerHeartbeatRequest& request,
-                                                              const Context& context) {
-    return ClusterControl{image(), config(), *sessions_, context}.heartbeat(request);
+Steps Controller::decide(const protocol::BrokerHeartbeatRequest& request, protocol::BrokerHeartbeatResponse& response,
+                         Context context) {
+    const Frozen state(*this);
+    co_yield ClusterControl{state.image, state.config, *sessions_, context}.heartbeat(request, response);
 }
 
-Outcome<protocol::UnregisterBrokerResponse> Controller::handle(const protocol::UnregisterBrokerRequest& request,
-                                                               const Context& context) {
-    return ClusterControl{image(), config(), *sessions_, context}.unregister_broker(request);
+Steps Controller::decide(const protocol::UnregisterBrokerRequest& request, protocol::UnregisterBrokerResponse& response,
+                         Context context) {
+    const Frozen state(*this);
+    co_yield ClusterControl{state.image, state.config, *sessions_, context}.unregister_broker(request, response);
 }
 
 Outcome<protocol::ControllerRegistrationResponse> Controller::handle(
@@ -204,27 +202,39 @@ std::optional<std::int64_t> Controller::next_session_deadline_ms() const {
     return next->second;
 }
 
-Records Controller::fence_one_stale_broker(const Context& context) {
-    return ClusterControl{image(), config(), *sessions_, context}.fence_one_stale();
+bool Controller::is_routine(const protocol::BrokerHeartbeatRequest& request) const {
+    const Context context;  // the answer needs neither time nor random numbers
+    return ClusterControl{image(), config(), *sessions_, context}.is_routine(request);
 }
 
-Records Controller::fence_dead_broker(NodeId broker, BrokerEpoch epoch) const {
-    const Context context;  // the decision needs neither time nor random numbers
-    return ClusterControl{image(), config(), *sessions_, context}.fence_dead(broker, epoch);
+std::optional<NodeId> Controller::find_stale_broker(std::int64_t now_ms) const {
+    const auto next = sessions_->next_to_end(image());
+    return next && next->second <= now_ms ? std::optional(next->first) : std::nullopt;
+}
+
+Steps Controller::fence_one_stale_broker(Context context) {
+    const Frozen state(*this);
+    if (const std::optional<NodeId> stale = find_stale_broker(context.now_ms))
+        co_yield ClusterControl{state.image, state.config, *sessions_, context}.fence(*state.image.find_broker(*stale));
+}
+
+Steps Controller::fence_dead_broker(NodeId broker, BrokerEpoch epoch, Context context) {
+    const Frozen state(*this);
+    co_yield ClusterControl{state.image, state.config, *sessions_, context}.fence_dead(broker, epoch);
 }
 
 void Controller::set_moved_brokers(std::set<NodeId> brokers) {
     sessions_->set_moved_brokers(std::move(brokers));
 }
 
-Records Controller::balance_leaders(const Context& context, const std::set<NodeId>& waiting) {
-    return controller::balance_leaders(image(), config(), [&](NodeId broker) {
+Records Controller::balance_leaders(const Context& context, Scan& scan, const std::set<NodeId>& waiting) {
+    return controller::balance_leaders(image(), config(), scan, [&](NodeId broker) {
         return !waiting.contains(broker) && sessions_->is_fresh(broker, context.now_ms);
     });
 }
 
-Records Controller::elect_missing_leaders(const Context&) {
-    return controller::elect_missing_leaders(image(), config());
+Records Controller::elect_missing_leaders(Scan& scan) {
+    return controller::elect_missing_leaders(image(), config(), scan);
 }
 
 }  // namespace moldau::controller

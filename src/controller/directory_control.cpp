@@ -44,31 +44,30 @@ struct Assignment {
 
 }  // namespace
 
-Outcome<DirectoriesResponse> assign_replicas_to_directories(const metadata::Image& image,
-                                                            const metadata::ConfigView& config,
-                                                            const DirectoriesRequest& request) {
-    Outcome<DirectoriesResponse> outcome;
-    outcome.is_atomic = false;
-    outcome.response.error_code = image.metadata_version() < metadata_version_with_directories
-                                      ? ErrorCode::unsupported_version
-                                      : check_broker_epoch(image, request.broker_id, request.broker_epoch);
-    if (outcome.response.error_code != ErrorCode::none) return outcome;
+Steps assign_replicas_to_directories(const metadata::Image& image, const metadata::ConfigView& config,
+                                     const DirectoriesRequest& request, DirectoriesResponse& response) {
+    response.error_code = image.metadata_version() < metadata_version_with_directories
+                              ? ErrorCode::unsupported_version
+                              : check_broker_epoch(image, request.broker_id, request.broker_epoch);
+    if (response.error_code != ErrorCode::none) co_return;
     const metadata::BrokerRegistration& broker = *image.find_broker(request.broker_id);
     metadata::ImageBuilder state(image);
     for (const DirectoriesRequest::DirectoryData& directory : request.directories) {
         const Assignment assignment{state, config, broker, directory.id};
-        DirectoriesResponse::DirectoryData& assigned = outcome.response.directories.emplace_back();
+        DirectoriesResponse::DirectoryData& assigned = response.directories.emplace_back();
         assigned.id = directory.id;
         for (const DirectoriesRequest::TopicData& topic : directory.topics) {
             DirectoriesResponse::TopicData& result = assigned.topics.emplace_back();
             result.topic_id = topic.topic_id;
             for (const DirectoriesRequest::PartitionData& partition : topic.partitions) {
-                const ErrorCode error = assignment.assign(topic.topic_id, partition.partition_index, outcome.records);
+                Records records;
+                const ErrorCode error = assignment.assign(topic.topic_id, partition.partition_index, records);
                 result.partitions.push_back({.partition_index = partition.partition_index, .error_code = error});
+                co_yield std::move(records);
+                co_yield change_effort;
             }
         }
     }
-    return outcome;
 }
 
 }  // namespace moldau::controller

@@ -5,8 +5,8 @@
 
 namespace moldau::controller {
 
-Outcome<protocol::AssignReplicasToDirsResponse> assign_replicas_to_directories(
-    const metadata::Image& image, const metadata::ConfigView& config,
-    const protocol::AssignReplicasToDirsRequest& request);
+Steps assign_replicas_to_directories(const metadata::Image& image, const metadata::ConfigView& config,
+                                     const protocol::AssignReplicasToDirsRequest& request,
+                                     protocol::AssignReplicasToDirsResponse& response);
 
 }  // namespace moldau::controller

@@ -53,24 +53,24 @@ void tell(ElectLeadersResponse::ReplicaElectionResult& result, PartitionIndex in
 
 }  // namespace
 
-Outcome<ElectLeadersResponse> elect_leaders(const metadata::Image& image, const metadata::ConfigView& config,
-                                            const ElectLeadersRequest& request, const std::set<NodeId>& moved) {
-    Outcome<ElectLeadersResponse> outcome;
-    outcome.is_atomic = false;
+Steps elect_leaders(const metadata::Image& image, const metadata::ConfigView& config,
+                    const ElectLeadersRequest& request, std::set<NodeId> moved, ElectLeadersResponse& response) {
+    Records records;
     if (request.election_type != preferred_election && request.election_type != unclean_election)
-        outcome.response.error_code = ErrorCode::invalid_request;
-    auto& results = outcome.response.replica_election_results;
+        response.error_code = ErrorCode::invalid_request;
+    auto& results = response.replica_election_results;
     if (!request.topic_partitions) {
         for (const auto& [name, topic] : image.topics_by_name) {
             auto& result = results.emplace_back();
             result.topic = protocol::Text(name);
             for (const auto& [index, partition] : topic->partitions) {
-                const ApiError error =
-                    elect(image, config, *topic, index, request.election_type, moved, outcome.records);
+                const ApiError error = elect(image, config, *topic, index, request.election_type, moved, records);
                 if (error.code != ErrorCode::election_not_needed) tell(result, index, error);
+                co_yield std::exchange(records, {});
+                co_yield Effort{};
             }
         }
-        return outcome;
+        co_return;
     }
     for (const auto& wanted : *request.topic_partitions) {
         auto& result = results.emplace_back();
@@ -82,11 +82,12 @@ Outcome<ElectLeadersResponse> elect_leaders(const metadata::Image& image, const 
                      {ErrorCode::unknown_topic_or_partition,
                       fmt::format("there is no partition {} of a topic '{}'", index, wanted.topic)});
             } else {
-                tell(result, index, elect(image, config, *topic, index, request.election_type, moved, outcome.records));
+                tell(result, index, elect(image, config, *topic, index, request.election_type, moved, records));
             }
+            co_yield std::exchange(records, {});
+            co_yield Effort{};
         }
     }
-    return outcome;
 }
 
 }  // namespace moldau::controller

@@ -7,8 +7,8 @@ namespace moldau::controller {
 
 /// Preferred: the first replica leads again. Unclean: a partition without a leader gets any living replica.
 /// The `moved` brokers take no partition from its leader.
-Outcome<protocol::ElectLeadersResponse> elect_leaders(const metadata::Image& image, const metadata::ConfigView& config,
-                                                      const protocol::ElectLeadersRequest& request,
-                                                      const std::set<NodeId>& moved);
+Steps elect_leaders(const metadata::Image& image, const metadata::ConfigView& config,
+                    const protocol::ElectLeadersRequest& request, std::set<NodeId> moved,
+                    protocol::ElectLeadersResponse& response);
 
 }  // namespace moldau::controller

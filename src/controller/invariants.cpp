@@ -47,13 +47,15 @@ void assert_topic(const metadata::Image& image, const metadata::Topic& topic) {
 void Controller::check_invariants() const {
     const metadata::Image& state = image();
     MOLDAU_ASSERT(state.topics_by_name.size() == state.topics_by_id.size());
-    decltype(similar_names_) similar_names;
+    std::size_t similar_names = 0;
     for (const auto& [name, topic] : state.topics_by_name) {
         MOLDAU_ASSERT(name == topic->name);
         assert_topic(state, *topic);
-        if (metadata::has_collision_characters(name)) similar_names[metadata::collision_key(name)].insert(name);
+        if (!metadata::has_collision_characters(name)) continue;
+        MOLDAU_ASSERT(state.find_similar_name(name).has_value());
+        ++similar_names;
     }
-    MOLDAU_ASSERT(similar_names == similar_names_);
+    MOLDAU_ASSERT(similar_names == state.similar_names.size());
     for (const auto& [id, broker] : state.brokers) {
         MOLDAU_ASSERT(id == broker.id);
         MOLDAU_ASSERT(broker.fenced || next_session_deadline_ms());

@@ -57,7 +57,9 @@ bool is_eligible(const metadata::Image& image, const Request::BrokerState& repli
 class IsrChanges {
  public:
     IsrChanges(const metadata::Image& image, const metadata::ConfigView& config, NodeId sender)
-        : after_(image), config_(config), sender_(sender) {}
+        : after_(image), config_(config), sender_(sender) {
+        after_.ignore_delta();
+    }
 
     Response::PartitionData change(const TopicId& topic_id, const Request::PartitionData& proposal, Records& records) {
         Response::PartitionData result;
@@ -126,20 +128,21 @@ class IsrChanges {
 
 }  // namespace
 
-Outcome<Response> alter_partitions(const metadata::Image& image, const metadata::ConfigView& config,
-                                   const Request& request) {
-    Outcome<Response> outcome;
-    outcome.is_atomic = false;
-    outcome.response.error_code = check_broker_epoch(image, request.broker_id, request.broker_epoch);
-    if (outcome.response.error_code != ErrorCode::none) return outcome;
+Steps alter_partitions(const metadata::Image& image, const metadata::ConfigView& config, const Request& request,
+                       Response& response) {
+    response.error_code = check_broker_epoch(image, request.broker_id, request.broker_epoch);
+    if (response.error_code != ErrorCode::none) co_return;
     IsrChanges changes(image, config, request.broker_id);
     for (const Request::TopicData& topic : request.topics) {
-        Response::TopicData& result = outcome.response.topics.emplace_back();
+        Response::TopicData& result = response.topics.emplace_back();
         result.topic_id = topic.topic_id;
-        for (const Request::PartitionData& proposal : topic.partitions)
-            result.partitions.push_back(changes.change(topic.topic_id, proposal, outcome.records));
+        for (const Request::PartitionData& proposal : topic.partitions) {
+            Records records;
+            result.partitions.push_back(changes.change(topic.topic_id, proposal, records));
+            co_yield std::move(records);
+            co_yield change_effort;
+        }
     }
-    return outcome;
 }
 
 }  // namespace moldau::controller

@@ -5,8 +5,7 @@
 
 namespace moldau::controller {
 
-Outcome<protocol::AlterPartitionResponse> alter_partitions(const metadata::Image& image,
-                                                           const metadata::ConfigView& config,
-                                                           const protocol::AlterPartitionRequest& request);
+Steps alter_partitions(const metadata::Image& image, const metadata::ConfigView& config,
+                       const protocol::AlterPartitionRequest& request, protocol::AlterPartitionResponse& response);
 
 }  // namespace moldau::controller

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/config/config_def.h>
+#include <moldau/metadata/enforced_settings.h>
 
 #include "replicas.h"
 
@@ -10,20 +11,26 @@ namespace moldau::controller {
 namespace {
 
 using metadata::Partition;
+using metadata::PartitionMarks;
 
-/// The other requests wait while these elections are decided and replayed.
-constexpr std::size_t max_elections_per_call = 500;
-
-/// Calls `change(topic, index, partition)` for partitions that `concerned` selects, until there are enough records.
-Records change_some(const metadata::Image& image, auto concerned, auto change) {
+/// Calls `change(topic, index, partition)` for the next partitions of `scan` that have one of `marks`.
+Records change_some(const metadata::Image& image, PartitionMarks marks, Scan& scan, auto change) {
     Records records;
-    for (const auto& [id, topic] : image.topics_by_id) {
-        for (const auto& [index, partition] : topic->partitions) {
-            if (!concerned(partition)) continue;
-            if (auto record = change(*topic, index, partition)) records.push_back(*std::move(record));
-            if (records.size() == max_elections_per_call) return records;
+    scan.visits = 0;
+    const auto visit = [&](const metadata::Topic& topic, const PartitionIndex* after) {
+        for (const auto& [index, partition] : topic.partitions.matching(marks, after)) {
+            if (auto record = change(topic, index, partition)) records.push_back(*std::move(record));
+            scan.last = {topic.id, index};
+            if (++scan.visits == scan.max_visits) return false;
         }
-    }
+        return true;
+    };
+    const auto last = scan.last;
+    const metadata::TopicPtr begun = last ? image.find_topic(last->first) : nullptr;
+    if (begun && !visit(*begun, &last->second)) return records;
+    for (const auto& [id, topic] : image.topics_by_id.matching(marks, last ? &last->first : nullptr))
+        if (!visit(*topic, nullptr)) return records;
+    scan.is_complete = true;
     return records;
 }
 
@@ -54,11 +61,19 @@ bool LeaderChanges::may_leave(const Partition& partition, std::size_t min_in_syn
     return stays_eligible || !is_there || std::ranges::any_of(partition.elr, could_lead);
 }
 
-void LeaderChanges::add_to(Records& records, const std::function<bool(const Partition&)>& concerned) const {
-    for (const auto& [id, topic] : image.topics_by_id) {
+Steps LeaderChanges::leave_in_sync_replicas() {
+    return apply(PartitionMarks::candidate(broker.leaves),
+                 [id = broker.leaves](const Partition& partition) { return contains(partition.isr, id); });
+}
+
+Steps LeaderChanges::apply(PartitionMarks marks, std::function<bool(const Partition&)> concerned) {
+    for (const auto& [id, topic] : image.topics_by_id.matching(marks)) {
         std::optional<ElectionRules> rules;  // looked up once for a topic, and only if one of its partitions changes
-        for (const auto& [index, partition] : topic->partitions) {
-            if (!concerned(partition)) continue;
+        for (const auto& [index, partition] : topic->partitions.matching(marks)) {
+            if (!concerned(partition)) {
+                co_yield Effort{};
+                continue;
+            }
             if (!rules) rules = rules_of(image, config, *topic);
             Partition target = partition;
             BrokerChange change = broker;
@@ -67,41 +82,41 @@ void LeaderChanges::add_to(Records& records, const std::function<bool(const Part
             } else {
                 change.may_have_lost_data = false;
             }
-            if (auto record = change_partition(image, id, index, std::move(target), *rules, change))
-                records.push_back(*std::move(record));
+            auto record = change_partition(image, id, index, std::move(target), *rules, change);
+            if (record) ++record_count;
+            co_yield std::move(record);
         }
     }
 }
 
 bool leads_any_partition(const metadata::Image& image, NodeId broker) {
-    for (const auto& [id, topic] : image.topics_by_id) {
-        for (const auto& [index, partition] : topic->partitions) {
+    const PartitionMarks marks = PartitionMarks::candidate(broker);
+    for (const auto& [id, topic] : image.topics_by_id.matching(marks)) {
+        for (const auto& [index, partition] : topic->partitions.matching(marks)) {
             if (partition.leader == broker) return true;
         }
     }
     return false;
 }
 
-Records balance_leaders(const metadata::Image& image, const metadata::ConfigView& config,
+Records balance_leaders(const metadata::Image& image, const metadata::ConfigView& config, Scan& scan,
                         const std::function<bool(NodeId)>& may_lead) {
-    return change_some(
-        image,
-        [&](const Partition& partition) {
-            const NodeId preferred = preferred_leader(image, partition.replicas);
-            return partition.leader != preferred && may_lead(preferred);
-        },
-        [&](const metadata::Topic& topic, PartitionIndex index, const Partition& partition) {
-            return change_partition(image, topic.id, index, partition,
-                                    rules_for(Election::preferred, image, config, topic));
-        });
+    PartitionMarks marks = PartitionMarks::displaced();
+    for (const NodeId drained : metadata::drained_brokers(image)) marks = marks | PartitionMarks::candidate(drained);
+    const auto elect = [&](const metadata::Topic& topic, PartitionIndex index, const Partition& partition) {
+        const NodeId preferred = preferred_leader(image, partition.replicas);
+        if (partition.leader == preferred || !may_lead(preferred)) return std::optional<VersionedRecord>();
+        return change_partition(image, topic.id, index, partition,
+                                rules_for(Election::preferred, image, config, topic));
+    };
+    return change_some(image, marks, scan, elect);
 }
 
-Records elect_missing_leaders(const metadata::Image& image, const metadata::ConfigView& config) {
-    return change_some(
-        image, [](const Partition& partition) { return partition.leader == no_node; },
-        [&](const metadata::Topic& topic, PartitionIndex index, const Partition& partition) {
-            return change_partition(image, topic.id, index, partition, rules_of(image, config, topic));
-        });
+Records elect_missing_leaders(const metadata::Image& image, const metadata::ConfigView& config, Scan& scan) {
+    return change_some(image, PartitionMarks::leaderless(), scan,
+                       [&](const metadata::Topic& topic, PartitionIndex index, const Partition& partition) {
+                           return change_partition(image, topic.id, index, partition, rules_of(image, config, topic));
+                       });
 }
 
 }  // namespace moldau::controller

@@ -22,10 +22,13 @@ struct LeaderChanges {
     /// Whether a broker could lead in the place of `broker.leaves`. If set, that one stays in sync, or eligible, where
     /// no other one could: after a crash of all nodes, the others may not return.
     std::function<bool(NodeId)> is_there = nullptr;
+    std::int64_t record_count = 0;  ///< that were yielded
 
-    /// Appends a record for each partition that `concerned` selects and that changes. `broker.leaves` is removed from
-    /// the in-sync replicas, unless no other replica could lead.
-    void add_to(Records& records, const std::function<bool(const metadata::Partition&)>& concerned) const;
+    /// Yields a record for each partition with one of `marks` that `concerned` selects and that changes.
+    /// `broker.leaves` is removed from the in-sync replicas, unless no other replica could lead.
+    Steps apply(metadata::PartitionMarks marks, std::function<bool(const metadata::Partition&)> concerned);
+    /// The same for the partitions in which `broker.leaves` is in sync.
+    Steps leave_in_sync_replicas();
 
  private:
     bool may_leave(const metadata::Partition& partition, std::size_t min_in_sync) const;
@@ -33,11 +36,11 @@ struct LeaderChanges {
 
 bool leads_any_partition(const metadata::Image& image, NodeId broker);
 
-/// Elects the first replica where another leads, or none. Returns at most some hundred records.
-Records balance_leaders(const metadata::Image& image, const metadata::ConfigView& config,
+/// Elects the first replica where another leads, or none.
+Records balance_leaders(const metadata::Image& image, const metadata::ConfigView& config, Scan& scan,
                         const std::function<bool(NodeId)>& may_lead);
 
-/// Elects leaders for partitions that have none. Returns at most some hundred records.
-Records elect_missing_leaders(const metadata::Image& image, const metadata::ConfigView& config);
+/// Elects leaders for partitions that have none.
+Records elect_missing_leaders(const metadata::Image& image, const metadata::ConfigView& config, Scan& scan);
 
 }  // namespace moldau::controller

@@ -55,5 +55,7 @@ std::optional<VersionedRecord> change_partition(const metadata::Image& image, co
 /// Appends `change` to `records` and applies it to `state`. A request may name a partition twice, and a record holds
 /// only the difference to the state before it.
 void add_change(VersionedRecord change, metadata::ImageBuilder& state, Records& records);
+/// Of deciding on a change and applying it so.
+inline constexpr Effort change_effort{2};
 
 }  // namespace moldau::controller

@@ -72,9 +72,10 @@ struct Reassignments {
     }
 };
 
-std::vector<PartitionIndex> indexes_of(const metadata::Topic& topic) {
+std::vector<PartitionIndex> moving_indexes_of(const metadata::Topic& topic) {
     std::vector<PartitionIndex> indexes;
-    for (const auto& [index, partition] : topic.partitions) indexes.push_back(index);
+    for (const auto& [index, partition] : topic.partitions.matching(metadata::PartitionMarks::moving()))
+        indexes.push_back(index);
     return indexes;
 }
 
@@ -95,41 +96,44 @@ void add_reassignments(const metadata::Topic& topic, const std::vector<Partition
 
 }  // namespace
 
-Outcome<AlterPartitionReassignmentsResponse> alter_reassignments(const metadata::Image& image,
-                                                                 const metadata::ConfigView& config,
-                                                                 const AlterPartitionReassignmentsRequest& request) {
-    Outcome<AlterPartitionReassignmentsResponse> outcome;
-    outcome.is_atomic = false;  // each partition moves by itself
-    outcome.response.error_message.reset();
-    outcome.response.allow_replication_factor_change = request.allow_replication_factor_change;
+Steps alter_reassignments(const metadata::Image& image, const metadata::ConfigView& config,
+                          const AlterPartitionReassignmentsRequest& request,
+                          AlterPartitionReassignmentsResponse& response) {
+    response.error_message.reset();
+    response.allow_replication_factor_change = request.allow_replication_factor_change;
     metadata::ImageBuilder state(image);
     const Reassignments reassignments{state, config, request};
     for (const AlterPartitionReassignmentsRequest::ReassignableTopic& topic : request.topics) {
-        auto& result = outcome.response.responses.emplace_back();
+        auto& result = response.responses.emplace_back();
         result.name = topic.name.owned();
         for (const AlterPartitionReassignmentsRequest::ReassignablePartition& partition : topic.partitions) {
-            const ApiError error = reassignments.alter(topic.name, partition, outcome.records);
+            Records records;
+            const ApiError error = reassignments.alter(topic.name, partition, records);
             result.partitions.push_back({.partition_index = partition.partition_index,
                                          .error_code = error.code,
                                          .error_message = error_text(error)});
+            co_yield std::move(records);
+            co_yield change_effort;
         }
     }
-    return outcome;
 }
 
-ListPartitionReassignmentsResponse list_reassignments(const metadata::Image& image,
-                                                      const ListPartitionReassignmentsRequest& request) {
-    ListPartitionReassignmentsResponse response;
+Steps list_reassignments(const metadata::Image& image, const ListPartitionReassignmentsRequest& request,
+                         ListPartitionReassignmentsResponse& response) {
     response.error_message.reset();
     if (!request.topics) {
-        for (const auto& [name, topic] : image.topics_by_name) add_reassignments(*topic, indexes_of(*topic), response);
-        return response;
+        for (const auto& [name, topic] : image.topics_by_name) {
+            const std::vector<PartitionIndex> moving = moving_indexes_of(*topic);
+            add_reassignments(*topic, moving, response);
+            co_yield Effort{1 + moving.size()};
+        }
+        co_return;
     }
     for (const auto& wanted : *request.topics) {
         const metadata::TopicPtr topic = image.find_topic(wanted.name.view());
         if (topic != nullptr) add_reassignments(*topic, wanted.partition_indexes, response);
+        co_yield Effort{1 + wanted.partition_indexes.size() / 10};
     }
-    return response;
 }
 
 }  // namespace moldau::controller

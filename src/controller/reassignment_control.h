@@ -5,11 +5,11 @@
 
 namespace moldau::controller {
 
-Outcome<protocol::AlterPartitionReassignmentsResponse> alter_reassignments(
-    const metadata::Image& image, const metadata::ConfigView& config,
-    const protocol::AlterPartitionReassignmentsRequest& request);
+Steps alter_reassignments(const metadata::Image& image, const metadata::ConfigView& config,
+                          const protocol::AlterPartitionReassignmentsRequest& request,
+                          protocol::AlterPartitionReassignmentsResponse& response);
 
-protocol::ListPartitionReassignmentsResponse list_reassignments(
-    const metadata::Image& image, const protocol::ListPartitionReassignmentsRequest& request);
+Steps list_reassignments(const metadata::Image& image, const protocol::ListPartitionReassignmentsRequest& request,
+                         protocol::ListPartitionReassignmentsResponse& response);
 
 }  // namespace moldau::controller

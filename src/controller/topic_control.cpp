@@ -95,10 +95,10 @@ class TopicCreation {
             return {ErrorCode::invalid_topic_exception, valid.error().message};
         }
         if (!metadata::has_collision_characters(name)) return {};
-        const auto similar = control_.similar_names.find(metadata::collision_key(name));
-        if (similar == control_.similar_names.end()) return {};
+        const auto similar = control_.image.find_similar_name(name);
+        if (!similar) return {};
         return {ErrorCode::invalid_topic_exception,
-                fmt::format("Topic '{}' collides with existing topic: {}", name, *similar->second.begin())};
+                fmt::format("Topic '{}' collides with existing topic: {}", name, *similar)};
     }
 
     ApiError settle_configs(Records& records) {
@@ -238,8 +238,9 @@ Uuid random_topic_id(const RandomBits& random) {
     }
 }
 
-Outcome<protocol::CreateTopicsResponse> TopicControl::create(const protocol::CreateTopicsRequest& request) const {
-    Outcome<protocol::CreateTopicsResponse> outcome;
+Steps TopicControl::create(const protocol::CreateTopicsRequest& request,
+                           protocol::CreateTopicsResponse& response) const {
+    co_yield Grouping::atomic;
     const metadata::TopicRules rules(image);
     const bool too_many = partitions_asked_for(request, config.broker().num_partitions) > max_partitions_per_request;
     const auto twice = given_twice(request.topics, [](const auto& topic) { return topic.name.view(); });
@@ -247,24 +248,25 @@ Outcome<protocol::CreateTopicsResponse> TopicControl::create(const protocol::Cre
         if (twice.contains(topic.name)) continue;
         if (topic.name == metadata::cluster_metadata_topic) {
             add_result(
-                outcome.response, topic.name,
+                response, topic.name,
                 {ErrorCode::invalid_request, fmt::format("Creation of internal topic {} is prohibited.", topic.name)});
             continue;
         }
         CreatableTopicResult result;
+        Records records;
         const ApiError error =
-            too_many ? too_many_partitions : TopicCreation(*this, topic).create(rules, outcome.records, result);
+            too_many ? too_many_partitions : TopicCreation(*this, topic).create(rules, records, result);
+        co_yield Effort{settings_effort.units + records.size()};
+        if (!request.validate_only) co_yield std::move(records);
         if (error.is_error()) {
-            add_result(outcome.response, topic.name, error);
+            add_result(response, topic.name, error);
             continue;
         }
         result.name = topic.name.owned();
         result.error_message.reset();
-        outcome.response.topics.push_back(std::move(result));
+        response.topics.push_back(std::move(result));
     }
-    for (const std::string_view name : twice) add_result(outcome.response, name, duplicate_name);
-    if (request.validate_only) outcome.records.clear();
-    return outcome;
+    for (const std::string_view name : twice) add_result(response, name, duplicate_name);
 }
 
 Outcome<protocol::DeleteTopicsResponse> TopicControl::remove(const protocol::DeleteTopicsRequest& request) const {

@@ -11,10 +11,9 @@ Uuid random_topic_id(const RandomBits& random);
 struct TopicControl {
     const metadata::Image& image;
     const metadata::ConfigView& config;
-    const std::map<std::string, std::set<std::string>>& similar_names;  ///< topics by collision key
     const Context& context;
 
-    Outcome<protocol::CreateTopicsResponse> create(const protocol::CreateTopicsRequest& request) const;
+    Steps create(const protocol::CreateTopicsRequest& request, protocol::CreateTopicsResponse& response) const;
     Outcome<protocol::DeleteTopicsResponse> remove(const protocol::DeleteTopicsRequest& request) const;
     Outcome<protocol::CreatePartitionsResponse> add_partitions(const protocol::CreatePartitionsRequest& request) const;
 };

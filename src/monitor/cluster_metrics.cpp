@@ -74,12 +74,14 @@ void add_broker_counts(Page& page, const metadata::Image& image) {
     page.add("moldau_active_brokers", Type::gauge, "Brokers that serve clients.", active);
 }
 
-void add_rule_metrics(Page& page, const metadata::Image& image, const metadata::ConfigView& config) {
+runtime::Task<void> add_rule_metrics(Page& page, runtime::Shard& home, const metadata::Image& image,
+                                     const metadata::ConfigView& config) {
     const metadata::TopicRules rules(image);
     std::map<std::string, std::uint64_t> counts;
     for (const std::string& rule : rules.names()) counts[rule] = 0;
-    if (counts.empty()) return;
+    if (counts.empty()) co_return;
     for (const auto& [name, topic] : image.topics_by_name) {
+        if (home.charge(scraping, 10 + topic->partitions.size() / 10)) co_await runtime::next_slice(home);
         std::set<std::string> broken;
         for (const metadata::RuleViolation& each : rules.check(facts_of(*topic, config))) broken.insert(each.rule);
         for (const std::string& rule : broken) ++counts[rule];

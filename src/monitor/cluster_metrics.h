@@ -25,6 +25,7 @@ void add_quorum_metrics(Page& page, const std::optional<QuorumNumbers>& quorum);
 void add_broker_counts(Page& page, const metadata::Image& image);
 
 /// Counts the topics that break each rule.
-void add_rule_metrics(Page& page, const metadata::Image& image, const metadata::ConfigView& config);
+runtime::Task<void> add_rule_metrics(Page& page, runtime::Shard& home, const metadata::Image& image,
+                                     const metadata::ConfigView& config);
 
 }  // namespace moldau::monitor

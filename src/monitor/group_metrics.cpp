@@ -47,6 +47,30 @@ Part read_some(std::vector<Cursor> coordinators) {
     return part;
 }
 
+/// Adds a metric with the sums of `value_of(committed)`, which may be unknown, at the level of `detail`.
+template <class ValueOf>
+void add_offset_metric(Page& page, const std::shared_ptr<const GroupNumbers>& numbers, GroupDetail detail,
+                       std::string_view name, std::string_view help, ValueOf value_of) {
+    // The offsets of a group stand together, and so do those of its topics.
+    auto write = [=, sum = std::optional<double>()](std::string& out, std::size_t at) mutable {
+        const GroupNumbers::Committed& committed = numbers->offsets[at];
+        const std::optional<std::int64_t> value = value_of(*committed.offset);
+        if (detail == GroupDetail::partition) {
+            if (value) metrics::write_sample(out, name, committed.labels("group"), *value);
+            return;
+        }
+        if (value) sum = sum.value_or(0) + static_cast<double>(*value);
+        const GroupNumbers::Committed* next = at + 1 < numbers->offsets.size() ? &numbers->offsets[at + 1] : nullptr;
+        const bool goes_on = next != nullptr && next->group == committed.group &&
+                             (detail == GroupDetail::group || next->offset->topic == committed.offset->topic);
+        if (goes_on || !sum) return;
+        std::string labels = metrics::label("group", committed.group->id);
+        if (detail == GroupDetail::topic) labels += "," + metrics::label("topic", committed.offset->topic);
+        metrics::write_sample(out, name, labels, *std::exchange(sum, std::nullopt));
+    };
+    page.add(name, Type::gauge, help, numbers->offsets.size(), std::move(write));
+}
+
 }  // namespace
 
 runtime::Task<std::vector<GroupStatus>> read_groups(runtime::Shard& home, node::GroupTable coordinators) {
@@ -55,7 +79,7 @@ runtime::Task<std::vector<GroupStatus>> read_groups(runtime::Shard& home, node::
     std::vector<GroupStatus> groups;
     while (!unread.empty()) {
         std::vector<Part> parts = co_await runtime::by_shard(
-            home, std::exchange(unread, {}),
+            home, scraping, std::exchange(unread, {}),
             [](const Cursor& each) -> runtime::Shard& { return each.coordinator->shard(); }, read_some);
         for (Part& part : parts) {
             std::ranges::move(part.groups, std::back_inserter(groups));
@@ -86,7 +110,7 @@ std::optional<std::int64_t> GroupNumbers::lag(const GroupStatus::Committed& comm
     return std::max<std::int64_t>(end - committed.offset, 0);
 }
 
-void add_group_metrics(Page& page, const std::shared_ptr<const GroupNumbers>& numbers) {
+void add_group_metrics(Page& page, const std::shared_ptr<const GroupNumbers>& numbers, GroupDetail detail) {
     page.add("moldau_group_members", Type::gauge, "Members of a group.", numbers->groups.size(),
              [numbers](std::string& out, std::size_t at) {
                  const GroupStatus& group = numbers->groups[at];
@@ -99,19 +123,12 @@ void add_group_metrics(Page& page, const std::shared_ptr<const GroupNumbers>& nu
                      metrics::label("group", group.id) + "," + metrics::label("state", group.state);
                  metrics::write_sample(out, "moldau_group_state", labels, 1);
              });
-    page.add("moldau_group_committed_offset", Type::gauge, "Offset that a group has committed for a partition.",
-             numbers->offsets.size(), [numbers](std::string& out, std::size_t at) {
-                 const GroupNumbers::Committed& committed = numbers->offsets[at];
-                 metrics::write_sample(out, "moldau_group_committed_offset", committed.labels("group"),
-                                       committed.offset->offset.value());
-             });
-    page.add("moldau_group_lag", Type::gauge,
-             "Committed records of a partition from the offset on that a group has committed.", numbers->offsets.size(),
-             [numbers](std::string& out, std::size_t at) {
-                 const GroupNumbers::Committed& committed = numbers->offsets[at];
-                 if (const auto lag = numbers->lag(*committed.offset))
-                     metrics::write_sample(out, "moldau_group_lag", committed.labels("group"), *lag);
-             });
+    add_offset_metric(page, numbers, detail, "moldau_group_committed_offset",
+                      "Offset that a group has committed for a partition.",
+                      [](const GroupStatus::Committed& committed) { return std::optional(committed.offset.value()); });
+    add_offset_metric(page, numbers, detail, "moldau_group_lag",
+                      "Committed records of a partition from the offset on that a group has committed.",
+                      [numbers](const GroupStatus::Committed& committed) { return numbers->lag(committed); });
 }
 
 }  // namespace moldau::monitor

@@ -44,6 +44,9 @@ struct GroupNumbers {
     LeaderOffsets leader_offsets;
 };
 
-void add_group_metrics(Page& page, const std::shared_ptr<const GroupNumbers>& numbers);
+/// moldau.metrics.group.detail: for what a group has one series of its committed offsets, and one of its lag.
+enum class GroupDetail : std::uint8_t { partition, topic, group };
+
+void add_group_metrics(Page& page, const std::shared_ptr<const GroupNumbers>& numbers, GroupDetail detail);
 
 }  // namespace moldau::monitor

@@ -26,21 +26,23 @@ std::string quorum_problem(const protocol::DescribeQuorumResponse::PartitionData
                                        : "this node has not caught up with the metadata log";
 }
 
-std::string replica_problem(const node::View& view, NodeId self) {
+runtime::Task<std::string> replica_problem(runtime::Shard& home, node::View view, NodeId self) {
+    constexpr runtime::Chore checking{"a request for /syncz", std::chrono::microseconds(1)};
     const auto has_self = [self](const std::vector<NodeId>& nodes) { return std::ranges::count(nodes, self) > 0; };
     std::size_t count = 0;
     std::string first;
     for (const auto& [name, topic] : view.image->topics_by_name) {
         for (const auto& [index, partition] : topic->partitions) {
+            if (home.charge(checking)) co_await runtime::next_slice(home);
             if (!has_self(partition.replicas) || has_self(partition.adding_replicas)) continue;
             if (partition.leader == no_node || partition.replicas.size() == 1) continue;
             if (has_self(partition.isr) && view.find(*topic, index, self).partition) continue;
             if (count++ == 0) first = fmt::format("{}-{}", name, index);
         }
     }
-    if (count == 0) return {};
-    return fmt::format("replicas of this node are not in sync: {}{}", first,
-                       count > 1 ? fmt::format(" and {} more", count - 1) : "");
+    if (count == 0) co_return "";
+    co_return fmt::format("replicas of this node are not in sync: {}{}", first,
+                          count > 1 ? fmt::format(" and {} more", count - 1) : "");
 }
 
 }  // namespace moldau::monitor

@@ -1,5 +1,5 @@
 #pragma once
-// Decides whether a node is in sync and has a quorum, so that a rolling restart may go on with the next node. Pure.
+// Decides whether a node is in sync and has a quorum, so that a rolling restart may go on with the next node.
 
 #include <string>
 
@@ -14,6 +14,6 @@ std::string quorum_problem(const protocol::DescribeQuorumResponse::PartitionData
 
 /// Returns an empty text if all replicas of this node are open and in sync, apart from those that a move is adding.
 /// A partition without a leader or without other replicas does not count, because waiting cannot bring it in sync.
-std::string replica_problem(const node::View& view, NodeId self);
+runtime::Task<std::string> replica_problem(runtime::Shard& home, node::View view, NodeId self);
 
 }  // namespace moldau::monitor

@@ -1,5 +1,6 @@
 #include "metrics_page.h"
 
+#include <moldau/base/log.h>
 #include <moldau/base/version.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metrics/snapshot.h>
@@ -19,6 +20,9 @@ using metrics::Type;
 using runtime::Task;
 
 namespace {
+
+/// Their series take about 20 MB.
+constexpr std::size_t many_offsets = 100'000;
 
 /// What only the system knows.
 struct SystemNumbers {
@@ -94,6 +98,12 @@ bool is_enabled(const metadata::ConfigView& config, std::string_view setting) {
     return metadata::parse_boolean(config.broker_value(setting).value_or("false"));
 }
 
+GroupDetail group_detail_of(const metadata::ConfigView& config) {
+    const std::string detail = config.broker_value("moldau.metrics.group.detail").value_or("");
+    if (detail == "group") return GroupDetail::group;
+    return detail == "topic" ? GroupDetail::topic : GroupDetail::partition;
+}
+
 }  // namespace
 
 Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& control, node::Node& node, Phase phase,
@@ -144,14 +154,19 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
     add_directory_metrics(page, directories, system.space, partitions->directory_bytes);
     add_quorum_metrics(page, quorum);
     if (is_ready) add_broker_counts(page, *view.image);
-    if (is_ready && node.controller().is_here()) add_rule_metrics(page, *view.image, config);
+    if (is_ready && node.controller().is_here()) co_await add_rule_metrics(page, home, *view.image, config);
     add_partition_metrics(page, partitions);
     LeaderOffsets leader_offsets;
     if (is_ready)
         leader_offsets = co_await fetch_leader_offsets(home, node.links(home), *view.image, options.id, statuses);
     const auto groups =
         std::make_shared<const GroupNumbers>(std::move(statuses), partitions, std::move(leader_offsets));
-    add_group_metrics(page, groups);
+    if (group_detail_of(config) == GroupDetail::partition && groups->offsets.size() > many_offsets &&
+        !std::exchange(history.has_advised_on_detail, true))
+        log::warn(
+            "/metrics has two series for each of {} committed offsets; moldau.metrics.group.detail=topic adds them up",
+            groups->offsets.size());
+    add_group_metrics(page, groups, group_detail_of(config));
     if (is_ready) co_await add_share_metrics(page, node, world, home);
     if (!is_enabled(config, "moldau.metrics.kafka.names")) co_return page;
 

@@ -15,6 +15,7 @@ namespace moldau::monitor {
 struct ScrapeHistory {
     TrafficTotals traffic;
     SnapshotHistory snapshots;
+    bool has_advised_on_detail = false;
 };
 
 /// `control`: the control thread. Requires: on the first shard. Waits for the other shards, the I/O pool and other

@@ -83,7 +83,7 @@ Task<Response> Monitor::sync_state() const {
         const auto quorum = co_await node_.describe_quorum(home, false);
         reason = quorum_problem(quorum.topics.front().partitions.front(), options.id, options.is_controller);
     }
-    if (reason.empty() && options.is_broker) reason = replica_problem(node_.view(home), options.id);
+    if (reason.empty() && options.is_broker) reason = co_await replica_problem(home, node_.view(home), options.id);
     if (reason.empty()) co_return Response{.body = "in sync, with a quorum\n"};
     co_return Response{.status = unavailable, .body = reason + "\n"};
 }

@@ -9,8 +9,11 @@
 #include <vector>
 
 #include <moldau/metrics/text_format.h>
+#include <moldau/runtime/shard.h>
 
 namespace moldau::monitor {
+
+inline constexpr runtime::Chore scraping{"a scrape of /metrics", std::chrono::microseconds(2)};
 
 class Page {
  public:

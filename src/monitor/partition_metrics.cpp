@@ -40,7 +40,7 @@ void read(const Reading& reading) {
 Task<void> read_all(runtime::Shard& home, std::vector<Reading> readings, PartitionNumbers& numbers,
                     std::span<const node::DirectoryReport> directories, TrafficTotals& totals) {
     co_await runtime::by_shard(
-        home, readings, [](const Reading& each) -> runtime::Shard& { return (*each.from)->shard(); },
+        home, scraping, readings, [](const Reading& each) -> runtime::Shard& { return (*each.from)->shard(); },
         [](const std::vector<Reading>& of_shard) {
             for (const Reading& each : of_shard) read(each);
         });
@@ -129,6 +129,7 @@ Task<Numbers> read_partitions(runtime::Shard& home, node::View view, NodeId self
         const std::size_t min_in_sync = own.empty() ? default_min_in_sync : min_in_sync_of(config, own);
         auto open = view.partitions.lower_bound(std::pair(topic->id, PartitionIndex(0)));
         for (const auto& [index, state] : topic->partitions) {
+            if (home.charge(scraping)) co_await runtime::next_slice(home);
             const Partition partition{.topic = numbers->topics.size() - 1,
                                       .index = index,
                                       .labels = {},

@@ -254,8 +254,10 @@ void ConnectionCore::move_to_output(Response answer) {
                 last->insert(last->end(), bytes->begin(), bytes->end());
                 continue;
             }
-        } else if (std::get<FileSlice>(piece).size == 0) {
-            continue;
+        } else {
+            const auto& slice = std::get<FileSlice>(piece);
+            if (slice.size == 0) continue;
+            if (slice.holds_memory) output_bytes_ += slice.size;
         }
         output_.push(std::move(piece));
     }
@@ -277,6 +279,7 @@ void ConnectionCore::on_written(std::size_t bytes) {
             const std::size_t count = std::min<std::size_t>(bytes, slice->size);
             slice->position += count;
             slice->size -= count;
+            if (slice->holds_memory) output_bytes_ -= count;
             bytes -= count;
             if (slice->size == 0) output_.pop();
             continue;

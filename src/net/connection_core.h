@@ -159,7 +159,7 @@ class ConnectionCore {
 
     Fifo<Piece> output_;
     std::size_t first_piece_sent_ = 0;  // bytes of the first piece, when it is Bytes
-    std::size_t output_bytes_ = 0;      // of Bytes pieces alone
+    std::size_t output_bytes_ = 0;      // of the pieces that hold memory
 
     Framing framing_ = Framing::requests;
     bool awaits_header_ = false;

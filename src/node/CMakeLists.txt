@@ -53,6 +53,7 @@ moldau_module(node
     quorum/election_files.cpp
     quorum/log_batches.cpp
     quorum/quorum_links.cpp
+    quorum/raft_delivery.cpp
     quorum/raft_driver.cpp
     quorum/raft_opening.cpp
     quorum/raft_reports.cpp

@@ -28,6 +28,11 @@ std::shared_ptr<BrokerLinks::Link> BrokerLinks::choose_link(NodeId broker) {
     return pool.back();
 }
 
+void BrokerLinks::abandon(NodeId broker) {
+    if (const auto pool = pools_.extract(broker))
+        for (const std::shared_ptr<Link>& link : pool.mapped()) link->channel->close();
+}
+
 runtime::Task<void> BrokerLinks::close() {
     for (const auto& [broker, pool] : pools_)
         for (const std::shared_ptr<Link>& link : pool) link->channel->close();

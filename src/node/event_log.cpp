@@ -61,6 +61,7 @@ void EventLog::flush(runtime::TimePoint now) {
             log::write(entry.level, line_of(text, entry));
         } else {
             omitted += entry.count;
+            entry.window_end = now;  // no line has to be remembered, and a large cluster has thousands of texts
         }
         ++entry.lines;
         entry.count = 0;

@@ -236,6 +236,8 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
                 .starts_at_last_copy = metadata::parse_boolean(setting("follower.fetch.last.tiered.offset.enable"))};
     }
 
+    static constexpr runtime::Chore finding_tiered_topics{"finding tiered topics", std::chrono::microseconds(2)};
+
     bool is_outdated() const {
         const node::View& view = node_.view(first_);
         return is_running_ &&
@@ -254,14 +256,16 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
         while (hold && is_outdated()) {
             const node::View before =
                 std::exchange(applied_, {node_.view(first_).image, node_.view(first_).partitions, {}, {}});
-            for (const auto& [name, topic] : before.image->topics_by_name)
+            for (const auto& [name, topic] : before.image->topics_by_name) {
+                if (first_.charge(finding_tiered_topics)) co_await runtime::next_slice(first_);
                 if (!applied_.image->find_topic(topic->id)) sweeper_->on_deleted(topic->id);
+            }
             if (backups_ && before.image->configs != applied_.image->configs) backups_->on_topics_changed();
             bucket_.traffic().uploads.set_rate(number("remote.log.manager.copy.max.bytes.per.second"));
             bucket_.traffic().downloads.set_rate(number("remote.log.manager.fetch.max.bytes.per.second"));
             remover_->set_delay(number(delete_delay_key));
             recorded_topics_ = feed_->recorded_topics().size();
-            const auto [replicas, has_tiered] = list_replicas();
+            const auto [replicas, has_tiered] = co_await list_replicas();
             const TierSettings settings = read_settings();
             for (const auto& each : shards_)
                 co_await runtime::call_on(first_, each->shard(), [&] { each->update(replicas, settings); });
@@ -277,23 +281,25 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
     }
 
     /// Returns the replicas that may have copies, and whether one of them is tiered.
-    std::pair<Replicas, bool> list_replicas() const {
+    Task<std::pair<Replicas, bool>> list_replicas() const {
         Replicas replicas;
         bool has_tiered = false;
         const metadata::Image& image = *applied_.image;
         for (const auto& [name, topic] : image.topics_by_name) {
+            if (first_.charge(finding_tiered_topics)) co_await runtime::next_slice(first_);
             const bool is_tiered = metadata::is_tiered(image, name);
             if (!is_tiered && !feed_->recorded_topics().contains(topic->id) &&
                 !image.find_config({metadata::ResourceType::topic, name}, "remote.log.delete.on.disable"))
                 continue;
             for (const auto& [index, partition] : topic->partitions) {
+                if (first_.charge(finding_tiered_topics)) co_await runtime::next_slice(first_);
                 const auto* open = applied_.partitions.find(std::pair(topic->id, index));
                 if (open == nullptr) continue;
                 replicas[{topic->id, index}] = *open;
                 has_tiered = has_tiered || is_tiered;
             }
         }
-        return {std::move(replicas), has_tiered};
+        co_return std::pair(std::move(replicas), has_tiered);
     }
 
     void publish(const std::set<PartitionKey>& keys) {

@@ -72,7 +72,8 @@ Task<void> Holds::refresh(metadata::Table table) {
     for (auto& [index, replica] : replicas_of(table.topic_id))
         held.emplace_back(std::move(replica), report->offsets.try_emplace(index, 0).first->second);
     co_await runtime::by_shard(
-        shard_, std::move(held), [](const Held& each) -> runtime::Shard& { return each.first->shard(); },
+        shard_, {"releasing records for tables", std::chrono::microseconds(1)}, std::move(held),
+        [](const Held& each) -> runtime::Shard& { return each.first->shard(); },
         [](const std::vector<Held>& of_shard) {
             for (const auto& [replica, end] : of_shard)
                 if (replica->is_open()) replica->log().set_table_end(end);

@@ -4,16 +4,20 @@
 // controller's thread. It appends the records to the metadata log and replays them at once, so that the next request is
 // decided on them. It sends the response when they are committed. A node that loses the leadership of the log drops its
 // controller, and the next one begins with the committed image. Time and random numbers come through `Context`.
+//
+// Requests whose work grows with the cluster have decide() instead, which returns Steps. These see the image as of
+// their first step, so their records may be replayed meanwhile. No other decision may come in between, except a
+// heartbeat of another broker that is_routine().
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include <moldau/controller/steps.h>
 #include <moldau/metadata/configs.h>
 #include <moldau/metadata/feature_levels.h>
 #include <moldau/metadata/image.h>
@@ -45,8 +49,6 @@
 
 namespace moldau::controller {
 
-using metadata::VersionedRecord;
-using Records = std::vector<VersionedRecord>;
 /// Sixty-four random bits a call.
 using RandomBits = std::function<std::uint64_t()>;
 
@@ -82,6 +84,14 @@ struct TokenCaller {
 /// Returns the principal for whom the token is to be.
 std::string token_owner(const protocol::CreateDelegationTokenRequest& request, const std::string& caller);
 
+/// How far a search through the partitions has come.
+struct Scan {
+    std::size_t max_visits = 500;  ///< in one call
+    std::size_t visits = 0;        ///< of the last call
+    std::optional<std::pair<TopicId, PartitionIndex>> last{};
+    bool is_complete = false;
+};
+
 class BrokerSessions;
 
 class Controller {
@@ -104,40 +114,53 @@ class Controller {
     /// With all that was replayed, committed or not.
     const metadata::Image& image() const { return builder_.image(); }
 
-    Outcome<protocol::CreateTopicsResponse> handle(const protocol::CreateTopicsRequest& request,
-                                                   const Context& context);
+    /// Takes all steps of decide() at once.
+    template <class Request, class Self = Controller, class... More>
+        requires requires(Self& self, const Request& request, Request::Response& response, More... more) {
+            self.decide(request, response, Context(), more...);
+        }
+    Outcome<typename Request::Response> handle(const Request& request, const Context& context, More... more) {
+        typename Request::Response response;
+        Slice all = decide(request, response, context, more...).finish();
+        return {std::move(all.records), std::move(response), all.grouping == Grouping::atomic};
+    }
+
+    // Each decide() requires that `request` and `response` outlive its steps. The last step completes the response.
+
+    Steps decide(const protocol::CreateTopicsRequest& request, protocol::CreateTopicsResponse& response,
+                 Context context);
     Outcome<protocol::DeleteTopicsResponse> handle(const protocol::DeleteTopicsRequest& request,
                                                    const Context& context);
     Outcome<protocol::CreatePartitionsResponse> handle(const protocol::CreatePartitionsRequest& request,
                                                        const Context& context);
-    Outcome<protocol::ElectLeadersResponse> handle(const protocol::ElectLeadersRequest& request,
-                                                   const Context& context);
+    Steps decide(const protocol::ElectLeadersRequest& request, protocol::ElectLeadersResponse& response,
+                 Context context);
     /// Changes the in-sync replicas as the partitions' leader proposes. The response tells each partition's new state.
     /// NEW_LEADER_ELECTED means that the change was made, completed a reassignment and took the leadership away.
-    Outcome<protocol::AlterPartitionResponse> handle(const protocol::AlterPartitionRequest& request,
-                                                     const Context& context);
+    Steps decide(const protocol::AlterPartitionRequest& request, protocol::AlterPartitionResponse& response,
+                 Context context);
     /// Records in which directory a broker keeps its replicas. Those in a directory that has failed lose the leadership
     /// and leave the in-sync replicas.
-    Outcome<protocol::AssignReplicasToDirsResponse> handle(const protocol::AssignReplicasToDirsRequest& request,
-                                                           const Context& context);
+    Steps decide(const protocol::AssignReplicasToDirsRequest& request, protocol::AssignReplicasToDirsResponse& response,
+                 Context context);
     /// Moves partitions to other brokers. The move ends with the AlterPartition that brings the new replicas in sync.
-    Outcome<protocol::AlterPartitionReassignmentsResponse> handle(
-        const protocol::AlterPartitionReassignmentsRequest& request, const Context& context);
-    Outcome<protocol::ListPartitionReassignmentsResponse> handle(
-        const protocol::ListPartitionReassignmentsRequest& request, const Context& context);
-    Outcome<protocol::IncrementalAlterConfigsResponse> handle(const protocol::IncrementalAlterConfigsRequest& request,
-                                                              const Context& context);
-    Outcome<protocol::AlterConfigsResponse> handle(const protocol::AlterConfigsRequest& request,
-                                                   const Context& context);
+    Steps decide(const protocol::AlterPartitionReassignmentsRequest& request,
+                 protocol::AlterPartitionReassignmentsResponse& response, Context context);
+    Steps decide(const protocol::ListPartitionReassignmentsRequest& request,
+                 protocol::ListPartitionReassignmentsResponse& response, Context context);
+    Steps decide(const protocol::IncrementalAlterConfigsRequest& request,
+                 protocol::IncrementalAlterConfigsResponse& response, Context context);
+    Steps decide(const protocol::AlterConfigsRequest& request, protocol::AlterConfigsResponse& response,
+                 Context context);
 
     /// `previous_is_dead`: the caller knows that no older incarnation of this broker lives (it holds the lock of the
     /// directory), so that its session is not waited for.
-    Outcome<protocol::BrokerRegistrationResponse> handle(const protocol::BrokerRegistrationRequest& request,
-                                                         const Context& context, bool previous_is_dead = false);
-    Outcome<protocol::BrokerHeartbeatResponse> handle(const protocol::BrokerHeartbeatRequest& request,
-                                                      const Context& context);
-    Outcome<protocol::UnregisterBrokerResponse> handle(const protocol::UnregisterBrokerRequest& request,
-                                                       const Context& context);
+    Steps decide(const protocol::BrokerRegistrationRequest& request, protocol::BrokerRegistrationResponse& response,
+                 Context context, bool previous_is_dead = false);
+    Steps decide(const protocol::BrokerHeartbeatRequest& request, protocol::BrokerHeartbeatResponse& response,
+                 Context context);
+    Steps decide(const protocol::UnregisterBrokerRequest& request, protocol::UnregisterBrokerResponse& response,
+                 Context context);
     Outcome<protocol::ControllerRegistrationResponse> handle(const protocol::ControllerRegistrationRequest& request,
                                                              const Context& context);
     Outcome<protocol::UnregisterControllerResponse> handle(const protocol::UnregisterControllerRequest& request,
@@ -163,38 +186,40 @@ class Controller {
     /// Renews the session of a broker. The driver calls it when a heartbeat arrives, because the decision on that may
     /// have to wait. A heartbeat with an old epoch renews nothing.
     void touch(NodeId broker, BrokerEpoch epoch, std::int64_t now_ms);
+    /// Returns whether the heartbeat would change no metadata, and its response does not depend on any partition.
+    bool is_routine(const protocol::BrokerHeartbeatRequest& request) const;
     /// Returns when the next session of an unfenced broker ends; nullopt if all brokers are fenced.
     std::optional<std::int64_t> next_session_deadline_ms() const;
-    /// Fences one broker whose session has ended, if there is one. Call it again after the records were replayed. They
-    /// need not be atomic.
-    Records fence_one_stale_broker(const Context& context);
+    /// Returns the unfenced broker whose session has ended first, if one has ended by `now_ms`.
+    std::optional<NodeId> find_stale_broker(std::int64_t now_ms) const;
+    /// Fences find_stale_broker(), if there is one.
+    Steps fence_one_stale_broker(Context context);
     /// Fences a broker whose process is known to be dead, and ends its session, so that the next process can register.
-    /// Returns nothing if the broker is fenced already or registered with another epoch. Nor if a partition would get a
+    /// Yields nothing if the broker is fenced already or registered with another epoch. Nor if a partition would get a
     /// leader that is not in sync: if the process lives after all, that would lose committed records, so its session
-    /// has to end first. The records need not be atomic.
-    Records fence_dead_broker(NodeId broker, BrokerEpoch epoch) const;
+    /// has to end first.
+    Steps fence_dead_broker(NodeId broker, BrokerEpoch epoch, Context context);
 
     /// Names the brokers whose former address clients may still use. They get a leadership only if no other can take
     /// it.
     void set_moved_brokers(std::set<NodeId> brokers);
     /// Elects the first replica of partitions that others lead, if it is in sync, as auto.leader.rebalance.enable
-    /// requires. Call it again after the records were replayed, until there are none. The brokers in `waiting` get none.
-    Records balance_leaders(const Context& context, const std::set<NodeId>& waiting = {});
+    /// requires. Call it again until `scan` is complete. The brokers in `waiting` get none.
+    Records balance_leaders(const Context& context, Scan& scan, const std::set<NodeId>& waiting = {});
     /// Elects leaders for partitions that have none. Kafka looks for them every five minutes, because
     /// unclean.leader.election.enable may have been changed. Call it again as balance_leaders().
-    Records elect_missing_leaders(const Context& context);
+    Records elect_missing_leaders(Scan& scan);
 
     /// Asserts that topics, partitions, brokers and settings agree. For tests.
     void check_invariants() const;
 
  private:
+    struct Frozen;
     metadata::ConfigView config() const;
-    void index_topic_names();
 
     ControllerOptions options_;
     metadata::ImageBuilder builder_;
-    std::map<std::string, std::set<std::string>> similar_names_;  // by collision key, names with '.' or '_' alone
-    std::unique_ptr<BrokerSessions> sessions_;                    // soft state: lost with the leadership
+    std::unique_ptr<BrokerSessions> sessions_;  // soft state: lost with the leadership
 };
 
 }  // namespace moldau::controller

@@ -46,7 +46,8 @@ class Driver : public std::enable_shared_from_this<Driver<Machine>> {
     /// `commit_timeout`: how long an answer waits for the commit of records.
     Driver(std::shared_ptr<replication::Partition> partition, runtime::Disk& disk, MakeMachine make, CurrentImage image,
            runtime::Duration commit_timeout = std::chrono::seconds(5))
-        : log_(std::move(partition), disk),
+        : disk_(disk),
+          log_(std::move(partition), disk),
           make_(std::move(make)),
           image_(std::move(image)),
           commit_timeout_(commit_timeout),
@@ -82,6 +83,7 @@ class Driver : public std::enable_shared_from_this<Driver<Machine>> {
         held_.clear();
         for (const auto& [ticket, waiting] : waiting_)
             waiting->give(std::unexpected(protocol::ErrorCode::not_coordinator));
+        if (written_end_ > max_offset_freed_in_place) runtime::discard(disk_, std::move(machine_));
         machine_.reset();
         on_progress_ = {};
         news_.notify_all();
@@ -163,6 +165,8 @@ class Driver : public std::enable_shared_from_this<Driver<Machine>> {
         runtime::Signal changed_;
     };
 
+    /// The state of a longer log may be large.
+    static constexpr Offset max_offset_freed_in_place{10'000};
     /// After which a log that could not be read is tried again.
     static constexpr runtime::Duration retry_interval = std::chrono::seconds(30);
 
@@ -409,6 +413,7 @@ class Driver : public std::enable_shared_from_this<Driver<Machine>> {
         carry_out(std::move(out));
     }
 
+    runtime::Disk& disk_;
     PartitionLog log_;
     MakeMachine make_;
     CurrentImage image_;

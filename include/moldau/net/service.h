@@ -95,6 +95,7 @@ struct FileSlice {
     std::shared_ptr<const runtime::File> file;
     std::uint64_t position = 0;
     std::uint64_t size = 0;  ///< bytes; the file must hold them until they are sent
+    bool holds_memory = false;  ///< it counts towards the responses that a connection may keep in memory
 };
 
 /// An answer: pieces in order, size and header included.

@@ -51,6 +51,8 @@ class BrokerLinks {
         return std::make_unique<BrokerLinks>(transport_, shard_, nodes_, listener_, image_);
     }
 
+    /// Lets the calls that wait for this broker fail. Later calls connect again.
+    void abandon(NodeId broker);
     /// Calls that wait fail. Completes when there are none any more.
     runtime::Task<void> close();
 

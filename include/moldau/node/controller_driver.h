@@ -2,11 +2,16 @@
 // The controller's driver: asks the machine, proposes its records to the metadata log, replays them at once, and holds
 // the answer back until they are committed. Owned by the node, on the shard of the metadata log; ask() may be used on
 // every shard.
+//
+// Decisions are taken one at a time, in the order of their arrival. A large one takes many turns of the shard, so that
+// raft and the routine heartbeats go on meanwhile (ADR 0025).
 
 #include <atomic>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <span>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -15,6 +20,7 @@
 #include <moldau/controller/controller.h>
 #include <moldau/node/decision_events.h>
 #include <moldau/runtime/async.h>
+#include <moldau/runtime/disk.h>
 
 namespace moldau::node {
 
@@ -22,9 +28,19 @@ class RaftDriver;
 
 class ControllerDriver {
  public:
-    using Proposal = FunctionRef<Result<Offset>()>;
+    struct Decision {
+        controller::Steps steps;
+        DecisionCause cause;
+    };
+    struct Proposal {
+        /// Called when it is the proposal's turn, while the controller is active.
+        FunctionRef<Decision()> begin;
+        NodeId subject = no_node;  ///< the broker whose state it may change; its heartbeats wait for the decision
+        const protocol::BrokerHeartbeatRequest* heartbeat = nullptr;  ///< if it is one
+    };
 
-    ControllerDriver(runtime::Shard& shard, RaftDriver& raft, controller::ControllerOptions options);
+    ControllerDriver(runtime::Disk& disk, runtime::Shard& shard, RaftDriver& raft,
+                     controller::ControllerOptions options);
     ~ControllerDriver();
 
     /// This node leads the quorum from now on; `state`: all that is committed. Writes what a new leader writes.
@@ -45,34 +61,62 @@ class ControllerDriver {
     /// Requires: called on `home`.
     runtime::Task<Result<Offset>> ask(runtime::Shard& home, Proposal proposal, runtime::Duration timeout);
 
-    /// Returns a callable for ask(), which decides on `request` and fills `response`. `more`: further arguments of the
-    /// machine's handle().
+    /// Owns the callable of a Proposal.
+    template <class Begin>
+    struct OwnedProposal {
+        Begin begin;
+        NodeId subject = no_node;
+        const protocol::BrokerHeartbeatRequest* heartbeat = nullptr;
+
+        operator Proposal() const { return {begin, subject, heartbeat}; }  // NOLINT(google-explicit-constructor)
+    };
+
+    /// Returns a proposal for ask(), which decides on `request` and fills `response`. `more`: further arguments of the
+    /// machine's handle() or decide().
     template <class Request, class... More>
     auto proposal_of(const Request& request, Request::Response& response, More... more) {
-        return [this, &request, &response, more...]() -> Result<Offset> {
-            auto outcome = controller_->handle(request, context(), more...);
-            if constexpr (std::is_same_v<Request, protocol::UpdateFeaturesRequest>) {
-                upgrade_kraft_version(request, outcome);
-                if (!controller_) return fail(Errc::closed, "this node ceased to be the active controller");
+        const auto begin = [this, &request, &response, more...]() -> Decision {
+            DecisionCause cause = cause_of(request, controller_->image());
+            response = {};
+            if constexpr (requires { controller_->decide(request, response, context(), more...); }) {
+                return {controller_->decide(request, response, context(), more...), std::move(cause)};
+            } else {
+                auto outcome = controller_->handle(request, context(), more...);
+                if constexpr (std::is_same_v<Request, protocol::UpdateFeaturesRequest>)
+                    upgrade_kraft_version(request, outcome);
+                response = std::move(outcome.response);
+                using enum controller::Grouping;
+                return {controller::Steps::of(std::move(outcome.records), outcome.is_atomic ? atomic : together),
+                        std::move(cause)};
             }
-            response = std::move(outcome.response);
-            return propose(outcome.records, outcome.is_atomic, cause_of(request, controller_->image()));
         };
+        OwnedProposal<decltype(begin)> proposal{begin};
+        if constexpr (std::is_same_v<Request, protocol::BrokerHeartbeatRequest>) proposal.heartbeat = &request;
+        if constexpr (std::is_same_v<Request, protocol::BrokerHeartbeatRequest> ||
+                      std::is_same_v<Request, protocol::BrokerRegistrationRequest> ||
+                      std::is_same_v<Request, protocol::UnregisterBrokerRequest>)
+            proposal.subject = request.broker_id;
+        return proposal;
     }
 
     /// Proposes what keeps an idle log moving. On the driver's shard.
     void write_no_op();
-    /// Fences the brokers whose session has ended. On the driver's shard.
-    void fence_stale_brokers();
+    /// Returns when the next session ends; `never` if there is none. On the driver's shard.
+    runtime::TimePoint next_session_end() const;
+    /// Fences the brokers whose session had ended at `checked_at`, when their heartbeats had been read. On the driver's
+    /// shard.
+    runtime::Task<void> fence_stale_brokers(runtime::TimePoint checked_at);
     /// See Controller::set_moved_brokers(). On the driver's shard.
     void set_moved_brokers(std::set<NodeId> brokers);
-    /// Lets the first replicas of some partitions lead them again; false if there are none. On the driver's shard.
-    /// The brokers in `waiting` get none.
-    bool balance_leaders(const std::set<NodeId>& waiting);
-    /// Elects leaders of some partitions that have none; false if there are none. On the driver's shard.
-    bool elect_missing_leaders();
+    /// Lets the first replicas of partitions lead them again. The brokers that `waiting` returns right before an
+    /// election get none. On the driver's shard.
+    runtime::Task<void> balance_leaders(FunctionRef<std::set<NodeId>()> waiting);
+    /// Elects leaders of partitions that have none. On the driver's shard.
+    runtime::Task<void> elect_missing_leaders();
     /// Fences a broker whose process is gone. On the driver's shard.
-    void fence_dead_broker(NodeId broker, BrokerEpoch epoch);
+    runtime::Task<void> fence_dead_broker(NodeId broker, BrokerEpoch epoch);
+    /// Writes the events that were held back, which must not wait for the next commit. On the driver's shard.
+    void flush_events() { events_.flush(shard_.now()); }
     /// A heartbeat has arrived, which may have to wait for its answer: the broker lives. On the driver's shard.
     void on_heartbeat(NodeId broker, BrokerEpoch epoch);
 
@@ -85,14 +129,28 @@ class ControllerDriver {
     void upgrade_kraft_version(const protocol::UpdateFeaturesRequest& request,
                                controller::Outcome<protocol::UpdateFeaturesResponse>& outcome);
     controller::Context context();
-    /// Returns the end of the records that the answer depends on: also when there are none, what was decided before is
-    /// part of it.
-    Result<Offset> propose(const controller::Records& records, bool is_atomic, const DecisionCause& cause);
-    runtime::Task<Result<>> wait_until_committed(Offset end, runtime::Duration timeout);
-    /// Whether they were proposed.
-    bool note_only(const controller::Records& records, bool is_atomic, const DecisionCause& cause = {});
+    /// Waits for the proposal's turn and carries it out. Returns the end of the records that the answer depends on:
+    /// also when there are none, what was decided before is part of it.
+    runtime::Task<Result<Offset>> take_turn(Proposal proposal, runtime::TimePoint deadline);
+    /// The same for a decision of the controller itself. Logs a failure, and returns false then.
+    runtime::Task<bool> decide_alone(Proposal proposal);
+    /// Calls `some` in turns of their own until its scan is complete.
+    runtime::Task<void> scan_partitions(FunctionRef<controller::Records(controller::Scan&)> some, std::string reason);
+    struct Progress;
+    runtime::Task<Result<>> carry_out(Decision decision, Progress& progress);
+    runtime::Task<Result<>> propose(controller::Records records, controller::Grouping grouping, Progress& progress);
+    /// Lets other work run. Fails if this controller is not the active one of `epoch` afterwards.
+    runtime::Task<Result<>> pause(LeaderEpoch epoch);
+    /// Returns the offset of the first record.
+    Result<Offset> append(const controller::Records& records, bool is_atomic);
+    void replay(std::span<const controller::VersionedRecord> records, Offset first);
+    /// For a few records that need no turn and no log line.
+    void propose_at_once(const controller::Records& records);
+    runtime::Task<Result<>> wait_until_committed(Offset end, runtime::TimePoint deadline);
+    void add_events(Offset end, std::vector<LogEvent> events);
     void log_committed_events();
 
+    runtime::Disk& disk_;
     runtime::Shard& shard_;
     RaftDriver& raft_;
     std::atomic<bool> is_active_ = false;
@@ -101,8 +159,11 @@ class ControllerDriver {
     LeaderEpoch epoch_ = no_leader_epoch;
     Offset proposed_end_{0};
     Offset committed_end_{0};
+    runtime::Mutex turns_;
+    std::multiset<NodeId> subjects_;  ///< of the decisions that run or wait
+    bool is_inside_batch_ = false;    ///< the controller has replayed only a part of a proposal
     runtime::Signal changed_;
-    std::map<Offset, std::vector<LogEvent>> uncommitted_events_;  ///< by the end of their records
+    std::multimap<Offset, std::vector<LogEvent>> uncommitted_events_;  ///< by the end of their records
     EventLog events_;
 };
 

@@ -1,6 +1,7 @@
 #pragma once
 // Describes for the log how a decision of the controller changes brokers and partitions, and why. Pure.
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -26,8 +27,15 @@ DecisionCause cause_of(const Request& /*request*/, const metadata::Image& /*imag
     return {.text = "a client sent " + std::string(Request::message_name)};
 }
 
-/// Returns the events of brokers, then those of partitions. Requires: `records` lead from `before` to `after`.
+/// Returns the events of brokers, then those of partitions. `is_brief`: of partitions only the loss of a leader and
+/// unclean elections. Requires: `records` are the last of those that lead from `before` to `after`.
 std::vector<LogEvent> decision_events(const metadata::Image& before, const metadata::Image& after,
-                                      const controller::Records& records, const DecisionCause& cause);
+                                      std::span<const controller::VersionedRecord> records, const DecisionCause& cause,
+                                      bool is_brief = false);
+/// Returns the number of changes of partitions in `records` that `events` do not describe.
+std::size_t count_partition_changes(std::span<const controller::VersionedRecord> records,
+                                    std::span<const LogEvent> events);
+/// Returns the line for `count` such changes.
+LogEvent undescribed_changes(std::size_t count, const DecisionCause& cause);
 
 }  // namespace moldau::node

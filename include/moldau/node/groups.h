@@ -4,7 +4,7 @@
 #include <memory>
 
 #include <moldau/base/ids.h>
-#include <moldau/metadata/persistent_map.h>
+#include <moldau/base/persistent_map.h>
 
 namespace moldau::coordinator {
 template <class Machine>
@@ -16,6 +16,6 @@ namespace moldau::node {
 
 using GroupDriver = coordinator::Driver<coordinator::GroupMachine>;
 /// By the partition that has the groups.
-using GroupTable = metadata::PersistentMap<PartitionIndex, std::shared_ptr<GroupDriver>>;
+using GroupTable = PersistentMap<PartitionIndex, std::shared_ptr<GroupDriver>>;
 
 }  // namespace moldau::node

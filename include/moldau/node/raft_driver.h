@@ -34,16 +34,19 @@ namespace moldau::node {
 class QuorumLinks;
 struct LoadedSnapshot;
 
+inline constexpr runtime::Chore applying_metadata{"applying committed metadata", std::chrono::microseconds(5)};
+
 /// Who lives from the metadata log. Batches are borrowed during the call.
 class MetadataListener {
  public:
     virtual ~MetadataListener() = default;
 
-    /// The state begins anew with a snapshot, of which its data batches follow. Their offsets mean nothing. Later a
-    /// leader may send another one, if this log has fallen far behind. These, and on_recovered, are the only calls that
-    /// come from open(), on any thread; an error ends it.
+    /// A snapshot begins, of which its data batches follow. Their offsets mean nothing. Later a leader may send another
+    /// one, if this log has fallen far behind. These two run on any thread, beside the other calls; an error ends it.
     virtual void on_snapshot(raft::SnapshotId id) = 0;
     virtual Result<> on_snapshot_batch(const protocol::BatchView& batch) = 0;
+    /// The state of the snapshot replaces the former one. During open() this and on_recovered come on any thread.
+    virtual void on_snapshot_end(raft::SnapshotId /*id*/) {}
     /// A batch that the log holds behind the snapshot, control batches included: it may be committed later. Nothing is
     /// written before all were taken.
     virtual Result<> on_recovered(const protocol::BatchView& batch) = 0;
@@ -52,6 +55,9 @@ class MetadataListener {
     /// A committed batch of the log, control batches included, in order and without gaps. After an error there are no
     /// more, and it comes back by on_failure.
     virtual Result<> on_commit(const protocol::BatchView& batch) = 0;
+    /// The same for a data batch with more records than a slice of `applying_metadata` has. Of the other calls only
+    /// those about leaders, members and failures may come meanwhile.
+    virtual runtime::Task<Result<>> on_large_commit(const protocol::BatchView& batch) { co_return on_commit(batch); }
     /// A new leader, or none. When this node leads, all before `epoch_start` has been told to be committed.
     virtual void on_leader_change(const raft::Leadership& leadership) = 0;
     /// Makes the framed records of the state after the last on_commit, on any thread: there may be millions. Nothing
@@ -165,10 +171,18 @@ class RaftDriver {
     Result<> write_out();
     void begin_to_wait_for_room(const Error& error);
     runtime::Task<void> wait_for_room();
-    Result<> deliver(raft::CommittedRange range);
     void fail_with(Error error);
     runtime::Task<void> flush();
     bool wants_flush() const;
+
+    // Committed records: raft_delivery.cpp.
+    /// Delivers a few records at once, and more in slices.
+    void deliver(raft::CommittedRange range);
+    runtime::Task<void> deliver_in_slices();
+    runtime::Task<Result<>> deliver_piece();
+    void note_delivered(const protocol::BatchView& batch);
+    void end_delivery(Result<> outcome);
+    void announce_leadership();
 
     // Snapshots: raft_snapshots.cpp.
     void snapshot_if_due();
@@ -211,6 +225,12 @@ class RaftDriver {
     bool lacks_room_ = false;
     bool waiting_for_room_ = false;
     runtime::Signal closing_began_;
+
+    Offset committed_end_{0};
+    Offset rehearsed_end_{0};     ///< the listener has taken the records before it by on_recovered_committed
+    bool is_delivering_ = false;  ///< in slices
+    runtime::Signal delivered_;
+    std::optional<raft::Leadership> unannounced_leadership_;
 
     bool snapshotting_ = false;
     Bytes incoming_snapshot_;  ///< the pieces so far of what a leader sends

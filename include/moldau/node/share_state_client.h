@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include <moldau/metadata/persistent_map.h>
+#include <moldau/base/persistent_map.h>
 #include <moldau/node/broker_links.h>
 #include <moldau/node/view.h>
 #include <moldau/share/ports.h>
@@ -18,7 +18,7 @@ namespace moldau::node {
 
 using ShareStateDriver = coordinator::Driver<coordinator::ShareStateMachine>;
 /// By the partition of __share_group_state.
-using ShareStateTable = metadata::PersistentMap<PartitionIndex, std::shared_ptr<ShareStateDriver>>;
+using ShareStateTable = PersistentMap<PartitionIndex, std::shared_ptr<ShareStateDriver>>;
 
 class ShareStateClient final : public share::StateStore {
  public:

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include <moldau/base/ids.h>
-#include <moldau/metadata/persistent_map.h>
+#include <moldau/base/persistent_map.h>
 
 namespace moldau::coordinator {
 template <class Machine>
@@ -16,6 +16,6 @@ namespace moldau::node {
 
 using TransactionDriver = coordinator::Driver<coordinator::TransactionMachine>;
 /// By the partition that has the transactional ids.
-using TransactionTable = metadata::PersistentMap<PartitionIndex, std::shared_ptr<TransactionDriver>>;
+using TransactionTable = PersistentMap<PartitionIndex, std::shared_ptr<TransactionDriver>>;
 
 }  // namespace moldau::node

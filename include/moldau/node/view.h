@@ -6,8 +6,8 @@
 #include <utility>
 
 #include <moldau/base/ids.h>
+#include <moldau/base/persistent_map.h>
 #include <moldau/metadata/image.h>
-#include <moldau/metadata/persistent_map.h>
 #include <moldau/node/groups.h>
 #include <moldau/node/transactions.h>
 #include <moldau/protocol/error_code.h>
@@ -15,8 +15,7 @@
 
 namespace moldau::node {
 
-using PartitionTable =
-    metadata::PersistentMap<std::pair<TopicId, PartitionIndex>, std::shared_ptr<replication::Partition>>;
+using PartitionTable = PersistentMap<std::pair<TopicId, PartitionIndex>, std::shared_ptr<replication::Partition>>;
 
 /// A partition of this node, or what clients that ask for it are told.
 struct FoundPartition {

@@ -130,6 +130,12 @@ void post_blocking(Disk& disk, F callable) {
     disk.post_blocking(*new detail::CallableWork<F>(std::move(callable)));
 }
 
+/// Destroys `garbage` on the I/O pool, because freeing millions of objects would hold up a shard.
+template <class T>
+void discard(Disk& disk, T garbage) {
+    post_blocking(disk, [garbage = std::move(garbage)] { static_cast<void>(garbage); });
+}
+
 /// As post_blocking, for a callable that makes changes durable.
 template <class F>
 void post_sync(Disk& disk, F callable) {

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <moldau/client/admin/partition_producers.h>
+#include <moldau/protocol/messages/describe_balance.h>
 #include <moldau/protocol/messages/describe_producers.h>
 #include <moldau/protocol/messages/write_txn_markers.h>
 
@@ -101,8 +102,9 @@ Failure final_if_chosen(Failure failure, ErrorCode error, const std::optional<No
 
 /// Asks one broker. Adds what it told to `found`, and removes that from `left`.
 Task<Outcome<>> describe_at(Session& session, const Share& share, const std::optional<NodeId>& replica,
-                            PartitionProducers& found, TopicPartitionSet& left) {
-    const protocol::DescribeProducersRequest request = request_for(share.partitions);
+                            bool only_in_transaction, PartitionProducers& found, TopicPartitionSet& left) {
+    protocol::DescribeProducersRequest request = request_for(share.partitions);
+    request.only_in_transaction = only_in_transaction;
     CallOptions options;
     options.node = share.node;
     CLI_CO_TRY(answer, co_await session.call(request, options));
@@ -146,9 +148,21 @@ Task<Outcome<PartitionProducers>> describe_producers(Session& session, TopicPart
                                                      std::optional<NodeId> replica, Outage& outage) {
     PartitionProducers found;
     const auto ask = [&](const Share& share, TopicPartitionSet& left) {
-        return describe_at(session, share, replica, found, left);
+        return describe_at(session, share, replica, false, found, left);
     };
     CLI_CO_CHECK(co_await ask_until_answered(session, std::move(partitions), replica, outage, ask));
+    co_return found;
+}
+
+Task<Outcome<PartitionProducers>> describe_open_transactions(Session& session, TopicPartitionSet partitions,
+                                                             Outage& outage) {
+    PartitionProducers found;
+    const bool is_moldau = session.offers(protocol::DescribeBalanceRequest::api_key);
+    const std::optional<NodeId> at_leaders;
+    const auto ask = [&](const Share& share, TopicPartitionSet& left) {
+        return describe_at(session, share, at_leaders, is_moldau, found, left);
+    };
+    CLI_CO_CHECK(co_await ask_until_answered(session, std::move(partitions), at_leaders, outage, ask));
     co_return found;
 }
 

@@ -120,7 +120,7 @@ Task<Outcome<std::vector<OpenTransaction>>> find_hanging_transactions(Session& s
         }
     }
     TransactionClient client(session, [](const std::string&) {});
-    CLI_CO_TRY(producers, co_await describe_producers(session, partitions, std::nullopt, client.outage()));
+    CLI_CO_TRY(producers, co_await describe_open_transactions(session, partitions, client.outage()));
     auto open = old_transactions(producers, session.shard().clock().wall_time(), min_transaction_idle_ms);
     if (open.empty()) co_return open;
     std::vector<ProducerId> owners;
@@ -131,7 +131,7 @@ Task<Outcome<std::vector<OpenTransaction>>> find_hanging_transactions(Session& s
     // A transaction may have ended before its coordinator was asked, so the partitions are asked again.
     partitions.clear();
     for (const OpenTransaction& each : hanging) partitions.insert(each.partition);
-    CLI_CO_TRY(later, co_await describe_producers(session, partitions, std::nullopt, client.outage()));
+    CLI_CO_TRY(later, co_await describe_open_transactions(session, partitions, client.outage()));
     std::erase_if(hanging, [&later](const OpenTransaction& each) {
         return std::ranges::count(later[each.partition], each.producer.transaction_start,
                                   &PartitionProducer::transaction_start) == 0;

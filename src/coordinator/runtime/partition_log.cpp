@@ -16,6 +16,7 @@ using protocol::ErrorCode;
 using runtime::Task;
 
 constexpr std::size_t piece_bytes = 1 << 20;
+constexpr runtime::Chore loading_coordinator{"loading a coordinator", std::chrono::microseconds(2)};
 /// Of a compressed batch of the broker's own topics.
 constexpr std::size_t max_section_bytes = 256 << 20;
 
@@ -97,6 +98,8 @@ Task<Result<Offset>> PartitionLog::load(Reader reader) {
                 co_return std::unexpected(std::move(replayed).error().within(
                     fmt::format("{}, batch at offset {}", name(), batch.base_offset())));
             at = batch.next_offset();
+            if (shard().charge(loading_coordinator, static_cast<std::size_t>(batch.count())))
+                co_await runtime::next_slice(shard());
         }
         if (at == before)
             co_return fail(Errc::corrupt, fmt::format("{} at offset {}: {}", name(), at, batches.stopped_at().reason));

@@ -91,7 +91,8 @@ std::set<NodeId> BrokerWatch::unsettled_brokers(runtime::Duration cache_time) {
     for (auto& [id, watched] : watched_) {
         const BrokerAddresses::State state = addresses_.state_of(id, cache_time, shard_.now());
         const bool is_serving = is_alive(ports_.image(), id);
-        if (state != settled || !is_serving) unsettled.insert(id);
+        // A broker whose heartbeats have lost their connection may be dead, and fenced in a moment.
+        if (state != settled || !is_serving || watched.connection == 0) unsettled.insert(id);
         if (!is_serving || state == watched.logged_address_state) continue;
         watched.logged_address_state = state;
         if (state == unreached)

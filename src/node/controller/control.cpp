@@ -45,8 +45,12 @@ Control::Control(const runtime::World& world, runtime::Shard& shard, const NodeO
       watch_(world.transport, shard, options.id, options.inter_broker_listener,
              {.image = [this]() -> const metadata::Image& { return builder_.stable_image(); },
               .is_active = [this] { return controller_->is_active(); },
-              .fence = [this](NodeId broker, BrokerEpoch epoch) { controller_->fence_dead_broker(broker, epoch); }}),
+              .fence =
+                  [this](NodeId broker, BrokerEpoch epoch) {
+                      runtime::spawn(shard_, fence_dead_broker(broker, epoch, tasks_.enter()));
+                  }}),
       changed_(shard),
+      batch_ended_(shard),
       tasks_(shard) {}
 
 Control::~Control() = default;
@@ -122,7 +126,7 @@ Task<Result<>> Control::open(storage::LogDirectory& directory, Declarations decl
         users_at_start_->scram_credentials = bootstrap->scram_credentials;
     }
     raft_ = std::move(*opened);
-    controller_ = std::make_unique<ControllerDriver>(shard_, *raft_, std::move(controller));
+    controller_ = std::make_unique<ControllerDriver>(world_.disk, shard_, *raft_, std::move(controller));
     co_return Result<>{};
 }
 
@@ -132,6 +136,8 @@ void Control::start(ActiveController& active) {
         if (options_.is_controller) {
             runtime::spawn(shard_, register_controller(active, tasks_.enter()));
             runtime::spawn(shard_, watch_.run(tasks_.enter()));
+            runtime::spawn(shard_, fence_silent_brokers(tasks_.enter()));
+            runtime::spawn(shard_, tend_leaders(tasks_.enter()));
         }
         runtime::spawn(shard_, tend(tasks_.enter()));
     });
@@ -174,20 +180,28 @@ Task<Result<raft::Response>> Control::answer(runtime::Shard& home, raft::Request
 }
 
 Task<Control::Update> Control::take_update() {
-    return runtime::call_on(first_, shard_, [this] {
-        has_told_ = false;
-        caught_up_ = true;  // the first one is taken when this node has caught up with the cluster
-        Update update;
-        update.image = std::make_shared<const metadata::Image>(builder_.stable_image());
-        update.delta = builder_.take_delta();
-        // A snapshot does not name what was deleted before it.
-        if (std::exchange(has_loaded_snapshot_, false))
-            update.delta = metadata::difference(*last_image_, *update.image);
-        last_image_ = update.image;
-        update.end = stable_end_;
-        update.kraft_version = raft_->core().kraft_version();
-        return update;
-    });
+    std::shared_ptr<const metadata::Image> before_snapshot;
+    Update update = co_await runtime::run_on(first_, shard_, [&] { return collect_update(before_snapshot); });
+    // A snapshot does not name what was deleted before it.
+    if (before_snapshot)
+        co_await runtime::run_blocking(world_.disk, first_, [&] {
+            update.delta = metadata::difference(*std::exchange(before_snapshot, nullptr), *update.image);
+        });
+    co_return update;
+}
+
+Task<Control::Update> Control::collect_update(std::shared_ptr<const metadata::Image>& before_snapshot) {
+    while (is_inside_batch_) co_await batch_ended_.wait();
+    has_told_ = false;
+    caught_up_ = true;  // the first one is taken when this node has caught up with the cluster
+    Update update;
+    update.image = std::make_shared<const metadata::Image>(builder_.stable_image());
+    update.delta = builder_.take_delta();
+    if (std::exchange(has_loaded_snapshot_, false)) before_snapshot = last_image_;
+    last_image_ = update.image;
+    update.end = stable_end_;
+    update.kraft_version = raft_->core().kraft_version();
+    co_return update;
 }
 
 void Control::deactivate() {
@@ -251,17 +265,22 @@ metadata::BrokerConfig Control::config() const {
     return metadata::ConfigView(builder_.stable_image(), options_.id, options_.file).broker();
 }
 
-void Control::on_snapshot(raft::SnapshotId id) {
-    builder_ = metadata::ImageBuilder();
-    stable_end_ = id.end_offset;
-    if (last_image_ == nullptr) return;  // the start
-    has_loaded_snapshot_ = true;
-    tell_of_change();
+void Control::on_snapshot(raft::SnapshotId) {
+    incoming_snapshot_ = metadata::ImageBuilder();
 }
 
 Result<> Control::on_snapshot_batch(const protocol::BatchView& batch) {
-    if (last_image_ == nullptr) newest_record_at_ = std::max(newest_record_at_, batch.max_timestamp());
-    return replay_batch(batch, builder_);
+    if (!is_open()) newest_record_at_ = std::max(newest_record_at_, batch.max_timestamp());
+    return replay_batch(batch, incoming_snapshot_);
+}
+
+void Control::on_snapshot_end(raft::SnapshotId id) {
+    metadata::ImageBuilder replaced = std::exchange(builder_, std::exchange(incoming_snapshot_, {}));
+    stable_end_ = id.end_offset;
+    if (is_open()) runtime::discard(world_.disk, std::move(replaced));
+    if (last_image_ == nullptr) return;  // the start
+    has_loaded_snapshot_ = true;
+    tell_of_change();
 }
 
 Result<> Control::on_recovered(const protocol::BatchView& batch) {
@@ -271,18 +290,41 @@ Result<> Control::on_recovered(const protocol::BatchView& batch) {
 }
 
 void Control::on_recovered_committed(Offset end) {
-    builder_ = *std::exchange(rehearsal_, std::nullopt);
+    std::swap(builder_, *rehearsal_);
+    drop_rehearsal();
     advance_to(end);
 }
 
+void Control::drop_rehearsal() {
+    if (rehearsal_) runtime::discard(world_.disk, std::exchange(rehearsal_, std::nullopt));
+}
+
 Result<> Control::on_commit(const protocol::BatchView& batch) {
-    rehearsal_.reset();
+    drop_rehearsal();
     if (!batch.is_control()) {
         MOLDAU_CHECK(replay_batch(batch, builder_));
         if (caught_up_) MOLDAU_CHECK(check_features(builder_.stable_image()));
     }
     advance_to(batch.next_offset());
     return {};
+}
+
+Task<Result<>> Control::on_large_commit(const protocol::BatchView& batch) {
+    drop_rehearsal();
+    Result<> replayed;
+    is_inside_batch_ = true;
+    protocol::RecordIterator records(batch.records(), batch.count());
+    for (protocol::RecordView record; replayed && records.next(record);) {
+        if (shard_.charge(applying_metadata)) co_await runtime::next_slice(shard_);
+        replayed = metadata::replay_record(batch, record, builder_);
+    }
+    is_inside_batch_ = false;
+    batch_ended_.notify_all();
+    MOLDAU_CO_CHECK(replayed);
+    if (!records.damage().empty()) co_return fail(Errc::corrupt, std::string(records.damage()));
+    if (caught_up_) MOLDAU_CO_CHECK(check_features(builder_.stable_image()));
+    advance_to(batch.next_offset());
+    co_return Result<>{};
 }
 
 void Control::advance_to(Offset end) {
@@ -318,7 +360,13 @@ void Control::on_leader_change(const raft::Leadership& leadership) {
 
 std::optional<MetadataListener::SnapshotRecords> Control::snapshot_records() {
     if (builder_.in_transaction()) return std::nullopt;
-    return [image = builder_.stable_image()] { return encode_records(metadata::write_image(image)); };
+    return [image = builder_.stable_image()] {
+        std::vector<Bytes> records;
+        metadata::write_image(image, [&records](const metadata::VersionedRecord& record) {
+            records.push_back(std::move(encode_records({&record, 1}).front()));
+        });
+        return records;
+    };
 }
 
 void Control::on_lack_of_room() {
@@ -374,48 +422,69 @@ bool Control::has_new_active_broker(std::set<BrokerEpoch>& known) const {
     return has_new;
 }
 
-Task<void> Control::tend(runtime::Gate::Hold hold) {
-    std::set<BrokerEpoch> active_brokers;
-    runtime::TimePoint return_end = shard_.now();
+Task<bool> Control::sleep_until(runtime::TimePoint time) {
+    while (!closing_ && !failure_ && shard_.now() < time) co_await changed_.wait(time);
+    co_return !closing_ && !failure_;
+}
+
+Task<void> Control::tend([[maybe_unused]] runtime::Gate::Hold hold) {
     runtime::TimePoint last_no_op = shard_.now();
-    runtime::TimePoint next_check = shard_.now() + session_check_interval;
-    runtime::TimePoint next_balance = runtime::after(shard_.now(), balance_interval());
-    runtime::TimePoint next_election = runtime::after(shard_.now(), election_interval);
-    while (!closing_ && !failure_) {
+    runtime::TimePoint next_report = shard_.now() + session_check_interval;
+    while (true) {
         const std::int32_t idle_ms = config().metadata_max_idle_interval_ms;  // 0: no such records
         const runtime::TimePoint next_no_op =
             idle_ms > 0 ? runtime::after(last_no_op, runtime::duration_of_ms(idle_ms)) : runtime::never;
-        const runtime::TimePoint next = std::min(next_check, next_no_op);
-        while (!closing_ && !failure_ && shard_.now() < next) co_await changed_.wait(next);
-        if (closing_ || failure_) break;
+        if (!co_await sleep_until(std::min(next_report, next_no_op))) break;
         const runtime::TimePoint now = shard_.now();
         if (now >= next_no_op) {
             last_no_op = now;
             controller_->write_no_op();
         }
+        if (now < next_report) continue;
+        controller_->set_moved_brokers(watch_.moved_brokers(address_cache_time()));
+        controller_->flush_events();
+        // After a pause of this process the responses of other nodes are still to be read.
+        if (now - next_report < session_check_interval) raft_->report_progress();
+        next_report = now + session_check_interval;
+    }
+}
+
+Task<void> Control::fence_silent_brokers([[maybe_unused]] runtime::Gate::Hold hold) {
+    for (runtime::TimePoint due = shard_.now() + session_check_interval; co_await sleep_until(due);) {
+        const runtime::TimePoint now = shard_.now();
+        // After a pause of this process the heartbeats of brokers are still to be read.
+        const bool was_paused = now - due >= session_check_interval;
+        due = now + session_check_interval;
+        if (was_paused) continue;
+        co_await controller_->fence_stale_brokers(now);
+        if (const runtime::TimePoint end = controller_->next_session_end(); end > now) due = std::min(due, end);
+    }
+}
+
+Task<void> Control::fence_dead_broker(NodeId broker, BrokerEpoch epoch, runtime::Gate::Hold hold) {
+    if (hold) co_await controller_->fence_dead_broker(broker, epoch);
+}
+
+Task<void> Control::tend_leaders([[maybe_unused]] runtime::Gate::Hold hold) {
+    std::set<BrokerEpoch> active_brokers;
+    runtime::TimePoint return_end = shard_.now();
+    runtime::TimePoint next_balance = runtime::after(shard_.now(), balance_interval());
+    runtime::TimePoint next_election = runtime::after(shard_.now(), election_interval);
+    while (co_await sleep_until(std::min(next_balance, shard_.now() + session_check_interval))) {
+        const runtime::TimePoint now = shard_.now();
         if (has_new_active_broker(active_brokers)) return_end = runtime::after(now, return_period);
         if (now < return_end) next_balance = std::min(next_balance, runtime::after(now, return_interval));
         if (now >= next_balance) {
-            // Elections of raft come in between.
-            while (config().leader_rebalance_enabled && controller_->is_active() &&
-                   controller_->balance_leaders(watch_.unsettled_brokers(address_cache_time())))
-                co_await runtime::yield(shard_);
+            if (config().leader_rebalance_enabled)
+                co_await controller_->balance_leaders(
+                    [this] { return watch_.unsettled_brokers(address_cache_time()); });
             next_balance = runtime::after(now, balance_interval());
         }
         if (now >= next_election) {
-            while (controller_->elect_missing_leaders()) co_await runtime::yield(shard_);
+            co_await controller_->elect_missing_leaders();
             next_election = runtime::after(now, election_interval);
         }
-        if (now < next_check) continue;
-        controller_->set_moved_brokers(watch_.moved_brokers(address_cache_time()));
-        // After a pause of this process the heartbeats of brokers are still to be read.
-        if (now - next_check < session_check_interval) {
-            controller_->fence_stale_brokers();
-            raft_->report_progress();
-        }
-        next_check = now + session_check_interval;
     }
-    (void)hold;
 }
 
 }  // namespace moldau::node

@@ -115,9 +115,11 @@ class Control final : public MetadataListener {
 
     void on_snapshot(raft::SnapshotId id) override;
     Result<> on_snapshot_batch(const protocol::BatchView& batch) override;
+    void on_snapshot_end(raft::SnapshotId id) override;
     Result<> on_recovered(const protocol::BatchView& batch) override;
     void on_recovered_committed(Offset end) override;
     Result<> on_commit(const protocol::BatchView& batch) override;
+    runtime::Task<Result<>> on_large_commit(const protocol::BatchView& batch) override;
     void on_leader_change(const raft::Leadership& leadership) override;
     std::optional<SnapshotRecords> snapshot_records() override;
     void on_lack_of_room() override;
@@ -142,8 +144,16 @@ class Control final : public MetadataListener {
     runtime::Duration address_cache_time() const;
     /// Compares the active brokers with `known`, and updates it.
     bool has_new_active_broker(std::set<BrokerEpoch>& known) const;
-    /// Writes no-op records, fences brokers that are silent, and spreads the leaders over the brokers.
+    /// Returns false if the node stops or has failed before `time`.
+    runtime::Task<bool> sleep_until(runtime::TimePoint time);
+    /// Writes no-op records, and what the log has to report regularly.
     runtime::Task<void> tend(runtime::Gate::Hold hold);
+    runtime::Task<void> fence_silent_brokers(runtime::Gate::Hold hold);
+    runtime::Task<void> fence_dead_broker(NodeId broker, BrokerEpoch epoch, runtime::Gate::Hold hold);
+    /// Spreads the leaders over the brokers, and elects missing ones.
+    runtime::Task<void> tend_leaders(runtime::Gate::Hold hold);
+    runtime::Task<Update> collect_update(std::shared_ptr<const metadata::Image>& before_snapshot);
+    void drop_rehearsal();
     runtime::Task<void> lend_spare_file(runtime::Gate::Hold hold);
     runtime::Task<Result<Offset>> close_log();
 
@@ -165,14 +175,17 @@ class Control final : public MetadataListener {
     metadata::ImageBuilder builder_;
     /// What the log will lead to, until that is committed: a start that is refused has written nothing.
     std::optional<metadata::ImageBuilder> rehearsal_;
-    Offset stable_end_{0};                               ///< of the log, in the stable image of builder_
-    Timestamp newest_record_at_ = no_timestamp;          ///< at the start
-    bool caught_up_ = false;                             ///< all that was committed before this start has been replayed
-    bool has_told_ = false;                              ///< of a change that was not fetched yet
+    metadata::ImageBuilder incoming_snapshot_;   ///< only the thread that reads a snapshot touches it
+    bool is_inside_batch_ = false;               ///< builder_ has only a part of a batch, which nobody may publish
+    Offset stable_end_{0};                       ///< of the log, in the stable image of builder_
+    Timestamp newest_record_at_ = no_timestamp;  ///< at the start
+    bool caught_up_ = false;                     ///< all that was committed before this start has been replayed
+    bool has_told_ = false;                      ///< of a change that was not fetched yet
     std::shared_ptr<const metadata::Image> last_image_;  ///< of the last update
     bool has_loaded_snapshot_ = false;                   ///< since the last update
 
     runtime::Signal changed_;  ///< a leader came or went, or one of these two was set
+    runtime::Signal batch_ended_;
     std::optional<Error> failure_;
     bool closing_ = false;
     runtime::Gate tasks_;

@@ -131,13 +131,19 @@ DecisionCause cause_of(const protocol::AssignReplicasToDirsRequest& request, con
 }
 
 std::vector<LogEvent> decision_events(const metadata::Image& before, const metadata::Image& after,
-                                      const controller::Records& records, const DecisionCause& cause) {
+                                      std::span<const controller::VersionedRecord> records, const DecisionCause& cause,
+                                      bool is_brief) {
     std::vector<LogEvent> events;
     for (const auto& each : records)
         if (auto event = broker_event(each.record, cause)) events.push_back(std::move(*event));
     for (const auto& each : records) {
         const auto* change = std::get_if<protocol::PartitionChangeRecord>(&each.record);
         if (change == nullptr) continue;
+        const auto recovering = static_cast<std::int8_t>(metadata::LeaderRecoveryState::recovering);
+        // A partition may still be recovering from an earlier unclean election, so its record leaves that state out.
+        const bool may_be_unclean = change->leader_recovery_state == recovering ||
+                                    (change->leader >= NodeId(0) && change->isr && change->isr->size() == 1);
+        if (is_brief && change->leader != no_node && !may_be_unclean) continue;
         const metadata::Partition* old_state = before.find_partition(change->topic_id, change->partition_id);
         const metadata::Partition* new_state = after.find_partition(change->topic_id, change->partition_id);
         if (old_state == nullptr || new_state == nullptr) continue;
@@ -147,6 +153,20 @@ std::vector<LogEvent> decision_events(const metadata::Image& before, const metad
         }
     }
     return events;
+}
+
+std::size_t count_partition_changes(std::span<const controller::VersionedRecord> records,
+                                    std::span<const LogEvent> events) {
+    const auto changes = std::ranges::count_if(records, [](const controller::VersionedRecord& each) {
+        return std::holds_alternative<protocol::PartitionChangeRecord>(each.record);
+    });
+    const auto described = std::ranges::count_if(events, [](const LogEvent& each) { return !each.partition.empty(); });
+    return static_cast<std::size_t>(changes - described);
+}
+
+LogEvent undescribed_changes(std::size_t count, const DecisionCause& cause) {
+    return {log::Level::info, fmt::format("{} more partitions change, because {}; the log level DEBUG shows each",
+                                          count, cause_text(cause))};
 }
 
 }  // namespace moldau::node

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include <moldau/base/persistent_map.h>
 #include <moldau/coordinator/driver.h>
-#include <moldau/metadata/persistent_map.h>
 #include <moldau/node/view.h>
 #include <moldau/runtime/world.h>
 
@@ -20,7 +20,7 @@ template <class Machine>
 class Coordinators {
  public:
     using Driver = coordinator::Driver<Machine>;
-    using Table = metadata::PersistentMap<PartitionIndex, std::shared_ptr<Driver>>;
+    using Table = PersistentMap<PartitionIndex, std::shared_ptr<Driver>>;
     using MakeDriver =
         std::function<std::shared_ptr<Driver>(std::shared_ptr<replication::Partition> partition, LeaderEpoch epoch)>;
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <moldau/coordinator/driver.h>
+#include <moldau/node/brokers.h>
 #include <moldau/protocol/messages/write_txn_markers.h>
 #include <moldau/runtime/all.h>
 #include <moldau/runtime/backoff.h>
@@ -147,7 +148,10 @@ Task<void> TransactionMarkers::work_off(Lines::iterator line) {
         const auto orders = std::exchange(line->second, {});
         protocol::WriteTxnMarkersRequest request;
         for (const auto& order : orders) request.markers.push_back(as_message(order->end, partitions));
-        const auto reply = co_await links_.call(leader, request, runtime::after(shard_.now(), marker_timeout));
+        // Markers that have waited here for a broker that is fenced by now look for the new leaders.
+        Result<net::Reply<protocol::WriteTxnMarkersResponse>> reply = fail(Errc::closed, "the broker is fenced");
+        if (is_alive(*view_.image, leader))
+            reply = co_await links_.call(leader, request, runtime::after(shard_.now(), marker_timeout));
         for (std::size_t i = 0; i < orders.size(); ++i) {
             Order& order = *orders[i];
             Errors errors(partitions.size(), ErrorCode::request_timed_out);

@@ -24,8 +24,9 @@ bool is_replaceable(const metadata::Image& image, NodeId broker) {
     // Disks of the same size are full at the same time. Then one broker steps aside, and the others serve readers.
     const bool all_serve = std::ranges::all_of(image.brokers, [](const auto& each) { return each.second.active(); });
     if (!all_serve) return false;
-    for (const auto& [id, topic] : image.topics_by_id)
-        for (const auto& [index, partition] : topic->partitions)
+    const auto marks = metadata::PartitionMarks::candidate(broker);
+    for (const auto& [id, topic] : image.topics_by_id.matching(marks))
+        for (const auto& [index, partition] : topic->partitions.matching(marks))
             if (partition.leader == broker && partition.isr.size() == 1) return false;
     return true;
 }

@@ -7,7 +7,7 @@
 namespace moldau::node {
 
 void ControllerDriver::check_invariants() const {
-    if (controller_) controller_->check_invariants();
+    if (controller_ && !is_inside_batch_) controller_->check_invariants();
 }
 
 void Control::check_invariants() const {

@@ -5,6 +5,7 @@
 
 #include <moldau/base/log.h>
 #include <moldau/config/config_def.h>
+#include <moldau/node/brokers.h>
 #include <moldau/raft/format.h>
 
 namespace moldau::node {
@@ -189,6 +190,11 @@ void Node::Life::on_published(const Control::Update& update, const metadata::Ima
         const metadata::BrokerRegistration* broker = image.find_broker(id);
         return broker != nullptr && broker->in_controlled_shutdown;
     });
+    // Markers would wait for a silent broker until their timeout, although its partitions have new leaders.
+    for (const NodeId id : update.delta.brokers)
+        if (is_alive(before, id) && !is_alive(image, id))
+            for (runtime::Shard* shard : world_.shards)
+                shard->post([&links = *marker_links_[shard->index()], id] { links.abandon(id); });
     controller_->on_published(update.end, update.image);
     if (mirrors_ != nullptr) mirrors_->on_views();
     if (remote_ != nullptr) remote_->on_views();

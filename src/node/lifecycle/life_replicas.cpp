@@ -27,10 +27,12 @@ struct StaleReplicas {
     std::size_t unreplicated = 0;
 };
 
-StaleReplicas find_stale_replicas(const metadata::Image& image, NodeId broker, const ReplicaStore& store) {
+Task<StaleReplicas> find_stale_replicas(runtime::Shard& shard, metadata::Image image, NodeId broker,
+                                        const ReplicaStore& store) {
     StaleReplicas stale;
     for (const auto& [id, topic] : image.topics_by_id) {
         for (const auto& [index, partition] : topic->partitions) {
+            if (shard.charge(following_metadata)) co_await runtime::next_slice(shard);
             if (std::ranges::count(partition.replicas, broker) == 0) continue;
             const NodeDirectory* directory = store.directory_of({id, index});
             if (directory == nullptr || !directory->has_stale_replicas) continue;
@@ -43,7 +45,7 @@ StaleReplicas find_stale_replicas(const metadata::Image& image, NodeId broker, c
             }
         }
     }
-    return stale;
+    co_return stale;
 }
 
 }  // namespace
@@ -93,7 +95,8 @@ ReplicaStore::Ports Node::Life::store_ports() {
 
 Task<Result<>> Node::Life::give_up_stale_replicas() {
     if (!volumes_.has_stale_replicas()) co_return Result<>{};
-    const StaleReplicas stale = find_stale_replicas(*views_[shard_.index()].image, options_.id, *partitions_);
+    const StaleReplicas stale =
+        co_await find_stale_replicas(shard_, *views_[shard_.index()].image, options_.id, *partitions_);
     if (!stale.replicated.empty())
         log::warn(
             "the volume of broker {} was lost or restored: its {} replicas leave the in-sync and eligible sets, "

@@ -13,10 +13,21 @@ bool changes_known_topic(const metadata::Delta& delta) {
     return std::ranges::any_of(delta.topics, [](const auto& each) { return each.second.before != nullptr; });
 }
 
+/// Returns how many partitions were created, changed or deleted.
+std::size_t count_partitions(const metadata::Delta& delta, const metadata::Image& after) {
+    std::size_t count = 0;
+    for (const auto& [id, change] : delta.topics) {
+        count += change.partitions.size();
+        if (change.before && !after.topics_by_id.contains(id)) count += change.before->partitions.size();
+    }
+    return count;
+}
+
 }  // namespace
 
 MetadataPublisher::MetadataPublisher(const runtime::World& world, runtime::Shard& control_shard, Parts parts)
-    : shard_(world.shard(0)),
+    : disk_(world.disk),
+      shard_(world.shard(0)),
       shards_(world.shards.begin(), world.shards.end()),
       parts_(std::move(parts)),
       work_(shard_) {
@@ -52,10 +63,10 @@ runtime::Task<void> MetadataPublisher::run(runtime::Gate::Hold hold) {
 
 runtime::Task<void> MetadataPublisher::publish() {
     published_commits_ = commits_;
-    const Control::Update update = co_await parts_.control.take_update();
+    Control::Update update = co_await parts_.control.take_update();
     const auto& [image, delta, end, kraft_version] = update;
     const View& view = parts_.views[shard_.index()];
-    const std::shared_ptr<const metadata::Image> before = view.image;
+    std::shared_ptr<const metadata::Image> before = view.image;
     if (!delta.empty()) changed_end_ = end;
     parts_.on_update(update);
     ReplicaStore& partitions = parts_.partitions;
@@ -72,6 +83,8 @@ runtime::Task<void> MetadataPublisher::publish() {
     }
     published_end_ = end;
     parts_.on_published(update, *before);
+    if (count_partitions(delta, *image) > shard_.slice_items(applying_metadata))
+        runtime::discard(disk_, std::pair(std::move(before), std::move(update.delta)));
 }
 
 runtime::Task<void> MetadataPublisher::replace_views(View view) {

@@ -65,6 +65,7 @@ class MetadataPublisher {
     runtime::Task<void> publish();
     runtime::Task<void> replace_views(View view);
 
+    runtime::Disk& disk_;
     runtime::Shard& shard_;
     std::vector<runtime::Shard*> shards_;  ///< all that have a view
     std::map<unsigned, Lag> lags_;         ///< by their indexes

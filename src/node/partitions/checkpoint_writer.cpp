@@ -16,6 +16,8 @@ using runtime::Task;
 /// Only topics with moldau.durability=memory wait for a flush here.
 constexpr runtime::Duration flush_poll_interval = std::chrono::milliseconds(2);
 
+constexpr runtime::Chore collecting_checkpoints{"collecting checkpoints", std::chrono::microseconds(3)};
+
 struct LogStartState {
     std::shared_ptr<Partition> partition;
     Offset log_start;
@@ -73,10 +75,11 @@ Task<bool> CheckpointWriter::give_up_spare_file() {
 Task<std::shared_ptr<storage::Checkpoints>> CheckpointWriter::collect(bool everything) {
     const auto all = std::make_shared<storage::Checkpoints>();
     auto of_shards = co_await runtime::by_shard(
-        shard_, partitions_in(table_),
+        shard_, collecting_checkpoints, partitions_in(table_),
         [](const std::shared_ptr<Partition>& each) -> runtime::Shard& { return each->shard(); },
         [everything](const Partitions& some) { return checkpoints_of(some, everything); });
     for (storage::Checkpoints& some : of_shards) {
+        if (shard_.charge(collecting_checkpoints, some.log_starts.size())) co_await runtime::next_slice(shard_);
         all->recovery_points.merge(some.recovery_points);
         all->log_starts.merge(some.log_starts);
         all->high_watermarks.merge(some.high_watermarks);
@@ -109,7 +112,7 @@ bool CheckpointWriter::is_in_table(Partition& partition) const {
 
 Task<Result<>> CheckpointWriter::write_log_starts(Partitions partitions) {
     const auto by_shard = co_await runtime::by_shard(
-        shard_, std::move(partitions),
+        shard_, collecting_checkpoints, std::move(partitions),
         [](const std::shared_ptr<Partition>& each) -> runtime::Shard& { return each->shard(); },
         [](const Partitions& some) { return read_log_starts(some); });
     bool is_due = false;

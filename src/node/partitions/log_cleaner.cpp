@@ -33,8 +33,8 @@ struct LogCleaner::Work {
 };
 
 LogCleaner::LogCleaner(const runtime::World& world, runtime::Shard& shard, storage::LogDirectory& directory,
-                       Ports ports)
-    : world_(world), shard_(shard), directory_(directory), ports_(std::move(ports)), changed_(shard) {}
+                       CleanerLine& line, Ports ports)
+    : world_(world), shard_(shard), directory_(directory), line_(line), ports_(std::move(ports)), changed_(shard) {}
 
 void LogCleaner::stop() {
     stopping_ = true;
@@ -71,7 +71,19 @@ Task<bool> LogCleaner::clean_dirtiest(CleanerSettings settings) {
     const auto dirtiest =
         std::ranges::max_element(candidates, {}, [](const Candidate& candidate) { return candidate.what.dirty_ratio; });
     if (stopping_ || dirtiest == candidates.end()) co_return false;
-    co_return co_await clean(std::move(*dirtiest), settings);
+    line_.push_back(this);
+    const bool progressed = co_await await_turn() && co_await clean(std::move(*dirtiest), settings);
+    line_.remove(this);
+    for (LogCleaner* other : line_) other->changed_.notify_all();
+    co_return progressed;
+}
+
+// A disk that has failed may never finish the call of its cleaner.
+Task<bool> LogCleaner::await_turn() {
+    const auto may_work = [this](const LogCleaner* each) { return each == this || !each->directory_.is_offline(); };
+    while (!stopping_ && *std::ranges::find_if(line_, may_work) != this)
+        co_await changed_.wait(runtime::after(shard_.now(), shortage_interval));
+    co_return !stopping_ && !directory_.is_offline();
 }
 
 Task<std::vector<LogCleaner::Candidate>> LogCleaner::collect() {
@@ -92,8 +104,8 @@ Task<std::vector<LogCleaner::Candidate>> LogCleaner::collect() {
         return of_shard;
     };
     auto found = co_await runtime::by_shard(
-        shard_, std::move(all), [](const Candidate& each) -> runtime::Shard& { return each.partition->shard(); },
-        keep_due);
+        shard_, {"looking for logs to compact", std::chrono::microseconds(2)}, std::move(all),
+        [](const Candidate& each) -> runtime::Shard& { return each.partition->shard(); }, keep_due);
     std::vector<Candidate> due;
     for (std::vector<Candidate>& some : found) std::ranges::move(some, std::back_inserter(due));
     co_return due;

@@ -1,8 +1,9 @@
 #pragma once
-// Compacts this node's logs in the background: one at a time, the dirtiest first (storage/cleaning_job.h does the
-// work, on the I/O pool, a slice at a time). Owned by the partition manager, on its shard.
+// Compacts the logs of one directory in the background: one at a time, the dirtiest first (storage/cleaning_job.h does
+// the work, on the I/O pool, a slice at a time). Owned by the partition manager, on its shard.
 
 #include <functional>
+#include <list>
 #include <optional>
 #include <set>
 #include <string>
@@ -25,6 +26,11 @@ struct CleanerSettings {
     double bytes_per_second = 0;  ///< read; not above 0: no bound
 };
 
+class LogCleaner;
+/// The cleaners of a node that have work, in the order of their arrival. Only the first one works, because it takes all
+/// of log.cleaner.dedupe.buffer.size and of log.cleaner.io.max.bytes.per.second.
+using CleanerLine = std::list<LogCleaner*>;
+
 class LogCleaner {
  public:
     /// log.cleaner.backoff.ms counts as this if it is shorter.
@@ -37,7 +43,8 @@ class LogCleaner {
         std::function<void(std::vector<std::string> paths, runtime::Duration delay)> remove_later;
     };
 
-    LogCleaner(const runtime::World& world, runtime::Shard& shard, storage::LogDirectory& directory, Ports ports);
+    LogCleaner(const runtime::World& world, runtime::Shard& shard, storage::LogDirectory& directory, CleanerLine& line,
+               Ports ports);
 
     /// Until stop().
     runtime::Task<void> run(runtime::Gate::Hold hold);
@@ -65,6 +72,8 @@ class LogCleaner {
     /// True when something was done.
     runtime::Task<bool> clean_dirtiest(CleanerSettings settings);
     runtime::Task<std::vector<Candidate>> collect();
+    /// Returns false if this cleaner stops first. Requires: it is in the line.
+    runtime::Task<bool> await_turn();
     runtime::Task<bool> clean(Candidate candidate, CleanerSettings settings);
     runtime::Task<bool> carry_out(Work& work);
     /// False where it is to be left.
@@ -90,6 +99,7 @@ class LogCleaner {
     runtime::World world_;
     runtime::Shard& shard_;
     storage::LogDirectory& directory_;
+    CleanerLine& line_;
     Ports ports_;
     std::set<Key> uncleanable_;                            ///< until the next start
     const replication::Partition* worked_on_ = nullptr;    ///< now

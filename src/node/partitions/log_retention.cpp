@@ -16,6 +16,7 @@ using runtime::Task;
 
 /// Logs that retention looks at in one turn of their shard.
 constexpr std::size_t searched_in_one_turn = 64;
+constexpr runtime::Chore searching_expired{"retention", std::chrono::microseconds(2)};
 
 }  // namespace
 
@@ -51,6 +52,7 @@ Task<Result<>> LogRetention::remove_expired(const std::vector<Partitions>& by_sh
                                        : std::nullopt);
                 return each;
             });
+            if (shard_.charge(searching_expired, turn.size())) co_await runtime::next_slice(shard_);
             for (std::size_t i = 0; i < turn.size(); ++i) {
                 if (!found[i] && is_shortage(found[i].error())) shortage = std::unexpected(found[i].error());
                 if (!found[i] || !*found[i]) continue;
@@ -70,11 +72,13 @@ Task<Result<>> LogRetention::remove_expired(const std::vector<Partitions>& by_sh
         co_return durable;
     }
     std::vector<Offset> log_starts;  // of each
-    for (std::size_t i = 0; i < due.size(); ++i)
+    for (std::size_t i = 0; i < due.size(); ++i) {
+        if (shard_.charge(searching_expired, 10)) co_await runtime::next_slice(shard_);
         log_starts.push_back(co_await on_shard(shard_, *due[i], [&expiry = expiries[i]](Partition& there) {
             there.let_go(expiry);
             return there.log().log_start();
         }));
+    }
     // The log starts are on disk before the first file is removed.
     if (Result<> noted = co_await checkpoints_.write(); !noted) co_return noted;
     std::map<runtime::Duration, std::vector<std::string>> removed;

@@ -1,6 +1,7 @@
 #pragma once
 // Lists of open partitions, and calls on their shards.
 
+#include <chrono>
 #include <memory>
 #include <type_traits>
 #include <utility>
@@ -12,6 +13,8 @@
 namespace moldau::node {
 
 using Partitions = std::vector<std::shared_ptr<replication::Partition>>;
+
+inline constexpr runtime::Chore following_metadata{"following the metadata", std::chrono::microseconds(2)};
 
 inline Partitions partitions_in(const PartitionTable& table) {
     Partitions all;

@@ -1,6 +1,7 @@
 #include "partition_manager.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <set>
 #include <string_view>
@@ -34,7 +35,8 @@ Task<void> stop_serving(const Partitions& partitions) {
 PartitionManager::PartitionManager(const runtime::World& world, NodeId self, storage::LogDirectory& directory,
                                    std::span<const std::unique_ptr<replication::PartitionTools>> tools,
                                    TopicSettingsOf settings, CleanerSettingsOf cleaner_settings,
-                                   const UpkeepTimes& times, Listener listener, ReplicationSettings replication)
+                                   const UpkeepTimes& times, Listener listener, ReplicationSettings replication,
+                                   std::shared_ptr<SharedByDirectories> shared)
     : world_(world),
       shard_(world.shard(0)),
       self_(self),
@@ -42,6 +44,9 @@ PartitionManager::PartitionManager(const runtime::World& world, NodeId self, sto
       kept_journal_(world.disk, directory.path()),
       tools_(tools),
       replication_(std::move(replication)),
+      shared_(std::move(shared)),
+      directory_ports_{std::bind_front(&PartitionManager::truncate, this),
+                       std::bind_front(&PartitionManager::save_log_starts, this)},
       settings_(std::move(settings)),
       cleaner_settings_(std::move(cleaner_settings)),
       load_(tools.size()),
@@ -52,14 +57,10 @@ PartitionManager::PartitionManager(const runtime::World& world, NodeId self, sto
       checkpoints_(world, directory, tools, table_, listener_.on_checkpoint),
       truncator_(world, directory, checkpoints_),
       retention_(world, directory, checkpoints_, tasks_),
-      cleaner_(world, shard_, directory, cleaner_ports()) {
-    for (const auto& each : tools_)
-        fetchers_.push_back(std::make_unique<ReplicaFetchers>(
-            world.transport, *each, self, replication_.fetcher,
-            [this, &home = each->shard](std::vector<Truncation> truncations) {
-                return truncate(home, std::move(truncations));
-            },
-            [this, &home = each->shard](Partitions followers) { return save_log_starts(home, std::move(followers)); }));
+      cleaner_(world, shard_, directory, shared_->cleaners, cleaner_ports()) {
+    for (std::size_t i = fetchers_.size(); i < tools_.size(); ++i)
+        fetchers_.push_back(
+            std::make_unique<ReplicaFetchers>(world.transport, tools_[i]->shard, self, replication_.fetcher));
     runtime::spawn(shard_, maintain(tasks_.enter()));
     runtime::spawn(shard_, cleaner_.run(tasks_.enter()));
 }
@@ -101,11 +102,12 @@ Task<void> PartitionManager::apply(const metadata::Delta& delta, const metadata:
         const metadata::TopicPtr topic = after.find_topic(id);
         if (!topic) {
             // A start replays much at once: topics that came and went again were never opened.
-            if (change.before) leave_all(id, *change.before);
+            if (change.before) co_await leave_all(id, *change.before);
             if (!tidied_up_) deleted_at_start_.insert(id);
             continue;
         }
         for (const PartitionIndex index : change.partitions) {
+            if (shard_.charge(following_metadata)) co_await runtime::next_slice(shard_);
             const metadata::Partition* partition = topic->partitions.find(index);
             if (partition == nullptr || !holds({id, index}, *partition)) {
                 leave(id, {topic->name, index});
@@ -125,10 +127,11 @@ Task<void> PartitionManager::apply(const metadata::Delta& delta, const metadata:
     // Replicas of a broker that has returned may join the in-sync replicas now, and those of one that is gone leave
     // them. Idle partitions have no other occasion.
     if (!delta.brokers.empty()) co_await check_followers();
-    std::set<std::pair<std::string_view, PartitionIndex>> in_delta;
-    for (const Wanted& each : missing) in_delta.emplace(each.topic, each.index);
     std::vector<Wanted> again = due_again(after);
-    std::erase_if(again, [&in_delta](const Wanted& each) { return in_delta.contains({each.topic, each.index}); });
+    std::erase_if(again, [&delta](const Wanted& each) {
+        const auto change = delta.topics.find(each.topic_id);
+        return change != delta.topics.end() && change->second.partitions.contains(each.index);
+    });
     std::ranges::move(again, std::back_inserter(missing));
     retire_namesakes(missing);
     if (!std::exchange(tidied_up_, true)) co_await tidy_up(after);
@@ -157,10 +160,12 @@ std::vector<PartitionManager::Wanted> PartitionManager::due_again(const metadata
 Task<void> PartitionManager::reconfigure(const metadata::Delta& delta, const metadata::Image& after) {
     using metadata::ResourceType;
     if (delta.configs.empty()) co_return;
-    for (const metadata::ConfigResource& resource : delta.configs)
+    for (const metadata::ConfigResource& resource : delta.configs) {
+        if (shard_.charge(following_metadata)) co_await runtime::next_slice(shard_);
         for (const std::string& what : metadata::unusable_configs(after, resource))
             log::warn("a setting in the metadata{} is not used: {}",
                       resource.type == ResourceType::topic ? fmt::format(" of topic {}", resource.name) : "", what);
+    }
     const bool brokers = std::ranges::any_of(
         delta.configs, [](const metadata::ConfigResource& resource) { return resource.type == ResourceType::broker; });
     struct Change {
@@ -168,18 +173,27 @@ Task<void> PartitionManager::reconfigure(const metadata::Delta& delta, const met
         std::shared_ptr<const TopicSettings> settings;
     };
     std::vector<Change> changes;
-    std::optional<TopicId> of;
-    std::shared_ptr<const TopicSettings> settings;
-    for (const auto& [key, partition] : table_) {
-        if (std::exchange(of, key.first) != key.first) {  // a topic's partitions stand together
-            const metadata::TopicPtr topic = after.find_topic(key.first);
-            const bool concerned = brokers || delta.configs.contains({ResourceType::topic, topic->name});
-            settings = concerned ? std::make_shared<const TopicSettings>(settings_(after, topic->name)) : nullptr;
+    const auto first_of = [this](const TopicId& id) { return table_.lower_bound(std::pair(id, PartitionIndex(0))); };
+    std::set<TopicId> topics;
+    if (brokers) {
+        for (const auto& [key, partition] : table_) topics.insert(topics.end(), key.first);
+    } else {
+        for (const metadata::ConfigResource& resource : delta.configs) {
+            const metadata::TopicPtr topic =
+                resource.type == ResourceType::topic ? after.find_topic(resource.name) : nullptr;
+            if (topic && first_of(topic->id) != table_.end() && first_of(topic->id)->first.first == topic->id)
+                topics.insert(topic->id);
         }
-        if (settings) changes.push_back({partition, settings});
+    }
+    for (const TopicId& id : topics) {
+        if (shard_.charge(resolving_settings)) co_await runtime::next_slice(shard_);
+        const auto settings = std::make_shared<const TopicSettings>(settings_(after, after.find_topic(id)->name));
+        for (auto each = first_of(id); each != table_.end() && each->first.first == id; ++each)
+            changes.push_back({each->second, settings});
     }
     co_await runtime::by_shard(
-        shard_, std::move(changes), [](const Change& each) -> runtime::Shard& { return each.partition->shard(); },
+        shard_, following_metadata, std::move(changes),
+        [](const Change& each) -> runtime::Shard& { return each.partition->shard(); },
         [](const std::vector<Change>& of_shard) {
             for (const Change& each : of_shard)
                 each.partition->set_config(each.settings->partition, each.settings->log);
@@ -204,13 +218,17 @@ std::vector<PartitionKey> PartitionManager::unreadable() const {
     return keys;
 }
 
-Task<std::optional<storage::Checkpoints>> PartitionManager::close() {
+void PartitionManager::stop() {
     closing_ = true;
     truncator_.stop();
     retention_.stop();
     checkpoints_.stop();
     changed_.notify_all();
     cleaner_.stop();
+}
+
+Task<std::optional<storage::Checkpoints>> PartitionManager::close() {
+    stop();
     // A clean start trusts every log: not one that could not be opened, or was not looked at.
     for (std::size_t i = 0; i < fetchers_.size(); ++i)
         co_await runtime::run_on(shard_, world_.shard(i), [this, i] { return fetchers_[i]->close(); });

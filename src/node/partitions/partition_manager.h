@@ -30,6 +30,7 @@ struct TopicSettings {
     replication::PartitionConfig partition;
     storage::LogConfig log;
 };
+inline constexpr runtime::Chore resolving_settings{"resolving the settings of topics", std::chrono::microseconds(50)};
 using TopicSettingsOf = std::function<TopicSettings(const metadata::Image& image, std::string_view topic)>;
 using CleanerSettingsOf = std::function<CleanerSettings()>;
 
@@ -45,6 +46,12 @@ struct ReplicationSettings {
     std::string listener = "PLAINTEXT";  ///< by which brokers reach each other
     FetcherSettings fetcher = {};
     Timestamp away_since = no_timestamp;  ///< until this start; from the newest record of the metadata log
+};
+
+/// What the managers of a node share, so that connections and memory do not depend on the number of directories.
+struct SharedByDirectories {
+    std::vector<std::unique_ptr<ReplicaFetchers>> fetchers;  ///< one a shard; made by the first manager
+    CleanerLine cleaners;
 };
 
 class PartitionManager {
@@ -63,7 +70,8 @@ class PartitionManager {
     PartitionManager(const runtime::World& world, NodeId self, storage::LogDirectory& directory,
                      std::span<const std::unique_ptr<replication::PartitionTools>> tools, TopicSettingsOf settings,
                      CleanerSettingsOf cleaner_settings, const UpkeepTimes& times, Listener listener,
-                     ReplicationSettings replication = {});
+                     ReplicationSettings replication = {},
+                     std::shared_ptr<SharedByDirectories> shared = std::make_shared<SharedByDirectories>());
     ~PartitionManager();
 
     /// Makes the partitions what `after` says: opens the new ones, tells leaders and settings. Those that are gone, or
@@ -128,6 +136,8 @@ class PartitionManager {
     /// Gives the directory of a released partition the name of an unfinished copy. Returns its path.
     runtime::Task<Result<std::string>> set_aside(storage::TopicPartition name);
 
+    /// Ends the work that the shared fetchers may wait for. Call it for all managers before the first is closed.
+    void stop();
     /// Closes all partitions, everything durable; returns what to note at a clean shutdown, nothing when some failed.
     runtime::Task<std::optional<storage::Checkpoints>> close();
 
@@ -206,7 +216,7 @@ class PartitionManager {
 
     // Going: partition_removal.cpp.
     void leave(const TopicId& id, const storage::TopicPartition& name);
-    void leave_all(const TopicId& id, const metadata::Topic& topic);
+    runtime::Task<void> leave_all(const TopicId& id, const metadata::Topic& topic);
     /// Begins the removal of partitions whose names are wanted again: a topic was made anew.
     void retire_namesakes(const std::vector<Wanted>& wanted);
     runtime::Task<void> remove(std::vector<Leaving> leaving, runtime::Gate::Hold hold);
@@ -248,7 +258,9 @@ class PartitionManager {
     storage::KeptJournal kept_journal_;
     std::span<const std::unique_ptr<replication::PartitionTools>> tools_;  ///< one a shard
     const ReplicationSettings replication_;
-    std::vector<std::unique_ptr<ReplicaFetchers>> fetchers_;  ///< one a shard
+    const std::shared_ptr<SharedByDirectories> shared_;
+    std::vector<std::unique_ptr<ReplicaFetchers>>& fetchers_ = shared_->fetchers;
+    const DirectoryPorts directory_ports_;
     TopicSettingsOf settings_;
     CleanerSettingsOf cleaner_settings_;
     PartitionTable table_;

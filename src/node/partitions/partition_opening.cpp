@@ -68,8 +68,11 @@ struct PartitionManager::Opening {
 
 Task<void> PartitionManager::open_all(std::vector<Wanted> wanted, const metadata::Image& image) {
     SettingsByTopic settings;
-    for (const Wanted& each : wanted)
-        if (!settings.contains(each.topic)) settings.emplace(each.topic, settings_(image, each.topic));
+    for (const Wanted& each : wanted) {
+        if (settings.contains(each.topic)) continue;
+        if (shard_.charge(resolving_settings)) co_await runtime::next_slice(shard_);
+        settings.emplace(each.topic, settings_(image, each.topic));
+    }
     if (kept_journal_.is_replay_due(directory_.has_room(false, 0)) && !directory_.is_offline()) {
         const Result<> replayed =
             co_await runtime::run_blocking(world_.disk, shard_, [this] { return kept_journal_.replay(); });
@@ -100,6 +103,7 @@ Task<void> PartitionManager::create_directories(std::vector<Wanted>& wanted, con
     std::vector<Wanted*> owners;
     const bool has_journal = tools_.front()->flusher.has_journal();
     for (Wanted& each : wanted) {
+        if (shard_.charge(following_metadata)) co_await runtime::next_slice(shard_);
         const storage::TopicPartition name{each.topic, each.index};
         storage::LogOptions options = directory_.options_for(name, {}, Timestamp(0));
         const bool had_records =
@@ -277,13 +281,13 @@ Task<void> PartitionManager::make_partitions(std::vector<Opening> openings) {
     }
     for (const auto& [index, of_shard] : by_shard) {
         // Made where they live, since they join what their shard keeps.
-        const auto make = [&tools = *tools_[index], &fetchers = *fetchers_[index], &of_shard] {
+        const auto make = [this, &tools = *tools_[index], &fetchers = *fetchers_[index], &of_shard] {
             std::vector<std::shared_ptr<Partition>> made;
             for (Opening* each : of_shard) {
                 made.push_back(std::make_shared<Partition>(tools, std::move(*each->log), each->settings.partition,
                                                            each->high_watermark));
                 const Wanted& wanted = each->wanted;
-                fetchers.assign({wanted.topic_id, wanted.index}, made.back(), wanted.assignment);
+                fetchers.assign({wanted.topic_id, wanted.index}, made.back(), wanted.assignment, directory_ports_);
             }
             return made;
         };

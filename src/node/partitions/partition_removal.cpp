@@ -23,11 +23,22 @@ using storage::TopicPartition;
 
 /// Partitions that are closed at once: each waits for its flush in flight.
 constexpr std::size_t closed_at_once = 64;
+constexpr runtime::Chore removing_replicas{"removing replicas", std::chrono::microseconds(10)};
 
 }  // namespace
 
-void PartitionManager::leave_all(const TopicId& id, const metadata::Topic& topic) {
-    for (const auto& [index, registration] : topic.partitions) leave(id, {topic.name, index});
+Task<void> PartitionManager::leave_all(const TopicId& id, const metadata::Topic& topic) {
+    std::vector<PartitionIndex> indexes;
+    for (auto each = table_.lower_bound(std::pair(id, PartitionIndex(0)));
+         each != table_.end() && each->first.first == id; ++each)
+        indexes.push_back(each->first.second);
+    for (auto each = offline_.lower_bound({topic.name, PartitionIndex(0)});
+         each != offline_.end() && each->first.topic == topic.name; ++each)
+        indexes.push_back(each->first.partition);
+    for (const PartitionIndex index : indexes) {
+        leave(id, {topic.name, index});
+        if (shard_.charge(removing_replicas)) co_await runtime::next_slice(shard_);
+    }
 }
 
 void PartitionManager::leave(const TopicId& id, const TopicPartition& name) {
@@ -45,6 +56,7 @@ void PartitionManager::leave(const TopicId& id, const TopicPartition& name) {
 }
 
 void PartitionManager::retire_namesakes(const std::vector<Wanted>& wanted) {
+    if (retiring_.empty()) return;
     std::set<TopicPartition> names;
     for (const Wanted& each : wanted) names.insert({each.topic, each.index});
     std::vector<Leaving> namesakes;
@@ -67,9 +79,10 @@ Task<void> PartitionManager::abandon() {
     offline_.clear();
     // An idle follower would go on fetching, and its leader would take it for in sync.
     co_await runtime::by_shard(
-        shard_, std::move(entries), [](const Entry& each) -> runtime::Shard& { return each.second->shard(); },
+        shard_, following_metadata, std::move(entries),
+        [](const Entry& each) -> runtime::Shard& { return each.second->shard(); },
         [this](const std::vector<Entry>& of_shard) {
-            for (const auto& [key, partition] : of_shard) fetchers_[partition->shard().index()]->drop(key);
+            for (const auto& [key, partition] : of_shard) fetchers_[partition->shard().index()]->drop(key, *partition);
         });
 }
 
@@ -96,6 +109,7 @@ Task<void> PartitionManager::remove(std::vector<Leaving> leaving, runtime::Gate:
     std::vector<storage::Departure> departures;
     std::map<runtime::Duration, std::vector<std::string>> removed;
     for (const Leaving& each : leaving) {
+        if (shard_.charge(removing_replicas)) co_await runtime::next_slice(shard_);
         departures.push_back(departure(each.name, PartitionDirectoryKind::removed));
         if (!each.has_directory) {
             departures.back().from.clear();
@@ -117,11 +131,12 @@ Task<void> PartitionManager::remove(std::vector<Leaving> leaving, runtime::Gate:
 }
 
 Task<void> PartitionManager::close_leaving(Leaving& leaving) {
+    if (shard_.charge(removing_replicas)) co_await runtime::next_slice(shard_);
     if (leaving.partition) {
         co_await cleaner_.release(*leaving.partition);  // its files are to have another name
         const PartitionKey key{leaving.topic_id, leaving.name.partition};
         const auto delay_ms = co_await on_shard(shard_, *leaving.partition, [this, key](Partition& there) {
-            fetchers_[there.shard().index()]->drop(key);
+            fetchers_[there.shard().index()]->drop(key, there);
             return there.log().config().file_delete_delay_ms;
         });
         leaving.delete_delay = runtime::duration_of_ms(delay_ms);

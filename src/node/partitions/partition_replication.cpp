@@ -13,10 +13,12 @@ using runtime::Task;
 
 Task<void> PartitionManager::assign(std::vector<Change> changes) {
     co_await runtime::by_shard(
-        shard_, std::move(changes), [](const Change& each) -> runtime::Shard& { return each.partition->shard(); },
+        shard_, {"changing the leaders of replicas", std::chrono::microseconds(20)}, std::move(changes),
+        [](const Change& each) -> runtime::Shard& { return each.partition->shard(); },
         [this](const std::vector<Change>& of_shard) {
             for (const Change& each : of_shard)
-                fetchers_[each.partition->shard().index()]->assign(each.key, each.partition, each.assignment);
+                fetchers_[each.partition->shard().index()]->assign(each.key, each.partition, each.assignment,
+                                                                   directory_ports_);
         });
 }
 
@@ -34,7 +36,10 @@ Task<void> PartitionManager::tell_members(const metadata::Image& image) {
         .endpoints = std::make_shared<const std::map<NodeId, runtime::Endpoint>>(std::move(endpoints)),
         .own_epoch = self == nullptr ? no_broker_epoch : self->epoch};
     for (std::size_t i = 0; i < fetchers_.size(); ++i)
-        co_await runtime::call_on(shard_, world_.shard(i), [this, i, &members] { fetchers_[i]->set_members(members); });
+        co_await runtime::call_on(shard_, world_.shard(i), [this, i, &members] {
+            tools_[i]->brokers = members.active;
+            fetchers_[i]->set_members(members);
+        });
 }
 
 Task<void> PartitionManager::truncate_mirrors(std::vector<Truncation> truncations) {

@@ -20,7 +20,7 @@ Task<std::optional<storage::Checkpoints>> PartitionManager::release(PartitionKey
             if (open.log().truncations() != truncations || open.log().has_unsynced_truncation() ||
                 !open.stop_for_reopening(partition_epoch))
                 return false;
-            fetchers_[open.shard().index()]->drop(key);
+            fetchers_[open.shard().index()]->drop(key, open);
             return true;
         });
     if (!has_stopped) co_return std::nullopt;

@@ -74,7 +74,7 @@ Task<void> PartitionManager::maintain(runtime::Gate::Hold hold) {
 
 Task<void> PartitionManager::check_followers() {
     co_await runtime::by_shard(
-        shard_, partitions_in(table_),
+        shard_, {"checking followers", std::chrono::microseconds(2)}, partitions_in(table_),
         [](const std::shared_ptr<Partition>& each) -> runtime::Shard& { return each->shard(); },
         [](const Partitions& some) {
             for (const auto& partition : some) partition->check_followers();

@@ -138,32 +138,40 @@ Task<bool> ReplicaStore::detect_several_directories(const metadata::Image& image
     });
 }
 
-void ReplicaStore::track(const metadata::Delta& delta, const metadata::Image& after) {
+Task<metadata::Delta> ReplicaStore::track(const metadata::Delta& delta, const metadata::Image& after) {
     const auto forget = [this](const PartitionKey& key) {
         set_home(key, std::nullopt);
         unplaced_.erase(key);
         queued_moves_.erase(key);
     };
+    metadata::Delta own{.topics = {}, .configs = delta.configs, .brokers = delta.brokers, .controllers = {}};
     for (const auto& [id, change] : delta.topics) {
         if (after.find_topic(id) == nullptr) {
+            own.topics[id].before = change.before;
             if (!change.before) continue;
             for (const auto& [index, partition] : change.before->partitions) {
+                if (shard_.charge(following_metadata)) co_await runtime::next_slice(shard_);
                 forget({id, index});
                 preferred_.erase({id, index});
             }
             continue;
         }
         for (const PartitionIndex index : change.partitions) {
+            if (shard_.charge(following_metadata)) co_await runtime::next_slice(shard_);
             const PartitionKey key{id, index};
-            if (find_replica(after, key) == nullptr) {
+            const bool is_replica = find_replica(after, key) != nullptr;
+            const bool has_home = homes_.contains(key);
+            if (is_replica || has_home) own.topics[id].partitions.insert(index);
+            if (!is_replica) {
                 forget(key);
                 continue;
             }
             // The keys ascend, so that the hints save the searches.
             changed_keys_.insert(changed_keys_.end(), key);
-            if (!homes_.contains(key)) unplaced_.insert(unplaced_.end(), key);
+            if (!has_home) unplaced_.insert(unplaced_.end(), key);
         }
     }
+    co_return own;
 }
 
 metadata::DirectoryState ReplicaStore::state_of(const Member& member) const {
@@ -197,6 +205,7 @@ Task<Result<ReplicaStore::Keys>> ReplicaStore::place(const metadata::Image& imag
     std::map<std::size_t, Keys> to_assign;
     Keys to_give_up;
     for (const PartitionKey& key : keys) {
+        if (shard_.charge(following_metadata)) co_await runtime::next_slice(shard_);
         const metadata::Partition& partition = *find_replica(image, key);
         metadata::UnplacedReplica replica{.recorded = metadata::directory_of(partition, self_),
                                           .has_leader = partition.leader != no_node,
@@ -292,6 +301,7 @@ Task<void> ReplicaStore::report_directories(runtime::Gate::Hold hold) {
         const std::shared_ptr<const metadata::Image> image = ports_.published();
         std::map<std::size_t, Keys> misplaced;
         for (const PartitionKey& key : std::exchange(unchecked_keys_, {})) {
+            if (shard_.charge(following_metadata)) co_await runtime::next_slice(shard_);
             const metadata::Partition* partition = find_replica(*image, key);
             const auto home = home_of(key);
             if (partition != nullptr && home &&

@@ -20,18 +20,12 @@ ReplicaStore::ReplicaStore(const runtime::World& world, NodeId self, NodeDirecto
       changed_(shard_),
       tasks_(shard_) {
     auto& open = directories.open;
-    const auto for_replicas = static_cast<std::size_t>(std::ranges::count(open, true, &NodeDirectory::takes_replicas));
-    const CleanerSettingsOf share_of_cleaner = [this, for_replicas] {
-        CleanerSettings settings = ports_.cleaner_settings();
-        settings.map_bytes /= for_replicas;
-        settings.bytes_per_second /= static_cast<double>(for_replicas);
-        return settings;
-    };
+    const auto shared = std::make_shared<SharedByDirectories>();
     for (NodeDirectory& directory : open) members_.push_back({directory});
     for (std::size_t i = 0; i < open.size(); ++i)
         members_[i].manager =
             std::make_unique<PartitionManager>(world, self, *open[i].storage, open[i].tools, ports_.topic_settings,
-                                               share_of_cleaner, times, listener_of(i), replication);
+                                               ports_.cleaner_settings, times, listener_of(i), replication, shared);
     runtime::spawn(shard_, report_directories(tasks_.enter()));
     runtime::spawn(shard_, run_moves(tasks_.enter()));
 }
@@ -67,7 +61,7 @@ Task<void> ReplicaStore::apply(const metadata::Delta& delta, const metadata::Ima
     if (is_broken_) co_return;
     Keys to_open = co_await run_due_switch(after);
     co_await abandon_failed();
-    track(delta, after);
+    metadata::Delta own = co_await track(delta, after);
     const Result<Keys> placed = co_await place(after);
     if (!placed) {
         is_broken_ = true;
@@ -76,15 +70,9 @@ Task<void> ReplicaStore::apply(const metadata::Delta& delta, const metadata::Ima
     changed_keys_.insert(to_open.begin(), to_open.end());
     std::ranges::copy(*placed, std::back_inserter(to_open));
     // The managers open only replicas that the delta names.
-    std::optional<metadata::Delta> widened;
-    for (const auto& [id, index] : to_open) {
-        const auto topic = delta.topics.find(id);
-        if (topic != delta.topics.end() && topic->second.partitions.contains(index)) continue;
-        if (!widened) widened = delta;
-        widened->topics[id].partitions.insert(index);
-    }
+    for (const auto& [id, index] : to_open) own.topics[id].partitions.insert(index);
     for (Member& member : members_)
-        if (!member.is_abandoned) co_await member.manager->apply(widened ? *widened : delta, after);
+        if (!member.is_abandoned) co_await member.manager->apply(own, after);
 }
 
 bool ReplicaStore::retry_due() const {
@@ -225,6 +213,7 @@ Task<std::vector<std::optional<storage::Checkpoints>>> ReplicaStore::close() {
     closing_ = true;
     changed_.notify_all();
     co_await tasks_.close();
+    for (Member& member : members_) member.manager->stop();
     std::vector<std::optional<storage::Checkpoints>> checkpoints;
     for (Member& member : members_) checkpoints.push_back(co_await member.manager->close());
     co_return checkpoints;

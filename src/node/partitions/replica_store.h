@@ -105,8 +105,8 @@ class ReplicaStore {
     runtime::Task<bool> detect_several_directories(const metadata::Image& image);
     /// Returns the index of the first directory that takes replicas.
     std::size_t first_home() const;
-    /// Records which replicas have changed, arrived or left.
-    void track(const metadata::Delta& delta, const metadata::Image& after);
+    /// Records which replicas have changed, arrived or left. Returns the part of `delta` that concerns the managers.
+    runtime::Task<metadata::Delta> track(const metadata::Delta& delta, const metadata::Image& after);
     /// Gives the unplaced replicas a directory, and returns those that have one now.
     runtime::Task<Result<Keys>> place(const metadata::Image& image);
     /// Asks the controller. After a failure the replicas are placed again soon.

@@ -14,7 +14,7 @@ std::string slice_path(const storage::Log& log, const storage::LogSlice& slice) 
 }  // namespace
 
 Result<> for_each_batch(storage::Log& log, Offset from, Offset end,
-                        const std::function<Result<>(const protocol::BatchView&)>& take) {
+                        const std::function<Result<>(const protocol::BatchView&)>& take, Extent extent) {
     constexpr std::size_t piece_bytes = 1 << 20;
     std::string path = log.directory();
     const auto corrupt = [&](std::string_view reason) {
@@ -36,6 +36,7 @@ Result<> for_each_batch(storage::Log& log, Offset from, Offset end,
             from = batch.next_offset();
         }
         if (from == before) return corrupt(batches.stopped_at().reason);
+        if (extent == Extent::one_piece) break;
     }
     return {};
 }

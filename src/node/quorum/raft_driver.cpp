@@ -10,7 +10,6 @@
 #include <moldau/node/raft_driver.h>
 
 #include "election_files.h"
-#include "log_batches.h"
 #include "quorum_links.h"
 #include "snapshot_files.h"
 
@@ -99,17 +98,10 @@ bool RaftDriver::obey(raft::Output output) {
     }
     for (raft::SnapshotPiece& piece : output.snapshot_pieces) take_piece(std::move(piece));
     for (raft::Outgoing& outgoing : output.send) send(std::move(outgoing));
-    if (output.apply) {
-        if (auto delivered = deliver(*output.apply); !delivered) {
-            if (delivered.error().code == Errc::corrupt && !core_.voters().is_only_voter(options_.core.self))
-                delivered.error().message +=
-                    "; if volumes were lost or restored, see 'Conflicting metadata' in docs/OPERATIONS.md";
-            fail_with(std::move(delivered).error());
-            return false;
-        }
-        snapshot_if_due();
-    }
-    if (output.leadership) listener_.on_leader_change(*output.leadership);
+    if (output.apply) deliver(*output.apply);
+    if (failed_) return false;
+    if (output.leadership) unannounced_leadership_ = output.leadership;
+    announce_leadership();
     return appends || output.apply || output.leadership;
 }
 
@@ -246,21 +238,6 @@ runtime::Task<void> RaftDriver::wait_for_room() {
 bool RaftDriver::wants_flush() const {
     if (lacks_room_) return log_->durable_end() < log_->log_end();
     return state_to_save_.has_value() || log_->needs_flush();
-}
-
-Result<> RaftDriver::deliver(raft::CommittedRange range) {
-    const Offset recovered = std::exchange(recovered_end_, Offset(0));
-    const Offset known_end = recovered <= range.end ? recovered : range.begin;
-    if (known_end > range.begin) listener_.on_recovered_committed(known_end);
-    MOLDAU_CHECK(for_each_batch(*log_, range.begin, range.end, [&](const protocol::BatchView& batch) -> Result<> {
-        if (batch.base_offset() >= known_end) MOLDAU_CHECK(listener_.on_commit(batch));
-        applied_ = {.end_offset = batch.next_offset(), .epoch = batch.partition_leader_epoch()};
-        applied_timestamp_ = batch.max_timestamp();
-        bytes_since_snapshot_ += static_cast<std::int64_t>(batch.size_bytes());
-        return {};
-    }));
-    log_->on_high_watermark(range.end);
-    return {};
 }
 
 void RaftDriver::fail_with(Error error) {

@@ -95,7 +95,10 @@ Result<std::unique_ptr<RaftDriver>> RaftDriver::open(const RaftDriverOptions& op
         recovered.control.set_base(snapshot->header.kraft_version, snapshot->header.voters);
     }
     recovered.epochs = raft::EpochHistory(base);
-    if (snapshot) MOLDAU_CHECK(give_snapshot(*snapshot, listener));
+    if (snapshot) {
+        MOLDAU_CHECK(give_snapshot(*snapshot, listener));
+        listener.on_snapshot_end(base);
+    }
     Offset next = base.end_offset;  // nothing is ever compacted away here
     auto walked =
         for_each_batch(*log, base.end_offset, log->log_end(), [&](const protocol::BatchView& batch) -> Result<> {
@@ -159,6 +162,7 @@ RaftDriver::RaftDriver(const RaftDriverOptions& options, MetadataListener& liste
       saved_vote_(std::move(recovery.saved_vote)),
       is_recovering_(core_.recovery() != raft::RecoveryState::none),
       closing_began_(options.shard),
+      delivered_(options.shard),
       recovered_end_(log_->log_end()),
       last_snapshot_(recovery.snapshot),
       applied_(recovery.snapshot),

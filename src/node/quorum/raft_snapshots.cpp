@@ -18,7 +18,9 @@ void RaftDriver::snapshot_if_due() {
     const Timestamp wall = options_.shard.clock().wall_time();
     const bool by_bytes = bytes_since_snapshot_ >= options_.snapshot_after_bytes;
     const bool by_time = options_.snapshot_interval_ms > 0 && wall - last_snapshot_at_ >= options_.snapshot_interval_ms;
-    if (snapshotting_ || applied_ == last_snapshot_ || !(by_bytes || by_time)) return;
+    // The listener is ahead of applied_ while batches are counted that it has rehearsed.
+    if (snapshotting_ || applied_ == last_snapshot_ || applied_.end_offset < rehearsed_end_ || !(by_bytes || by_time))
+        return;
     auto records = listener_.snapshot_records();
     if (!records) return;
     snapshotting_ = true;
@@ -41,8 +43,10 @@ runtime::Task<void> RaftDriver::make_snapshot(raft::SnapshotId id, std::function
     const auto hold = gate_.enter();
     if (!hold) co_return;
     auto write = [&disk = options_.disk, directory = options_.directory, id,
-                  content = std::move(content)]() -> Result<std::optional<raft::SnapshotId>> {
-        MOLDAU_CHECK(write_snapshot(disk, directory, id, content()));
+                  content = std::move(content)]() mutable -> Result<std::optional<raft::SnapshotId>> {
+        // The state is freed here too, because that takes long once the metadata has moved on.
+        const Bytes bytes = std::exchange(content, nullptr)();
+        MOLDAU_CHECK(write_snapshot(disk, directory, id, bytes));
         return remove_old_snapshots(disk, directory);
     };
     const auto oldest = co_await runtime::run_blocking(options_.disk, options_.shard, std::move(write));
@@ -136,7 +140,14 @@ runtime::Task<void> RaftDriver::install(raft::SnapshotId id, std::shared_ptr<con
         core_.on_snapshot_rejected(now());
         co_return pump();
     }
-    const LoadedSnapshot snapshot{.id = id, .header = *header, .content = *content};
+    const LoadedSnapshot snapshot{.id = id, .header = *header, .content = {}};
+    // A million records take seconds, during which this thread must respond.
+    const Result<> given = co_await runtime::run_blocking(options_.disk, options_.shard, [&] {
+        return give_snapshot({.id = id, .header = *header, .content = *content}, listener_);
+    });
+    while (is_delivering_) co_await delivered_.wait();
+    if (failed_) co_return;
+    if (!given) co_return fail_with(given.error());
     if (auto begun = begin_behind(snapshot); !begun) co_return fail_with(std::move(begun).error());
     core_.on_snapshot_installed(id, static_cast<std::int64_t>(content->size()), snapshot.header, now());
     pump();
@@ -147,9 +158,10 @@ Result<> RaftDriver::begin_behind(const LoadedSnapshot& snapshot) {
     unwritten_.clear();
     MOLDAU_CHECK(log_->truncate_fully_and_start_at(snapshot.id.end_offset, wall));
     MOLDAU_CHECK(end_replacement(options_.disk, options_.directory));
-    MOLDAU_CHECK(give_snapshot(snapshot, listener_));
+    listener_.on_snapshot_end(snapshot.id);
     log_->on_high_watermark(snapshot.id.end_offset);
     recovered_end_ = Offset(0);
+    committed_end_ = snapshot.id.end_offset;
     applied_ = last_snapshot_ = snapshot.id;
     applied_timestamp_ = snapshot.header.last_contained_log_timestamp;
     bytes_since_snapshot_ = 0;

@@ -46,7 +46,7 @@ Result<std::optional<raft::SnapshotId>> remove_old_snapshots(runtime::Disk& disk
 /// What the core is to know of the snapshots, for a log that starts at `log_start`. That of the formatting is left out.
 Result<raft::StoredSnapshots> stored_snapshots(runtime::Disk& disk, const std::string& directory, Offset log_start);
 
-/// Tells the listener the state that a snapshot holds. Errors: corrupt; the listener's.
+/// Gives the listener the batches of a snapshot, but not its end. Errors: corrupt; the listener's.
 Result<> give_snapshot(const LoadedSnapshot& snapshot, MetadataListener& listener);
 
 // A leader's snapshot replaces a log that has fallen behind, or went another way. A file says so until the log is

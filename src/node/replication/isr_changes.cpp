@@ -15,6 +15,8 @@ using protocol::ErrorCode;
 using runtime::Task;
 
 constexpr runtime::Duration patience = std::chrono::seconds(5);
+/// Other decisions of the controller wait for one request, and this shard takes its response in one turn.
+constexpr std::size_t max_changes_per_request = 2000;
 constexpr runtime::Duration retry_interval = std::chrono::milliseconds(50);
 
 protocol::AlterPartitionRequest request_of(const std::map<PartitionKey, replication::IsrChange>& changes) {
@@ -61,11 +63,21 @@ Task<void> IsrChanges::run(runtime::Gate::Hold hold) {
         if (waiting_.empty()) {
             co_await changed_.wait(events_.next_flush());
         } else {
-            co_await ask(std::exchange(waiting_, {}));
+            co_await ask(take_some());
         }
         events_.flush(shard_.now());
     }
     events_.flush_all();
+}
+
+// In turn, so that partitions that change often do not starve the others.
+std::map<PartitionKey, replication::IsrChange> IsrChanges::take_some() {
+    std::map<PartitionKey, replication::IsrChange> some;
+    while (!waiting_.empty() && some.size() < max_changes_per_request) {
+        const auto next = waiting_.upper_bound(last_taken_);
+        last_taken_ = some.insert(waiting_.extract(next == waiting_.end() ? waiting_.begin() : next)).position->first;
+    }
+    return some;
 }
 
 void IsrChanges::close() {

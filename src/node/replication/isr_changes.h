@@ -28,6 +28,7 @@ class IsrChanges {
     void close();
 
  private:
+    std::map<PartitionKey, replication::IsrChange> take_some();
     runtime::Task<void> ask(std::map<PartitionKey, replication::IsrChange> changes);
     void log_change(const PartitionKey& key, const replication::IsrChange& change);
 
@@ -39,6 +40,7 @@ class IsrChanges {
     EventLog events_;
     BrokerEpoch broker_epoch_ = no_broker_epoch;
     std::map<PartitionKey, replication::IsrChange> waiting_;
+    PartitionKey last_taken_;
     bool closing_ = false;
     runtime::Signal changed_;
 };

@@ -39,6 +39,7 @@ constexpr runtime::Duration election_interval = 10ms;
 constexpr int max_election_intervals = 20;
 constexpr runtime::Duration longest_throttle_time = 1s;
 constexpr std::int16_t first_version_with_replica_state = 15;
+constexpr runtime::Chore appending_fetched{"appending fetched records", 10us};
 
 std::string name_of(Partition& partition) {
     const storage::TopicPartition& name = partition.log().name();
@@ -59,9 +60,12 @@ ReplicaFetcher::ReplicaFetcher(runtime::Transport& transport, runtime::Shard& sh
       closed_(shard),
       gate_(shard) {}
 
-void ReplicaFetcher::follow(const PartitionKey& key, std::shared_ptr<Partition> partition, LeaderEpoch epoch) {
+void ReplicaFetcher::follow(const PartitionKey& key, std::shared_ptr<Partition> partition, LeaderEpoch epoch,
+                            const DirectoryPorts& directory) {
+    auto known = std::ranges::find(directories_, &directory, &Directory::ports);
+    if (known == directories_.end()) known = directories_.insert(known, {&directory});
     partition->notify_when_kept([this, key] { on_synced(key); });
-    followed_.insert_or_assign(key, Followed{std::move(partition), epoch});
+    followed_.insert_or_assign(key, Followed{std::move(partition), epoch, &*known});
     refresh(key);
     wake();
     if (!std::exchange(is_running_, true)) runtime::spawn(shard_, run(gate_.enter()));
@@ -71,11 +75,11 @@ void ReplicaFetcher::unfollow(const PartitionKey& key) {
     const auto followed = followed_.find(key);
     if (followed == followed_.end()) return;
     followed->second.partition->notify_when_kept(nullptr);
+    followed->second.directory->unsaved_starts.erase(key);
     followed_.erase(followed);
     unkept_.erase(key);
     ahead_.erase(key);
     unreported_.erase(key);
-    unsaved_starts_.erase(key);
     session_.remove(key);
 }
 
@@ -97,7 +101,7 @@ void ReplicaFetcher::refresh(const PartitionKey& key) {
     const bool is_ahead = position.durable_end != no_offset && fetches_ahead(*followed->second.partition);
     if (position.is_kept || is_ahead) {
         unkept_.erase(key);
-        if (durable_start < position.log_start) unsaved_starts_.insert(key);
+        if (durable_start < position.log_start) followed->second.directory->unsaved_starts.insert(key);
         position.log_start = durable_start;
         // Not for long: the rate may be raised meanwhile.
         const runtime::Duration throttle_time = followed->second.partition->throttle_time();
@@ -141,8 +145,12 @@ Task<void> ReplicaFetcher::wait_for_disk() {
         return partition.flusher().can_journal(partition.log());
     });
     const auto deadline = runtime::after(shard_.now(), is_journaled ? longest_wait : sync_timeout);
-    while (!closing_ && !unkept_.empty() && co_await changed_.wait(deadline)) {
+    const auto is_awaited = [this](const PartitionKey& key) { return !followed_.at(key).directory->is_late; };
+    while (!closing_ && std::ranges::any_of(unkept_, is_awaited) && co_await changed_.wait(deadline)) {
     }
+    if (directories_.size() < 2) co_return;
+    for (Directory& directory : directories_) directory.is_late = false;
+    for (const PartitionKey& key : unkept_) followed_.at(key).directory->is_late = true;
 }
 
 Task<void> ReplicaFetcher::run(runtime::Gate::Hold hold) {
@@ -150,8 +158,9 @@ Task<void> ReplicaFetcher::run(runtime::Gate::Hold hold) {
         co_await wait_for_disk();
         resume_paused();
         if (closing_) break;
-        if (!unsaved_starts_.empty() && !std::exchange(is_saving_starts_, true))
-            runtime::spawn(shard_, save_log_starts(gate_.enter()));
+        for (Directory& directory : directories_)
+            if (!directory.unsaved_starts.empty() && !std::exchange(directory.is_saving_starts, true))
+                runtime::spawn(shard_, save_log_starts(directory, gate_.enter()));
         const auto endpoint = ports_.endpoint_of(leader_);
         if (endpoint && (!channel_ || channel_->endpoint() != *endpoint)) {
             channel_ = std::make_shared<net::Channel>(transport_, shard_, settings_.nodes,
@@ -197,7 +206,7 @@ Task<void> ReplicaFetcher::fetch_once() {
     if (reply && reply->message.error_code == ErrorCode::none) {
         response_bytes_ += std::min(response_bytes_, settings_.max_response_bytes - response_bytes_);
         session_.on_answer(reply->message.session_id);
-        take(reply->message);
+        if (had_news_) co_await take(reply->message);
         co_return;
     }
     session_.reset();
@@ -210,12 +219,28 @@ Task<void> ReplicaFetcher::fetch_once() {
     co_await runtime::sleep_until(shard_, runtime::after(shard_.now(), connection_interval));
 }
 
-void ReplicaFetcher::take(const protocol::FetchResponse& response) {
+Task<void> ReplicaFetcher::take(const protocol::FetchResponse& response) {
     std::vector<Truncation> truncations;
-    for (const auto& topic : response.responses)
-        for (const Answer& answer : topic.partitions)
+    for (const auto& topic : response.responses) {
+        for (const Answer& answer : topic.partitions) {
             take({topic.topic_id, answer.partition_index}, answer, truncations);
-    if (!truncations.empty()) runtime::spawn(shard_, truncate(std::move(truncations), gate_.enter()));
+            if (!shard_.charge(appending_fetched)) continue;
+            begin_truncations(std::exchange(truncations, {}));
+            co_await runtime::next_slice(shard_);
+            if (closing_) co_return;
+        }
+    }
+    begin_truncations(std::move(truncations));
+}
+
+void ReplicaFetcher::begin_truncations(std::vector<Truncation> truncations) {
+    if (truncations.empty()) return;
+    for (const Directory& directory : directories_) {
+        std::vector<Truncation> own;
+        for (const Truncation& each : truncations)
+            if (followed_.at(each.key).directory == &directory) own.push_back(each);
+        if (!own.empty()) runtime::spawn(shard_, truncate(directory, std::move(own), gate_.enter()));
+    }
 }
 
 void ReplicaFetcher::take(const PartitionKey& key, const Answer& answer, std::vector<Truncation>& truncations) {
@@ -272,11 +297,12 @@ void ReplicaFetcher::take(const PartitionKey& key, const Answer& answer, std::ve
 
 // A partition is not fetched until its truncation has succeeded. The leader's log may grow past this one meanwhile, and
 // another fetch might not show the conflict any more.
-Task<void> ReplicaFetcher::truncate(std::vector<Truncation> truncations, runtime::Gate::Hold hold) {
+Task<void> ReplicaFetcher::truncate(const Directory& directory, std::vector<Truncation> truncations,
+                                    runtime::Gate::Hold hold) {
     while (hold && !closing_ && !truncations.empty()) {
         std::map<PartitionKey, LeaderEpoch> finished;
         for (const Truncation& each : truncations) finished.emplace(each.key, each.epoch);
-        truncations = co_await ports_.truncate(std::exchange(truncations, {}));
+        truncations = co_await directory.ports->truncate(shard_, std::exchange(truncations, {}));
         for (const Truncation& failed : truncations) finished.erase(failed.key);
         for (const auto& [key, epoch] : finished) go_on(key, epoch);
         if (!closing_ && !truncations.empty()) co_await closed_.wait(runtime::after(shard_.now(), failure_backoff()));
@@ -284,17 +310,17 @@ Task<void> ReplicaFetcher::truncate(std::vector<Truncation> truncations, runtime
 }
 
 // Fetches go on meanwhile, with the earlier log starts.
-Task<void> ReplicaFetcher::save_log_starts(runtime::Gate::Hold hold) {
-    while (hold && !closing_ && !unsaved_starts_.empty()) {
+Task<void> ReplicaFetcher::save_log_starts(Directory& directory, runtime::Gate::Hold hold) {
+    while (hold && !closing_ && !directory.unsaved_starts.empty()) {
         std::vector<std::pair<PartitionKey, Followed>> asked;
         std::vector<std::shared_ptr<Partition>> partitions;
-        for (const PartitionKey& key : std::exchange(unsaved_starts_, {})) {
+        for (const PartitionKey& key : std::exchange(directory.unsaved_starts, {})) {
             const Followed& followed = followed_.at(key);
             if (followed.durable_log_start >= followed.partition->log().log_start()) continue;
             asked.emplace_back(key, followed);
             partitions.push_back(followed.partition);
         }
-        const std::vector<Offset> starts = co_await ports_.save_log_starts(std::move(partitions));
+        const std::vector<Offset> starts = co_await directory.ports->save_log_starts(shard_, std::move(partitions));
         bool has_advanced = asked.empty();
         for (std::size_t i = 0; i < asked.size(); ++i) {
             const auto& [key, before] = asked[i];
@@ -305,10 +331,10 @@ Task<void> ReplicaFetcher::save_log_starts(runtime::Gate::Hold hold) {
             refresh(key);
         }
         wake();
-        if (!has_advanced && !closing_ && !unsaved_starts_.empty())
+        if (!has_advanced && !closing_ && !directory.unsaved_starts.empty())
             co_await closed_.wait(runtime::after(shard_.now(), failure_backoff()));
     }
-    is_saving_starts_ = false;
+    directory.is_saving_starts = false;
 }
 
 // It may follow in another epoch by now, and be busy with what that leader has told.
@@ -343,7 +369,7 @@ Task<void> ReplicaFetcher::find_place(PartitionKey key, runtime::Gate::Hold hold
         if (end && *end > own_end)
             truncate_at(*end, fmt::format("leader {} has deleted the records before offset {}", leader_, *end));
     }
-    if (!truncations.empty()) co_return co_await truncate(std::move(truncations), std::move(hold));
+    if (!truncations.empty()) co_return co_await truncate(*followed.directory, std::move(truncations), std::move(hold));
     go_on(key, followed.epoch, end || end.error().code == Errc::invalid ? election_interval : connection_interval);
 }
 

@@ -1,10 +1,11 @@
 #pragma once
-// Copies the partitions of one shard that one other broker leads. A leader takes a fetch offset to mean that all
-// earlier records are on disk here. A partition is therefore left out while it syncs, unless the leader accepts the
-// durable end separately (ADR 0009). Likewise a fetch reports only a log start that is on disk, because the leader
-// acknowledges DeleteRecords by it.
+// Copies the partitions of one shard that one other broker leads, whatever their log directories. A leader takes a
+// fetch offset to mean that all earlier records are on disk here. A partition is therefore left out while it syncs,
+// unless the leader accepts the durable end separately (ADR 0009). Likewise a fetch reports only a log start that is on
+// disk, because the leader acknowledges DeleteRecords by it.
 
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -46,10 +47,15 @@ struct FetcherPorts {
     /// Where a broker serves others; nothing if it is not known.
     std::function<std::optional<runtime::Endpoint>(NodeId broker)> endpoint_of;
     std::function<BrokerEpoch()> own_epoch;
+};
+
+/// What a fetcher needs of a log directory. Called on the fetcher's shard, which is the first argument.
+struct DirectoryPorts {
     /// PartitionManager::truncate(): returns the truncations that failed.
-    std::function<runtime::Task<std::vector<Truncation>>(std::vector<Truncation>)> truncate;
+    std::function<runtime::Task<std::vector<Truncation>>(runtime::Shard&, std::vector<Truncation>)> truncate;
     /// PartitionManager::save_log_starts(): returns the durable log start of each partition.
-    std::function<runtime::Task<std::vector<Offset>>(std::vector<std::shared_ptr<replication::Partition>>)>
+    std::function<runtime::Task<std::vector<Offset>>(runtime::Shard&,
+                                                     std::vector<std::shared_ptr<replication::Partition>>)>
         save_log_starts;
 };
 
@@ -60,14 +66,24 @@ class ReplicaFetcher {
     ReplicaFetcher(const ReplicaFetcher&) = delete;
     ReplicaFetcher& operator=(const ReplicaFetcher&) = delete;
 
-    void follow(const PartitionKey& key, std::shared_ptr<replication::Partition> partition, LeaderEpoch epoch);
+    /// Requires: `directory` lives until close() has completed.
+    void follow(const PartitionKey& key, std::shared_ptr<replication::Partition> partition, LeaderEpoch epoch,
+                const DirectoryPorts& directory);
     void unfollow(const PartitionKey& key);
     runtime::Task<void> close();
 
  private:
+    /// A slow directory must not hold up the partitions of the others.
+    struct Directory {
+        const DirectoryPorts* ports;
+        std::set<PartitionKey> unsaved_starts = {};  ///< their log starts may be above the durable ones
+        bool is_saving_starts = false;
+        bool is_late = false;  ///< the last fetch went without some of its partitions, so the next does not wait for it
+    };
     struct Followed {
         std::shared_ptr<replication::Partition> partition;
         LeaderEpoch epoch;
+        Directory* directory;
         bool is_busy = false;      ///< being truncated, or its place in the leader's log is looked for
         int rejections = 0;        ///< in a row, by a leader that does not serve the partition yet
         std::string problem = {};  ///< the last one that was logged
@@ -79,7 +95,8 @@ class ReplicaFetcher {
     runtime::Task<void> run(runtime::Gate::Hold hold);
     runtime::Task<void> wait_for_disk();
     runtime::Task<void> fetch_once();
-    void take(const protocol::FetchResponse& response);
+    runtime::Task<void> take(const protocol::FetchResponse& response);
+    void begin_truncations(std::vector<Truncation> truncations);
     void take(const PartitionKey& key, const Answer& answer, std::vector<Truncation>& truncations);
     /// Asks for what follows the partition's log, if all of that is kept.
     void refresh(const PartitionKey& key);
@@ -90,9 +107,10 @@ class ReplicaFetcher {
     void back_off(const PartitionKey& key, std::string problem);
     runtime::Duration failure_backoff() const;
     void resume_paused();
-    runtime::Task<void> truncate(std::vector<Truncation> truncations, runtime::Gate::Hold hold);
-    /// Runs until `unsaved_starts_` is empty.
-    runtime::Task<void> save_log_starts(runtime::Gate::Hold hold);
+    runtime::Task<void> truncate(const Directory& directory, std::vector<Truncation> truncations,
+                                 runtime::Gate::Hold hold);
+    /// Runs until the directory has no unsaved starts.
+    runtime::Task<void> save_log_starts(Directory& directory, runtime::Gate::Hold hold);
     /// The leader's log has no record at this log's end: begins where it has some.
     runtime::Task<void> find_place(PartitionKey key, runtime::Gate::Hold hold);
     runtime::Task<Result<Offset>> leader_offset(const Followed& followed, const PartitionKey& key, Timestamp query);
@@ -124,11 +142,11 @@ class ReplicaFetcher {
 
     std::shared_ptr<net::Channel> channel_;
     FollowerSession session_;
+    std::list<Directory> directories_;
     std::map<PartitionKey, Followed> followed_;
-    std::set<PartitionKey> unkept_;          ///< the disk has not all of their records yet
-    std::set<PartitionKey> ahead_;           ///< the same, but they are fetched
-    std::set<PartitionKey> unreported_;      ///< have synced since the fetch under way was sent
-    std::set<PartitionKey> unsaved_starts_;  ///< their log starts may be above the durable ones
+    std::set<PartitionKey> unkept_;      ///< the disk has not all of their records yet
+    std::set<PartitionKey> ahead_;       ///< the same, but they are fetched
+    std::set<PartitionKey> unreported_;  ///< have synced since the fetch under way was sent
     std::multimap<runtime::TimePoint, PartitionKey> paused_;
     std::int32_t response_bytes_ = settings_.max_response_bytes;  ///< of the next answer, at most
     bool had_news_ = true;                                        ///< in the last response
@@ -137,7 +155,6 @@ class ReplicaFetcher {
     runtime::TimePoint fetch_deadline_ = runtime::never;  ///< never between fetches
     bool has_page_cache_topic_ = false;                   ///< or had one; it must not wait for the disk
     bool is_running_ = false;
-    bool is_saving_starts_ = false;
     bool closing_ = false;
     runtime::Signal changed_;
     runtime::Signal closed_;

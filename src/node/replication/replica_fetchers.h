@@ -1,6 +1,6 @@
 #pragma once
-// Tells the partitions of one shard who leads them, and copies those that other brokers lead. Owned by the partition
-// manager; lives on that shard.
+// Tells the partitions of one shard who leads them, and copies those that other brokers lead. Shared by the
+// partition managers of all log directories; lives on that shard.
 
 #include <map>
 #include <memory>
@@ -18,25 +18,27 @@ struct ClusterMembers {
 
 class ReplicaFetchers {
  public:
-    ReplicaFetchers(runtime::Transport& transport, replication::PartitionTools& tools, NodeId self,
-                    const FetcherSettings& settings, decltype(FetcherPorts::truncate) truncate,
-                    decltype(FetcherPorts::save_log_starts) save_log_starts);
+    ReplicaFetchers(runtime::Transport& transport, runtime::Shard& shard, NodeId self, const FetcherSettings& settings);
 
-    void set_members(ClusterMembers members);
+    void set_members(ClusterMembers members) { members_ = std::move(members); }
+    /// Requires: `directory` lives until close() has completed.
     void assign(const PartitionKey& key, const std::shared_ptr<replication::Partition>& partition,
-                const replication::Assignment& assignment);
-    /// Before the partition is closed.
-    void drop(const PartitionKey& key);
+                const replication::Assignment& assignment, const DirectoryPorts& directory);
+    /// Before the partition is closed. Another directory may have a new replica with that key by then.
+    void drop(const PartitionKey& key, const replication::Partition& partition);
     runtime::Task<void> close();
 
  private:
     struct Place {
         NodeId leader;
         LeaderEpoch epoch;
+        const replication::Partition* partition;
     };
 
+    void unfollow(const PartitionKey& key);
+
     runtime::Transport& transport_;
-    replication::PartitionTools& tools_;
+    runtime::Shard& shard_;
     const NodeId self_;
     const FetcherSettings settings_;
     ClusterMembers members_;

@@ -67,8 +67,8 @@ Task<HighWatermarks> find_high_watermarks(Node& node, runtime::Shard& home, std:
         calls.push_back(ask_for_watermarks(node.links(home), leader, std::move(names), deadline));
     const std::vector<LeaderOffsets> of_brokers = co_await runtime::all(home, std::move(calls));
     std::vector<HighWatermarks> of_shards = co_await runtime::by_shard(
-        home, std::move(local), [](const LocalPartition& each) -> runtime::Shard& { return each.second->shard(); },
-        read_watermarks);
+        home, {"reading high watermarks", std::chrono::microseconds(1)}, std::move(local),
+        [](const LocalPartition& each) -> runtime::Shard& { return each.second->shard(); }, read_watermarks);
     HighWatermarks watermarks;
     for (const LeaderOffsets& part : of_brokers)
         for (const auto& [name, offset] : part)

@@ -32,10 +32,16 @@ bool holds_records(const metadata::ConfigView& config, const std::string& topic)
 
 bool backs_up_records(const node::Node& node, const metadata::Image& image) {
     const metadata::ConfigView config = node.config(image);
-    for (const auto& [name, topic] : image.topics_by_name)
-        if (!metadata::is_broker_state(name) && name != metadata::registry_topic && holds_records(config, name))
-            return true;
-    return false;
+    const auto is_backed_up = [&config](const std::string& name) {
+        return !metadata::is_broker_state(name) && name != metadata::registry_topic && holds_records(config, name);
+    };
+    // No topic has the empty name, so it stands for those without the setting.
+    if (holds_records(config, ""))
+        return std::ranges::any_of(image.topics_by_name, [&](const auto& each) { return is_backed_up(each.first); });
+    return std::ranges::any_of(image.configs, [&](const auto& each) {
+        return each.first.type == metadata::ResourceType::topic &&
+               each.second.contains("moldau.remote.backup.records") && is_backed_up(each.first.name);
+    });
 }
 
 Backups::Backups(runtime::Shard& shard, const node::Node& node, const Feed& feed, Bucket& bucket,

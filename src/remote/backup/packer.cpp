@@ -198,7 +198,8 @@ Task<PackResponse> Packer::serve(const protocol::BackUpRecordsRequest& request) 
     }
     const runtime::TimePoint since = shard_.now();
     co_await runtime::by_shard(
-        shard_, std::move(own), [](const PartitionPtr& each) -> runtime::Shard& { return each->shard(); },
+        shard_, {"confirming leaders for a backup", std::chrono::microseconds(2)}, std::move(own),
+        [](const PartitionPtr& each) -> runtime::Shard& { return each->shard(); },
         [since](const std::vector<PartitionPtr>& partitions) {
             for (const PartitionPtr& each : partitions) each->request_confirmation(since);
         });

@@ -11,5 +11,6 @@ moldau_unit_test(controller
     reassignments_test.cpp
     sessions_test.cpp
     shutdown_test.cpp
+    slices_test.cpp
     topics_test.cpp
   USES moldau::controller)

@@ -160,15 +160,15 @@ TEST(Brokers, that_fall_silent_are_fenced_and_others_lead) {
     cluster.send(cluster.heartbeat_of(2));
     EXPECT_EQ(cluster.controller().next_session_deadline_ms(), 9'001);
     cluster.now_ms = 9'000;
-    EXPECT_TRUE(cluster.controller().fence_one_stale_broker(cluster.context()).empty());
+    EXPECT_TRUE(cluster.controller().fence_one_stale_broker(cluster.context()).finish().records.empty());
     cluster.now_ms = 9'001;
-    const Records fenced = cluster.controller().fence_one_stale_broker(cluster.context());
+    const Records fenced = cluster.controller().fence_one_stale_broker(cluster.context()).finish().records;
     ASSERT_EQ(fenced.size(), 2U);
     cluster.append(fenced);
     EXPECT_EQ(cluster.partition("events", 0).leader, NodeId(2));
     EXPECT_EQ(cluster.partition("events", 0).isr, std::vector{NodeId(2)});
     EXPECT_TRUE(cluster.image().find_broker(NodeId(1))->fenced);
-    EXPECT_TRUE(cluster.controller().fence_one_stale_broker(cluster.context()).empty());
+    EXPECT_TRUE(cluster.controller().fence_one_stale_broker(cluster.context()).finish().records.empty());
 }
 
 TEST(Brokers, with_a_stale_epoch_are_told_so) {

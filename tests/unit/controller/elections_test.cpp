@@ -20,12 +20,14 @@ class Elections : public testing::Test {
     const metadata::Partition& partition() { return cluster_.partition("topic", 0); }
     void unfence(std::int32_t id) { ASSERT_FALSE(cluster_.send(cluster_.heartbeat_of(id)).is_fenced); }
     Records balance() {
-        Records records = cluster_.controller().balance_leaders(cluster_.context());
+        Scan scan;
+        Records records = cluster_.controller().balance_leaders(cluster_.context(), scan);
         cluster_.append(records);
         return records;
     }
     Records elect_missing() {
-        Records records = cluster_.controller().elect_missing_leaders(cluster_.context());
+        Scan scan;
+        Records records = cluster_.controller().elect_missing_leaders(scan);
         cluster_.append(records);
         return records;
     }

@@ -91,11 +91,13 @@ class RandomWalk {
             case 5:
                 return elect();
             case 6:
-                return repeat([this] { return cluster_.controller().balance_leaders(cluster_.context()); });
+                return repeat(
+                    [this](Scan& scan) { return cluster_.controller().balance_leaders(cluster_.context(), scan); });
             case 7:
-                return repeat([this] { return cluster_.controller().elect_missing_leaders(cluster_.context()); });
+                return repeat([this](Scan& scan) { return cluster_.controller().elect_missing_leaders(scan); });
             case 8:
-                return cluster_.append(cluster_.controller().fence_one_stale_broker(cluster_.context()));
+                return cluster_.append(
+                    cluster_.controller().fence_one_stale_broker(cluster_.context()).finish().records);
             case 9:
             case 10:
                 return reassign();
@@ -127,9 +129,10 @@ class RandomWalk {
     }
 
     /// As the driver does: until nothing is left to change.
-    void repeat(const std::function<Records()>& change) {
-        cluster_.append(change());
-        ASSERT_TRUE(change().empty()) << "it would never end";
+    void repeat(const std::function<Records(Scan&)>& change) {
+        for (Scan scan{.max_visits = 2}; !scan.is_complete;) cluster_.append(change(scan));
+        Scan again;
+        ASSERT_TRUE(change(again).empty()) << "it would never end";
     }
     void create() {
         cluster_.create_topic(some_topic(), 1 + static_cast<std::int32_t>(random_() % 5),

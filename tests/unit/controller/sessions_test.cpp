@@ -14,7 +14,8 @@ class Sessions : public testing::Test {
     }
     BrokerEpoch epoch_of(std::int32_t id) { return cluster_.image().find_broker(NodeId(id))->epoch; }
     Records fence_dead(std::int32_t id, BrokerEpoch epoch) {
-        Records records = cluster_.controller().fence_dead_broker(NodeId(id), epoch);
+        Records records =
+            cluster_.controller().fence_dead_broker(NodeId(id), epoch, cluster_.context()).finish().records;
         cluster_.append(records);
         return records;
     }
@@ -73,7 +74,7 @@ TEST_F(Sessions, AfterACrashOfAllThoseThatReturnGoOn) {
     cluster_.start_broker(2, 2);
     cluster_.now_ms += 9'001;  // 3 does not return
     for (const std::int32_t id : {1, 2}) cluster_.controller().touch(NodeId(id), epoch_of(id), cluster_.now_ms);
-    cluster_.append(cluster_.controller().fence_one_stale_broker(cluster_.context()));
+    cluster_.append(cluster_.controller().fence_one_stale_broker(cluster_.context()).finish().records);
     EXPECT_TRUE(cluster_.image().find_broker(NodeId(3))->fenced);
     EXPECT_EQ(cluster_.partition("events", 0).leader, NodeId(1));
 }

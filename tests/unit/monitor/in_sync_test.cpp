@@ -31,11 +31,14 @@ TEST(InSync, ReplicasMustBeOpenAndInSyncUnlessAMoveAddsThemOrNoneLeads) {
     machine.create_topic("events");
     const NodeId self = machine.node().options().id;
     node::View view = machine.node().view(machine.shard());
-    EXPECT_EQ(replica_problem(view, self), "");
+    const auto problem_of = [&](const node::View& seen) {
+        return *machine.run(replica_problem(machine.shard(), seen, self));
+    };
+    EXPECT_EQ(problem_of(view), "");
     const auto problem_without_files = [&] {
         node::View unopened = view;
         unopened.partitions = {};
-        return replica_problem(unopened, self);
+        return problem_of(unopened);
     };
     EXPECT_EQ(problem_without_files(), "") << "the only replica cannot be copied from anywhere";
 
@@ -46,7 +49,7 @@ TEST(InSync, ReplicasMustBeOpenAndInSyncUnlessAMoveAddsThemOrNoneLeads) {
         metadata::ImageBuilder builder(*view.image);
         EXPECT_TRUE(builder.replay(change));
         view.image = std::make_shared<metadata::Image>(builder.image());
-        return replica_problem(view, self);
+        return problem_of(view);
     };
     const NodeId other(self.value() + 1);
     change.replicas = std::vector{self, other};

@@ -131,6 +131,7 @@ TEST_F(ControlTest, SnapshotLoadedWhileRunningTellsWhichTopicsAreGone) {
     const Bytes snapshot = batch_of(std::array{topic("new", new_id)});
     control_.on_snapshot({.end_offset = Offset(200), .epoch = LeaderEpoch(1)});
     ASSERT_TRUE(control_.on_snapshot_batch(protocol::BatchView(snapshot)));
+    control_.on_snapshot_end({.end_offset = Offset(200), .epoch = LeaderEpoch(1)});
     const Control::Update update = run(control_.take_update());
     EXPECT_EQ(update.end, Offset(200));
     ASSERT_TRUE(update.delta.topics.contains(old_id));

@@ -27,6 +27,9 @@ using PartitionProducers = std::map<TopicPartition, std::vector<PartitionProduce
 /// instead of the leaders.
 runtime::Task<Outcome<PartitionProducers>> describe_producers(Session& session, TopicPartitionSet partitions,
                                                               std::optional<NodeId> replica, Outage& outage);
+/// The same at the leaders. Moldau leaves out the producers without an open transaction, which may be millions.
+runtime::Task<Outcome<PartitionProducers>> describe_open_transactions(Session& session, TopicPartitionSet partitions,
+                                                                      Outage& outage);
 
 /// Whose transaction is to be aborted.
 struct MarkerOwner {

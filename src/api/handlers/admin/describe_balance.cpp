@@ -29,7 +29,8 @@ Answer<protocol::DescribeBalanceResponse> describe_balance(Call& call, protocol:
         }
     };
     co_await runtime::by_shard(
-        call.shard(), std::move(all), [](const auto& each) -> runtime::Shard& { return each->shard(); }, add_led);
+        call.shard(), {"DescribeBalance", std::chrono::microseconds(1)}, std::move(all),
+        [](const auto& each) -> runtime::Shard& { return each->shard(); }, add_led);
     co_return response;
 }
 

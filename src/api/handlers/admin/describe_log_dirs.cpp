@@ -118,7 +118,7 @@ runtime::Task<DescribeLogDirsResponse::DescribeLogDirsResult> describe_directory
     directory.usable_bytes = static_cast<std::int64_t>(space->free_bytes);
 
     const std::vector<DescribedTopics> of_shards = co_await runtime::by_shard(
-        call.shard(), find_replicas(report.partitions, wanted),
+        call.shard(), {"DescribeLogDirs", std::chrono::microseconds(2)}, find_replicas(report.partitions, wanted),
         [](const Replica& each) -> runtime::Shard& { return each.partition->shard(); }, describe_all);
     DescribedTopics by_topic;
     for (const DescribedTopics& topics : of_shards)

@@ -20,6 +20,8 @@ using protocol::DescribeTopicPartitionsResponse;
 using protocol::ErrorCode;
 using Topic = DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponseTopic;
 
+constexpr runtime::Chore choosing_names{"DescribeTopicPartitions", std::chrono::microseconds(2)};
+
 /// Adds partitions from `first` on while `left` allows; returns the first one that found no room.
 std::optional<PartitionIndex> add_partitions(const Call& call, const node::View& view, const metadata::Topic& topic,
                                              PartitionIndex first, std::int32_t& left, Topic& told) {
@@ -57,18 +59,21 @@ Answer<DescribeTopicPartitionsResponse> describe_topic_partitions(Call& call, De
     if (request.cursor && request.cursor->partition_index.value() < 0) co_return bad_cursor(request);
     const node::View view = call.shell.node.view(call.shard());
     const auto& image = view.image;
-    std::set<std::string, std::less<>> names;
-    if (request.topics.empty()) {
-        for (const auto& [name, topic] : image->topics_by_name) names.insert(name);
-    } else {
-        for (const auto& topic : request.topics) names.insert(topic.name.str());
-    }
     const std::string_view start = request.cursor ? request.cursor->topic_name.view() : std::string_view();
     std::int32_t left = std::clamp(request.response_partition_limit, 1, call.shell.limits.max_described_partitions);
+    std::set<std::string, std::less<>> names;
+    for (const auto& topic : request.topics) names.insert(topic.name.str());
+    if (request.topics.empty()) {
+        // The first topic may be described already, and one more names the next page.
+        const auto& all = image->topics_by_name;
+        for (auto each = all.lower_bound(start); each != all.end() && std::ssize(names) - 2 < left; ++each) {
+            if (call.shard().charge(choosing_names)) co_await runtime::next_slice(call.shard());
+            if (call.allows_quietly(Operation::describe, ResourceType::topic, each->first)) names.insert(each->first);
+        }
+    }
 
     DescribeTopicPartitionsResponse response;
     for (auto name = names.lower_bound(start); name != names.end(); ++name) {
-        if (request.topics.empty() && !call.allows_quietly(Operation::describe, ResourceType::topic, *name)) continue;
         if (!call.allows(Operation::describe, ResourceType::topic, *name)) {
             response.topics.emplace_back().name = protocol::Text(*name);
             response.topics.back().error_code = ErrorCode::topic_authorization_failed;

@@ -28,6 +28,9 @@ const std::map<std::int64_t, std::int16_t> special_since = {
     {-6, 11},  // earliest pending upload
 };
 
+constexpr runtime::Chore listing_offsets{"ListOffsets", std::chrono::microseconds(2)};
+constexpr runtime::Chore searching_offsets{"ListOffsets by time", std::chrono::microseconds(100)};
+
 /// Which knows OFFSET_NOT_AVAILABLE (KIP-207).
 constexpr std::int16_t first_version_with_not_available = 5;
 
@@ -124,6 +127,7 @@ Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOff
         response_topic.name = topic.name;
         response_topic.partitions.reserve(topic.partitions.size());
         for (const auto& wanted : topic.partitions) {
+            if (call.shard().charge(listing_offsets)) co_await runtime::next_slice(call.shard());
             int& times = named[{topic.name.view(), wanted.partition_index}];
             if (times == 0) continue;
             const bool twice = std::exchange(times, 0) > 1;
@@ -151,6 +155,7 @@ Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOff
             bounds.push_back(std::move(lookup));
             continue;
         }
+        if (call.shard().charge(searching_offsets)) co_await runtime::next_slice(call.shard());
         const bool is_answered = co_await runtime::call_on(call.shard(), shard_of(lookup), [&] {
             if (lookup.partition->searches_remote_records(lookup.wanted->timestamp)) return false;
             look_up({lookup});
@@ -159,7 +164,7 @@ Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOff
         if (!is_answered) searches.push_back(search_tiered(call, std::move(lookup), isolation));
     }
     co_await runtime::all(call.shard(), std::move(searches));
-    co_await runtime::by_shard(call.shard(), std::move(bounds), shard_of, look_up);
+    co_await runtime::by_shard(call.shard(), listing_offsets, std::move(bounds), shard_of, look_up);
     co_return response;
 }
 

@@ -13,6 +13,7 @@
 #include "change_log.h"
 #include "handlers.h"
 #include "internal_topics.h"
+#include "topic_listing.h"
 
 namespace moldau::api {
 namespace {
@@ -28,6 +29,8 @@ constexpr std::int16_t first_version_with_epochs = 7;
 constexpr std::int16_t first_version_by_id = 12;
 /// Clients of earlier versions, such as librdkafka before 2.10, keep asking a broker that the response leaves out.
 constexpr std::int16_t first_version_with_rebootstrap = 13;
+/// A request that names topics with more partitions is answered from the listing of all topics.
+constexpr std::size_t max_partitions_described_alone = 5000;
 
 /// All brokers that serve clients, as this listener tells them.
 void add_brokers(const Call& call, const metadata::Image& image, MetadataResponse& response) {
@@ -38,26 +41,6 @@ void add_brokers(const Call& call, const metadata::Image& image, MetadataRespons
         told.port = broker.port;
         if (broker.rack) told.rack = protocol::Text(*broker.rack);
     }
-}
-
-Topic describe(const Call& call, const node::View& view, const metadata::Topic& topic, bool operations) {
-    Topic told;
-    told.name = protocol::Text(topic.name);
-    told.topic_id = topic.id;
-    told.is_internal = metadata::is_internal_topic(topic.name);
-    for (const auto& [index, partition] : topic.partitions) {
-        auto& out = told.partitions.emplace_back();
-        out.partition_index = index;
-        const bool is_lost = call.shell.node.has_lost(call.shard(), topic.id, partition, index);
-        out.leader_id = is_lost ? no_node : partition.leader;
-        out.leader_epoch = partition.leader_epoch;
-        out.replica_nodes = partition.replicas;
-        out.isr_nodes = partition.isr;
-        out.offline_replicas = view.offline_replicas(topic, index, call.shell.node.options().id);
-        if (out.leader_id == no_node) out.error_code = ErrorCode::leader_not_available;
-    }
-    if (operations) told.topic_authorized_operations = authorized_operations(call, ResourceType::topic, topic.name);
-    return told;
 }
 
 /// Clients keep asking the broker that they are connected to. One that is cut off or stalled therefore leaves itself out,
@@ -151,6 +134,30 @@ runtime::Task<std::map<std::string, ErrorCode>> create_missing(Call& call, const
     co_return answers;
 }
 
+/// `wanted`: null for all topics that the client may see. `response`: without brokers; its topics are sent too.
+runtime::Task<net::Response> respond_from_listing(Call& call, const std::vector<metadata::TopicPtr>* wanted,
+                                                  bool operations, MetadataResponse response) {
+    auto& listings = call.shell.topic_listings;
+    if (!listings) listings = std::make_shared<TopicListings>(call.shard());
+    const std::shared_ptr<const TopicListing> listing = co_await listings->get(call.shell, call.version());
+    response.controller_id = node::told_controller(listing->cluster);
+    add_brokers(call, listing->cluster, response);
+    ListedResponse listed(call.request, listing);
+    for (std::size_t i = 0; i < (wanted != nullptr ? wanted->size() : listing->entries.size()); ++i) {
+        if (call.shard().charge(choosing_topics)) co_await runtime::next_slice(call.shard());
+        const TopicListing::Entry* entry = wanted != nullptr ? listing->find(*(*wanted)[i]) : &listing->entries[i];
+        if (entry == nullptr) {
+            const metadata::Topic& deleted = *(*wanted)[i];
+            response.topics.push_back(
+                refused(ErrorCode::unknown_topic_or_partition, protocol::Text(deleted.name), deleted.id));
+        } else if (wanted != nullptr || call.allows_quietly(Operation::describe, ResourceType::topic, entry->name)) {
+            listed.add(*entry, operations ? std::optional(authorized_operations(call, ResourceType::topic, entry->name))
+                                          : std::nullopt);
+        }
+    }
+    co_return listed.finish(std::move(response));
+}
+
 }  // namespace
 
 Answer<net::Response> metadata(Call& call, MetadataRequest& request) {
@@ -160,19 +167,14 @@ Answer<net::Response> metadata(Call& call, MetadataRequest& request) {
     MetadataResponse response;
     const node::View first = call.shell.node.view(call.shard());
     response.cluster_id = protocol::Text(call.shell.node.cluster_id());
-    response.controller_id = node::told_controller(*first.image);
-    add_brokers(call, *first.image, response);
     if (request.include_cluster_authorized_operations)
         response.cluster_authorized_operations = authorized_operations(call, ResourceType::cluster, cluster_resource);
 
     const bool operations = request.include_topic_authorized_operations;
     const bool all = !request.topics || (call.version() < first_version_with_null_for_all && request.topics->empty());
-    if (all) {
-        for (const auto& [name, topic] : first.image->topics_by_name)
-            if (call.allows_quietly(Operation::describe, ResourceType::topic, name))
-                response.topics.push_back(describe(call, first, *topic, operations));
-        co_return encode_response(call.request, response);
-    }
+    if (all) co_return co_await respond_from_listing(call, nullptr, operations, std::move(response));
+    response.controller_id = node::told_controller(*first.image);
+    add_brokers(call, *first.image, response);
 
     // These versions have fields for ids, which no broker takes there.
     const auto is_by_id = [](const auto& topic) { return !topic.name || !topic.topic_id.is_zero(); };
@@ -186,21 +188,32 @@ Answer<net::Response> metadata(Call& call, MetadataRequest& request) {
     // Asked by id or by name; each once, as in Kafka.
     std::set<TopicId> ids;
     std::set<std::string> names;
+    runtime::Shard& shard = call.shard();
     for (const auto& topic : *request.topics) {
+        if (shard.charge(choosing_topics)) co_await runtime::next_slice(shard);
         if (!topic.topic_id.is_zero()) {
             ids.insert(topic.topic_id);
         } else if (topic.name) {
             names.insert(topic.name->str());
         }
     }
+    // Their places in the response stay without an error until they are described.
+    std::vector<metadata::TopicPtr> wanted;
+    std::size_t partitions = 0;
+    const auto want = [&](const metadata::TopicPtr& topic) {
+        partitions += topic->partitions.size();
+        wanted.push_back(topic);
+        response.topics.emplace_back();
+    };
     for (const TopicId& id : ids) {
+        if (shard.charge(choosing_topics)) co_await runtime::next_slice(shard);
         const metadata::TopicPtr known = first.image->find_topic(id);
         if (known == nullptr) {
             response.topics.push_back(refused(ErrorCode::unknown_topic_id, std::nullopt, id));
         } else if (!may_describe(call, known->name)) {
             response.topics.push_back(refused(ErrorCode::topic_authorization_failed, std::nullopt, id));
         } else {
-            response.topics.push_back(describe(call, first, *known, operations));
+            want(known);
         }
     }
     std::set<std::string> missing;
@@ -220,10 +233,11 @@ Answer<net::Response> metadata(Call& call, MetadataRequest& request) {
     }
     const node::View now = call.shell.node.view(call.shard());  // with what was created meanwhile
     for (const std::string& name : names) {
+        if (shard.charge(choosing_topics)) co_await runtime::next_slice(shard);
         if (!may_describe(call, name)) {
             response.topics.push_back(refused(ErrorCode::topic_authorization_failed, protocol::Text(name)));
         } else if (const metadata::TopicPtr known = now.image->find_topic(std::string_view(name))) {
-            response.topics.push_back(describe(call, now, *known, operations));
+            want(known);
         } else {
             // It may have been there, and was deleted while others were made.
             const auto answer = answers.try_emplace(name, ErrorCode::unknown_topic_or_partition).first;
@@ -232,6 +246,19 @@ Answer<net::Response> metadata(Call& call, MetadataRequest& request) {
                 response.topics.back().topic_authorized_operations =
                     authorized_operations(call, ResourceType::topic, name);
         }
+    }
+    const auto is_wanted = [](const Topic& topic) { return topic.error_code == ErrorCode::none; };
+    if (partitions > max_partitions_described_alone && !doubts_its_view(call.shell)) {
+        response.brokers.clear();
+        std::erase_if(response.topics, is_wanted);
+        co_return co_await respond_from_listing(call, &wanted, operations, std::move(response));
+    }
+    auto next = wanted.begin();
+    for (Topic& topic : response.topics) {
+        if (!is_wanted(topic)) continue;
+        co_await describe_topic(call.shell, now, **next++, topic);
+        if (operations)
+            topic.topic_authorized_operations = authorized_operations(call, ResourceType::topic, *topic.name);
     }
     const bool is_sent_elsewhere = send_elsewhere(call, response);
     if (is_sent_elsewhere && call.version() < first_version_with_epochs) withhold_leaders(response);

@@ -26,6 +26,8 @@ Answer<protocol::ListGroupsResponse> list_groups(Call& call, protocol::ListGroup
         for (auto& group : *listed)
             if (may_see_all || call.allows_quietly(Operation::describe, ResourceType::group, group.group_id))
                 response.groups.push_back(std::move(group));
+        if (call.shard().charge({"ListGroups", std::chrono::microseconds(2)}, listed->size()))
+            co_await runtime::next_slice(call.shard());
     }
     co_return response;
 }

@@ -1,5 +1,6 @@
 // DescribeProducers, version 0: the producers that partitions remember, with their open transactions
-// (kafka-transactions.sh). Any replica answers, as in Apache Kafka.
+// (kafka-transactions.sh). Any replica answers, as in Apache Kafka. With Moldau's own field OnlyInTransaction, the
+// producers without an open transaction are left out.
 
 #include <vector>
 
@@ -16,17 +17,15 @@ using protocol::ErrorCode;
 using PartitionAnswer = protocol::DescribeProducersResponse::PartitionResponse;
 using ProducerState = protocol::DescribeProducersResponse::ProducerState;
 
-std::vector<ProducerState> describe(const storage::ProducerState& state) {
-    std::vector<ProducerState> described;
-    described.reserve(state.producers().size());
-    for (const auto& [id, entry] : state.producers())
-        described.push_back({.producer_id = id,
-                             .producer_epoch = entry.epoch.value(),
-                             .last_sequence = entry.last_sequence(),
-                             .last_timestamp = entry.last_timestamp,
-                             .coordinator_epoch = entry.coordinator_epoch,
-                             .current_txn_start_offset = entry.current_txn_first_offset});
-    return described;
+constexpr runtime::Chore describing_producers{"DescribeProducers", std::chrono::microseconds(1)};
+
+ProducerState describe_producer(ProducerId id, const storage::ProducerEntry& entry) {
+    return {.producer_id = id,
+            .producer_epoch = entry.epoch.value(),
+            .last_sequence = entry.last_sequence(),
+            .last_timestamp = entry.last_timestamp,
+            .coordinator_epoch = entry.coordinator_epoch,
+            .current_txn_start_offset = entry.current_txn_first_offset};
 }
 
 }  // namespace
@@ -52,10 +51,18 @@ Answer<protocol::DescribeProducersResponse> describe_producers(Call& call,
             told.error_code = error;
             if (error == ErrorCode::unknown_topic_or_partition)
                 told.error_message = protocol::error_text("This broker does not host the partition.");
-            if (partition)
-                told.active_producers = co_await on_partition(
-                    call, std::move(partition),
-                    [](replication::Partition& there) { return describe(there.log().producers()); });
+            if (call.shard().charge(describing_producers)) co_await runtime::next_slice(call.shard());
+            if (!partition) continue;
+            const storage::Producers producers =
+                co_await on_partition(call, std::move(partition), [&request](replication::Partition& there) {
+                    const storage::ProducerState& state = there.log().producers();
+                    return request.only_in_transaction ? state.producers_in_transaction() : state.producers();
+                });
+            told.active_producers.reserve(producers.size());
+            for (const auto& [id, entry] : producers) {
+                if (call.shard().charge(describing_producers)) co_await runtime::next_slice(call.shard());
+                told.active_producers.push_back(describe_producer(id, entry));
+            }
         }
     }
     co_return response;
