@@ -38,6 +38,8 @@ void Network::end_life(const std::string& host, Incarnation incarnation, bool re
     for (const auto& [id, listener] : listeners_)
         if (listener->shard_.incarnation() == incarnation)
             if (auto handler = listener->abandon()) accepts.push_back(std::move(*handler));
+    // The kernel frees the ports, even if a coroutine that waited for a signal still holds their listener.
+    std::erase_if(listeners_, [&](const auto& each) { return each.second->shard_.incarnation() == incarnation; });
     std::vector<ConnectionPtr> ended;
     for (const auto& [id, connection] : connections_)
         if (connection->sides[0].incarnation == incarnation || connection->sides[1].incarnation == incarnation)
