@@ -34,7 +34,7 @@ gtest_discover_tests(sim_workload_test DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT 1
 
 add_library(moldau_sim_scenarios STATIC
   cluster.cpp cluster_faults.cpp cluster_features.cpp deployment.cpp faults.cpp incidents.cpp metadata_history.cpp
-  queue_setup.cpp single_broker.cpp stand_in/log.cpp stand_in/stand_in.cpp tiered/store.cpp tiered/tiers.cpp)
+  queue_setup.cpp single_broker.cpp stand_in/log.cpp stand_in/stand_in.cpp tiered/store.cpp tiered/tiers.cpp zones.cpp)
 target_link_libraries(moldau_sim_scenarios PUBLIC moldau_sim_workload moldau::client moldau::metadata moldau::objects
   moldau::message_types moldau::storage moldau::tiering)
 moldau_precompiled(moldau_sim_scenarios ASIO)
@@ -106,6 +106,7 @@ else()
     run_brokers(cluster_of_3_seeds_${seeds} --brokers 3 --seeds ${seeds})
   endforeach()
   run_brokers(cluster_of_5 --brokers 5 --seeds 1..10)
+  run_brokers(zones --zones --seeds 1..4)
   run_brokers(tiered --brokers 3 --tiered --seeds 1..8)
   run_brokers(replaced_leader_misses_expired_copy --brokers 3 --tiered --seed 100735 --without foreign-releases)
   run_brokers(log_start_falls_behind_the_epochs --brokers 3 --tiered --seed 400059)
@@ -142,7 +143,8 @@ else()
   foreach(features IN ITEMS separate-controllers,dynamic-voters,internal-listener,stop lost-volume lost-volume,full-stop
           lost-volume,full-stop,dynamic-voters restored-volume,full-stop undeclared-copy deleted-quorum-state,kill
           exchanged-addresses distance metadata-backlog connection-limit session-limit fetch-sizes blocked-fetches
-          second-disk second-disk,failing-disk share-group,foreign-releases cut-off hung-disk late-requests,isolate)
+          second-disk second-disk,failing-disk share-group,foreign-releases cut-off hung-disk late-requests,isolate
+          heavy-work,kill overtaking-producers,kill)
     string(MAKE_C_IDENTIFIER "${features}" name)
     run_brokers(cluster_with_${name} --brokers 3 --seed 2 --without all --with ${features})
   endforeach()

@@ -234,9 +234,11 @@ class ClusterRun {
         }
         std::uint32_t id = 1;
         for (std::uint64_t i = 0, count = random_.between(2, 5); i < count; ++i) {
+            const bool is_like_librdkafka = librdkafka_random_.coin();
             const ProducerPlan plan{.id = id++,
                                     .partitions = {partitions_[random_.below(partitions_.size())].first},
-                                    .is_like_librdkafka = librdkafka_random_.coin(),
+                                    .is_like_librdkafka = is_like_librdkafka,
+                                    .overtakes = !is_like_librdkafka && features_.has(Feature::overtaking_producers),
                                     .in_flight = static_cast<unsigned>(random_.between(1, 5)),
                                     .batches = random_.between(50, 300),
                                     .longest_pause = milliseconds(random_.coin() ? 50 : 500)};

@@ -52,6 +52,8 @@ constexpr FeatureRow feature_rows[] = {
     {Feature::cut_off, "cut-off", 350},
     {Feature::hung_disk, "hung-disk", 250},
     {Feature::late_requests, "late-requests", 300},
+    {Feature::heavy_work, "heavy-work", 300},
+    {Feature::overtaking_producers, "overtaking-producers", 500},
 };
 
 std::string_view feature_name(Feature feature) {

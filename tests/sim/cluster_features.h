@@ -52,6 +52,8 @@ enum class Feature : std::uint8_t {
     cut_off,
     hung_disk,
     late_requests,
+    heavy_work,
+    overtaking_producers,
 };
 
 /// Turns features on or off, whatever the seed draws.

@@ -83,6 +83,8 @@ Deployment::Deployment(Simulation& simulation, Network& network, SimRandom& rand
     draw_timing(random);
     draw_limits();
     draw_distances();
+    if (plan_.features.has(Feature::heavy_work))
+        simulation.set_work_weight(static_cast<std::int64_t>(simulation.split("weight").between(50, 1'000)));
 }
 
 void Deployment::add_machine(const std::string& host, SimRandom& random) {
@@ -166,6 +168,7 @@ void Deployment::start(SimNode& node) {
         if (is_controller(*voter)) voters.emplace(id_of(*voter), runtime::Endpoint{voter->host(), controller_port});
     metadata::Properties settings = settings_;
     settings["node.id"] = fmt::format("{}", id_of(node));
+    if (plan_.racks > 0) settings["broker.rack"] = fmt::format("rack{}", rack_of(node));
     if (is_broker(node) != is_controller(node)) settings["process.roles"] = is_broker(node) ? "broker" : "controller";
     if (plan_.features.has(Feature::deleted_quorum_state) && random_.chance(800)) delete_quorum_state(node.disk());
     node.start([&](const runtime::World& world) {

@@ -28,6 +28,7 @@ class Deployment {
         /// Called between two events, after a process has ended by itself.
         std::function<void(SimNode&, Incarnation, Exit)> exited;
         std::string site = {};  ///< begins the names of its hosts, if there are several clusters
+        unsigned racks = 0;     ///< over which the brokers, and then the separate controllers, are spread in turn
     };
 
     /// Draws machines and settings from `random`. Starts nothing.
@@ -39,6 +40,8 @@ class Deployment {
     std::vector<runtime::Endpoint> client_endpoints() const;
     std::uint16_t replication_port() const;
     NodeId id_of(const SimNode& node) const;
+    /// Requires: there are racks.
+    std::size_t rack_of(const SimNode& node) const { return index_of(node) % plan_.racks; }
     bool is_broker(const SimNode& node) const { return index_of(node) < plan_.brokers; }
     bool is_controller(const SimNode& node) const { return nodes_.size() == plan_.brokers || !is_broker(node); }
 

@@ -33,6 +33,7 @@ struct Options {
     bool drills = false;
     bool has_operator = false;
     bool tables = false;
+    bool zones = false;
     bool tiered = false;
     bool balanced = false;
     bool keep_going = false;
@@ -101,6 +102,7 @@ std::string arguments_of(const Options& options, std::uint64_t seed) {
     if (options.drills) arguments += " --drills";
     if (options.has_operator) arguments += " --operator";
     if (options.tables) arguments += " --tables";
+    if (options.zones) arguments += " --zones";
     if (options.tiered) arguments += " --tiered";
     if (options.balanced) arguments += " --balanced";
     if (!options.without.empty()) arguments += fmt::format(" --without {}", fmt::join(options.without, ","));
@@ -138,6 +140,7 @@ int run(const Options& options) {
                           : options.has_operator
                               ? sim::operator_scenario(program_of(options), sim::OperatorPlay::backups)
                           : options.tables ? sim::operator_scenario(program_of(options), sim::OperatorPlay::tables)
+                          : options.zones  ? sim::zones_scenario(program_of(options))
                           : options.brokers == 1 ? sim::single_broker_scenario(program_of(options))
                                                  : sim::cluster_scenario(program_of(options), options.brokers);
     const auto [first, last] = range_of(options);
@@ -171,6 +174,7 @@ int main(int argc, char** argv) {
     app.add_flag("--drills", options.drills, "Two mirrored clusters under an operator who makes mistakes");
     app.add_flag("--operator", options.has_operator, "An operator changes, deletes and restores topics with backups");
     app.add_flag("--tables", options.tables, "Topics with a short retention have tables, among faults");
+    app.add_flag("--zones", options.zones, "Twelve heavily loaded brokers in three racks lose one rack");
     app.add_flag("--tiered", options.tiered, "The topics of a cluster are tiered")->needs("--brokers");
     app.add_flag("--balanced", options.balanced, "A cluster balances itself")->needs("--brokers");
     app.add_option("--with", options.with, "Features and faults that every run of a cluster has")

@@ -125,6 +125,9 @@ std::unique_ptr<Scenario> single_broker_scenario(BrokerProgram program);
 /// `brokers` of them in one cluster, with the features and faults of cluster_features.h.
 std::unique_ptr<Scenario> cluster_scenario(BrokerProgram program, unsigned brokers);
 
+/// Twelve brokers and three controllers in three racks, one of which is lost. Work costs as much as in a large cluster.
+std::unique_ptr<Scenario> zones_scenario(BrokerProgram program);
+
 enum class MirrorPlay : std::uint8_t {
     load,    ///< clients go on during the commands
     drills,  ///< the operator makes mistakes, and checks both clusters after each command

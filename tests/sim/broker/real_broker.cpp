@@ -99,6 +99,8 @@ class RealBroker final : public BrokerProcess, broker::Host {
         options.id = start.id;
         options.metadata_dir = data_directory;
         if (start.has_second_directory) options.log_dirs = {options.metadata_dir, std::string(second_directory)};
+        if (const auto rack = start.settings.find("broker.rack"); rack != start.settings.end())
+            options.rack = rack->second;
         options.is_broker = start.is_broker;
         options.is_controller = start.is_controller();
         if (options.is_broker) options.advertised = {{"PLAINTEXT", start.endpoint.host, start.endpoint.port, 0}};

@@ -21,6 +21,8 @@ struct ProducerPlan {
     bool idempotent = true;
     /// As librdkafka: the first batch does not go alone, and any OUT_OF_ORDER_SEQUENCE_NUMBER would repeat records.
     bool is_like_librdkafka = false;
+    /// As Java's client: a new leader gets new batches before those whose requests to the old one were open.
+    bool overtakes = false;
     unsigned in_flight = 1;       ///< batches of a partition, at most 5 for an idempotent one
     std::uint64_t batches = 100;  ///< in all
     unsigned largest_batch_records = 5;

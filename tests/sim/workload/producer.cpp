@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <deque>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -22,6 +23,7 @@ struct Batch {
     std::vector<RecordId> ids;
     bool sent = false;                ///< on the connection of now
     std::optional<ErrorCode> answer;  ///< network_exception: the connection failed
+    std::set<Model::Life> sent_to;
 };
 
 /// What is under way to one partition: its batches leave in order.
@@ -50,6 +52,7 @@ class Producer {
         if (plan_.idempotent) co_await get_producer_id();
         while (made_ < plan_.batches || !is_idle()) {
             const auto rpc = co_await session_.connect(plan_.partitions.front());
+            if (plan_.overtakes) co_await overtake(rpc);
             fill();
             send_all(rpc);
             while (!any_is_answered()) co_await answered_.wait();
@@ -143,12 +146,35 @@ class Producer {
         }
     }
 
+    /// Sends new batches to a leader that has seen none of those in the window, and waits for the answers.
+    Task<> overtake(const std::shared_ptr<Rpc>& rpc) {
+        Lane& lane = lanes_.front();
+        const auto went_elsewhere = [&rpc](const auto& batch) {
+            return !batch->sent_to.empty() && !batch->sent_to.contains(rpc->peer_life());
+        };
+        if (!lane.acknowledged_any || lane.window.empty() || lane.window.size() > plan_.in_flight ||
+            !std::ranges::all_of(lane.window, went_elsewhere))
+            co_return;
+        Request ahead;
+        while (made_ < plan_.batches && ahead.size() < plan_.in_flight) {
+            const auto batch = ahead.emplace_back(lane.window.emplace_back(make_batch(0)));
+            batch->sent = true;
+            runtime::spawn(session_.shard(), send(*this, rpc, {batch}));
+        }
+        for (const auto& batch : ahead) {
+            while (!batch->answer) co_await answered_.wait();
+            batch->sent = batch->answer == ErrorCode::none;
+            if (!batch->sent) batch->answer.reset();
+            if (batch->sent) session_.workload().simulation.count("produce overtakes open requests");
+        }
+    }
+
     void send_all(const std::shared_ptr<Rpc>& rpc) {
         for (;;) {
             Request together;
             for (const Lane& lane : lanes_) {
                 const auto next = std::ranges::find(lane.window, false, &Batch::sent);
-                if (next == lane.window.end()) continue;
+                if (next == lane.window.end() || next - lane.window.begin() >= plan_.in_flight) continue;
                 if (!together.empty() && session_.random().chance(300)) continue;  // with a later request
                 (*next)->sent = true;
                 (*next)->answer.reset();
@@ -182,6 +208,7 @@ class Producer {
     }
 
     static Task<> send(Producer& self, std::shared_ptr<Rpc> rpc, Request batches) {
+        for (const auto& batch : batches) batch->sent_to.insert(rpc->peer_life());
         const auto answer = co_await self.session_.ask(rpc, self.request_for(batches));
         for (const auto& batch : batches) {
             batch->answer = answer ? self.settle(answer->message, *batch, rpc->peer_life())
@@ -252,7 +279,10 @@ class Producer {
         for (const auto& batch : lane.window)
             while (batch->sent && !batch->answer) co_await answered_.wait();
         session_.forget();
-        for (const auto& batch : lane.window) batch->sent = batch->answer == ErrorCode::none;
+        for (const auto& batch : lane.window) {
+            batch->sent = batch->answer == ErrorCode::none;
+            if (!batch->sent && plan_.overtakes) batch->answer.reset();
+        }
         if (!plan_.idempotent && session_.random().coin()) lane.window.pop_front();
         session_.workload().simulation.count("produce again");
         co_await session_.pause(milliseconds(1), milliseconds(100));

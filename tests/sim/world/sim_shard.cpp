@@ -33,6 +33,7 @@ SimShard::SimShard(Simulation& simulation, Incarnation incarnation, unsigned ind
       clock_(clock),
       random_(simulation.split(fmt::format("{}/life{}/shard{}", name, incarnation, index))),
       delays_(simulation.split(fmt::format("{}/life{}/shard{}/delays", name, incarnation, index))) {
+    set_weight(simulation.work_weight());
     timers_.on_earlier([this](TimePoint deadline) { wake_at(deadline); });
 }
 

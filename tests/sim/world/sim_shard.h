@@ -68,6 +68,13 @@ class SimShard final : public runtime::Shard {
     TimePoint stalled_until() const { return stalled_until_; }
     void stall(Duration busy) { stalled_until_ = std::max(stalled_until_, simulation_.now()) + busy; }
 
+    /// Keeps the shard busy for the time that the event has charged, and returns that turn.
+    runtime::Turn end_turn() {
+        const runtime::Turn turn = finish_turn();
+        if (turn.cost > Duration()) stall(turn.cost);
+        return turn;
+    }
+
     /// Drops whatever is posted from now on.
     void end() { ended_ = true; }
 

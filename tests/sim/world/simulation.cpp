@@ -1,5 +1,6 @@
 #include "simulation.h"
 
+#include <algorithm>
 #include <vector>
 
 #include <fmt/format.h>
@@ -63,6 +64,8 @@ bool Simulation::step() {
         // What the callback still holds may be of the shard's: destroy it as part of the event.
         event.callback = nullptr;
         current_shard_ = nullptr;
+        if (shard != nullptr)
+            longest_turn_ = std::ranges::max(longest_turn_, shard->end_turn(), {}, &runtime::Turn::cost);
         run_urgent();
         if (check_) check_();
         if (events_run_ % events_between_checks == 0) run_regular_checks();

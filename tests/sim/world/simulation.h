@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include <moldau/runtime/shard.h>
 #include <moldau/runtime/time.h>
 
 #include "sim_random.h"
@@ -90,6 +91,12 @@ class Simulation {
     /// The shard whose event is running; null outside of shards.
     SimShard* current_shard() const { return current_shard_; }
 
+    /// Lets each item of a chore cost as much as so many, on the shards that start from now on.
+    void set_work_weight(std::int64_t weight) { work_weight_ = weight; }
+    std::int64_t work_weight() const { return work_weight_; }
+    /// The turn for which a shard was charged most.
+    const runtime::Turn& longest_turn() const { return longest_turn_; }
+
     Incarnation new_incarnation() { return ++last_incarnation_; }
     std::uint32_t new_shard_id() { return ++last_shard_id_; }
 
@@ -113,6 +120,8 @@ class Simulation {
     Incarnation last_incarnation_ = no_incarnation;
     std::uint32_t last_shard_id_ = 0;
     SimShard* current_shard_ = nullptr;
+    std::int64_t work_weight_ = 1;
+    runtime::Turn longest_turn_;
     std::map<EventId, Event> events_;
     std::vector<Callback> urgent_;
     std::function<void()> check_;
