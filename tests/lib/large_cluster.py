@@ -15,15 +15,13 @@ import processes
 import stand_ins
 import wire
 from cluster import LOOPBACK, Cluster, KafkaProgram, MoldauProgram
-from cluster_state import NO_TAGS, Answer
+from cluster_state import NO_TAGS
 from metadata_tail import MetadataTail, PartitionState
 from stand_ins import ControllerLink, StandIn
 
 CREATE_TOPICS, ELECT_LEADERS, ALTER_PARTITION = 19, 43, 56
 RACKS, PARTITIONS_OF_TOPIC, TOPICS_OF_REQUEST, CHANGES_OF_REQUEST = 3, 100, 50, 2000
 SESSION_S, LIMIT_S = 9, 240
-# The tail needs the whole log.
-SETTINGS = {"metadata.max.retention.bytes": 1 << 40}
 
 
 def numbers(values: Sequence[int]) -> bytes:
@@ -36,11 +34,13 @@ class LargeCluster:
         self.witness = cluster.brokers[0]
         self.tail = MetadataTail(self.witness.data / f"{cluster_state.METADATA_TOPIC}-0")
         self.link = ControllerLink(cluster, LIMIT_S)
+        self._names: dict[bytes, str] = {}
         self._racks = [brokers[rack::RACKS] for rack in range(RACKS)]
 
     def wait(self, reached: Callable[[], object], what: str, poll_s: float = 0.02) -> None:
         def is_reached() -> object:
             self.cluster.check()
+            self.tail.hold_segments()
             return reached()
 
         processes.wait_until(is_reached, what, LIMIT_S, poll_s)
@@ -89,6 +89,7 @@ class LargeCluster:
             topic, error = struct.unpack_from(">16sh", response, at)
             if error:
                 raise wire.Refused("CreateTopics", error)
+            self._names[topic] = name
             self.tail.partitions |= {(topic, index): PartitionState(ids, ids, ids[0]) for index, ids in enumerate(placed)}
 
     def silence_rack(self) -> list[StandIn]:
@@ -116,7 +117,7 @@ class LargeCluster:
             broker.start()
         ids = {broker.id for broker in returning}
         self.wait(lambda: ids <= (self.unfenced() or set()), "the return of the brokers")
-        self.wait(self._expand_in_sync_replicas, "all replicas in sync", poll_s=0.2)
+        self.wait(self._expand_in_sync_replicas, "all replicas in sync", poll_s=1)
 
     def _expand_in_sync_replicas(self) -> bool:
         """Returns True if nothing was left to do."""
@@ -131,7 +132,7 @@ class LargeCluster:
                 self._propose_all_in_sync(leader, keys[first : first + CHANGES_OF_REQUEST])
         return not by_leader
 
-    def _propose_all_in_sync(self, leader: StandIn, keys: list[tuple[bytes, int]]) -> Answer | None:
+    def _propose_all_in_sync(self, leader: StandIn, keys: list[tuple[bytes, int]]) -> None:
         topics = []
         for topic, group in itertools.groupby(keys, lambda key: key[0]):
             changes = []
@@ -141,19 +142,22 @@ class LargeCluster:
                 changes.append(head + numbers(state.replicas) + struct.pack(">bi", 0, state.epoch) + NO_TAGS)
             topics.append(topic + wire.compact_array(changes) + NO_TAGS)
         body = struct.pack(">iq", leader.id, leader.epoch) + wire.compact_array(topics)
-        return self.link.ask(ALTER_PARTITION, 2, body)
+        self.link.ask(ALTER_PARTITION, 2, body)
+        self.tail.hold_segments()
 
     def elect_preferred_leaders(self) -> None:
         def are_elected() -> bool:
             self.tail.advance()
-            if all(state.leader == state.replicas[0] for state in self.tail.partitions.values()):
-                return True
-            # Apache Kafka elects at most 1,000 in a request.
-            for _ in range(20):
-                self.link.ask(ELECT_LEADERS, 2, struct.pack(">bbi", 0, 0, LIMIT_S * 1000))
-            return False
+            keys = [key for key, state in self.tail.partitions.items() if state.leader != state.replicas[0]]
+            for first in range(0, len(keys), CHANGES_OF_REQUEST):
+                topics = [
+                    wire.compact_text(self._names[topic]) + numbers([key[1] for key in group]) + NO_TAGS
+                    for topic, group in itertools.groupby(keys[first : first + CHANGES_OF_REQUEST], lambda key: key[0])
+                ]
+                self.link.ask(ELECT_LEADERS, 2, b"\0" + wire.compact_array(topics) + struct.pack(">i", LIMIT_S * 1000))
+            return not keys
 
-        self.wait(are_elected, "the preferred leaders")
+        self.wait(are_elected, "the preferred leaders", poll_s=1)
 
     def count_led_by(self, brokers: list[StandIn]) -> int:
         self.tail.advance()
@@ -179,7 +183,7 @@ def large_cluster(
     settings: dict[int, dict[str, object]] | None = None,
 ) -> Iterator[LargeCluster]:
     """`programs`: of the three controllers and the witness. `settings`: by node id. Moldau's nodes get `metrics_address`."""
-    cluster = Cluster(["controller"] * 3 + ["broker"], overrides=SETTINGS)
+    cluster = Cluster(["controller"] * 3 + ["broker"])
     ports = processes.free_ports(len(cluster.nodes))
     for node, program in zip(cluster.nodes, programs, strict=False):
         node.program = program
@@ -189,5 +193,5 @@ def large_cluster(
             node.metrics_address = node.own_settings["moldau.http.listener"] = f"{LOOPBACK}:{ports.pop()}"
     with cluster, stand_ins.running(cluster, brokers, RACKS) as running:
         large = LargeCluster(cluster, running)
-        with contextlib.closing(large.link):
+        with contextlib.closing(large.link), contextlib.closing(large.tail):
             yield large

@@ -1,8 +1,10 @@
 """Follows a metadata log on disk, for the changes of partitions and the fencing of brokers."""
 
+import os
 import pathlib
 import struct
 from dataclasses import dataclass
+from typing import BinaryIO
 
 import wire
 
@@ -28,14 +30,22 @@ class MetadataTail:
         self.fenced: list[int] = []  # once for each fencing
         self.largest_batch = 0  # in records
         self._directory = directory
-        self._positions: dict[pathlib.Path, int] = {}
+        self._segments: dict[pathlib.Path, BinaryIO] = {}
+
+    def hold_segments(self) -> None:
+        """Call it often: a broker deletes its segments after a snapshot."""
+        for segment in sorted(set(self._directory.glob("*.log")) - set(self._segments)):
+            self._segments[segment] = segment.open("rb")
+
+    def close(self) -> None:
+        for file in self._segments.values():
+            file.close()
 
     def advance(self) -> None:
-        for segment in sorted(self._directory.glob("*.log")):
-            with segment.open("rb") as file:
-                file.seek(self._positions.get(segment, 0))
-                data = file.read()
-            self._positions[segment] = self._positions.get(segment, 0) + self._take_batches(data)
+        self.hold_segments()
+        for file in self._segments.values():
+            data = file.read()
+            file.seek(self._take_batches(data) - len(data), os.SEEK_CUR)
 
     def _take_batches(self, data: bytes) -> int:
         position = 0
