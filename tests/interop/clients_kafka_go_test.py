@@ -3,6 +3,7 @@
 
 import subprocess
 import time
+import unittest
 
 import interop
 
@@ -21,7 +22,7 @@ class KafkaGo(interop.BrokerTest):
         try:
             cls.command = client_packages.command("kafka-go")
         except apache_kafka.Unavailable as reason:
-            raise interop.unittest.SkipTest(str(reason)) from None
+            raise unittest.SkipTest(str(reason)) from None
         super().setUpClass()
 
     def ask(self, subcommand, *arguments):
