@@ -34,21 +34,6 @@ const ProducerBatch* find_duplicate(const ProducerEntry& entry, const BatchView&
     return batch.producer_epoch() == entry.epoch ? find_in(entry.batches(), batch) : nullptr;
 }
 
-/// Sequences wrap around at 2^31, so the farther half of the later ones counts as earlier.
-bool precedes(std::int32_t sequence, std::int32_t other) {
-    const std::uint32_t distance =
-        (static_cast<std::uint32_t>(other) - static_cast<std::uint32_t>(sequence)) & 0x7fffffffU;
-    return distance > 0 && distance < 0x40000000U;
-}
-
-template <class Map, class Predicate>
-void erase_where(Map& map, Predicate is_erased) {
-    std::vector<ProducerId> ids;
-    for (const auto& [id, value] : map)
-        if (is_erased(id, value)) ids.push_back(id);
-    for (const ProducerId id : ids) map.erase(id);
-}
-
 template <class Map, class Change>
 void change_all(Map& map, Change change) {
     std::vector<ProducerId> ids;
@@ -160,16 +145,14 @@ ProducerCheck ProducerState::check(const BatchView& batch, ProducerOrigin origin
 std::optional<ProducerCheck> ProducerState::find_earlier(const ProducerEntry& entry, const BatchView& batch) const {
     const Earlier* earlier = earlier_.find(batch.producer_id());
     if (earlier == nullptr || entry.count == 0 || entry.epoch != batch.producer_epoch()) return std::nullopt;
-    if (const ProducerBatch* original = find_in(earlier->batches, batch)) {
-        // No batch of an ended transaction is retried, but librdkafka gives its sequences to new records.
-        const bool is_open = entry.in_transaction() && original->last_offset >= entry.current_txn_first_offset;
-        if (batch.is_transactional() && !is_open) return std::nullopt;
-        return ProducerCheck{ProducerVerdict::duplicate, *original};
-    }
-    if (batch.is_transactional() || earlier->compacted_before == no_sequence ||
-        !precedes(batch.last_sequence(), earlier->compacted_before))
+    const ProducerBatch* original = find_in(earlier->batches, batch);
+    if (original == nullptr) return std::nullopt;
+    // No batch of an ended transaction is retried, but librdkafka gives its sequences to new records.
+    const bool is_open = entry.in_transaction() && original->last_offset >= entry.current_txn_first_offset;
+    if (batch.is_transactional() && !is_open) return std::nullopt;
+    if (batch.timestamp_type() == protocol::TimestampType::create_time && batch.max_timestamp() != original->timestamp)
         return std::nullopt;
-    return ProducerCheck{ProducerVerdict::duplicate, entry.batches().back(), true};
+    return ProducerCheck{ProducerVerdict::duplicate, *original, true};
 }
 
 void ProducerState::change_entry(ProducerId id, auto change) {
@@ -192,15 +175,6 @@ void ProducerState::track_earlier(const ProducerEntry& entry, const BatchView& b
     if (!continues) earlier_.erase(id);
     if (continues && entry.count == ProducerEntry::retained_batches && entry.batch.front().last_offset < leader_start_)
         keep_earlier(id, entry.batch.front(), used_at);
-    // Without a recent gap in the offsets, a gap in the sequences belongs to a producer whose state had expired.
-    if (!gap_seen_at_ || *gap_seen_at_ < used_at - earlier_lifetime_ms || batch.base_sequence() == no_sequence ||
-        follows(continues ? entry.last_sequence() : no_sequence, batch.base_sequence()))
-        return;
-    if (!earlier_.contains(id)) earlier_.set(id, {});
-    earlier_.update(id, [&](Earlier& earlier) {
-        earlier.compacted_before = batch.base_sequence();
-        earlier.changed_at = used_at;
-    });
 }
 
 std::optional<CompletedTransaction> ProducerState::apply(const BatchView& batch, Timestamp used_at,
@@ -232,7 +206,6 @@ void ProducerState::make_foreign() {
 }
 
 std::optional<CompletedTransaction> ProducerState::apply_own(const BatchView& batch, Timestamp used_at) {
-    if (batch.base_offset() > end_offset_) gap_seen_at_ = used_at;
     if (std::exchange(leader_epoch_, batch.partition_leader_epoch()) != batch.partition_leader_epoch())
         leader_start_ = batch.base_offset();
     end_offset_ = std::max(end_offset_, batch.next_offset());
@@ -281,10 +254,10 @@ Producers ProducerState::producers_in_transaction() const {
 }
 
 void ProducerState::remove_expired(Timestamp now, std::int64_t expiration_ms) {
-    erase_where(producers_, [&](ProducerId, const ProducerEntry& entry) {
+    producers_.erase_if([&](ProducerId, const ProducerEntry& entry) {
         return !entry.in_transaction() && now - entry.last_used >= expiration_ms;
     });
-    erase_where(earlier_, [&](ProducerId id, const Earlier& earlier) {
+    earlier_.erase_if([&](ProducerId id, const Earlier& earlier) {
         return now - earlier.changed_at >= earlier_lifetime_ms || !producers_.contains(id);
     });
     std::erase_if(set_aside_, [&](const auto& item) { return now - item.second.last_used >= expiration_ms; });
@@ -310,7 +283,6 @@ void ProducerState::on_recovered(Timestamp now, std::int64_t expiration_ms) {
     change_all(producers_,
                [&](ProducerEntry& entry) { entry.last_used = std::clamp(entry.last_timestamp, earliest, now); });
     change_all(earlier_, [now](Earlier& earlier) { earlier.changed_at = now; });
-    gap_seen_at_.reset();
 }
 
 std::optional<Offset> ProducerState::first_unstable_offset() const {

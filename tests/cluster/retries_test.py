@@ -11,11 +11,11 @@ import moldau_broker
 import processes
 import wire
 
-PRODUCER = 7
+PRODUCER, OUT_OF_ORDER_SEQUENCE_NUMBER = 7, 45
 
 
-def keyed_batch(sequence):
-    batch = bytearray(wire.record_batch([b"value"], keys=[b"key"]))
+def keyed_batch(sequence, value=b"value"):
+    batch = bytearray(wire.record_batch([value], keys=[b"key"]))
     struct.pack_into(">qhi", batch, 43, PRODUCER, 0, sequence)
     struct.pack_into(">I", batch, 17, wire.crc32c(batch[21:]))
     return bytes(batch)
@@ -56,6 +56,11 @@ class RetriesTest(unittest.TestCase):
             new = cluster.wait_for_leader(rig.TOPIC)
             self.assertEqual(send(new, [0, *range(5, 10)]), [0, 5, 6, 7, 8, 9])
             self.assertEqual(send(new, [1, 2, 3, 4, 10]), [1, 2, 3, 4, 10])
+            # franz-go begins at 0 again after it has purged a topic.
+            for sequence in (1, 9):
+                with wire.Connection(new.port) as connection, self.assertRaises(wire.Refused) as refusal:
+                    connection.produce(rig.TOPIC, keyed_batch(sequence, b"other"))
+                self.assertEqual(refusal.exception.code, OUT_OF_ORDER_SEQUENCE_NUMBER)
 
     def test_compaction_leaves_one_empty_batch_and_forgets_no_retry(self):
         """kafka-go 0.4.51 panics at two empty batches in a row."""

@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <iterator>
 #include <memory>
+#include <span>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -161,6 +162,29 @@ class PersistentMap {
     void erase(const K& key) {
         if (contains(key)) root_ = erased(root_, key);
     }
+    /// Erases the items for which `is_erased(key, value)` holds, in linear time.
+    template <class Predicate>
+    void erase_if(Predicate is_erased) {
+        std::vector<const ItemPtr*> kept;
+        std::vector<Key> few;
+        const std::size_t most = size() / 32;  // for which erasing is quicker than a new tree
+        const auto visit = [&](const auto& self, const NodePtr& node) -> void {
+            if (node == nullptr) return;
+            self(self, node->left);
+            if (!is_erased(std::as_const(node->item->first), std::as_const(node->item->second))) {
+                kept.push_back(&node->item);
+            } else if (few.size() <= most) {
+                few.push_back(node->item->first);
+            }
+            self(self, node->right);
+        };
+        visit(visit, root_);
+        if (few.size() > most) {
+            root_ = tree_of(kept);
+        } else {
+            for (const Key& key : few) erase(key);
+        }
+    }
     void clear() { root_ = nullptr; }
 
     friend bool operator==(const PersistentMap& a, const PersistentMap& b) {
@@ -188,6 +212,12 @@ class PersistentMap {
         NodePtr node = std::make_shared<Node>(Node{std::move(item), std::move(left), std::move(right), marks});
         refresh(*node);
         return node;
+    }
+
+    static NodePtr tree_of(std::span<const ItemPtr* const> sorted) {
+        if (sorted.empty()) return nullptr;
+        const std::size_t middle = sorted.size() / 2;
+        return make(*sorted[middle], tree_of(sorted.first(middle)), tree_of(sorted.subspan(middle + 1)));
     }
 
     /// Requires: all nodes above `shared` belong to this map alone.

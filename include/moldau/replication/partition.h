@@ -85,7 +85,6 @@ struct AppendOutcome {
     Timestamp log_append_time = no_timestamp;  ///< −1 unless the topic's timestamps are LogAppendTime
     Offset log_start = no_offset;
     Offset end = no_offset;  ///< of the batch: what when_acknowledged() waits for
-    bool is_compacted = false;  ///< the batch repeats one that compaction has removed, so its offset is unknown
 };
 
 struct AppendRequest {

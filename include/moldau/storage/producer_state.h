@@ -69,7 +69,8 @@ enum class ProducerVerdict : std::uint8_t {
 struct ProducerCheck {
     ProducerVerdict verdict = ProducerVerdict::ok;
     ProducerBatch original = {};
-    bool is_compacted = false;  ///< compaction has removed the repeated batch, and `original` is a later one
+    /// `original` is not among the last five. It has the same sequences, but the caller must compare the records.
+    bool is_earlier = false;
 };
 
 struct CompletedTransaction {
@@ -150,8 +151,6 @@ class ProducerState {
     /// batches out of the entry before these are retried.
     struct Earlier {
         std::vector<ProducerBatch> batches;  ///< oldest first
-        /// This replica has copied a compacted log, which lacked batches before this sequence.
-        std::int32_t compacted_before = protocol::no_sequence;
         Timestamp changed_at = no_timestamp;
     };
     /// The last five batches of each of three leaders.
@@ -176,7 +175,6 @@ class ProducerState {
     Offset end_offset_{0};
     LeaderEpoch leader_epoch_ = no_leader_epoch;  // of the last batch that was applied
     Offset leader_start_{0};                      // of the first batch that was applied with this epoch
-    std::optional<Timestamp> gap_seen_at_;        // when a batch last followed missing offsets
 };
 
 }  // namespace moldau::storage

@@ -7,7 +7,7 @@ namespace moldau::replication {
 void SequenceGaps::on_election(Offset log_end, runtime::TimePoint now) {
     epoch_start_ = log_end;
     all_until_ = std::max(all_until_, runtime::after(now, after_election));
-    remove_expired(now);
+    std::erase_if(until_, [now](const auto& each) { return each.second <= now; });
 }
 
 void SequenceGaps::make_room(runtime::TimePoint now) {
@@ -31,8 +31,9 @@ bool SequenceGaps::admit(ProducerId producer, Offset last_offset, runtime::TimeP
     return now < all_until_ || (found != until_.end() && now < found->second);
 }
 
+// A producer that was forgotten before its next retry would begin to wait again.
 void SequenceGaps::remove_expired(runtime::TimePoint now) {
-    std::erase_if(until_, [now](const auto& each) { return each.second <= now; });
+    std::erase_if(until_, [now](const auto& each) { return runtime::after(each.second, after_election) <= now; });
 }
 
 }  // namespace moldau::replication

@@ -85,7 +85,6 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
         const Offset end = check.original.last_offset + 1;
         // The original may have come with acks=1, and nobody has waited for the disk yet.
         if (request.acks_all && core_.acknowledged_end() < end) tools_.flusher.flush_now(*log_);
-        if (check.is_compacted) return {.log_start = log_start, .end = end, .is_compacted = true};
         return {.base_offset = check.original.first_offset(),
                 .log_append_time = check.original.timestamp,  // as Kafka answers
                 .log_start = log_start,

@@ -46,16 +46,30 @@ bool reuses_sequences(const ProducerEntry& known, const BatchView& batch) {
     });
 }
 
+/// Returns the first batch that ends at `offset` or later; empty if it cannot be read.
+Bytes read_batch(storage::Log& log, Offset offset) {
+    const auto slice = log.read({.from = offset, .up_to = log.log_end(), .at_least_one = true});
+    if (!slice || !slice->file) return {};
+    Bytes stored(slice->size_bytes);
+    if (!slice->file->read_at(stored, slice->position)) return {};
+    return protocol::parse_batch(stored).status == protocol::BatchStatus::whole ? stored : Bytes();
+}
+
 /// Whether the batch at `offset` has the records of `batch`. True if it was deleted; false if it cannot be read.
 bool is_stored_at(storage::Log& log, Offset offset, const BatchView& batch, protocol::Decompressor& decompressor) {
     if (offset < log.log_start()) return true;
-    const auto slice = log.read({.from = offset, .up_to = log.log_end(), .at_least_one = true});
-    if (!slice || !slice->file) return false;
-    Bytes stored(slice->size_bytes);
-    if (!slice->file->read_at(stored, slice->position)) return false;
-    const protocol::ParsedBatch parsed = protocol::parse_batch(stored);
-    return parsed.status == protocol::BatchStatus::whole &&
-           protocol::have_same_records(parsed.batch, batch, decompressor);
+    const Bytes stored = read_batch(log, offset);
+    return !stored.empty() && protocol::have_same_records(protocol::parse_batch(stored).batch, batch, decompressor);
+}
+
+/// Returns false too if retention or compaction has left nothing to compare with.
+bool differs_from_stored(storage::Log& log, Offset last_offset, const BatchView& batch,
+                         protocol::Decompressor& decompressor) {
+    const Bytes bytes = last_offset < log.log_start() ? Bytes() : read_batch(log, last_offset);
+    if (bytes.empty()) return false;
+    const BatchView stored = protocol::parse_batch(bytes).batch;
+    return stored.last_offset() == last_offset && stored.count() == batch.count() &&
+           !protocol::have_same_records(stored, batch, decompressor);
 }
 
 }  // namespace
@@ -77,7 +91,15 @@ storage::ProducerCheck Partition::check_producer(const BatchView& batch, const A
     if (request.origin != AppendOrigin::client)
         return producers.check(batch, ProducerOrigin::coordinator, request.transaction_version);
     const storage::ProducerCheck check = producers.check(batch, ProducerOrigin::client);
-    if (!batch.is_transactional()) return check;
+    // franz-go gives new records the same sequences after it has purged a topic.
+    if (check.is_earlier && (check.original.last_offset < log_->log_start() ||
+                             !is_stored_at(*log_, check.original.last_offset, batch, tools_.decompressor)))
+        return {ProducerVerdict::out_of_order_sequence};
+    if (!batch.is_transactional()) {
+        const bool is_new = check.verdict == ProducerVerdict::duplicate && !check.is_earlier &&
+                            differs_from_stored(*log_, check.original.last_offset, batch, tools_.decompressor);
+        return is_new ? storage::ProducerCheck{ProducerVerdict::out_of_order_sequence} : check;
+    }
     const ProducerEntry* known = producers.find(batch.producer_id());
     // Taken for a duplicate, new records would be lost. The original may be a dropped batch that arrived late.
     if (check.verdict == ProducerVerdict::duplicate && config_.verifies_transactions &&

@@ -52,6 +52,20 @@ TEST(PersistentMap, lower_bound_begins_at_the_first_key_that_is_not_less) {
     EXPECT_TRUE(map.lower_bound(99) == map.end());
 }
 
+TEST(PersistentMap, erases_few_or_many_by_a_predicate) {
+    for (const int every : {1, 2, 100, 5000}) {
+        PersistentMap<int, int> map;
+        for (int key = 1; key <= 1000; ++key) map.set(key, key);
+        const auto copy = map;
+        std::map<int, int> expected = contents(map);
+        map.erase_if([every](int key, int) { return key % every == 0; });
+        std::erase_if(expected, [every](const auto& item) { return item.first % every == 0; });
+        EXPECT_EQ(contents(map), expected);
+        EXPECT_EQ(map.size(), expected.size());
+        EXPECT_EQ(copy.size(), 1000U);
+    }
+}
+
 struct ParityMarks {
     bool has_odd = false;
     static ParityMarks of(int value) { return {value % 2 != 0}; }

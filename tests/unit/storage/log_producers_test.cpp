@@ -108,7 +108,8 @@ TEST_P(ProducerRestartTest, FiveDuplicatesAreKnownAfterwards) {
         EXPECT_EQ(check.original.first_offset(), Offset(2 * i));
     }
     const auto forgotten = log->producers().check(protocol::BatchView(batches[1]), ProducerOrigin::client);
-    EXPECT_EQ(forgotten.verdict, ProducerVerdict::out_of_order_sequence);
+    // The batches of a snapshot count as those of a former leader.
+    EXPECT_EQ(forgotten.verdict, GetParam() ? ProducerVerdict::out_of_order_sequence : ProducerVerdict::duplicate);
 }
 TEST_P(ProducerRestartTest, RetriesOfOldRecordsAreStillKnown) {
     open();

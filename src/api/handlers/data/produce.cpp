@@ -562,7 +562,7 @@ void ProduceOperation::answer() {
         auto& told = response.responses[part.topic].partition_responses.emplace_back();
         told.index = part.index;
         // Clients take this code for a success without an offset.
-        told.error_code = part.outcome.is_compacted ? ErrorCode::duplicate_sequence_number : part.outcome.error;
+        told.error_code = part.outcome.error;
         told.base_offset = part.outcome.base_offset;
         told.log_append_time_ms = part.outcome.log_append_time.value();
         told.log_start_offset = part.outcome.log_start;
