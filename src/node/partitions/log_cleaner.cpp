@@ -19,6 +19,8 @@ using storage::CleaningJob;
 constexpr runtime::Duration shortage_interval = std::chrono::seconds(1);
 constexpr std::size_t slice_bytes = 4UL << 20;
 constexpr std::size_t least_slice_bytes = 64UL << 10;
+/// After a step of this length the cleaners of other directories no longer wait.
+constexpr runtime::Duration longest_step = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -78,11 +80,16 @@ Task<bool> LogCleaner::clean_dirtiest(CleanerSettings settings) {
     co_return progressed;
 }
 
-// A disk that has failed may never finish the call of its cleaner.
+// A disk that has failed or hangs may never finish the call of its cleaner.
 Task<bool> LogCleaner::await_turn() {
-    const auto may_work = [this](const LogCleaner* each) { return each == this || !each->directory_.is_offline(); };
-    while (!stopping_ && *std::ranges::find_if(line_, may_work) != this)
+    const auto may_work = [this](const LogCleaner* each) {
+        return each == this || (!each->directory_.is_offline() && shard_.now() < each->hangs_after_);
+    };
+    for (;;) {
+        hangs_after_ = runtime::after(shard_.now(), longest_step);
+        if (stopping_ || *std::ranges::find_if(line_, may_work) == this) break;
         co_await changed_.wait(runtime::after(shard_.now(), shortage_interval));
+    }
     co_return !stopping_ && !directory_.is_offline();
 }
 
@@ -175,6 +182,7 @@ Task<Result<bool>> LogCleaner::rewrite(Work& work) {
             static_cast<void>(co_await on_disk([job] { return job->discard(); }));
             co_return false;
         }
+        hangs_after_ = runtime::after(shard_.now(), longest_step);
         const std::uint64_t read_before = job->bytes_read();
         const std::uint64_t written_before = job->bytes_written();
         const auto step = co_await on_disk([job] { return job->run(); });

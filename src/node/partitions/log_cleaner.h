@@ -101,6 +101,7 @@ class LogCleaner {
     storage::LogDirectory& directory_;
     CleanerLine& line_;
     Ports ports_;
+    runtime::TimePoint hangs_after_{};
     std::set<Key> uncleanable_;                            ///< until the next start
     const replication::Partition* worked_on_ = nullptr;    ///< now
     const replication::Partition* wanted_back_ = nullptr;  ///< the same, by release()

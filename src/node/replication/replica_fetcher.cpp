@@ -20,6 +20,8 @@ using runtime::Task;
 
 /// How long a fetch waits for the syncs that the last one has caused. Slower ones are left out.
 constexpr runtime::Duration sync_timeout = 10ms;
+/// For which a directory that has missed that timeout is not awaited.
+constexpr runtime::Duration late_time = 2s;
 /// While partitions are left out, the next fetch must not be far.
 constexpr runtime::Duration wait_beside_syncs = 5ms;
 /// Partitions that come to this fetcher wait for the fetch that is under way.
@@ -144,13 +146,16 @@ Task<void> ReplicaFetcher::wait_for_disk() {
         Partition& partition = *followed_.at(key).partition;
         return partition.flusher().can_journal(partition.log());
     });
-    const auto deadline = runtime::after(shard_.now(), is_journaled ? longest_wait : sync_timeout);
-    const auto is_awaited = [this](const PartitionKey& key) { return !followed_.at(key).directory->is_late; };
+    const auto deadline =
+        runtime::after(shard_.now(), is_journaled && directories_.size() < 2 ? longest_wait : sync_timeout);
+    const auto is_awaited = [this](const PartitionKey& key) {
+        return followed_.at(key).directory->late_until <= shard_.now();
+    };
     while (!closing_ && std::ranges::any_of(unkept_, is_awaited) && co_await changed_.wait(deadline)) {
     }
     if (directories_.size() < 2) co_return;
-    for (Directory& directory : directories_) directory.is_late = false;
-    for (const PartitionKey& key : unkept_) followed_.at(key).directory->is_late = true;
+    for (const PartitionKey& key : unkept_)
+        if (is_awaited(key)) followed_.at(key).directory->late_until = runtime::after(shard_.now(), late_time);
 }
 
 Task<void> ReplicaFetcher::run(runtime::Gate::Hold hold) {

@@ -78,7 +78,7 @@ class ReplicaFetcher {
         const DirectoryPorts* ports;
         std::set<PartitionKey> unsaved_starts = {};  ///< their log starts may be above the durable ones
         bool is_saving_starts = false;
-        bool is_late = false;  ///< the last fetch went without some of its partitions, so the next does not wait for it
+        runtime::TimePoint late_until{};  ///< its syncs have held up other directories, so no fetch waits for them
     };
     struct Followed {
         std::shared_ptr<replication::Partition> partition;
