@@ -64,7 +64,7 @@ runtime::Task<void> describe_topic(Shell& shell, const node::View& view, const m
 }
 
 bool doubts_its_view(const Shell& shell) {
-    return shell.node.lacks_lease(shell.shard) || shell.node.count_cut_off() > 0;
+    return shell.node.lacks_lease(shell.shard) || shell.node.count_cut_off() > 0 || !shell.node.stall().empty();
 }
 
 const TopicListing::Entry* TopicListing::find(const metadata::Topic& topic) const {
@@ -147,6 +147,11 @@ net::Response ListedResponse::finish(protocol::MetadataResponse rest) {
     if (size > std::numeric_limits<std::int32_t>::max())
         return closing(fmt::format("the response to its Metadata would have {} bytes, which no frame can hold", size));
     store_big_endian(head.data(), static_cast<std::int32_t>(size));
+    if (response_.pieces.size() == 1) {
+        const Bytes& all = std::get<Bytes>(response_.pieces.front());
+        head.insert(head.end(), all.begin(), all.end());
+        response_.pieces.clear();
+    }
     response_.pieces.emplace(response_.pieces.begin(), std::move(head));
     return std::move(response_);
 }
