@@ -54,13 +54,19 @@ void EventLog::flush(runtime::TimePoint now) {
         }
     }
     int lines = 0;
-    std::size_t omitted = 0;
+    if (window_end_ <= now) {
+        window_end_ = runtime::after(now, window);
+        partition_lines_ = 0;
+    }
+    const bool was_flooded = is_flooded();
     for (const auto& [sequence, each] : due) {
         auto& [text, entry] = *each;
-        if (entry.level >= log::Level::warn || entry.partitions.empty() || ++lines <= lines_per_flush) {
+        const bool is_limited = entry.level < log::Level::warn && !entry.partitions.empty();
+        if (!is_limited || (!was_flooded && ++lines <= lines_per_flush)) {
             log::write(entry.level, line_of(text, entry));
+            if (is_limited) ++partition_lines_;
         } else {
-            omitted += entry.count;
+            omitted_ += entry.count;
             entry.window_end = now;  // no line has to be remembered, and a large cluster has thousands of texts
         }
         ++entry.lines;
@@ -68,11 +74,12 @@ void EventLog::flush(runtime::TimePoint now) {
         entry.partitions.clear();
         entry.is_held_back = false;
     }
-    if (omitted > 0) log::info("{} more changes of partitions are shown only at the log level DEBUG", omitted);
+    if (omitted_ > 0 && !was_flooded)
+        log::info("{} more changes of partitions are shown only at the log level DEBUG", std::exchange(omitted_, 0));
 }
 
 runtime::TimePoint EventLog::next_flush() const {
-    runtime::TimePoint next = runtime::never;
+    runtime::TimePoint next = omitted_ > 0 ? window_end_ : runtime::never;
     for (const auto& [text, entry] : entries_)
         if (entry.count > 0) next = std::min(next, entry.window_end);
     return next;

@@ -23,8 +23,9 @@ struct LogEvent {
 class EventLog {
  public:
     static constexpr std::chrono::seconds window{10};
-    static constexpr int lines_per_window = 3;  ///< with the same text
-    static constexpr int lines_per_flush = 20;  ///< about partitions, apart from warnings
+    static constexpr int lines_per_window = 3;              ///< with the same text
+    static constexpr int lines_per_flush = 20;              ///< about partitions, apart from warnings
+    static constexpr int partition_lines_per_window = 200;  ///< of all texts together, likewise
 
     void add(LogEvent event);
     /// Writes the added events that are not held back.
@@ -32,7 +33,10 @@ class EventLog {
     void flush_all() {
         flush(runtime::never);
         entries_.clear();
+        window_end_ = runtime::TimePoint::min();
     }
+    /// Returns whether events about partitions are only counted at present.
+    bool is_flooded() const { return partition_lines_ >= partition_lines_per_window; }
     /// Returns when flush() will write events that are held back; `never` if there are none.
     runtime::TimePoint next_flush() const;
 
@@ -51,6 +55,9 @@ class EventLog {
 
     std::map<std::string, Entry> entries_;  ///< by text
     std::uint64_t next_sequence_ = 0;
+    runtime::TimePoint window_end_ = runtime::TimePoint::min();
+    int partition_lines_ = 0;  ///< in that window
+    std::size_t omitted_ = 0;  ///< events that no line has counted yet
 };
 
 }  // namespace moldau::node

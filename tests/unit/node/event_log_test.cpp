@@ -55,5 +55,16 @@ TEST_F(EventLogTest, ManyDifferentEventsAreCutButWarningsStay) {
     EXPECT_TRUE(lines[21].starts_with("30 more changes"));
 }
 
+TEST_F(EventLogTest, FloodOfDifferentEventsIsCountedUntilTheWindowEnds) {
+    for (int i = 0; i < 1000; ++i) {
+        events.add({log::Level::info, std::to_string(i), "t-0"});
+        events.flush(now);
+    }
+    EXPECT_EQ(lines.size(), 200U);
+    events.flush(events.next_flush());
+    EXPECT_TRUE(lines.back().starts_with("800 more changes"));
+    EXPECT_FALSE(events.is_flooded());
+}
+
 }  // namespace
 }  // namespace moldau::node
