@@ -180,6 +180,15 @@ Steps ClusterControl::fence(const BrokerRegistration& broker) const {
     co_yield metadata::versioned(std::move(record), image.metadata_version());
 }
 
+Steps ClusterControl::withdraw_stale() const {
+    std::set<NodeId> stale;
+    for (const auto& [id, broker] : image.brokers)
+        if (!broker.fenced && !sessions.is_valid(id, context.now_ms)) stale.insert(id);
+    if (stale.size() < 2) co_return;
+    const std::set<NodeId> avoided = sessions.doubtful_brokers(context.now_ms);
+    co_yield withdraw(image, config, stale, avoided, is_serving());
+}
+
 // No fenced broker may lead, and nothing would make the next controller complete the elections. So all come together.
 Steps ClusterControl::unfence(const BrokerRegistration& broker) const {
     co_yield Grouping::together;

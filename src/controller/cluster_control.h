@@ -29,6 +29,7 @@ struct ClusterControl {
     Outcome<protocol::UnregisterControllerResponse> unregister_controller(
         const protocol::UnregisterControllerRequest& request) const;
     Steps fence(const metadata::BrokerRegistration& broker) const;
+    Steps withdraw_stale() const;
     Steps fence_dead(NodeId id, BrokerEpoch epoch) const;
 
  private:

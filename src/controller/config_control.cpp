@@ -231,10 +231,32 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
     return {};
 }
 
+bool clears_all_topics(const VersionedRecord& each) {
+    const auto* clear = std::get_if<protocol::ClearElrRecord>(&each.record);
+    return clear != nullptr && clear->topic_name.empty();
+}
+
+/// Each node applies a ClearElrRecord in one turn, so changes of single partitions leave it little to do.
+Steps clear_most_eligible_leaders(const metadata::Image& image) {
+    constexpr auto marks = metadata::PartitionMarks::with_eligible_leaders();
+    constexpr std::size_t left_to_the_record = 1'000;
+    std::size_t count = 0;
+    for (const auto& [id, topic] : image.topics_by_id.matching(marks)) {
+        for (const auto& [index, partition] : topic->partitions.matching(marks)) {
+            if (++count <= left_to_the_record) continue;
+            protocol::PartitionChangeRecord record;
+            record.topic_id = id;
+            record.partition_id = index;
+            record.eligible_leader_replicas.emplace();
+            record.last_known_elr.emplace();
+            co_yield metadata::versioned(std::move(record), image.metadata_version());
+        }
+    }
+}
+
 template <class Response, class Request>
 Steps alter_all(const metadata::Image& image, const metadata::ConfigView& config, const Request& request,
                 const RandomBits& random, Response& response) {
-    co_yield Grouping::atomic;
     Records records;
     const metadata::TopicRules rules(image);
     std::set<std::pair<std::int8_t, std::string_view>> resources;
@@ -267,6 +289,9 @@ Steps alter_all(const metadata::Image& image, const metadata::ConfigView& config
         co_yield settings_effort;
     }
     clear_eligible_leaders(image, records);
+    if (!request.validate_only && std::ranges::any_of(records, clears_all_topics))
+        co_yield clear_most_eligible_leaders(image);
+    co_yield Grouping::atomic;
     if (!request.validate_only) co_yield std::move(records);
 }
 

@@ -101,9 +101,10 @@ Steps Controller::decide(const protocol::CreateTopicsRequest& request, protocol:
     co_yield TopicControl{state.image, state.config, context}.create(request, response);
 }
 
-Outcome<protocol::DeleteTopicsResponse> Controller::handle(const protocol::DeleteTopicsRequest& request,
-                                                           const Context& context) {
-    return TopicControl{image(), config(), context}.remove(request);
+Steps Controller::decide(const protocol::DeleteTopicsRequest& request, protocol::DeleteTopicsResponse& response,
+                         Context context) {
+    const Frozen state(*this);
+    co_yield TopicControl{state.image, state.config, context}.remove(request, response);
 }
 
 Outcome<protocol::CreatePartitionsResponse> Controller::handle(const protocol::CreatePartitionsRequest& request,
@@ -216,6 +217,11 @@ Steps Controller::fence_one_stale_broker(Context context) {
     const Frozen state(*this);
     if (const std::optional<NodeId> stale = find_stale_broker(context.now_ms))
         co_yield ClusterControl{state.image, state.config, *sessions_, context}.fence(*state.image.find_broker(*stale));
+}
+
+Steps Controller::withdraw_stale_brokers(Context context) {
+    const Frozen state(*this);
+    co_yield ClusterControl{state.image, state.config, *sessions_, context}.withdraw_stale();
 }
 
 Steps Controller::fence_dead_broker(NodeId broker, BrokerEpoch epoch, Context context) {

@@ -67,6 +67,7 @@ Steps LeaderChanges::leave_in_sync_replicas() {
 }
 
 Steps LeaderChanges::apply(PartitionMarks marks, std::function<bool(const Partition&)> concerned) {
+    Records without_leader;
     for (const auto& [id, topic] : image.topics_by_id.matching(marks)) {
         std::optional<ElectionRules> rules;  // looked up once for a topic, and only if one of its partitions changes
         for (const auto& [index, partition] : topic->partitions.matching(marks)) {
@@ -84,6 +85,36 @@ Steps LeaderChanges::apply(PartitionMarks marks, std::function<bool(const Partit
             }
             auto record = change_partition(image, id, index, std::move(target), *rules, change);
             if (record) ++record_count;
+            if (record && std::get<protocol::PartitionChangeRecord>(record->record).leader == no_node)
+                without_leader.push_back(*std::exchange(record, std::nullopt));
+            co_yield std::move(record);
+        }
+    }
+    if (without_leader.empty()) co_return;
+    // Only the unfencing of the broker gives these a leader again, so they come with the record that fences it.
+    co_yield Grouping::together;
+    co_yield std::move(without_leader);
+}
+
+Steps withdraw(const metadata::Image& image, const metadata::ConfigView& config, const std::set<NodeId>& leaving,
+               const std::set<NodeId>& avoided, std::function<bool(NodeId)> is_there) {
+    PartitionMarks marks;
+    for (const NodeId broker : leaving) marks = marks | PartitionMarks::candidate(broker);
+    const auto leaves = [&leaving](NodeId node) { return leaving.contains(node); };
+    const auto stays = [&](NodeId node) { return !leaves(node) && !avoided.contains(node) && is_there(node); };
+    for (const auto& [id, topic] : image.topics_by_id.matching(marks)) {
+        const ElectionRules rules = rules_for(Election::clean, image, config, *topic);
+        for (const auto& [index, partition] : topic->partitions.matching(marks)) {
+            const auto first = std::ranges::find_if(partition.isr, leaves);
+            std::optional<VersionedRecord> record;
+            if (first != partition.isr.end() && std::ranges::any_of(partition.isr, stays)) {
+                const NodeId gone = leaves(partition.leader) ? partition.leader : *first;
+                Partition target = partition;
+                std::erase(target.isr, gone);
+                record =
+                    change_partition(image, id, index, std::move(target), rules, {.leaves = gone, .avoided = &avoided});
+            }
+            if (record && std::get<protocol::PartitionChangeRecord>(record->record).leader == no_node) record.reset();
             co_yield std::move(record);
         }
     }

@@ -34,6 +34,10 @@ struct LeaderChanges {
     bool may_leave(const metadata::Partition& partition, std::size_t min_in_sync) const;
 };
 
+/// Takes one of the `leaving` brokers out of the in-sync replicas of each partition that another broker can lead.
+Steps withdraw(const metadata::Image& image, const metadata::ConfigView& config, const std::set<NodeId>& leaving,
+               const std::set<NodeId>& avoided, std::function<bool(NodeId)> is_there);
+
 bool leads_any_partition(const metadata::Image& image, NodeId broker);
 
 /// Elects the first replica where another leads, or none.

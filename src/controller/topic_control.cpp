@@ -269,10 +269,11 @@ Steps TopicControl::create(const protocol::CreateTopicsRequest& request,
     for (const std::string_view name : twice) add_result(response, name, duplicate_name);
 }
 
-Outcome<protocol::DeleteTopicsResponse> TopicControl::remove(const protocol::DeleteTopicsRequest& request) const {
-    Outcome<protocol::DeleteTopicsResponse> outcome;
+Steps TopicControl::remove(const protocol::DeleteTopicsRequest& request,
+                           protocol::DeleteTopicsResponse& response) const {
+    co_yield Grouping::together;
     const auto add = [&](std::optional<std::string> name, const TopicId& id, const ApiError& error) {
-        auto& result = outcome.response.responses.emplace_back();
+        auto& result = response.responses.emplace_back();
         result.name = owned_text(name);
         result.topic_id = id;
         result.error_code = error.code;
@@ -284,7 +285,7 @@ Outcome<protocol::DeleteTopicsResponse> TopicControl::remove(const protocol::Del
                                 "Topic deletion is disabled (delete.topic.enable)."};
         for (const auto& name : request.topic_names) add(name.str(), {}, disabled);
         for (const auto& topic : request.topics) add(topic.name.transform(own), topic.topic_id, disabled);
-        return outcome;
+        co_return;
     }
 
     std::vector<std::string_view> names(request.topic_names.begin(), request.topic_names.end());
@@ -309,6 +310,7 @@ Outcome<protocol::DeleteTopicsResponse> TopicControl::remove(const protocol::Del
 
     std::map<TopicId, metadata::TopicPtr> removed;
     for (const TopicId& id : ids) {
+        co_yield Effort{};
         if (ids_twice.contains(id)) continue;
         if (metadata::TopicPtr topic = image.find_topic(id)) {
             removed.emplace(id, std::move(topic));
@@ -317,6 +319,7 @@ Outcome<protocol::DeleteTopicsResponse> TopicControl::remove(const protocol::Del
         }
     }
     for (const std::string_view name : names) {
+        co_yield Effort{};
         if (names_twice.contains(name)) continue;
         metadata::TopicPtr topic = image.find_topic(name);
         if (topic == nullptr) {
@@ -334,10 +337,9 @@ Outcome<protocol::DeleteTopicsResponse> TopicControl::remove(const protocol::Del
     for (const auto& [id, topic] : removed) {
         protocol::RemoveTopicRecord record;
         record.topic_id = id;
-        outcome.records.push_back({record, 0});
+        co_yield VersionedRecord{record, 0};
         add(topic->name, id, {});
     }
-    return outcome;
 }
 
 namespace {

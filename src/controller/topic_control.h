@@ -14,7 +14,7 @@ struct TopicControl {
     const Context& context;
 
     Steps create(const protocol::CreateTopicsRequest& request, protocol::CreateTopicsResponse& response) const;
-    Outcome<protocol::DeleteTopicsResponse> remove(const protocol::DeleteTopicsRequest& request) const;
+    Steps remove(const protocol::DeleteTopicsRequest& request, protocol::DeleteTopicsResponse& response) const;
     Outcome<protocol::CreatePartitionsResponse> add_partitions(const protocol::CreatePartitionsRequest& request) const;
 };
 

@@ -72,15 +72,18 @@ Mutex::Lock::~Lock() {
     if (!line_) return;
     const bool was_held = place_ == line_->begin();
     line_->erase(place_);
-    if (was_held && !line_->empty()) line_->front().notify_all();
+    if (was_held && !line_->empty()) line_->front().turn.notify_all();
 }
 
-Task<Mutex::Lock> Mutex::lock(TimePoint deadline) {
+Task<Mutex::Lock> Mutex::lock(TimePoint deadline, bool is_urgent) {
     Lock lock;
     lock.line_ = line_;
-    lock.place_ = line_->emplace(line_->end(), shard_);
+    auto next = line_->end();
+    if (is_urgent && !line_->empty())
+        next = std::find_if(std::next(line_->begin()), next, [](const Place& place) { return !place.is_urgent; });
+    lock.place_ = line_->emplace(next, shard_, is_urgent);
     while (lock.place_ != lock.line_->begin())
-        if (!co_await lock.place_->wait(deadline)) co_return Lock();
+        if (!co_await lock.place_->turn.wait(deadline)) co_return Lock();
     co_return lock;
 }
 

@@ -129,8 +129,8 @@ class Controller {
 
     Steps decide(const protocol::CreateTopicsRequest& request, protocol::CreateTopicsResponse& response,
                  Context context);
-    Outcome<protocol::DeleteTopicsResponse> handle(const protocol::DeleteTopicsRequest& request,
-                                                   const Context& context);
+    Steps decide(const protocol::DeleteTopicsRequest& request, protocol::DeleteTopicsResponse& response,
+                 Context context);
     Outcome<protocol::CreatePartitionsResponse> handle(const protocol::CreatePartitionsRequest& request,
                                                        const Context& context);
     Steps decide(const protocol::ElectLeadersRequest& request, protocol::ElectLeadersResponse& response,
@@ -194,6 +194,9 @@ class Controller {
     std::optional<NodeId> find_stale_broker(std::int64_t now_ms) const;
     /// Fences find_stale_broker(), if there is one.
     Steps fence_one_stale_broker(Context context);
+    /// Does most of the work of fencing several stale brokers, in one pass over the partitions. That is much quicker
+    /// than a pass for each, because every node copies the changed parts of its image only once.
+    Steps withdraw_stale_brokers(Context context);
     /// Fences a broker whose process is known to be dead, and ends its session, so that the next process can register.
     /// Yields nothing if the broker is fenced already or registered with another epoch. Nor if a partition would get a
     /// leader that is not in sync: if the process lives after all, that would lose committed records, so its session

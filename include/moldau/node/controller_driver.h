@@ -37,6 +37,7 @@ class ControllerDriver {
         FunctionRef<Decision()> begin;
         NodeId subject = no_node;  ///< the broker whose state it may change; its heartbeats wait for the decision
         const protocol::BrokerHeartbeatRequest* heartbeat = nullptr;  ///< if it is one
+        bool is_urgent = false;  ///< passes the requests of clients, as all proposals with a subject do
     };
 
     ControllerDriver(runtime::Disk& disk, runtime::Shard& shard, RaftDriver& raft,

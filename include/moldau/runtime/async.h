@@ -177,7 +177,12 @@ Task<void> next_slice(Shard& shard);
 
 /// Lets the tasks of one shard take turns, in the order of their arrival.
 class Mutex {
-    using Line = std::list<Signal>;  ///< the first one holds the mutex
+    struct Place {
+        Place(Shard& shard, bool urgent) : turn(shard), is_urgent(urgent) {}
+        Signal turn;
+        bool is_urgent;
+    };
+    using Line = std::list<Place>;  ///< the first one holds the mutex
 
  public:
     explicit Mutex(Shard& shard) : shard_(shard) {}
@@ -197,8 +202,8 @@ class Mutex {
         Line::iterator place_;
     };
 
-    /// Returns a lock that is false if `deadline` comes first.
-    Task<Lock> lock(TimePoint deadline = never);
+    /// Returns a lock that is false if `deadline` comes first. An urgent task passes those that wait and are not.
+    Task<Lock> lock(TimePoint deadline = never, bool is_urgent = false);
 
  private:
     Shard& shard_;

@@ -115,6 +115,7 @@ Task<Result<Offset>> ControllerDriver::decide(Proposal proposal, runtime::Durati
     if (!controller_) co_return not_active();
     const runtime::TimePoint deadline = runtime::after(shard_.now(), timeout);
     Result<Offset> end = proposed_end_;
+    if (proposal.heartbeat != nullptr) on_heartbeat(proposal.subject, proposal.heartbeat->broker_epoch);
     if (proposal.heartbeat != nullptr && !subjects_.contains(proposal.subject) &&
         controller_->is_routine(*proposal.heartbeat)) {
         const controller::Slice decided = proposal.begin().steps.finish();
@@ -129,7 +130,7 @@ Task<Result<Offset>> ControllerDriver::decide(Proposal proposal, runtime::Durati
 Task<Result<Offset>> ControllerDriver::take_turn(Proposal proposal, runtime::TimePoint deadline) {
     const LeaderEpoch epoch = epoch_;
     const auto subject = subjects_.insert(proposal.subject);
-    const runtime::Mutex::Lock turn = co_await turns_.lock(deadline);
+    const runtime::Mutex::Lock turn = co_await turns_.lock(deadline, proposal.is_urgent || proposal.subject != no_node);
     if (turn && shard_.charge(deciding)) co_await runtime::next_slice(shard_);
     Result<> done = fail(Errc::timed_out, "the controller is busy with other changes; try again");
     if (!controller_ || epoch_ != epoch) {
@@ -179,7 +180,8 @@ Task<Result<>> ControllerDriver::propose(Records records, Grouping grouping, Pro
         replay(part, offset);
         shard_.charge(replaying, part.size());
         offset = offset + static_cast<std::int64_t>(part.size());
-        const bool is_brief = progress.records >= max_described_records && !log::enabled(log::Level::debug);
+        const bool is_brief =
+            (progress.records >= max_described_records || events_.is_flooded()) && !log::enabled(log::Level::debug);
         std::vector<LogEvent> events =
             decision_events(progress.before, controller_->image(), part, progress.cause, is_brief);
         progress.records += part.size();
@@ -226,6 +228,13 @@ Task<void> ControllerDriver::fence_stale_brokers(runtime::TimePoint checked_at) 
                                                    [](const auto& broker) { return !broker.second.fenced; });
         return serving < 2 ? std::nullopt : controller_->find_stale_broker(milliseconds_of(checked_at));
     };
+    const auto withdraw = [&]() -> Decision {
+        controller::Context then = context();
+        then.now_ms = milliseconds_of(checked_at);
+        return {controller_->withdraw_stale_brokers(std::move(then)),
+                {.text = "several brokers have sent no heartbeat within broker.session.timeout.ms"}};
+    };
+    if (find_stale() && !co_await decide_alone({.begin = withdraw, .is_urgent = true})) co_return;
     for (std::optional<NodeId> stale = find_stale(); stale; stale = find_stale()) {
         const auto begin = [&]() -> Decision {
             // A heartbeat may have arrived while this waited for its turn.

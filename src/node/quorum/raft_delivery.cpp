@@ -16,7 +16,8 @@ void RaftDriver::deliver(raft::CommittedRange range) {
         rehearsed_end_ = recovered;
         listener_.on_recovered_committed(recovered);
     }
-    if (is_delivering_) return;
+    // A stop ends the slices midway, and later records must not pass the rest.
+    if (is_delivering_ || (closing_ && applied_.end_offset < range.begin)) return;
     const auto count = static_cast<std::size_t>(range.end - range.begin);
     if (count > options_.shard.slice_items(applying_metadata)) {
         is_delivering_ = true;
@@ -32,10 +33,9 @@ void RaftDriver::deliver(raft::CommittedRange range) {
 
 runtime::Task<void> RaftDriver::deliver_in_slices() {
     const auto hold = gate_.enter();
-    if (!hold) co_return;
-    co_await runtime::next_slice(options_.shard);
+    if (hold) co_await runtime::next_slice(options_.shard);
     Result<> delivered;
-    while (delivered && !failed_ && !closing_ && applied_.end_offset < committed_end_) {
+    while (hold && delivered && !failed_ && !closing_ && applied_.end_offset < committed_end_) {
         delivered = co_await deliver_piece();
         if (delivered) snapshot_if_due();
     }

@@ -158,7 +158,7 @@ TEST_F(Elections, ManyPartitionsAreBalancedInSeveralSteps) {
     std::vector<std::size_t> steps;
     do steps.push_back(balance().size());
     while (steps.back() > 0);
-    EXPECT_EQ(steps, (std::vector<std::size_t>{500, 500, 200, 0}));
+    EXPECT_EQ(steps, (std::vector<std::size_t>{499, 499, 202, 0})) << "500 visits each, one of them in the other topic";
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ TEST(Slices, OtherWorkRunsBetweenThem) {
 }
 
 Task<void> hold(Shard& shard, Mutex& mutex, TimePoint deadline, int name, std::vector<int>& order) {
-    const Mutex::Lock lock = co_await mutex.lock(deadline);
+    const Mutex::Lock lock = co_await mutex.lock(deadline, name > 100);
     order.push_back(lock ? name : -name);
     if (lock) co_await sleep_until(shard, shard.now() + 10ms);
 }
@@ -45,6 +45,15 @@ TEST(Mutex, ServesInOrderAndSkipsWhoHasGivenUp) {
     EXPECT_EQ(order, (std::vector{1, -3, 2}));
     shard.advance(10ms);
     EXPECT_EQ(order, (std::vector{1, -3, 2, 4}));
+}
+
+TEST(Mutex, UrgentTasksPassThoseThatWait) {
+    ManualShard shard;
+    Mutex mutex(shard);
+    std::vector<int> order;
+    for (const int name : {1, 2, 101, 3, 102}) spawn(shard, hold(shard, mutex, never, name, order));
+    shard.advance(1s);
+    EXPECT_EQ(order, (std::vector{1, 101, 102, 2, 3}));
 }
 
 }  // namespace
