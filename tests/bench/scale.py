@@ -11,7 +11,8 @@ import tempfile
 import threading
 import time
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / name) for name in ("lib", "cluster")]
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
 
 import large_loads
 import moldau_broker
@@ -130,12 +131,15 @@ def metadata(stack, rounds):
         with large_loads.producing(witness.port, "beside") as waits:
             large_loads.ask_all_topics(witness.address, 500, LIMIT_S)
         require(not large.fenced_but([]), "a broker was fenced")
-        yield "moldau", {
-            "500 clients ask for all partitions, s": time.monotonic() - begin,
-            "further memory, MB": (large_loads.peak_bytes(witness.server) - before) / 1e6,
-            "longest wait of a producer, ms": 1000 * max(waits),
-            "longest turn, ms": 1000 * large_loads.longest_turn_s(witness.metrics_address),
-        }
+        yield (
+            "moldau",
+            {
+                "500 clients ask for all partitions, s": time.monotonic() - begin,
+                "further memory, MB": (large_loads.peak_bytes(witness.server) - before) / 1e6,
+                "longest wait of a producer, ms": 1000 * max(waits),
+                "longest turn, ms": 1000 * large_loads.longest_turn_s(witness.metrics_address),
+            },
+        )
 
 
 def small_cluster(stack, nodes, **settings):
@@ -191,7 +195,10 @@ def console(stack, _):
     server, seconds = cluster.nodes[0].server, 300
     before = server.cpu_seconds()
     time.sleep(seconds)
-    yield "moldau", {"a million offsets, unwatched console, % of a core": 100 * (server.cpu_seconds() - before) / seconds}
+    yield (
+        "moldau",
+        {"a million offsets, unwatched console, % of a core": 100 * (server.cpu_seconds() - before) / seconds},
+    )
 
 
 def seconds_of_move(cluster, key, key_type, is_served):

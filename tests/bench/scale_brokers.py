@@ -24,7 +24,9 @@ def is_whole(node):
 
 def wait_until_whole(cluster, nodes):
     for node in nodes:
-        processes.wait_until(lambda node=node: cluster.check() or is_whole(node), f"node {node.id} in sync", LIMIT_S, 0.5)
+        processes.wait_until(
+            lambda node=node: cluster.check() or is_whole(node), f"node {node.id} in sync", LIMIT_S, 0.5
+        )
 
 
 def count_in_logs(nodes, pattern):
@@ -83,7 +85,10 @@ def real_brokers(stack, partitions, watch_turns):
     for node in lost:
         node.pause()
     wait_for_clients()
-    yield "moldau", {"from the loss of a rack with the active controller until clients go on, s": time.monotonic() - begin}
+    yield (
+        "moldau",
+        {"from the loss of a rack with the active controller until clients go on, s": time.monotonic() - begin},
+    )
     begin = time.monotonic()
     for node in lost:
         node.kill()
@@ -98,9 +103,12 @@ def real_brokers(stack, partitions, watch_turns):
     if read["went_back"] or read["skipped"]:
         raise RuntimeError(f"the group has repeated or skipped records: {read['examples']}")
     silent = count_in_logs(cluster.controllers, r"is fenced, because it has sent no heartbeat")
-    yield "moldau", {
-        "records, none lost or repeated": written["acknowledged"],
-        "brokers fenced for silence, 7 of them lost": silent,
-        "longest turn, ms": turns.longest_ms(),
-        "most memory of a broker, MB": max(large_loads.peak_bytes(node.server) for node in cluster.brokers) / 1e6,
-    }
+    yield (
+        "moldau",
+        {
+            "records, none lost or repeated": written["acknowledged"],
+            "brokers fenced for silence, 7 of them lost": silent,
+            "longest turn, ms": turns.longest_ms(),
+            "most memory of a broker, MB": max(large_loads.peak_bytes(node.server) for node in cluster.brokers) / 1e6,
+        },
+    )

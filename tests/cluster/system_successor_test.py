@@ -7,6 +7,7 @@ import rig
 
 # isort: split
 import last_release
+import processes
 from cluster import SHARED_FEATURES, KafkaProgram, MoldauProgram
 from large_cluster import large_cluster
 
@@ -34,15 +35,16 @@ class Successor:
             large.fenced_but([])
             leaving = begin(large)
             self.interrupt(large)
-            led = sum(each.replicas[0] in {broker.id for broker in leaving} for each in large.tail.partitions.values())
+            ids = {broker.id for broker in leaving}
+            led = sum(each.replicas[0] in ids for each in large.tail.partitions.values())
             self.assertTrue(0 < large.count_led_by(leaving) < led, "the change was cut midway")
             large.await_fencing(leaving)
-            self.assertEqual((large.count_led_by(leaving), large.count_leaderless()), (0, 0))
-            ids = {broker.id for broker in leaving}
-            self.assertFalse([each for each in large.tail.partitions.values() if ids & set(each.isr)][:3])
-            self.assertEqual(large.fenced_but(leaving), [])
-            large.cluster.node(1).start()
-            large.bring_back(leaving)
+            # The tail does not follow a change of the controller.
+            view = processes.wait_until(lambda: large.cluster.views(None).get(large.witness.id), "all partitions")
+            self.assertEqual(len(view.partitions), PARTITIONS)
+            wrong = [each for each in view.partitions if each.leader not in each.in_sync or ids & each.in_sync]
+            self.assertEqual(wrong[:3], [])
+            self.assertEqual(len(view.brokers), BROKERS + 1 - len(ids))
 
     def test_fencing_goes_on(self):
         self.run_with(lambda large: large.silence_rack())

@@ -72,7 +72,9 @@ class LargeCluster:
         placed = []
         for number in range(topic * PARTITIONS_OF_TOPIC, (topic + 1) * PARTITIONS_OF_TOPIC):
             racks = [self._racks[(number + step) % RACKS] for step in range(RACKS)]
-            placed.append(tuple(rack[(number // RACKS + step * topic) % len(rack)].id for step, rack in enumerate(racks)))
+            placed.append(
+                tuple(rack[(number // RACKS + step * topic) % len(rack)].id for step, rack in enumerate(racks))
+            )
         return placed
 
     def _create(self, topics: dict[str, list[tuple[int, ...]]]) -> None:
@@ -90,7 +92,9 @@ class LargeCluster:
             if error:
                 raise wire.Refused("CreateTopics", error)
             self._names[topic] = name
-            self.tail.partitions |= {(topic, index): PartitionState(ids, ids, ids[0]) for index, ids in enumerate(placed)}
+            self.tail.partitions |= {
+                (topic, index): PartitionState(ids, ids, ids[0]) for index, ids in enumerate(placed)
+            }
 
     def silence_rack(self) -> list[StandIn]:
         for broker in self._racks[0]:
@@ -182,7 +186,7 @@ def large_cluster(
     programs: Sequence[MoldauProgram | KafkaProgram] = (),
     settings: dict[int, dict[str, object]] | None = None,
 ) -> Iterator[LargeCluster]:
-    """`programs`: of the three controllers and the witness. `settings`: by node id. Moldau's nodes get `metrics_address`."""
+    """`programs`: of the controllers and the witness; `settings`: by node id. Moldau's nodes get `metrics_address`."""
     cluster = Cluster(["controller"] * 3 + ["broker"])
     ports = processes.free_ports(len(cluster.nodes))
     for node, program in zip(cluster.nodes, programs, strict=False):

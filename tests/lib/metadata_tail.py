@@ -9,7 +9,8 @@ from typing import BinaryIO
 import wire
 
 PARTITION_CHANGE, REGISTRATION_CHANGE = 5, 17
-ISR_TAG, LEADER_TAG, FENCED_TAG = 0, 1, 0
+ISR_TAG, LEADER_TAG = 0, 1
+FENCED = bytes([0, 1, 1])  # tag, size and value
 BATCH_HEADER_BYTES, CONTROL_FLAG = 61, 0x20
 
 
@@ -69,9 +70,8 @@ class MetadataTail:
                 at += 1
             if data[at + 1] == PARTITION_CHANGE:
                 self._change_partition(data, at + 3)
-            elif data[at + 1] == REGISTRATION_CHANGE and data[at + 15] > 0:
-                if data[at + 16] == FENCED_TAG and data[at + 18] == 1:
-                    self.fenced.append(struct.unpack_from(">i", data, at + 3)[0])
+            elif data[at + 1] == REGISTRATION_CHANGE and data[at + 15] > 0 and data[at + 16 : at + 19] == FENCED:
+                self.fenced.append(struct.unpack_from(">i", data, at + 3)[0])
 
     def _change_partition(self, data: bytes, at: int) -> None:
         index, topic, tags = struct.unpack_from(">i16sB", data, at)
