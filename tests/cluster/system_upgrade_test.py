@@ -76,16 +76,21 @@ class DirectoryTest(unittest.TestCase):
 
 
 class UpgradeTest(rig.FaultTest):
-    def upgrade(self, cluster, producer):
+    def roll(self, cluster, producer, name, program):
         for node in cluster.nodes:
-            cluster.create_topic(f"before-{node.id}", 50)
-            # The new release must open the directory after either end.
+            cluster.create_topic(f"{name}-{node.id}", 50)
+            # The other release must open the directory after either end.
             node.kill() if node.id == 2 else node.stop()
-            node.program = MoldauProgram()
+            node.program = program
             node.start()
             cluster.wait_until_in_sync()
             producer.wait_for_progress()
             self.group.wait_for_progress()
+
+    def upgrade(self, cluster, producer):
+        self.roll(cluster, producer, "up", MoldauProgram())
+        self.roll(cluster, producer, "back", MoldauProgram(BEFORE))
+        self.roll(cluster, producer, "up-again", MoldauProgram())
         moldau_broker.run("cluster", "health", "--wait", "1m", "--bootstrap", cluster.bootstrap, timeout_s=90)
         # This needs the new release's registration of each broker and controller.
         Site(cluster.bootstrap).run("rule", "set", "all", "--partitions", "1..100")
