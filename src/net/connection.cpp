@@ -376,7 +376,13 @@ Task<void> Connection::write_loop(std::shared_ptr<Connection> /*self*/) {
         } else {
             begin_requests();
             wake_reader();
-            if (++sends % sends_a_turn == 0) co_await runtime::yield(shared_->shard);
+            const auto* next = core_.has_output() ? std::get_if<FileSlice>(&core_.output(0)) : nullptr;
+            // Hundreds of clients may get the same large response at once, and other requests must not wait for all.
+            if (next != nullptr && next->holds_memory) {
+                co_await runtime::next_slice(shared_->shard);
+            } else if (++sends % sends_a_turn == 0) {
+                co_await runtime::yield(shared_->shard);
+            }
         }
     }
     close(core_.end_reason());
