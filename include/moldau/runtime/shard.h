@@ -47,7 +47,7 @@ struct Chore {
 /// The estimated cost after which a chore lets other work run.
 inline constexpr Duration slice_time = std::chrono::milliseconds(5);
 
-/// What a shard has done since it last looked for other work.
+/// The work of a shard since it last looked for other work.
 struct Turn {
     Duration cost{};                          ///< as charged
     std::array<std::string_view, 3> names{};  ///< of its last kinds of work, newest first

@@ -48,7 +48,7 @@ struct ReplicationSettings {
     Timestamp away_since = no_timestamp;  ///< until this start; from the newest record of the metadata log
 };
 
-/// What the managers of a node share, so that connections and memory do not depend on the number of directories.
+/// The managers of a node share these. Otherwise connections and memory would grow with the directories.
 struct SharedByDirectories {
     std::vector<std::unique_ptr<ReplicaFetchers>> fetchers;  ///< one a shard; made by the first manager
     CleanerLine cleaners;

@@ -49,7 +49,7 @@ struct FetcherPorts {
     std::function<BrokerEpoch()> own_epoch;
 };
 
-/// What a fetcher needs of a log directory. Called on the fetcher's shard, which is the first argument.
+/// A fetcher's operations on one log directory. Each takes the fetcher's shard and is called there.
 struct DirectoryPorts {
     /// PartitionManager::truncate(): returns the truncations that failed.
     std::function<runtime::Task<std::vector<Truncation>>(runtime::Shard&, std::vector<Truncation>)> truncate;

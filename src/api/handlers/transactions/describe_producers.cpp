@@ -35,33 +35,33 @@ Answer<protocol::DescribeProducersResponse> describe_producers(Call& call,
     protocol::DescribeProducersResponse response;
     response.topics.reserve(request.topics.size());
     for (const auto& topic : request.topics) {
-        auto& told_topic = response.topics.emplace_back();
-        told_topic.name = topic.name;
-        told_topic.partitions.reserve(topic.partition_indexes.size());
+        auto& response_topic = response.topics.emplace_back();
+        response_topic.name = topic.name;
+        response_topic.partitions.reserve(topic.partition_indexes.size());
         const Result<> valid = metadata::check_topic_name(topic.name);
         for (const PartitionIndex index : topic.partition_indexes) {
-            PartitionAnswer& told = told_topic.partitions.emplace_back();
-            told.partition_index = index;
+            PartitionAnswer& described = response_topic.partitions.emplace_back();
+            described.partition_index = index;
             if (!valid) {
-                told.error_code = ErrorCode::invalid_topic_exception;
-                told.error_message = protocol::error_text(valid.error().message);
+                described.error_code = ErrorCode::invalid_topic_exception;
+                described.error_message = protocol::error_text(valid.error().message);
                 continue;
             }
             auto [partition, error] = find_partition(call, topic.name, index, Operation::read);
-            told.error_code = error;
+            described.error_code = error;
             if (error == ErrorCode::unknown_topic_or_partition)
-                told.error_message = protocol::error_text("This broker does not host the partition.");
+                described.error_message = protocol::error_text("This broker does not host the partition.");
             if (call.shard().charge(describing_producers)) co_await runtime::next_slice(call.shard());
             if (!partition) continue;
             const storage::Producers producers =
-                co_await on_partition(call, std::move(partition), [&request](replication::Partition& there) {
-                    const storage::ProducerState& state = there.log().producers();
+                co_await on_partition(call, std::move(partition), [&request](replication::Partition& replica) {
+                    const storage::ProducerState& state = replica.log().producers();
                     return request.only_in_transaction ? state.producers_in_transaction() : state.producers();
                 });
-            told.active_producers.reserve(producers.size());
+            described.active_producers.reserve(producers.size());
             for (const auto& [id, entry] : producers) {
                 if (call.shard().charge(describing_producers)) co_await runtime::next_slice(call.shard());
-                told.active_producers.push_back(describe_producer(id, entry));
+                described.active_producers.push_back(describe_producer(id, entry));
             }
         }
     }
