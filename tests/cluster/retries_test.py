@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Retries of an idempotent producer are recognised after later batches, a compaction and a crash."""
 
+import itertools
 import struct
 import unittest
 
@@ -14,8 +15,9 @@ import wire
 PRODUCER, OUT_OF_ORDER_SEQUENCE_NUMBER = 7, 45
 
 
-def keyed_batch(sequence, value=b"value"):
-    batch = bytearray(wire.record_batch([value], keys=[b"key"]))
+def keyed_batch(sequence, value=b"value", timestamp=0, more=()):
+    """`more` are further records, each with its value as key."""
+    batch = bytearray(wire.record_batch([value, *more], timestamp, keys=[b"key", *more]))
     struct.pack_into(">qhi", batch, 43, PRODUCER, 0, sequence)
     struct.pack_into(">I", batch, 17, wire.crc32c(batch[21:]))
     return bytes(batch)
@@ -45,7 +47,31 @@ def record_counts(node):
     return counts
 
 
+def create_compacted_topic(cluster):
+    settings = ("-c", "cleanup.policy=compact", "-c", "min.cleanable.dirty.ratio=0", "-c", "segment.ms=100")
+    moldau_broker.run("topic", "create", rig.TOPIC, "-p", "1", *settings, "--bootstrap", cluster.bootstrap)
+    return cluster.wait_for_leader(rig.TOPIC)
+
+
+def compact_until(node, first_count):
+    """Overwrites the key of keyed_batch() until the first batch has so many records."""
+    times = itertools.count(1000, 1000)
+
+    def is_compacted():
+        with wire.Connection(node.port) as connection:
+            end = connection.produce(rig.TOPIC, wire.record_batch([b"newer"], keys=[b"key"]))
+            connection.produce(rig.TOPIC, wire.record_batch([b"roll"], next(times), keys=[b"%d" % end]))
+        return record_counts(node)[0] == first_count
+
+    processes.wait_until(is_compacted, "the compaction", poll_s=0.2)
+
+
 class RetriesTest(unittest.TestCase):
+    def assert_out_of_order(self, node, batch):
+        with wire.Connection(node.port) as connection, self.assertRaises(wire.Refused) as refusal:
+            connection.produce(rig.TOPIC, batch)
+        self.assertEqual(refusal.exception.code, OUT_OF_ORDER_SEQUENCE_NUMBER)
+
     def test_new_batches_reach_the_new_leader_before_the_retries(self):
         """Java's producer does so while its requests to the old leader are open."""
         with rig.Cluster(overrides={"auto.leader.rebalance.enable": "false"}) as cluster:
@@ -58,31 +84,38 @@ class RetriesTest(unittest.TestCase):
             self.assertEqual(send(new, [1, 2, 3, 4, 10]), [1, 2, 3, 4, 10])
             # franz-go begins at 0 again after it has purged a topic.
             for sequence in (1, 9):
-                with wire.Connection(new.port) as connection, self.assertRaises(wire.Refused) as refusal:
-                    connection.produce(rig.TOPIC, keyed_batch(sequence, b"other"))
-                self.assertEqual(refusal.exception.code, OUT_OF_ORDER_SEQUENCE_NUMBER)
+                self.assert_out_of_order(new, keyed_batch(sequence, b"other"))
 
     def test_compaction_leaves_one_empty_batch_and_forgets_no_retry(self):
         """kafka-go 0.4.51 panics at two empty batches in a row."""
         with rig.Cluster(1, overrides={"log.cleaner.backoff.ms": 50}) as cluster:
-            settings = ("-c", "cleanup.policy=compact", "-c", "min.cleanable.dirty.ratio=0", "-c", "segment.ms=100")
-            moldau_broker.run("topic", "create", rig.TOPIC, "-p", "1", *settings, "--bootstrap", cluster.bootstrap)
-            node = cluster.wait_for_leader(rig.TOPIC)
+            node = create_compacted_topic(cluster)
             send(node, range(5))
-
-            def is_compacted():
-                with wire.Connection(node.port) as connection:
-                    end = connection.produce(rig.TOPIC, wire.record_batch([b"newer"], keys=[b"key"]))
-                    self.time += 1000
-                    connection.produce(rig.TOPIC, wire.record_batch([b"roll"], self.time, keys=[b"%d" % end]))
-                return record_counts(node)[0] == 0
-
-            self.time = 0
-            processes.wait_until(is_compacted, "the compaction", poll_s=0.2)
+            compact_until(node, first_count=0)
             self.assertEqual(record_counts(node).count(0), 1)
             node.kill()
             node.start()
             self.assertEqual(send(cluster.wait_for_leader(rig.TOPIC), range(5)), [0, 1, 2, 3, 4])
+            for sequence in (0, 4):
+                self.assert_out_of_order(node, keyed_batch(sequence, b"other", timestamp=1))
+
+    def test_the_records_that_compaction_has_left_tell_a_retry_from_new_records(self):
+        with rig.Cluster(1, overrides={"log.cleaner.backoff.ms": 50}) as cluster:
+            node = create_compacted_topic(cluster)
+            with wire.Connection(node.port) as connection:
+                connection.produce(rig.TOPIC, keyed_batch(0, more=[b"kept"]))
+                compact_until(node, first_count=1)
+                self.assertEqual(connection.produce(rig.TOPIC, keyed_batch(0, timestamp=1, more=[b"kept"])), 0)
+            self.assert_out_of_order(node, keyed_batch(0, more=[b"other"]))
+
+    def test_new_records_with_the_sequences_of_deleted_ones_are_not_taken_for_a_retry(self):
+        with rig.Cluster(1) as cluster:
+            cluster.create_topic(rig.TOPIC, 1)
+            node = cluster.wait_for_leader(rig.TOPIC)
+            send(node, range(2))
+            moldau_broker.run("topic", "trim", rig.TOPIC, "--before", "2", "--execute", "--bootstrap", cluster.bootstrap)
+            self.assertEqual(send(node, range(2)), [0, 1])
+            self.assert_out_of_order(node, keyed_batch(0, b"other", timestamp=1))
 
 
 if __name__ == "__main__":

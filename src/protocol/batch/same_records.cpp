@@ -24,19 +24,22 @@ bool are_equal_or_null(std::optional<ByteView> first, std::optional<ByteView> se
 
 }  // namespace
 
-bool have_same_records(const BatchView& first, const BatchView& second, Decompressor& decompressor) {
-    if (first.count() != second.count()) return false;
-    if (first.codec() == second.codec() && std::ranges::equal(first.records(), second.records())) return true;
-    const std::optional<Bytes> first_section = copy_records(first, decompressor);
-    const std::optional<Bytes> second_section = copy_records(second, decompressor);
-    if (!first_section || !second_section) return false;
-    RecordIterator firsts(*first_section, first.count());
-    RecordIterator seconds(*second_section, second.count());
-    for (std::int32_t i = 0; i < first.count(); ++i) {
-        RecordView one;
-        RecordView other;
-        if (!firsts.next(one) || !seconds.next(other) || !are_equal_or_null(one.key, other.key) ||
-            !are_equal_or_null(one.value, other.value) || !std::ranges::equal(one.header_bytes, other.header_bytes))
+bool has_records_of(const BatchView& sent, const BatchView& stored, Decompressor& decompressor) {
+    if (sent.count() < stored.count()) return false;
+    if (sent.codec() == stored.codec() && std::ranges::equal(sent.records(), stored.records())) return true;
+    const std::optional<Bytes> sent_section = copy_records(sent, decompressor);
+    const std::optional<Bytes> stored_section = copy_records(stored, decompressor);
+    if (!sent_section || !stored_section) return false;
+    RecordIterator sent_records(*sent_section, sent.count());
+    RecordIterator stored_records(*stored_section, stored.count());
+    for (std::int32_t i = 0; i < stored.count(); ++i) {
+        RecordView kept;
+        if (!stored_records.next(kept)) return false;
+        RecordView again;
+        bool is_found = sent_records.next(again);
+        while (is_found && again.offset_delta < kept.offset_delta) is_found = sent_records.next(again);
+        if (!is_found || again.offset_delta != kept.offset_delta || !are_equal_or_null(kept.key, again.key) ||
+            !are_equal_or_null(kept.value, again.value) || !std::ranges::equal(kept.header_bytes, again.header_bytes))
             return false;
     }
     return true;

@@ -55,21 +55,19 @@ Bytes read_batch(storage::Log& log, Offset offset) {
     return protocol::parse_batch(stored).status == protocol::BatchStatus::whole ? stored : Bytes();
 }
 
-/// Whether the batch at `offset` has the records of `batch`. True if it was deleted; false if it cannot be read.
-bool is_stored_at(storage::Log& log, Offset offset, const BatchView& batch, protocol::Decompressor& decompressor) {
-    if (offset < log.log_start()) return true;
-    const Bytes stored = read_batch(log, offset);
-    return !stored.empty() && protocol::have_same_records(protocol::parse_batch(stored).batch, batch, decompressor);
-}
-
-/// Returns false too if retention or compaction has left nothing to compare with.
-bool differs_from_stored(storage::Log& log, Offset last_offset, const BatchView& batch,
-                         protocol::Decompressor& decompressor) {
-    const Bytes bytes = last_offset < log.log_start() ? Bytes() : read_batch(log, last_offset);
-    if (bytes.empty()) return false;
-    const BatchView stored = protocol::parse_batch(bytes).batch;
-    return stored.last_offset() == last_offset && stored.count() == batch.count() &&
-           !protocol::have_same_records(stored, batch, decompressor);
+/// Whether `batch`, which has the sequences of `original`, also has its records.
+///
+/// If retention or compaction has left none of them, the timestamps decide. A retry that its client has stamped again
+/// then counts as new. It may be stored a second time, but only when the log no longer has the first copy.
+bool is_retry_of(const storage::ProducerBatch& original, const BatchView& batch, storage::Log& log,
+                 protocol::Decompressor& decompressor) {
+    if (const Bytes bytes = original.last_offset < log.log_start() ? Bytes() : read_batch(log, original.last_offset);
+        !bytes.empty()) {
+        const BatchView stored = protocol::parse_batch(bytes).batch;
+        if (stored.last_offset() == original.last_offset && stored.count() > 0)
+            return protocol::has_records_of(batch, stored, decompressor);
+    }
+    return batch.max_timestamp() == original.timestamp;
 }
 
 }  // namespace
@@ -91,21 +89,16 @@ storage::ProducerCheck Partition::check_producer(const BatchView& batch, const A
     if (request.origin != AppendOrigin::client)
         return producers.check(batch, ProducerOrigin::coordinator, request.transaction_version);
     const storage::ProducerCheck check = producers.check(batch, ProducerOrigin::client);
-    // franz-go gives new records the same sequences after it has purged a topic.
-    if (check.is_earlier && (check.original.last_offset < log_->log_start() ||
-                             !is_stored_at(*log_, check.original.last_offset, batch, tools_.decompressor)))
-        return {ProducerVerdict::out_of_order_sequence};
-    if (!batch.is_transactional()) {
-        const bool is_new = check.verdict == ProducerVerdict::duplicate && !check.is_earlier &&
-                            differs_from_stored(*log_, check.original.last_offset, batch, tools_.decompressor);
-        return is_new ? storage::ProducerCheck{ProducerVerdict::out_of_order_sequence} : check;
-    }
     const ProducerEntry* known = producers.find(batch.producer_id());
-    // Taken for a duplicate, new records would be lost. The original may be a dropped batch that arrived late.
-    if (check.verdict == ProducerVerdict::duplicate && config_.verifies_transactions &&
-        (reuses_sequences(*known, batch) ||
-         !is_stored_at(*log_, check.original.last_offset, batch, tools_.decompressor)))
+    // Taken for a duplicate, new records would be lost. franz-go reuses sequences after it has purged a topic. In a
+    // transaction, the original may be a dropped batch that arrived late.
+    const bool is_verified = batch.is_transactional() && config_.verifies_transactions;
+    const bool compares = check.is_earlier || is_verified || !batch.is_transactional();
+    if (check.verdict == ProducerVerdict::duplicate && compares &&
+        ((is_verified && reuses_sequences(*known, batch)) ||
+         !is_retry_of(check.original, batch, *log_, tools_.decompressor)))
         return {ProducerVerdict::out_of_order_sequence};
+    if (!batch.is_transactional()) return check;
     if (is_final(check.verdict) || is_in_transaction(known, batch)) return check;
     const ProducerVerdict begins = guards_.check(batch, request.guard, known, config_.verifies_transactions);
     return begins == ProducerVerdict::ok ? check : storage::ProducerCheck{begins};

@@ -20,7 +20,7 @@ TEST(SameRecords, KeysValuesAndHeadersCountButTimestampsDoNot) {
         const Bytes original = batch_ending_with({.value = bytes_of("v")}, codec);
         const auto is_same = [&](const RecordToWrite& last) {
             const Bytes other = batch_ending_with(last, codec);
-            return have_same_records(BatchView(original), BatchView(other), decompressor);
+            return has_records_of(BatchView(other), BatchView(original), decompressor);
         };
         const HeaderView headers[] = {{.key = "h", .value = std::nullopt}};
         EXPECT_TRUE(is_same({.value = bytes_of("v")}));
