@@ -101,7 +101,7 @@ def poll_for(consumer, seconds, records):
     while (message := consumer.poll(0)) is not None:
         if not message.error():
             records.append(message)
-        elif message.error().fatal():
+        elif message.error().fatal() or message.error().code() == KafkaError._FATAL:
             leave(FENCED, message.error())
         else:
             say(f"note {message.error()}")

@@ -45,6 +45,11 @@ TEST_F(StaticMembersTest, ARestartedInstanceKeepsItsAssignmentWithoutARound) {
     EXPECT_EQ(world.heartbeat(new_id, 1, "b"), ErrorCode::none) << "the log knows the new one";
 }
 
+TEST_F(StaticMembersTest, AnInstanceThatHasForgottenItsIdIsNotFenced) {
+    ids = stable_pair();
+    EXPECT_EQ(world.heartbeat("", 1, "b"), ErrorCode::unknown_member_id);
+}
+
 TEST_F(StaticMembersTest, ReplacementNamesBothMembersInTheLog) {
     ids = stable_pair();
     world.events.clear();
