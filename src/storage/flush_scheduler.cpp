@@ -15,11 +15,15 @@ FlushScheduler::~FlushScheduler() {
     shard_.timers().cancel(timer_);
 }
 
-void FlushScheduler::flush_now(Log& log) {
+void FlushScheduler::flush_now(Log& log, std::span<const ByteView> appended) {
     Entry& entry = entries_[&log];
     if (entry.forgotten) return;
     ++entry.awaited;
     note_change(log, entry);
+    // The bytes are gone by the time of the submission.
+    if (journal_ && !entry.queued && log.would_read_back(appended) && has_room_in_journal() &&
+        stage(log, entry, appended))
+        return schedule_submission();
     enqueue(log, entry);
     start_queued();
 }

@@ -77,6 +77,13 @@ class Counts(unittest.TestCase):
         self.assertLessEqual(found["syncs"], REQUESTS // 4)
         self.assertLessEqual(found["socket calls"], REQUESTS // 2)
 
+    def test_a_medium_produce_enters_the_journal_without_being_read_back(self):
+        self.batch = wire.record_batch([bytes(16 << 10)])
+        found = self.counted(lambda: self.produce_all(acks=-1))
+        self.assertEqual(found["appends"], REQUESTS)
+        self.assertLessEqual(found["reads"], 5)  # a few follow a checkpoint
+        self.assertGreater(found["journal writes"], REQUESTS - 10)
+
     def test_a_large_produce_is_written_once(self):
         self.batch = wire.record_batch([bytes(256 << 10)])
         found = self.counted(lambda: self.produce_all(acks=-1))

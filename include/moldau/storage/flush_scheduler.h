@@ -42,7 +42,8 @@ class FlushScheduler {
     bool has_slow_journal() const { return journal_ && journal_->is_slow(); }
 
     /// Someone waits for the log's end to become durable: begins now, or as soon as the flush in flight ends.
-    void flush_now(Log& log);
+    /// `appended`: the batches that the log has just taken, from which the journal can copy.
+    void flush_now(Log& log, std::span<const ByteView> appended = {});
 
     /// The log was appended to and nobody waits.
     void flush_later(Log& log);
@@ -79,6 +80,12 @@ class FlushScheduler {
         runtime::TimePoint begun_at;
     };
 
+    struct Staged {
+        Bytes entries;
+        std::size_t appends = 0;
+        std::vector<JournaledLog> logs;
+    };
+
     void enqueue(Log& log, Entry& entry);
     /// For a flush that cannot use the journal now. It follows the log's flushes in flight.
     void queue_for_segments(Log& log, Entry& entry);
@@ -95,6 +102,11 @@ class FlushScheduler {
     bool may_journal(const Log& log, const Entry& entry) const;
     /// Returns the token for a flush that syncs segments: `none` for a log whose flushes are too large for the journal.
     JournalToken draw_token(const Log& log, const Entry& entry);
+    bool has_room_in_journal() const {
+        return submitted_bytes_ + staged_.entries.size() <= journal_->max_pending_bytes();
+    }
+    /// Begins a flush that goes with the next submission. Returns false if the journal cannot take it.
+    bool stage(Log& log, Entry& entry, std::span<const ByteView> appended);
     void schedule_submission();
     void submit_queued();
     void on_journaled(const std::vector<JournaledLog>& logs, std::size_t size_bytes, const Result<Journal::Pin>& pin);
@@ -120,6 +132,8 @@ class FlushScheduler {
 
     std::shared_ptr<Journal> journal_;
     std::vector<Log*> journal_queue_;
+    Staged staged_;
+    std::size_t last_submission_bytes_ = 0;
     bool has_scheduled_submission_ = false;
     std::size_t submitted_bytes_ = 0;                    // not durable yet
     std::set<std::pair<TopicPartition, Log*>> pinning_;  // the logs with a pin

@@ -192,7 +192,10 @@ class Log {
     /// Returns true if a copy of at most `max_bytes` in the journal makes the log's end durable.
     bool can_journal(std::size_t max_bytes) const;
     /// Adds that copy to `entries`; nullopt if it cannot be read. Requires: can_journal().
-    std::optional<JournalFlush> begin_journal_flush(Bytes& entries);
+    /// `appended`: the batches of the last append, if they are at hand, which saves a read.
+    std::optional<JournalFlush> begin_journal_flush(Bytes& entries, std::span<const ByteView> appended = {});
+    /// Returns whether the next flush by the journal would cover exactly `appended`, and have to read them.
+    bool would_read_back(std::span<const ByteView> appended) const;
     /// `outcome`: of Journal::submit(). After a shortage the log needs a FlushJob; any other failure is final.
     void finish_journal_flush(const JournalFlush& flush, const Result<>& outcome);
 

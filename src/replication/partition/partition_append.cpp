@@ -138,7 +138,7 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
     // As Kafka does: what is not flushed is in a segment or two, whose files stay open until then.
     const bool rolled = log_->segment_count() > segments;
     if (core_.wants_flush() || rolled) {
-        tools_.flusher.flush_now(*log_);
+        tools_.flusher.flush_now(*log_, batches);
     } else {
         tools_.flusher.flush_later(*log_);
     }

@@ -84,12 +84,14 @@ Result<> Partition::append_copies(ByteView records, LeaderEpoch last_allowed_epo
     const Timestamp now = tools_.shard.clock().wall_time();
     const auto append = [&]() -> Result<> {
         if (batches.empty()) return {};
-        auto appended = log_->append(std::exchange(batches, {}), now);
+        const std::vector<ByteView> taken = std::exchange(batches, {});
+        auto appended = log_->append(taken, now);
         if (log_->failure()) {
             on_durable();
         } else {
             // Also where it or what follows fails: nothing is fetched again before what was appended is kept.
-            config_.flush_before_commit ? tools_.flusher.flush_now(*log_) : tools_.flusher.flush_later(*log_);
+            const auto at_hand = appended ? std::span(taken) : std::span<const ByteView>();
+            config_.flush_before_commit ? tools_.flusher.flush_now(*log_, at_hand) : tools_.flusher.flush_later(*log_);
         }
         return appended;
     };

@@ -16,6 +16,7 @@ constexpr std::size_t max_admitted_upkeep = 2;
 constexpr int max_postponed_delays = 12;
 /// It does so only while it has fewer new bytes, which a start after a crash has to read.
 constexpr std::uint64_t max_postponed_bytes = 128 << 10;
+constexpr std::size_t max_reserved_bytes = 256 << 10;
 
 }  // namespace
 
@@ -40,40 +41,44 @@ JournalToken FlushScheduler::draw_token(const Log& log, const Entry& entry) {
 
 // The submission follows the work that is queued on the shard, so that it covers the requests that have been read.
 void FlushScheduler::schedule_submission() {
-    if (journal_queue_.empty() || std::exchange(has_scheduled_submission_, true)) return;
+    if ((journal_queue_.empty() && staged_.logs.empty()) || std::exchange(has_scheduled_submission_, true)) return;
     shard_.post([this, alive = alive_] {
         if (*alive) submit_queued();
     });
 }
 
+bool FlushScheduler::stage(Log& log, Entry& entry, std::span<const ByteView> appended) {
+    if (!may_journal(log, entry)) return false;
+    // Submissions tend to be alike, and growing would copy the bytes again.
+    if (staged_.logs.empty()) {
+        staged_.entries.reserve(std::min(last_submission_bytes_, max_reserved_bytes) * 9 / 8);
+        staged_.logs.reserve(journal_queue_.size());
+    }
+    const std::optional<JournalFlush> flush = log.begin_journal_flush(staged_.entries, appended);
+    if (!flush) return false;
+    entry.queued = false;
+    ++entry.running;
+    staged_.appends += std::exchange(entry.awaited, 0);
+    staged_.logs.push_back({&log, *flush, staged_.logs.empty() ? shard_.now() : staged_.logs.front().begun_at});
+    return true;
+}
+
 void FlushScheduler::submit_queued() {
     has_scheduled_submission_ = false;
-    const runtime::TimePoint now = shard_.now();
-    Bytes entries;
-    std::size_t appends = 0;
-    std::vector<JournaledLog> logs;
     auto next = journal_queue_.begin();
-    for (; next != journal_queue_.end() && submitted_bytes_ + entries.size() <= journal_->max_pending_bytes(); ++next) {
-        Log& log = **next;
-        Entry& entry = entries_[&log];
+    for (; next != journal_queue_.end() && has_room_in_journal(); ++next) {
+        Entry& entry = entries_[*next];
         MOLDAU_ASSERT(entry.queued);
-        const auto flush = may_journal(log, entry) ? log.begin_journal_flush(entries) : std::nullopt;
-        if (!flush) {
-            queue_for_segments(log, entry);
-            continue;
-        }
-        entry.queued = false;
-        ++entry.running;
-        appends += std::exchange(entry.awaited, 0);
-        logs.push_back({&log, *flush, now});
+        if (!stage(**next, entry, {})) queue_for_segments(**next, entry);
     }
     journal_queue_.erase(journal_queue_.begin(), next);
     start_queued();
-    if (logs.empty()) return;
-    const std::size_t size = entries.size();
+    Staged staged = std::exchange(staged_, {});
+    if (staged.logs.empty()) return;
+    const std::size_t size = last_submission_bytes_ = staged.entries.size();
     submitted_bytes_ += size;
-    journal_->submit(std::move(entries), appends, shard_,
-                     [this, alive = alive_, logs = std::move(logs), size](const Result<Journal::Pin>& pin) {
+    journal_->submit(std::move(staged.entries), staged.appends, shard_,
+                     [this, alive = alive_, logs = std::move(staged.logs), size](const Result<Journal::Pin>& pin) {
                          if (*alive) on_journaled(logs, size, pin);
                      });
 }

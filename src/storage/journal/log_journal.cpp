@@ -34,19 +34,33 @@ void Log::keep_journal_copy(std::span<const ByteView> batches, std::uint64_t byt
     for (const ByteView batch : batches) journal_copy_.insert(journal_copy_.end(), batch.begin(), batch.end());
 }
 
-std::optional<JournalFlush> Log::begin_journal_flush(Bytes& entries) {
+bool Log::would_read_back(std::span<const ByteView> appended) const {
+    const Segment& segment = *segments_.back();
+    std::uint64_t end = journal_flushes_ > 0 ? submitted_bytes_ : segment.flushed_bytes;
+    for (const ByteView batch : appended) end += batch.size();
+    return journal_copy_.empty() && !appended.empty() && end == segment.size_bytes();
+}
+
+std::optional<JournalFlush> Log::begin_journal_flush(Bytes& entries, std::span<const ByteView> appended) {
     MOLDAU_ASSERT(can_journal(SIZE_MAX) && active().dirty);
+    MOLDAU_ASSERT(appended.empty() || would_read_back(appended));
     const std::uint64_t position = journal_flushes_ > 0 ? submitted_bytes_ : active().flushed_bytes;
+    const std::size_t size = active().size_bytes() - position;
     const std::size_t start = entries.size();
-    entries.resize(start + JournalEntry::header_bytes + active().size_bytes() - position);
-    const MutableBytes copy = MutableBytes(entries).subspan(start + JournalEntry::header_bytes);
-    if (const Bytes kept = std::exchange(journal_copy_, {}); kept.size() == copy.size()) {
-        std::ranges::copy(kept, copy.begin());
-    } else if (const auto file = active().file();
-               !file || (*file)->read_at(copy, position).value_or(0) != copy.size()) {
-        entries.resize(start);
-        return std::nullopt;
+    entries.resize(start + JournalEntry::header_bytes);
+    if (const Bytes kept = std::exchange(journal_copy_, {}); kept.size() == size) {
+        entries.insert(entries.end(), kept.begin(), kept.end());
+    } else if (!appended.empty()) {
+        for (const ByteView batch : appended) entries.insert(entries.end(), batch.begin(), batch.end());
+    } else {
+        entries.resize(entries.size() + size);
+        const auto file = active().file();
+        if (!file || (*file)->read_at(MutableBytes(entries).last(size), position).value_or(0) != size) {
+            entries.resize(start);
+            return std::nullopt;
+        }
     }
+    const ByteView copy = ByteView(entries).last(size);
     JournalEntry{journal_token_, active().base(), static_cast<std::uint32_t>(position), copy}.encode_header(
         &entries[start]);
     has_journal_entries_ = true;
