@@ -37,6 +37,17 @@ else()
 endif()
 
 # Static where possible, like RE2.
+pkg_check_modules(DEFLATE REQUIRED libdeflate)
+find_library(DEFLATE_ARCHIVE libdeflate.a)
+add_library(moldau_deflate INTERFACE)
+target_include_directories(moldau_deflate SYSTEM INTERFACE ${DEFLATE_INCLUDE_DIRS})
+if(DEFLATE_ARCHIVE)
+  target_link_libraries(moldau_deflate INTERFACE "${DEFLATE_ARCHIVE}")
+else()
+  target_link_libraries(moldau_deflate INTERFACE ${DEFLATE_LINK_LIBRARIES})
+endif()
+
+# Static where possible, like RE2.
 pkg_check_modules(YAML REQUIRED yaml-cpp)
 find_library(YAML_ARCHIVE libyaml-cpp.a)
 add_library(moldau_yaml INTERFACE)

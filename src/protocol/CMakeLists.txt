@@ -12,6 +12,7 @@ moldau_module(protocol
     batch/same_records.cpp
     compression/compression.cpp
     compression/gzip.cpp
+    compression/gzip_shape.cpp
     compression/lz4.cpp
     compression/snappy.cpp
     compression/zstd.cpp
@@ -23,7 +24,7 @@ moldau_module(protocol
     ${MOLDAU_MESSAGES_DIRECTORY}/frequent_messages.cpp
     ${MOLDAU_MESSAGES_DIRECTORY}/other_messages.cpp
     ${MOLDAU_MESSAGES_DIRECTORY}/refusals.cpp
-  USES moldau::base ZLIB::ZLIB PkgConfig::ZSTD PkgConfig::LZ4 Snappy::snappy moldau_xxhash
+  USES moldau::base ZLIB::ZLIB PkgConfig::ZSTD PkgConfig::LZ4 Snappy::snappy moldau_deflate moldau_xxhash
   COLD "/(other_messages|refusals)\\.cpp$"
   ALL_CHECKS)
 foreach(target IN ITEMS moldau_protocol moldau_protocol_cold)

@@ -45,6 +45,8 @@ def main():
     batches = [path.read_bytes() for path in sorted((GOLDEN / "batches" / "data").glob("*.bin"))]
     batches += [path.read_bytes() for path in sorted((GOLDEN / "log" / "old-formats-0").glob("*.log"))]
     write_all(corpus / "batch_fuzz", (bytes([choices]) + batch for batch in batches for choices in (0x01, 0x21, 0x41)))
+    texts = [text[:size] for text in schema_inputs() for size in (20, 150, 2000)] + [b"ab" * 300, bytes(range(20)) * 9]
+    write_all(corpus / "gzip_fuzz", (gzip.compress(text, level, mtime=0) for text in texts for level in (0, 1, 9)))
     write_all(corpus / "schema_fuzz", schema_inputs())
 
 

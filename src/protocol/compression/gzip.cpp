@@ -1,6 +1,10 @@
+#include <libdeflate.h>
+#include <utility>
+
 #include <moldau/base/assert.h>
 
 #include "compression/codecs.h"
+#include "compression/gzip_shape.h"
 
 namespace moldau::protocol {
 namespace {
@@ -11,19 +15,24 @@ constexpr int largest_gzip_level = 9;
 
 class GzipDecoder final : public Decoder {
  public:
-    GzipDecoder() { MOLDAU_ASSERT(inflateInit2(&stream_, gzip_window_bits) == Z_OK); }
+    GzipDecoder() { MOLDAU_ASSERT(at_once_ && inflateInit2(&stream_, gzip_window_bits) == Z_OK); }
     ~GzipDecoder() override { inflateEnd(&stream_); }
     GzipDecoder(const GzipDecoder&) = delete;
     GzipDecoder& operator=(const GzipDecoder&) = delete;
 
     void start(ByteView input) override {
         MOLDAU_ASSERT(inflateReset(&stream_) == Z_OK);
+        untried_ = input;
         stream_.next_in = const_cast<std::uint8_t*>(input.data());
         stream_.avail_in = static_cast<unsigned>(input.size());
     }
 
     Result<bool> read(OutputBuffer& output) override {
         const MutableBytes space = output.space();
+        if (const auto size = decode_at_once(std::exchange(untried_, {}), space)) {
+            if (!output.commit(*size)) return too_much_output(Codec::gzip, output);
+            return false;
+        }
         stream_.next_out = space.data();
         stream_.avail_out = static_cast<unsigned>(space.size());
         const int status = inflate(&stream_, Z_NO_FLUSH);
@@ -40,12 +49,26 @@ class GzipDecoder final : public Decoder {
     }
 
  private:
+    /// libdeflate needs less than half of zlib's time, but cannot stream. Returns nothing if zlib has to decide.
+    std::optional<std::size_t> decode_at_once(ByteView input, MutableBytes space) {
+        if (!is_plain_gzip(input)) return std::nullopt;
+        const std::size_t size = std::byteswap(load_big_endian<std::uint32_t>(input.last(4).data()));
+        if (size > space.size()) return std::nullopt;
+        std::size_t used = 0;
+        const libdeflate_result result = libdeflate_gzip_decompress_ex(at_once_.get(), input.data(), input.size(),
+                                                                       space.data(), size, &used, nullptr);
+        return result == LIBDEFLATE_SUCCESS && used == input.size() ? std::optional(size) : std::nullopt;
+    }
+
     // What follows a member and is not another one is padding, as gzip and Java treat it.
     bool starts_member() const {
         return stream_.avail_in >= 2 && stream_.next_in[0] == 0x1f && stream_.next_in[1] == 0x8b;
     }
 
     z_stream stream_{};
+    const std::unique_ptr<libdeflate_decompressor, decltype(&libdeflate_free_decompressor)> at_once_{
+        libdeflate_alloc_decompressor(), libdeflate_free_decompressor};
+    ByteView untried_;  // the input, until the first read
 };
 
 }  // namespace

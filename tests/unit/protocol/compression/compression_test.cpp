@@ -3,6 +3,8 @@
 
 #include <moldau/protocol/compression.h>
 
+#include "compression/gzip_shape.h"
+
 namespace moldau::protocol {
 namespace {
 
@@ -229,6 +231,20 @@ TEST(Gzip, MembersFollowEachOtherAndPaddingIsIgnored) {
     const Bytes both = joined(compressor.compress(Codec::gzip, a), compressor.compress(Codec::gzip, b));
     expect_yields(Codec::gzip, both, joined(a, b));
     expect_yields(Codec::gzip, joined(both, Bytes(30)), joined(a, b));
+}
+
+TEST(Gzip, UsualBatchesTakeTheFastDecoder) {
+    Compressor compressor;
+    EXPECT_TRUE(is_plain_gzip(compressor.compress(Codec::gzip, sample(16'000))));
+    EXPECT_FALSE(is_plain_gzip(compressor.compress(Codec::gzip, sample(200'000))));  // several blocks
+    EXPECT_FALSE(is_plain_gzip(compressor.compress(Codec::gzip, sample(3))));        // fixed codes
+}
+
+TEST(Gzip, AWrongChecksumOfTheHeaderIsRejectedAsConsumersDo) {
+    Bytes member = Compressor().compress(Codec::gzip, sample(16'000));
+    member[3] = 2;
+    member.insert(member.begin() + 10, {0, 0});
+    EXPECT_FALSE(Decompressor().decompress(Codec::gzip, member, plenty));
 }
 
 TEST(Zstd, FramesFollowEachOther) {
