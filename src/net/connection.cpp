@@ -430,6 +430,9 @@ Result<Connection::Sent> Connection::send_from_file(const FileSlice& slice) {
 }
 
 Result<Connection::Sent> Connection::send_gathered() {
+    // Otherwise the slices would be read in vain while TLS still holds the last ones.
+    MOLDAU_TRY(has_room, stream_->try_flush());
+    if (!has_room) return Sent::nothing_fits;
     std::array<ByteView, max_answer_parts> parts;
     std::size_t count = 0;
     MutableBytes scratch = shared_->write_scratch.bytes();

@@ -215,7 +215,7 @@ Result<std::size_t> Stream::try_read_some(MutableBytes into) {
 
 void Stream::async_wait_readable(runtime::Handler<Result<>> handler) {
     if (!may_hold_input_) return inner_->async_wait_readable(std::move(handler));
-    shard_.post([handler = std::move(handler)]() mutable { std::move(handler)(Result<>{}); });
+    shard_->post([handler = std::move(handler)]() mutable { std::move(handler)(Result<>{}); });
 }
 
 Result<std::size_t> Stream::encrypt(std::span<const ByteView> parts, std::size_t skipped) {

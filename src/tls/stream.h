@@ -20,7 +20,7 @@ class Stream final : public runtime::TlsStream {
     /// `server_name`: `nullopt` on the server's side.
     Stream(runtime::Shard& shard, std::unique_ptr<runtime::Stream> inner, std::shared_ptr<const Material> material,
            std::optional<std::string> server_name)
-        : shard_(shard),
+        : shard_(&shard),
           inner_(std::move(inner)),
           material_(std::move(material)),
           server_name_(std::move(server_name)) {}
@@ -31,6 +31,7 @@ class Stream final : public runtime::TlsStream {
     Result<std::size_t> try_read_some(MutableBytes into) override;
     void async_wait_readable(runtime::Handler<Result<>> handler) override;
     Result<std::size_t> try_write(std::span<const ByteView> parts) override;
+    Result<bool> try_flush() override { return failure_ ? std::unexpected(*failure_) : flush(); }
     void async_wait_writable(runtime::Handler<Result<>> handler) override {
         inner_->async_wait_writable(std::move(handler));
     }
@@ -39,6 +40,10 @@ class Stream final : public runtime::TlsStream {
         return fail(Errc::unsupported, "files pass through the process under TLS");
     }
     void use_client_buffers() override { inner_->use_client_buffers(); }
+    Result<> move_to(runtime::Shard& owner) override {
+        shard_ = &owner;
+        return inner_->move_to(owner);
+    }
     void close() override;
     const runtime::Endpoint& peer() const override { return inner_->peer(); }
     const runtime::Endpoint& local() const override { return inner_->local(); }
@@ -54,7 +59,7 @@ class Stream final : public runtime::TlsStream {
     /// Explains why OpenSSL's last call has failed. The stream is of no use afterwards.
     Error fail_for_good();
 
-    runtime::Shard& shard_;
+    runtime::Shard* shard_;
     const std::unique_ptr<runtime::Stream> inner_;
     const std::shared_ptr<const Material> material_;
     const std::optional<std::string> server_name_;
