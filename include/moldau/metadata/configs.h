@@ -156,6 +156,7 @@ struct BrokerConfig {
     std::int64_t high_watermark_checkpoint_interval_ms = 5'000;
     bool cleaner_enabled = true;
     std::int64_t cleaner_backoff_ms = 15'000;
+    std::int32_t cleaner_threads = 1;
     std::int64_t cleaner_map_bytes = 134'217'728;
     double cleaner_map_load = 0.9;
     double cleaner_max_bytes_per_second = std::numeric_limits<double>::max();

@@ -159,6 +159,7 @@ BrokerConfig ConfigView::broker() const {
     set(config.high_watermark_checkpoint_interval_ms, "replica.high.watermark.checkpoint.interval.ms");
     config.cleaner_enabled = parse_boolean(text("log.cleaner.enable"));
     set(config.cleaner_backoff_ms, "log.cleaner.backoff.ms");
+    set(config.cleaner_threads, "log.cleaner.threads");
     set(config.cleaner_map_bytes, "log.cleaner.dedupe.buffer.size");
     config.cleaner_map_load = parse_real(text("log.cleaner.io.buffer.load.factor"));
     config.cleaner_max_bytes_per_second = parse_real(text("log.cleaner.io.max.bytes.per.second"));

@@ -81,11 +81,13 @@ ReplicationSettings Node::Life::replication_settings() const {
 
 CleanerSettings Node::Life::cleaner_settings() const {
     const metadata::BrokerConfig config = broker_config();
+    const auto threads = std::clamp<std::size_t>(config.cleaner_threads, 1, LogCleaner::max_threads);
     return {.enabled = config.cleaner_enabled,
             .backoff = runtime::duration_of_ms(config.cleaner_backoff_ms),
-            .map_bytes = static_cast<std::size_t>(std::max<std::int64_t>(config.cleaner_map_bytes, 0)),
+            .threads = threads,
+            .map_bytes = static_cast<std::size_t>(std::max<std::int64_t>(config.cleaner_map_bytes, 0)) / threads,
             .map_load = config.cleaner_map_load,
-            .bytes_per_second = config.cleaner_max_bytes_per_second};
+            .bytes_per_second = config.cleaner_max_bytes_per_second / static_cast<double>(threads)};
 }
 
 void Node::Life::set_throttle_rates(const metadata::Image& image) {

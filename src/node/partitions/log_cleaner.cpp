@@ -19,7 +19,7 @@ using storage::CleaningJob;
 constexpr runtime::Duration shortage_interval = std::chrono::seconds(1);
 constexpr std::size_t slice_bytes = 4UL << 20;
 constexpr std::size_t least_slice_bytes = 64UL << 10;
-/// After a step of this length the cleaners of other directories no longer wait.
+/// After a step of this length the compactions of other directories no longer wait.
 constexpr runtime::Duration longest_step = std::chrono::seconds(10);
 
 }  // namespace
@@ -28,6 +28,7 @@ constexpr runtime::Duration longest_step = std::chrono::seconds(10);
 struct LogCleaner::Work {
     Candidate candidate;
     CleanerSettings settings;
+    CleanerTurn& turn;
     std::shared_ptr<CleaningJob> job;
 
     Partition& partition() const { return *candidate.partition; }
@@ -43,51 +44,73 @@ void LogCleaner::stop() {
     changed_.notify_all();
 }
 
+CleanerTurn* LogCleaner::find_turn(const Partition& partition) {
+    const auto turn = std::ranges::find(line_, &partition, &CleanerTurn::partition);
+    return turn == line_.end() ? nullptr : &*turn;
+}
+
 Task<void> LogCleaner::release(const Partition& partition) {
-    while (worked_on_ == &partition) {
-        wanted_back_ = &partition;
+    for (CleanerTurn* turn = find_turn(partition); turn != nullptr && turn->is_working; turn = find_turn(partition)) {
+        turn->is_wanted_back = true;
         changed_.notify_all();
         co_await changed_.wait();
     }
 }
 
-Task<void> LogCleaner::run(runtime::Gate::Hold hold) {
-    bool busy = false;
+Task<void> LogCleaner::run(runtime::Gate::Hold /*hold*/) {
     while (!stopping_) {
-        const CleanerSettings settings = ports_.settings();
-        if (!busy) {
-            const auto next = runtime::after(shard_.now(), std::max(settings.backoff, shortest_backoff));
-            while (!stopping_ && shard_.now() < next) co_await changed_.wait(next);
-            if (stopping_) break;
-        }
-        busy = settings.enabled && !directory_.is_offline() && co_await clean_dirtiest(settings);
+        const auto next = runtime::after(shard_.now(), std::max(ports_.settings().backoff, shortest_backoff));
+        while (!stopping_ && shard_.now() < next) co_await changed_.wait(next);
+        if (!stopping_) add_worker(ports_.settings().threads);
     }
-    (void)hold;
+    while (workers_ > 0) co_await changed_.wait();
+}
+
+void LogCleaner::add_worker(std::size_t threads) {
+    if (workers_ >= threads) return;
+    ++workers_;
+    runtime::spawn(shard_, run_worker());
+}
+
+Task<void> LogCleaner::run_worker() {
+    for (bool busy = true; busy && !stopping_;) {
+        const CleanerSettings settings = ports_.settings();
+        busy = settings.enabled && workers_ <= settings.threads && !directory_.is_offline() &&
+               co_await clean_dirtiest(settings);
+    }
+    --workers_;
+    changed_.notify_all();
 }
 
 Task<bool> LogCleaner::clean_dirtiest(CleanerSettings settings) {
     std::vector<Candidate> candidates = co_await collect();
     for (const Candidate& each : candidates)
         if (!each.damage.empty()) set_aside(each, each.damage);
-    std::erase_if(candidates, [](const Candidate& each) { return !each.damage.empty(); });
+    std::erase_if(candidates, [this](const Candidate& each) {
+        return !each.damage.empty() || find_turn(*each.partition) != nullptr;
+    });
     const auto dirtiest =
         std::ranges::max_element(candidates, {}, [](const Candidate& candidate) { return candidate.what.dirty_ratio; });
     if (stopping_ || dirtiest == candidates.end()) co_return false;
-    line_.push_back(this);
-    const bool progressed = co_await await_turn() && co_await clean(std::move(*dirtiest), settings);
-    line_.remove(this);
-    for (LogCleaner* other : line_) other->changed_.notify_all();
+    const auto turn = line_.insert(line_.end(), {.cleaner = this, .partition = dirtiest->partition.get()});
+    if (candidates.size() > 1) add_worker(settings.threads);
+    const bool progressed = co_await await_turn(*turn, settings.threads) && co_await clean(*dirtiest, settings, *turn);
+    line_.erase(turn);
+    changed_.notify_all();
+    for (const CleanerTurn& other : line_) other.cleaner->changed_.notify_all();
     co_return progressed;
 }
 
-// A disk that has failed or hangs may never finish the call of its cleaner.
-Task<bool> LogCleaner::await_turn() {
-    const auto may_work = [this](const LogCleaner* each) {
-        return each == this || (!each->directory_.is_offline() && shard_.now() < each->hangs_after_);
+// A disk that has failed or hangs may never finish the call of its cleaner. The turns of the same directory still count
+// then, so that such calls do not take all threads.
+Task<bool> LogCleaner::await_turn(CleanerTurn& turn, std::size_t threads) {
+    const auto counts = [this](const CleanerTurn& each) {
+        return each.cleaner == this || (!each.cleaner->directory_.is_offline() && shard_.now() < each.hangs_after);
     };
     for (;;) {
-        hangs_after_ = runtime::after(shard_.now(), longest_step);
-        if (stopping_ || *std::ranges::find_if(line_, may_work) == this) break;
+        turn.hangs_after = runtime::after(shard_.now(), longest_step);
+        const auto own = std::ranges::find(line_, turn.partition, &CleanerTurn::partition);
+        if (stopping_ || std::cmp_less(std::count_if(line_.begin(), own, counts), threads)) break;
         co_await changed_.wait(runtime::after(shard_.now(), shortage_interval));
     }
     co_return !stopping_ && !directory_.is_offline();
@@ -125,7 +148,7 @@ void LogCleaner::set_aside(const Candidate& candidate, std::string_view why) {
     log::error("{}-{} is not compacted any more until the next start: {}", name.topic, name.partition, why);
 }
 
-Task<bool> LogCleaner::clean(Candidate candidate, CleanerSettings settings) {
+Task<bool> LogCleaner::clean(Candidate candidate, CleanerSettings settings, CleanerTurn& turn) {
     const auto* there = ports_.table().find(candidate.key);
     if (there == nullptr || *there != candidate.partition || candidate.key == suspended_) co_return false;
     if (!directory_.has_room(false, candidate.what.room_bytes)) {
@@ -135,8 +158,8 @@ Task<bool> LogCleaner::clean(Candidate candidate, CleanerSettings settings) {
         co_return false;
     }
     told_of_room_ = false;
-    worked_on_ = candidate.partition.get();
-    Work work{.candidate = std::move(candidate), .settings = settings, .job = nullptr};
+    turn.is_working = true;
+    Work work{.candidate = std::move(candidate), .settings = settings, .turn = turn, .job = nullptr};
     storage::CleaningOptions options{.now = shard_.clock().wall_time(),
                                      .map_bytes = settings.map_bytes,
                                      .map_load = settings.map_load,
@@ -148,10 +171,7 @@ Task<bool> LogCleaner::clean(Candidate candidate, CleanerSettings settings) {
         const auto what = partition.find_cleanable();  // it may have changed since it was looked at
         return what && *what ? std::shared_ptr<CleaningJob>(partition.log().begin_cleaning(**what, options)) : nullptr;
     });
-    const bool progressed = work.job && co_await carry_out(work);
-    worked_on_ = wanted_back_ = nullptr;
-    changed_.notify_all();
-    co_return progressed;
+    co_return work.job&& co_await carry_out(work);
 }
 
 Task<bool> LogCleaner::carry_out(Work& work) {
@@ -178,11 +198,11 @@ Task<void> LogCleaner::remove_retired(Work& work) {
 Task<Result<bool>> LogCleaner::rewrite(Work& work) {
     const auto job = work.job;
     for (;;) {
-        if (stopping_ || wanted_back_ != nullptr || directory_.is_offline()) {
+        if (stopping_ || work.turn.is_wanted_back || directory_.is_offline()) {
             static_cast<void>(co_await on_disk([job] { return job->discard(); }));
             co_return false;
         }
-        hangs_after_ = runtime::after(shard_.now(), longest_step);
+        work.turn.hangs_after = runtime::after(shard_.now(), longest_step);
         const std::uint64_t read_before = job->bytes_read();
         const std::uint64_t written_before = job->bytes_written();
         const auto step = co_await on_disk([job] { return job->run(); });
@@ -221,7 +241,7 @@ Task<Result<bool>> LogCleaner::put_in_place(Work& work) {
         if (!is_shortage(finished.error())) co_return fail(Errc::io, finished.error().message);
         if (!std::exchange(told, true)) tell_of_shortage(work, finished.error());
         co_await remove_retired(work);  // a start needs them no more, and they may be the room
-        if (co_await may_wait(runtime::after(shard_.now(), shortage_interval))) continue;
+        if (co_await may_wait(work, runtime::after(shard_.now(), shortage_interval))) continue;
         co_await on_shard(partition, [job](Partition& there) { there.log().leave_replacement(*job); });
         co_return false;
     }
@@ -237,13 +257,13 @@ Task<void> LogCleaner::pause(Work& work, std::uint64_t bytes_read) {
     const double seconds = std::min(static_cast<double>(bytes_read) / rate, 3600.0);
     const auto until = runtime::after(
         shard_.now(), std::chrono::duration_cast<runtime::Duration>(std::chrono::duration<double>(seconds)));
-    co_await may_wait(until);
+    co_await may_wait(work, until);
 }
 
 // False where what is worked on is to be left before.
-Task<bool> LogCleaner::may_wait(runtime::TimePoint until) {
-    while (!stopping_ && wanted_back_ == nullptr && shard_.now() < until) co_await changed_.wait(until);
-    co_return !stopping_ && wanted_back_ == nullptr;
+Task<bool> LogCleaner::may_wait(const Work& work, runtime::TimePoint until) {
+    while (!stopping_ && !work.turn.is_wanted_back && shard_.now() < until) co_await changed_.wait(until);
+    co_return !stopping_ && !work.turn.is_wanted_back;
 }
 
 void LogCleaner::tell_of_shortage(const Work& work, const Error& error) {
@@ -263,7 +283,7 @@ Task<bool> LogCleaner::give_up(Work& work, Error error) {
     if (is_shortage(error)) tell_of_shortage(work, error);
     auto discarded = co_await on_disk([job] { return job->discard(); });
     while (!discarded && is_shortage(discarded.error()) &&
-           co_await may_wait(runtime::after(shard_.now(), shortage_interval)))
+           co_await may_wait(work, runtime::after(shard_.now(), shortage_interval)))
         discarded = co_await on_disk([job] { return job->discard(); });
     if (!discarded && discarded.error().code == Errc::io) directory_.set_offline(discarded.error());
     const bool is_current = co_await on_shard(work.partition(), [job, whole = discarded.has_value()](Partition& there) {

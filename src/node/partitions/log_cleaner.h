@@ -1,5 +1,5 @@
 #pragma once
-// Compacts the logs of one directory in the background: one at a time, the dirtiest first (storage/cleaning_job.h does
+// Compacts the logs of one directory in the background, the dirtiest first (storage/cleaning_job.h does
 // the work, on the I/O pool, a slice at a time). Owned by the partition manager, on its shard.
 
 #include <functional>
@@ -21,20 +21,31 @@ namespace moldau::node {
 struct CleanerSettings {
     bool enabled = true;
     runtime::Duration backoff = std::chrono::seconds(15);
-    std::size_t map_bytes = 128UL << 20;
+    std::size_t threads = 1;              ///< compactions of the node at a time
+    std::size_t map_bytes = 128UL << 20;  ///< of each
     double map_load = 0.9;
-    double bytes_per_second = 0;  ///< read; not above 0: no bound
+    double bytes_per_second = 0;  ///< read by each; not above 0: no bound
 };
 
 class LogCleaner;
-/// The cleaners of a node that have work, in the order of their arrival. Only the first one works, because it takes all
-/// of log.cleaner.dedupe.buffer.size and of log.cleaner.io.max.bytes.per.second.
-using CleanerLine = std::list<LogCleaner*>;
+/// A compaction that waits or works.
+struct CleanerTurn {
+    LogCleaner* cleaner;
+    const replication::Partition* partition;
+    runtime::TimePoint hangs_after{};
+    bool is_working = false;
+    bool is_wanted_back = false;  ///< by LogCleaner::release()
+};
+/// The compactions of a node, in the order of their arrival. Only the first `CleanerSettings::threads` work, because
+/// they take all of log.cleaner.dedupe.buffer.size and of log.cleaner.io.max.bytes.per.second.
+using CleanerLine = std::list<CleanerTurn>;
 
 class LogCleaner {
  public:
     /// log.cleaner.backoff.ms counts as this if it is shorter.
     static constexpr runtime::Duration shortest_backoff = std::chrono::milliseconds(10);
+    /// More would occupy all threads for the disk.
+    static constexpr std::size_t max_threads = 6;
 
     struct Ports {
         std::function<CleanerSettings()> settings;
@@ -69,19 +80,25 @@ class LogCleaner {
     };
     struct Work;
 
+    /// Returns the partition's place in the line, or null.
+    CleanerTurn* find_turn(const replication::Partition& partition);
+    /// Does nothing if there are `threads` already.
+    void add_worker(std::size_t threads);
+    /// Compacts one log after the other, for as long as there is one.
+    runtime::Task<void> run_worker();
     /// True when something was done.
     runtime::Task<bool> clean_dirtiest(CleanerSettings settings);
     runtime::Task<std::vector<Candidate>> collect();
     /// Returns false if this cleaner stops first. Requires: it is in the line.
-    runtime::Task<bool> await_turn();
-    runtime::Task<bool> clean(Candidate candidate, CleanerSettings settings);
+    runtime::Task<bool> await_turn(CleanerTurn& turn, std::size_t threads);
+    runtime::Task<bool> clean(Candidate candidate, CleanerSettings settings, CleanerTurn& turn);
     runtime::Task<bool> carry_out(Work& work);
     /// False where it is to be left.
     runtime::Task<Result<bool>> rewrite(Work& work);
     runtime::Task<Result<bool>> put_in_place(Work& work);
     runtime::Task<void> pause(Work& work, std::uint64_t bytes_read);
     runtime::Task<void> remove_retired(Work& work);
-    runtime::Task<bool> may_wait(runtime::TimePoint until);
+    runtime::Task<bool> may_wait(const Work& work, runtime::TimePoint until);
     static void tell_of_shortage(const Work& work, const Error& error);
     runtime::Task<bool> give_up(Work& work, Error error);
     void set_aside(const Candidate& candidate, std::string_view why);
@@ -101,10 +118,8 @@ class LogCleaner {
     storage::LogDirectory& directory_;
     CleanerLine& line_;
     Ports ports_;
-    runtime::TimePoint hangs_after_{};
+    std::size_t workers_ = 0;
     std::set<Key> uncleanable_;                            ///< until the next start
-    const replication::Partition* worked_on_ = nullptr;    ///< now
-    const replication::Partition* wanted_back_ = nullptr;  ///< the same, by release()
     std::optional<Key> suspended_;
     bool told_of_room_ = false;
     bool stopping_ = false;

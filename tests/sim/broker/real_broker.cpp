@@ -181,6 +181,7 @@ metadata::Properties draw_settings(SimRandom& random) {
     // Also what closes the segments of __consumer_offsets, so that they are compacted.
     if (random.chance(400)) set("log.roll.ms", random.between(200, 5'000));
     set("log.cleaner.backoff.ms", random.between(10, 2'000));
+    set("log.cleaner.threads", random.between(1, 3));
     set("log.cleaner.delete.retention.ms", random.coin() ? 0 : random.between(1, 5'000));
     settings["log.cleaner.min.cleanable.ratio"] = random.coin() ? "0" : "0.3";
     set("metadata.log.max.record.bytes.between.snapshots", random.coin() ? random.between(200, 3'000) : 20'971'520);
