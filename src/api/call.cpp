@@ -32,7 +32,7 @@ net::Response end_response(protocol::Writer& writer, protocol::Writer::Frame fra
                                    protocol::find_api(request.api_key)->name, request.api_version,
                                    writer.total_size_bytes()));
     }
-    const std::vector<protocol::Writer::Splice> splices = writer.splices();
+    const std::vector<protocol::Writer::Splice>& splices = writer.splices();
     net::Response response;
     // The registry provokes errors to prove that its reads are current. They are no errors of clients.
     if (writer.first_error() != 0 && request.client_id != net::registry_client_id)
@@ -41,6 +41,7 @@ net::Response end_response(protocol::Writer& writer, protocol::Writer::Frame fra
         response.pieces.emplace_back(writer.take());
         return response;
     }
+    response.pieces.reserve(2 * splices.size() + 1);
     const ByteView bytes = writer.view();
     std::size_t written = 0;
     for (const auto& splice : splices) {

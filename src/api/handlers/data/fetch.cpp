@@ -281,6 +281,7 @@ runtime::Task<bool> FetchOperation::read_dirty() {
     std::vector<FetchEntry*> pending;
     for (FetchEntry& entry : session_->partitions.dirty())
         if (is_pending(entry)) pending.push_back(&entry);
+    if (order_.empty()) order_.reserve(pending.size());
     for (FetchEntry* entry : pending) {
         entry->unread = false;
         std::size_t replaced_bytes = 0;
@@ -300,6 +301,7 @@ runtime::Task<bool> FetchOperation::read_dirty() {
         node::FoundPartition located = locate(entry->key);
         if (located.partition) {
             std::vector<Order>& orders = of_shard(located.partition->shard());
+            if (orders.empty() && by_shard.size() == 1) orders.reserve(pending.size());
             orders.push_back({entry, std::move(located), replaced_bytes, is_first_read});
         } else {
             take(*entry, ReadOutcome{.error = located.error});

@@ -47,6 +47,8 @@ constexpr std::chrono::milliseconds gap_confirmation_timeout{2000};
 constexpr std::size_t max_held_request_bytes = 16 << 10;
 constexpr std::chrono::milliseconds max_report_delay{100};
 
+constexpr std::size_t max_reserved_orders = 64;
+
 /// A partition of a Produce takes several times in memory what its element of the decoded request does.
 constexpr std::size_t max_array_bytes = max_request_array_bytes / 8;
 
@@ -246,8 +248,9 @@ void ProduceOperation::send_out(std::size_t end) {
         // The partition may have a rejected batch already. It would decompress too large a one again to find out.
         const bool may_be_stored = part.is_checked && part.outcome.error != ErrorCode::message_too_large;
         if (!part.is_replaced && (part.outcome.error == ErrorCode::none || may_be_stored)) {
-            const unsigned shard = where->shard().index();
-            by_shard[shard].push_back({sent_, std::move(where)});
+            std::vector<Order>& orders = by_shard[where->shard().index()];
+            if (orders.empty()) orders.reserve(std::min(end - sent_, max_reserved_orders));
+            orders.push_back({sent_, std::move(where)});
         } else {
             part.validated.reset();
             --unappended_;
@@ -308,14 +311,22 @@ void ProduceOperation::add_parts(const ProduceRequest::TopicProduceData& topic) 
         }
         if (part.outcome.error != ErrorCode::none) continue;
         part.is_checked = checks.is_on();
-        if (part.is_checked || needs_codec(part.records, *part.where))
-            checked_.push_back({known->name, checks, part.records, &part.outcome, &raw_, parts_.size() - 1});
+        if (!part.is_checked && !needs_codec(part.records, *part.where)) continue;
+        if (checked_.empty()) checked_.reserve(std::min(parts_.capacity(), max_reserved_orders));
+        checked_.push_back({known->name, checks, part.records, &part.outcome, &raw_, parts_.size() - 1});
     }
 }
 
 /// As in Apache Kafka, of a partition that is named again only the last part is appended and answered.
 void ProduceOperation::drop_replaced() {
-    if (parts_.size() < 2) return;
+    // Comparing a few parts with each other is cheaper than a set.
+    constexpr std::size_t few_parts = 32;
+    if (parts_.size() <= few_parts) {
+        for (auto part = parts_.begin(); part != parts_.end(); ++part)
+            part->is_replaced =
+                part->where && std::ranges::find(part + 1, parts_.end(), part->where, &Part::where) != parts_.end();
+        return;
+    }
     std::unordered_set<const Partition*> seen;
     for (Part& part : std::views::reverse(parts_))
         if (part.where) part.is_replaced = !seen.insert(part.where.get()).second;
@@ -426,6 +437,7 @@ void ProduceOperation::tell_appended(runtime::Shard& there, std::vector<Order> o
         unsent->commits.emplace_back(part, error);
         if (unsent->commits.size() == unsent->awaited && there.timers().cancel(unsent->timer)) keep->send_home(*unsent);
     };
+    report->commits.reserve(report->orders.size());
     for (const Order& order : report->orders) {
         const AppendOutcome& outcome = parts_[order.part].outcome;
         if (acks_ != acks_of_all || outcome.error != ErrorCode::none) continue;
@@ -487,8 +499,10 @@ void ProduceOperation::wait_for_commit(const Order& order) {
     if (!waits_since_) waits_since_ = home().now();
     set_timer(runtime::after(*waits_since_, std::chrono::milliseconds(std::max(timeout_ms_, 0))));
     if (&order.where->shard() != &home()) return;  // tell_appended() has registered the wait
-    order.where->when_acknowledged(parts_[order.part].outcome.end,
-                                   std::bind_front(&ProduceOperation::committed, shared_from_this(), order.part));
+    // The function is small enough to need no allocation.
+    order.where->when_acknowledged(
+        parts_[order.part].outcome.end,
+        [keep = shared_from_this(), part = order.part](ErrorCode error) { keep->committed(part, error); });
 }
 
 void ProduceOperation::committed(std::size_t index, ErrorCode error) {
@@ -557,6 +571,7 @@ void ProduceOperation::answer() {
         told.name = protocol::Text::borrow(topic.name.view());
         told.topic_id = topic.id;
     }
+    if (topics_.size() == 1) response.responses.front().partition_responses.reserve(parts_.size());
     for (Part& part : parts_) {
         if (part.is_replaced) continue;
         auto& told = response.responses[part.topic].partition_responses.emplace_back();

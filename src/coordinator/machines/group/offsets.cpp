@@ -172,6 +172,7 @@ OffsetCommitResponse commit(Turn& turn, const Group& group, const OffsetCommitRe
     std::vector<Accepted> accepted;
     for (const auto& topic : request.topics) {
         auto& told = response_topic(topic, response);
+        if (accepted.empty()) accepted.reserve(topic.partitions.size());
         for (const auto& partition : topic.partitions) {
             const bool fits = !partition.committed_metadata || utf16_length(*partition.committed_metadata) <= limit;
             told.partitions.push_back(
@@ -180,6 +181,7 @@ OffsetCommitResponse commit(Turn& turn, const Group& group, const OffsetCommitRe
         }
     }
     if (accepted.size() > most_offsets_as_asked) keep_last_of_each(accepted);
+    if (turn.out.records.empty()) turn.out.records.reserve(accepted.size());
     for (const auto& [topic, partition] : accepted)
         turn.out.records.push_back(write_offset_commit(group.id, topic->name, partition->partition_index,
                                                        to_store(turn, request, topic->topic_id, *partition)));
