@@ -1,6 +1,6 @@
 file(GLOB sources CONFIGURE_DEPENDS load/*.cpp)
 add_executable(moldau_bench_load ${sources})
-target_link_libraries(moldau_bench_load PRIVATE moldau::protocol PkgConfig::RDKAFKA Threads::Threads)
+target_link_libraries(moldau_bench_load PRIVATE moldau::protocol OpenSSL::SSL PkgConfig::RDKAFKA Threads::Threads)
 moldau_precompiled(moldau_bench_load OFF)
 
 add_library(imitated_sync MODULE imitated_sync.cpp)

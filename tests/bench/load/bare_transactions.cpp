@@ -14,26 +14,6 @@
 namespace moldau::bench {
 namespace {
 
-protocol::ErrorCode error_in(const auto& response) {
-    return response.error_code;
-}
-
-protocol::ErrorCode error_in(const protocol::AddPartitionsToTxnResponse& response) {
-    return response.results_by_topic_v3_and_below.at(0).results_by_partition.at(0).partition_error_code;
-}
-
-/// Repeats the request while the coordinator starts, or finishes the last transaction.
-template <class Request>
-Request::Response call_coordinator(BrokerSocket& broker, const Request& request) {
-    constexpr std::int16_t version = 1;
-    for (const auto start = Clock::now();; std::this_thread::sleep_for(std::chrono::milliseconds(2))) {
-        broker.send(frame_of(request, version));
-        auto response = broker.receive<typename Request::Response>(version);
-        if (error_in(response) == protocol::ErrorCode::none) return response;
-        if (seconds_since(start) * 1000 > timeout_ms) require_success(error_in(response));
-    }
-}
-
 class BareProducer {
  public:
     BareProducer(const Options& options, const std::string& broker, std::int64_t number)
@@ -56,7 +36,9 @@ class BareProducer {
     }
 
     void transact(std::string_view value) {
-        call_coordinator(broker_, add_);
+        call_coordinator(broker_, add_, [](const protocol::AddPartitionsToTxnResponse& response) {
+            return response.results_by_topic_v3_and_below.at(0).results_by_partition.at(0).partition_error_code;
+        });
         protocol::BatchBuilder builder({.producer_id = end_.producer_id,
                                         .producer_epoch = end_.producer_epoch,
                                         .base_sequence = sequence_++,

@@ -99,6 +99,9 @@ void lone_prepared(const Options& options);
 void spread_prepared(const Options& options);
 void transactions_prepared(const Options& options);
 void fetch_prepared(const Options& options);
+void produce_crowd(const Options& options);
+void commit_crowd(const Options& options);
+void metadata_crowd(const Options& options);
 void latency(const Options& options);
 
 }  // namespace moldau::bench

@@ -10,6 +10,7 @@
 // fetch: --partitions N --count N. latency: --rate records/s
 // --broker-core N. prepared-produce, -lone, -transactions, -fetch: the same without a library, for brokers on loopback.
 // prepared-spread: a record for each of 100 partitions in a request. It and prepared-produce take --rate bytes/s.
+// crowd-…: --clients N without a library, for --ms N; see crowd_*.cpp.
 
 #include <map>
 #include <string_view>
@@ -30,11 +31,14 @@ int main(int count, char** words) {
         {"prepared-lone", lone_prepared},
         {"prepared-spread", spread_prepared},
         {"prepared-transactions", transactions_prepared},
-        {"prepared-fetch", fetch_prepared}};
+        {"prepared-fetch", fetch_prepared},
+        {"crowd-produce", produce_crowd},
+        {"crowd-commit", commit_crowd},
+        {"crowd-metadata", metadata_crowd}};
     const auto command = count > 1 ? commands.find(words[1]) : commands.end();
     if (command == commands.end())
         fail(
-            "usage: moldau_bench_load create|delete|latency|prepared-spread|"
+            "usage: moldau_bench_load create|delete|latency|prepared-spread|crowd-{produce|commit|metadata}|"
             "[prepared-]{produce|lone|transactions|fetch} [--name value …]");
     command->second(Options(count, words));
 }

@@ -1,0 +1,201 @@
+"""The loads that production has: compressed batches of many producers, TLS, several groups, commits and Metadata.
+
+A bare client (`load/crowd_*.cpp`) shares all cores with the nodes, which have their default settings. A round ends when
+the disk has its data.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import subprocess
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Any
+
+import contestants
+import processes
+import secured
+import work
+from cluster import Cluster, KafkaProgram, MoldauProgram
+from clusters import LIKE_KAFKA, SETTINGS
+from table import Table
+
+ROWS = {"production": 1, "production-3": 3}  # the nodes of each
+SHARDS = "shards-"  # and a number: Moldau with this value of moldau.shards
+PARTITIONS, LISTED_TOPICS, LISTED_PARTITIONS = 48, 31, 100
+ROUND_S, WARM_ROUND_S = 3.0, 6.0
+# Kafka is warm after so long, once a pass over all loads has not lowered the CPU of any by this share.
+LEAST_WARM_UP_S, LONGEST_WARM_UP_S, WARM_GAIN = 240, 600, 0.1
+# Kafka's defaults, for both brokers.
+SHARED_SETTINGS = {
+    "broker.heartbeat.interval.ms": 2000,
+    "broker.session.timeout.ms": 9000,
+    "offsets.topic.num.partitions": 50,
+}
+
+
+@dataclass(frozen=True)
+class Load:
+    """`unit` is that of the CPU: for a gigabyte before compression, a batch or a request."""
+
+    name: str
+    command: str
+    unit: str
+    options: dict[str, Any] = field(default_factory=dict)
+    has_tls: bool = False
+
+
+def medium_batches(name: str, codec: str) -> Load:
+    return Load(name, "crowd-produce", "s/GB", {"clients": 50, "batches": 4, "size": 16_384, "codec": codec})
+
+
+SMALL = {"clients": 60, "batches": 8, "size": 1024, "codec": "lz4"}
+FOLLOWED = {"clients": 16, "batches": 1, "size": 16_384, "codec": "lz4", "groups": 5}
+LOADS = (
+    medium_batches("uncompressed", "none"),
+    medium_batches("lz4", "lz4"),
+    medium_batches("gzip", "gzip"),
+    Load("small batches with TLS", "crowd-produce", "us/batch", SMALL, has_tls=True),
+    Load("five groups with TLS", "crowd-produce", "us/batch", FOLLOWED, has_tls=True),
+    Load("commits", "crowd-commit", "us/request", {"clients": 100}),
+    Load("Metadata", "crowd-metadata", "us/request", {"clients": 8, "listed": LISTED_TOPICS * LISTED_PARTITIONS}),
+)
+RATE_UNITS = {"s/GB": "MB/s", "us/batch": "batches/s", "us/request": "requests/s"}
+
+
+class Racer:
+    """One node or three. Each has a second listener with TLS, which the brokers also use among themselves."""
+
+    def __init__(self, name: str, nodes: int, directory: pathlib.Path, authority: secured.Authority) -> None:
+        self.name, self.authority = name, authority
+        binary = contestants.before if name == "before" else None
+        program = KafkaProgram(("-Xmx1g", "-XX:+UseG1GC")) if name == "kafka" else MoldauProgram(binary)
+        settings = {
+            **SETTINGS,
+            **SHARED_SETTINGS,
+            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL",
+            "inter.broker.listener.name": "SSL",
+            "ssl.keystore.type": "PEM",
+            "ssl.keystore.location": authority.issue(name),
+            "ssl.truststore.type": "PEM",
+            "ssl.truststore.location": authority.certificate,
+            **({"moldau.shards": name.removeprefix(SHARDS)} if name.startswith(SHARDS) else {}),
+        }
+        self.cluster = Cluster(nodes, overrides=settings, program=program, directory=contestants.fresh(directory / name))
+        ports = processes.free_ports(nodes)
+        self.tls_bootstrap = ",".join(f"127.0.0.1:{port}" for port in ports)
+        for node, port in zip(self.cluster.nodes, ports, strict=True):
+            listeners = f"PLAINTEXT://127.0.0.1:{node.port},SSL://127.0.0.1:{port}"
+            node.own_settings = {
+                "listeners": f"{listeners},CONTROLLER://127.0.0.1:{node.controller_port}",
+                "advertised.listeners": listeners,
+            }
+
+    def cpu_seconds(self) -> float:
+        return sum(node.server.cpu_seconds() for node in self.cluster.nodes)
+
+    def create(self, topic: str, partitions: int, **options: Any) -> None:
+        replicas = len(self.cluster.nodes)
+        work.run_load(self.cluster.bootstrap, "create", topic=topic, partitions=partitions, replicas=replicas, **options)
+        self.cluster.wait_until_in_sync(topic)
+
+    def delete(self, topic: str) -> None:
+        work.run_load(self.cluster.bootstrap, "delete", topic=topic)
+        nodes = self.cluster.nodes
+        processes.wait_until(lambda: not any(any(node.data.glob(f"{topic}-*")) for node in nodes), "the deletion")
+
+    @contextlib.contextmanager
+    def topics_for(self, load: Load, config: str) -> Iterator[None]:
+        """The listed topics stay, because thousands of partitions take long to create."""
+        if load.command == "crowd-metadata":
+            if not self.cluster.partitions("listed-0"):
+                for number in range(LISTED_TOPICS):
+                    self.create(f"listed-{number}", LISTED_PARTITIONS)
+            yield
+            return
+        self.create(work.TOPIC, PARTITIONS, **({"config": config} if config else {}))
+        yield
+        self.delete(work.TOPIC)
+
+    def start_clients(self, load: Load, seconds: float) -> subprocess.Popen[str]:
+        """Returns once all have connected. They begin at the end of their input."""
+        is_listing = load.command == "crowd-metadata"
+        options = {
+            "brokers": self.tls_bootstrap if load.has_tls else self.cluster.bootstrap,
+            "topic": "listed-0" if is_listing else work.TOPIC,
+            "partitions": 1 if is_listing else PARTITIONS,
+            "ms": round(seconds * 1000),
+            "gated": 1,
+            **load.options,
+        }
+        words = [word for name, value in options.items() for word in (f"--{name}", str(value))]
+        environment = {**os.environ, **({"MOLDAU_BENCH_CA": str(self.authority.certificate)} if load.has_tls else {})}
+        clients = subprocess.Popen(
+            [work.LOAD, load.command, *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment
+        )
+        assert clients.stdout
+        clients.stdout.readline()
+        return clients
+
+    def run(self, load: Load, seconds: float, config: str = "", page_cache: Any = None) -> tuple[float, float]:
+        """Returns the CPU and the rate of one round, in the load's units."""
+        with self.topics_for(load, config), self.start_clients(load, seconds) as clients:
+            os.sync()
+            if page_cache:
+                page_cache.fill()
+            cpu = self.cpu_seconds()
+            output, _ = clients.communicate(timeout=work.LOAD_TIMEOUT_S)
+            if clients.returncode != 0:
+                raise RuntimeError(f"{self.name}: the load '{load.name}' has failed")
+            cpu, ended = self.cpu_seconds() - cpu, time.monotonic()
+            os.sync()
+            done = json.loads(output)
+            elapsed = done["seconds"] + time.monotonic() - ended
+        if load.unit == "s/GB":
+            return cpu / (done["bytes"] / 1e9), done["bytes"] / 1e6 / elapsed
+        return cpu * 1e6 / done["records"], done["records"] / elapsed
+
+    def warm_up(self, loads: list[Load], is_quick: bool) -> None:
+        lowest = [self.run(load, 0.1 if is_quick else 1)[0] for load in loads]
+        begin = time.monotonic()
+        while self.name == "kafka" and not is_quick and time.monotonic() - begin < LONGEST_WARM_UP_S:
+            costs = [self.run(load, WARM_ROUND_S)[0] for load in loads]
+            is_flat = all(cost > (1 - WARM_GAIN) * low for cost, low in zip(costs, lowest, strict=True))
+            lowest = list(map(min, costs, lowest))
+            if is_flat and time.monotonic() - begin >= LEAST_WARM_UP_S:
+                return
+
+
+def race(table: Table, load: Load, racers: list[Racer], rounds: int, seconds: float, page_cache: Any) -> None:
+    """Kafka never waits for the disk, so its rounds also count for the row with `page-cache`."""
+    configs = {"": "", ", page-cache": LIKE_KAFKA} if load.command == "crowd-produce" else {"": ""}
+    results: dict[str, dict[str, list[tuple[float, float]]]] = {suffix: {} for suffix in configs}
+    for _ in range(rounds):
+        for racer in racers:
+            for suffix, config in configs.items():
+                is_same = racer.name == "kafka" and config
+                done = results[""][racer.name][-1] if is_same else racer.run(load, seconds, config, page_cache)
+                results[suffix].setdefault(racer.name, []).append(done)
+    prefix = f"{len(racers[0].cluster.nodes)} nodes: " if len(racers[0].cluster.nodes) > 1 else ""
+    for suffix, by_name in results.items():
+        for index, (what, unit) in enumerate((("CPU", load.unit), ("rate", RATE_UNITS[load.unit]))):
+            figures = {name: [(each[index], None) for each in done] for name, done in by_name.items()}
+            table.row(f"{prefix}{load.name}{suffix}: {what}", unit, figures)
+
+
+def measure(
+    table: Table, names: list[str], nodes: int, rounds: int, directory: pathlib.Path, page_cache: Any, is_quick: bool
+) -> None:
+    """Three nodes get only the loads that they replicate."""
+    authority = secured.Authority(contestants.fresh(directory))
+    loads = [load for load in LOADS if nodes == 1 or load.command != "crowd-metadata"]
+    with contextlib.ExitStack() as stack:
+        racers = [Racer(name, nodes, directory, authority) for name in names]
+        for racer in racers:
+            stack.callback(racer.cluster.close)
+            racer.cluster.start()
+            racer.warm_up(loads, is_quick)
+        for load in loads:
+            race(table, load, racers, rounds, 0.1 if is_quick else ROUND_S, page_cache)
