@@ -162,7 +162,7 @@ TransactionRetries transaction_retries(const metadata::ConfigView& config) {
 }  // namespace
 
 ApiServices::ApiServices(node::Node& node, std::span<runtime::Shard* const> shards, Authorizer& authorizer,
-                         Security* security)
+                         Security* security, std::size_t spare_shards)
     : notices_(std::make_unique<RareNotices>()) {
     if (security == nullptr) {
         own_security_ = std::make_unique<Security>(security::NodeSettings(), node.options().file, nullptr);
@@ -175,11 +175,12 @@ ApiServices::ApiServices(node::Node& node, std::span<runtime::Shard* const> shar
     const metadata::BrokerConfig config = settings.broker();
     const ApiLimits limits{config.fetch_max_bytes, config.max_request_partition_size_limit, config.is_rack_aware};
     const auto sessions = static_cast<std::size_t>(config.fetch_session_slots);
+    const std::size_t owners = count - spare_shards;
     shells_.reserve(count);
     for (runtime::Shard* shard : shards) {
         if (has_own_authorizers) authorizers_.push_back(std::make_unique<AclAuthorizer>(node, *shard, *security));
-        // Shared out, the rest to the first ones.
-        const std::size_t share = sessions / count + (shard->index() < sessions % count ? 1 : 0);
+        // Shared out among the partition shards, the rest to the first ones.
+        const std::size_t share = sessions / owners + (shard->index() < sessions % owners ? 1 : 0);
         shells_.push_back(
             std::make_unique<Shell>(Shell{node,
                                           *shard,
@@ -198,6 +199,7 @@ ApiServices::ApiServices(node::Node& node, std::span<runtime::Shard* const> shar
     for (const auto& shell : shells_) {
         shell->telemetry = telemetry_.get();
         shell->all = shells_;
+        shell->session_shard = static_cast<unsigned>(shell->shard.index() % owners);
         shell->security = security;
         shell->transactional_appends = std::make_unique<TransactionalAppends>(
             shell->shard, transaction_retries(settings),

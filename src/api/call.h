@@ -52,6 +52,7 @@ struct Shell {
     std::shared_ptr<CheckedProduces> checked_produces{};  ///< null without a checker
     BalancePort* balance = nullptr;
     std::shared_ptr<TopicListings> topic_listings{};  ///< null until a client needs one
+    unsigned session_shard = 0;  ///< keeps the fetch sessions that begin here: this one, unless it is a spare shard
 
     Shell& on_shard(unsigned index) const { return *all[index]; }
     unsigned shard_count() const { return static_cast<unsigned>(all.size()); }

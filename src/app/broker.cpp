@@ -46,10 +46,11 @@ class Process final : broker::Host {
             std::unique_ptr<TieredStorage> tiered, std::unique_ptr<TableService> tables)
         : options_(std::move(options)),
           security_(std::move(security)),
-          shards_({.count = shard_count(options_.shards, posix::available_processors()), .with_control = true}),
+          shards_({.count = shard_count(options_.shards, processors_) + spare_shard_count(options_.shards, processors_),
+                   .with_control = true}),
           disk_(std::move(disk)),
           transport_(options_.sockets),
-          world_{*disk_, transport_, shards_.all()},
+          world_{*disk_, transport_, shards_.all(), spare_shard_count(options_.shards, processors_)},
           tiered_(std::move(tiered)),
           tables_(std::move(tables)),
           broker_(world_, shards_.control(), broker_options()),
@@ -88,6 +89,7 @@ class Process final : broker::Host {
 
     BrokerOptions options_;
     std::unique_ptr<NodeSecurity> security_;
+    const unsigned processors_ = posix::available_processors();
     posix::Shards shards_;
     std::unique_ptr<runtime::Disk> disk_;
     posix::PosixTransport transport_;
@@ -177,7 +179,7 @@ void Process::end_on_signals(runtime::TimePoint from) {
 
 Task<void> Process::live() {
     runtime::spawn(shards_[0], security_->run(broker_.node(), shards_[0], upkeep_.enter(), stop_, stopping_));
-    runtime::spawn(shards_[0], watch_shard_loads(shards_.all(), posix::available_processors()));
+    runtime::spawn(shards_[0], watch_shard_loads(world_.partition_shards(), processors_));
     const broker::Ending ending = co_await broker_.run(*this);
     co_await monitor_.stop();
     stop_.notify_all();

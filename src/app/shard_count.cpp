@@ -12,6 +12,7 @@ namespace moldau::app {
 namespace {
 
 constexpr unsigned max_default_shards = 8;
+constexpr unsigned max_default_threads = 32;
 constexpr double high_shard_load = 0.8;
 
 }  // namespace
@@ -19,6 +20,10 @@ constexpr double high_shard_load = 0.8;
 unsigned shard_count(std::optional<unsigned> setting, unsigned processors) {
     if (!setting) return std::clamp(processors / 2, 1U, max_default_shards);
     return *setting == 0 ? processors : *setting;
+}
+
+unsigned spare_shard_count(std::optional<unsigned> setting, unsigned processors) {
+    return setting ? 0 : std::clamp(processors, 1U, max_default_threads) - shard_count(setting, processors);
 }
 
 // The mean decides: a single busy partition or connection would occupy one shard of any number.

@@ -12,6 +12,8 @@ namespace moldau::app {
 /// The default is below the number of processors, because each further shard adds hops, fetches and syncs.
 /// `setting`: moldau.shards.
 unsigned shard_count(std::optional<unsigned> setting, unsigned processors);
+/// Returns the number of further shards, which only take connections under load. An explicit setting has none.
+unsigned spare_shard_count(std::optional<unsigned> setting, unsigned processors);
 
 /// Returns a warning if more shards would help. `loads`: the part of the time for which each shard was busy.
 std::optional<std::string> advise_on_shards(std::span<const double> loads, unsigned processors);

@@ -53,7 +53,7 @@ Broker::Broker(const runtime::World& world, runtime::Shard& control, Options opt
       abandons_hung_stops_(options.abandons_hung_stops),
       local_(std::make_unique<LocalShortcut>(world.transport)),
       node_(world, std::move(options.node), &control),
-      apis_(node_, world.shards, authorizer_, options.security),
+      apis_(node_, world.shards, authorizer_, options.security, world.spare_shards),
       server_(world, of_each_shard(apis_, world.shards.size()), std::move(options.server)),
       controller_apis_(node_, control_, authorizer_, options.security),
       controller_server_({world.disk, world.transport, control_}, of_each_shard(controller_apis_, 1),

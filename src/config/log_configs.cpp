@@ -160,7 +160,8 @@ const std::array<ConfigDef, 124> log_config_table{{
     {"moldau.replica.fetch.ahead", string, "auto", one_of("auto, always, never"), low, read_only, works,
      "Whether a follower fetches while it syncs. auto: while its journal is slow and busy."},
     {"moldau.shards", integer, nullptr, between(0, 1024), medium, read_only, works,
-     "Threads that own connections and partitions; 0: as many as processors. Unset: half of that, at most 8."},
+     "Threads that own connections and partitions; 0: as many as processors. Unset: half of that, at most 8, "
+     "and spare ones that take connections under load."},
     {"num.recovery.threads.per.data.dir", integer, "2", at_least(1), high, cluster_wide, ignored,
      "Logs of a directory that are recovered at a time."},
     {"num.replica.alter.log.dirs.threads", integer, nullptr, any, high, read_only, ignored,

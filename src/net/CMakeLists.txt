@@ -4,6 +4,7 @@ moldau_module(net
     client.cpp
     connection.cpp
     connection_core.cpp
+    connection_move.cpp
     connection_slots.cpp
     forwarding.cpp
     handshake.cpp
@@ -13,4 +14,6 @@ moldau_module(net
     request_budget.cpp
     request_header.cpp
     server.cpp
+    spreader.cpp
+    spreading.cpp
   USES moldau::protocol moldau::runtime moldau::security ASIO ALL_CHECKS)

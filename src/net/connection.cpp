@@ -77,7 +77,7 @@ bool ShardConnections::is_budget_wanted(bool by_nodes) const {
 void Connection::start(std::shared_ptr<ShardConnections> shared, std::unique_ptr<runtime::Stream> stream, Peer peer,
                        Admission admission) {
     auto hold = shared->gate.enter();
-    if (!hold) return admission.on_end();  // the server stops
+    if (!hold || shared->is_draining) return admission.on_end();  // the server stops
     auto& shard = shared->shard;
     const auto self = std::make_shared<Connection>(std::move(shared), std::move(stream), std::move(peer),
                                                    std::move(hold), std::move(admission));
@@ -98,14 +98,15 @@ Connection::Connection(std::shared_ptr<ShardConnections> shared, std::unique_ptr
       can_send_file_(shared_->options.min_send_file_bytes > 0),
       last_read_(shared_->shard.now()),
       last_write_(last_read_) {
+    shared_->open.emplace(peer_.id, this);
+    shared_->shard.metrics().connections.raise();
+    if (admission_.has_moved) return;
     if (shared_->service.kind_of(peer_.listener) == ListenerKind::clients_only) {
         stream_->use_client_buffers();
     } else {
         core_.await_first_header();
     }
     if (!admission_.exceeded_limit.empty()) trial_end_ = last_read_ + trial_time;
-    shared_->open.emplace(peer_.id, this);
-    shared_->shard.metrics().connections.raise();
     shared_->shard.metrics().connections_opened.add();
     ++shared_->shard.metrics().listeners[peer_.listener].opened;
     log::debug("connection {} of {}:{} on {} begins", peer_.id, peer_.address.host, peer_.address.port, peer_.listener);
@@ -113,12 +114,11 @@ Connection::Connection(std::shared_ptr<ShardConnections> shared, std::unique_ptr
 
 Connection::~Connection() {
     close("its shard ends");
-    admission_.on_end();
+    if (admission_.on_end) admission_.on_end();
 }
 
 void Connection::close(std::string_view reason) {
     if (closed_) return;
-    closed_ = true;
     std::string line =
         fmt::format("connection {} of {}:{} on {} is closed: {}", peer_.id, peer_.address.host, peer_.address.port,
                     peer_.listener, core_.was_refused() ? core_.end_reason() : reason);
@@ -127,16 +127,21 @@ void Connection::close(std::string_view reason) {
     } else if (const auto admitted = shared_->refusals.admit(shared_->shard.now(), std::move(line))) {
         log::info("{}", *admitted);
     }
-    shared_->shard.metrics().connections.lower();
     ++shared_->shard.metrics().listeners[peer_.listener].closed;
     if (core_.was_refused()) shared_->shard.metrics().connections_refused.add();
+    leave_shard(reason);
+    tell_input_end();
+    stream_->close();
+}
+
+void Connection::leave_shard(std::string_view reason) {
+    closed_ = true;
+    shared_->shard.metrics().connections.lower();
     shared_->open.erase(peer_.id);
     shared_->paused.erase(peer_.id);
     shared_->shard.timers().cancel(timer_);
     shared_->shard.timers().cancel(resume_timer_);
     core_.end_input(reason);
-    tell_input_end();
-    stream_->close();
     reader_wake_.notify_all();
     writer_wake_.notify_all();
 }
@@ -222,9 +227,9 @@ void Connection::drain() {
 
 Task<void> Connection::read_loop(std::shared_ptr<Connection> /*self*/) {
     runtime::Shard& shard = shared_->shard;
-    bool may_have_more = false;
+    bool may_have_more = admission_.has_moved;
     unsigned reads = 0;
-    co_await open();
+    if (!admission_.has_moved) co_await open();
     while (core_.input_is_open()) {
         if (!core_.wants_read() || (is_throttled_ && !core_.is_inside_frame())) {
             reader_paused_ = true;
@@ -243,6 +248,11 @@ Task<void> Connection::read_loop(std::shared_ptr<Connection> /*self*/) {
             if (!readable) close(readable.error().message);
             may_have_more = true;
             reads = 0;
+            continue;
+        }
+        if (is_chosen_to_move()) {
+            co_await move_away();
+            if (closed_) co_return;
             continue;
         }
         const MutableBytes target = core_.read_target(shared_->read_scratch.bytes());

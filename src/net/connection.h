@@ -20,6 +20,7 @@ struct Admission {
     std::string exceeded_limit;
     std::move_only_function<void()> on_node;  ///< the first request is a node's
     std::move_only_function<void()> on_end;   ///< the connection is gone
+    bool has_moved = false;  ///< it comes from another shard, which has done the handshake and the login
 };
 
 class Connection : public std::enable_shared_from_this<Connection> {
@@ -80,6 +81,16 @@ class Connection : public std::enable_shared_from_this<Connection> {
     /// Tells who serves, once, that the input has ended.
     void tell_input_end();
 
+    // connection_move.cpp
+    bool is_movable() const;
+    /// Counts it as active. Returns whether it is to move before it reads on.
+    bool is_chosen_to_move();
+    /// Waits briefly until all is answered, and hands the stream to a new Connection on the other shard. This one is
+    /// closed then.
+    runtime::Task<void> move_away();
+    /// Ends its part in this shard, but leaves the stream and the peer alone.
+    void leave_shard(std::string_view reason);
+
     Result<Sent> send_output();
     Result<Sent> send_gathered();
     Result<Sent> send_from_file(const FileSlice& slice);
@@ -115,6 +126,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     bool begins_later_ = false;   // begin_requests() is posted
     bool closed_ = false;
     bool can_send_file_;
+    std::uint64_t active_round_ = 0;  // the shard's last round in which it has read
+    std::uint64_t moving_round_ = 0;  // and in which it has tried to move
     std::size_t loaded_bytes_ = 0;  // of the first slice of the output: the page cache has them
 
     runtime::TimePoint last_read_;   // or when reading was resumed

@@ -106,6 +106,11 @@ class ConnectionCore {
     /// So many bytes of the output were sent.
     void on_written(std::size_t bytes);
 
+    /// It holds no byte, request or response, and the input is open.
+    bool is_idle() const {
+        return !input_ended_ && !is_inside_frame() && ready_.empty() && rest_.empty() && in_flight_.empty() &&
+               output_.empty();
+    }
     /// Everything is served and sent: close.
     bool is_finished() const;
     /// The input ended by what the peer sent, not by its own or our end: worth a line in the log.

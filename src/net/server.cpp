@@ -9,6 +9,7 @@
 #include "connection.h"
 #include "connection_slots.h"
 #include "shard_connections.h"
+#include "spreader.h"
 
 namespace moldau::net {
 
@@ -25,6 +26,7 @@ constexpr auto accept_pause = std::chrono::milliseconds(100);
 constexpr auto cut_patience = std::chrono::seconds(1);
 
 void drain_all(ShardConnections& shard) {
+    shard.is_draining = true;
     // A drained connection may end, and leave the map, at once.
     std::vector<Connection*> open;
     open.reserve(shard.open.size());
@@ -49,14 +51,15 @@ Task<bool> close_gate(std::shared_ptr<ShardConnections> shard, TimePoint deadlin
 /// Touched on the first shard.
 struct Server::State : std::enable_shared_from_this<Server::State> {
     State(runtime::World in_world, const std::vector<Service*>& services, const ServerOptions& with)
-        : world(in_world), options(with), accepting(home()), counts(in_world.shards.size()) {
+        : world(in_world), options(with), accepting(home()), counts(in_world.partition_shards().size()) {
         MOLDAU_ASSERT(services.size() == world.shards.size());
         // With less than a quarter, a few unfinished requests of 1 MB would spend a shard's part.
-        const std::size_t budget_bytes = options.request_budget_bytes / std::min<std::size_t>(services.size(), 4);
+        const std::size_t budget_bytes = options.request_budget_bytes / std::min<std::size_t>(counts.size(), 4);
         for (std::size_t i = 0; i < services.size(); ++i) {
             shards.push_back(
                 std::make_shared<ShardConnections>(world.shard(i), world.disk, *services[i], options, budget_bytes));
         }
+        if (world.spare_shards > 0) spreader.emplace(shards, world.spare_shards);
     }
 
     Shard& home() const { return world.shard(0); }
@@ -89,8 +92,11 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
     std::vector<std::shared_ptr<ShardConnections>> shards;
     std::vector<Listening> listeners;
     runtime::Gate accepting;
-    std::vector<std::size_t> counts;                // connections on each shard
+    // Both go by the shard on which a connection began.
+    std::vector<std::size_t> counts;                // of each partition shard
     std::map<std::uint64_t, std::size_t> shard_of;  // by connection id
+    std::optional<Spreader> spreader;
+    bool is_spreading = false;
     ConnectionSlots slots{options};
     std::uint64_t next_id = 1;
 };
@@ -124,6 +130,8 @@ void Server::accept() {
         if (auto hold = state.accepting.enter())
             runtime::spawn(state.home(), State::accept_loop(state_, std::move(hold), i));
     }
+    if (!state.spreader || std::exchange(state.is_spreading, true)) return;
+    if (auto hold = state.accepting.enter()) runtime::spawn(state.home(), state.spreader->run(state_, std::move(hold)));
 }
 
 Task<void> Server::State::accept_loop(std::shared_ptr<State> self, runtime::Gate::Hold /*hold*/, std::size_t listener) {
@@ -219,6 +227,7 @@ Task<bool> Server::State::close_gates(TimePoint deadline) {
 Task<bool> Server::stop(TimePoint deadline) {
     const auto state = state_;
     for (auto& listening : state->listeners) listening.listener->close();
+    if (state->spreader) state->spreader->stop();
     co_await state->accepting.close();
     co_await state->on_every_shard(drain_all);
     const bool all_answered = co_await state->close_gates(deadline);

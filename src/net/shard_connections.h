@@ -14,6 +14,14 @@ namespace moldau::net {
 
 class Connection;
 
+/// The time since a shard's load was last measured.
+struct LoadRound {
+    std::uint64_t number = 1;
+    runtime::TimePoint begin{};
+    runtime::Duration busy_before{};
+    std::size_t active_connections = 0;
+};
+
 struct ShardConnections {
     ShardConnections(runtime::Shard& on_shard, runtime::Disk& on_disk, Service& by_service, const ServerOptions& with,
                      std::size_t budget_bytes);
@@ -37,6 +45,13 @@ struct ShardConnections {
     std::map<std::uint64_t, Connection*> open;
     /// Those of them whose reader is paused. No other can wait for a budget, so its changes need not visit idle ones.
     std::map<std::uint64_t, Connection*> paused;
+
+    bool is_draining = false;
+
+    LoadRound load_round;
+    /// The next so many connections that send something move to `destination`.
+    std::size_t departures = 0;
+    std::weak_ptr<ShardConnections> destination;
 
     // Bytes on their way between a system call and their owner: never kept over a wait, so one of each is enough.
     Buffer read_scratch;

@@ -5,6 +5,7 @@
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 #include "system_error.h"
 
@@ -40,7 +41,7 @@ runtime::Endpoint to_endpoint(const tcp::endpoint& endpoint) {
 }
 
 PosixStream::PosixStream(PosixShard& shard, Socket socket, const SocketOptions& options)
-    : shard_(shard), options_(options), socket_(std::move(socket)) {
+    : shard_(&shard), options_(options), socket_(std::move(socket)) {
     // A peer that is gone already shows itself at the first read: errors here say nothing more.
     error_code ignored;
     socket_.set_option(tcp::no_delay(true), ignored);
@@ -92,7 +93,7 @@ Result<std::size_t> PosixStream::try_send_file(const runtime::File& file, std::u
 }
 
 void PosixStream::wait(Socket::wait_type what, runtime::Handler<Result<>> handler) {
-    socket_.async_wait(what, [&shard = shard_, handler = std::move(handler)](error_code error) mutable {
+    socket_.async_wait(what, [&shard = *shard_, handler = std::move(handler)](error_code error) mutable {
         shard.turn([&handler, error] {
             if (!error) return std::move(handler)(Result<>{});
             const Errc code = error == boost::asio::error::operation_aborted ? Errc::closed : Errc::io;
@@ -120,6 +121,20 @@ void PosixStream::use_client_buffers() {
 void PosixStream::set_reset_on_close(bool reset) {
     const linger option{.l_onoff = reset ? 1 : 0, .l_linger = 0};
     ::setsockopt(socket_.native_handle(), SOL_SOCKET, SO_LINGER, &option, sizeof option);
+}
+
+Result<> PosixStream::move_to(runtime::Shard& owner) {
+    error_code error;
+    const int descriptor = socket_.release(error);
+    if (!error) {
+        shard_ = &static_cast<PosixShard&>(owner);
+        socket_ = Socket(shard_->io());
+        // Asio uses the family only to read the addresses, which are known already.
+        socket_.assign(tcp::v6(), descriptor, error);
+        if (!error) return {};
+        ::close(descriptor);
+    }
+    return fail(Errc::io, "the connection cannot change its shard: " + error.message());
 }
 
 void PosixStream::close() {

@@ -27,6 +27,7 @@ class PosixStream final : public runtime::Stream {
     Result<std::size_t> try_send_file(const runtime::File& file, std::uint64_t position, std::size_t size) override;
     void use_client_buffers() override;
     void set_reset_on_close(bool reset) override;
+    Result<> move_to(runtime::Shard& owner) override;
     void close() override;
     const runtime::Endpoint& peer() const override { return peer_; }
     const runtime::Endpoint& local() const override { return local_; }
@@ -35,7 +36,7 @@ class PosixStream final : public runtime::Stream {
     void wait(Socket::wait_type what, runtime::Handler<Result<>> handler);
     std::unexpected<Error> failure(int number, std::string_view action) const;
 
-    PosixShard& shard_;
+    PosixShard* shard_;
     const SocketOptions options_;
     Socket socket_;
     runtime::Endpoint peer_;

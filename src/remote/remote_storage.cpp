@@ -127,7 +127,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
         const auto cache_bytes = static_cast<std::size_t>(number("moldau.remote.cache.bytes"));
         for (runtime::Shard* shard : world_.shards)
             shards_.push_back(std::make_unique<ShardLogs>(*shard, first_, node_, *feed_, *store_check_, *survey_,
-                                                          bucket_, cache_bytes / world_.shards.size()));
+                                                          bucket_, cache_bytes / world_.partition_shards().size()));
         log::info("tiered storage uses {}", bucket_.options().store.name());
         is_running_ = true;
         on_views();

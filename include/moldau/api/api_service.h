@@ -30,7 +30,7 @@ class ApiServices {
  public:
     /// `authorizer` decides unless `security` has ACLs or an audit log. Without `security` there are only quotas.
     ApiServices(node::Node& node, std::span<runtime::Shard* const> shards, Authorizer& authorizer,
-                Security* security = nullptr);
+                Security* security = nullptr, std::size_t spare_shards = 0);
     ~ApiServices();
 
     /// What the connections of a shard hand their requests to.

@@ -25,6 +25,7 @@ struct ShardMetrics : MetricList {
     Gauge connections{*this, "moldau_connections", "Open connections of clients and other nodes.", Scope::shard};
     ConnectionsByListener listeners;  ///< shown only under Kafka's names
     Counter connections_opened{*this, "moldau_connections_opened_total", "Connections that were accepted."};
+    Counter connections_moved{*this, "moldau_connections_moved_total", "Moves of connections between shards."};
     Counter connections_refused{*this, "moldau_connections_refused_total",
                                 "Connections that were closed because of a limit or of a request that is not served."};
     Counter tls_failures{*this, "moldau_tls_handshake_failures_total", "TLS handshakes of clients that failed."};

@@ -1,7 +1,8 @@
 #pragma once
 // Listeners and the connections that come by them. Owned by app (or by a simulated node). The first shard accepts and
-// gives each connection to the shard that has the fewest; limits over all connections are kept on the first shard.
-// Other nodes have limits and memory of their own, so that clients cannot lock them out.
+// gives each connection to the partition shard that has got the fewest. Under load, clients move on to spare shards.
+// Limits over all connections are kept on the first shard. Other nodes have limits and memory of their own, so that
+// clients cannot lock them out.
 
 #include <chrono>
 #include <map>

@@ -35,6 +35,9 @@ class Stream {
     /// Writes what fits without waiting, returns the bytes written (0 when nothing fits).
     virtual Result<std::size_t> try_write(std::span<const ByteView> parts) = 0;
 
+    /// Sends what earlier writes have left in the stream's own buffer. Returns false if a write would take nothing.
+    virtual Result<bool> try_flush() { return true; }
+
     /// Completes when at least one more byte can be written, or with the error that the stream has.
     virtual void async_wait_writable(Handler<Result<>> handler) = 0;
 
@@ -48,6 +51,12 @@ class Stream {
     /// Chooses whether close(), or the end of the process, resets the connection and discards the bytes that have not
     /// reached the peer. By default the system goes on sending them, for minutes if the link is cut.
     virtual void set_reset_on_close(bool /*reset*/) {}
+
+    /// Gives the stream to `owner`; hand it over before touching it again. After an error it is closed.
+    /// Requires: no wait is pending.
+    virtual Result<> move_to(Shard& /*owner*/) {
+        return fail(Errc::unsupported, "this stream cannot change its shard");
+    }
 
     virtual void close() = 0;
     virtual const Endpoint& peer() const = 0;

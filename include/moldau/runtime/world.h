@@ -14,7 +14,10 @@ struct World {
     Disk& disk;
     Transport& transport;
     std::span<Shard* const> shards;  ///< at least one; the first runs the controller and the metadata log
+    /// So many of the last shards own no partitions. They take connections from busy shards (ADR 0026).
+    std::size_t spare_shards = 0;
 
+    std::span<Shard* const> partition_shards() const { return shards.first(shards.size() - spare_shards); }
     Shard& shard(std::size_t index) const { return *shards[index]; }
 };
 

@@ -91,7 +91,8 @@ Task<Result<>> Node::Life::start() {
 void Node::Life::make_tools() {
     auto& open = volumes_.directories().open;
     const auto sharers = static_cast<std::size_t>(std::ranges::count(open, true, &NodeDirectory::takes_replicas));
-    const std::size_t files = std::max<std::size_t>(options_.max_open_files / world_.shards.size() / sharers, 1);
+    const std::size_t files =
+        std::max<std::size_t>(options_.max_open_files / world_.partition_shards().size() / sharers, 1);
     const metadata::Image no_image;
     const metadata::ConfigView settings(no_image, options_.id, options_.file);
     const std::chrono::microseconds linger(

@@ -49,7 +49,7 @@ PartitionManager::PartitionManager(const runtime::World& world, NodeId self, sto
                        std::bind_front(&PartitionManager::save_log_starts, this)},
       settings_(std::move(settings)),
       cleaner_settings_(std::move(cleaner_settings)),
-      load_(tools.size()),
+      load_(world.partition_shards().size()),
       times_(times),
       listener_(std::move(listener)),
       changed_(shard_),
@@ -77,7 +77,9 @@ void PartitionManager::add_to_table(const PartitionKey& key, std::shared_ptr<Par
 }
 
 void PartitionManager::remove_from_table(const PartitionKey& key) {
-    --load_[(*table_.find(key))->shard().index()];
+    ShardLoad& load = load_[(*table_.find(key))->shard().index()];
+    --load.replicas;
+    load.preferred_leaders -= static_cast<unsigned>(preferred_.erase(key));
     table_.erase(key);
     if (listener_.on_table_change) listener_.on_table_change(key, nullptr);
 }

@@ -212,7 +212,8 @@ class PartitionManager {
     /// stands there.
     runtime::Task<Result<bool>> make_room(const Wanted& wanted, const metadata::Image& image);
     runtime::Task<Result<bool>> bring_back(const Wanted& wanted, std::string path);
-    unsigned least_loaded() const;
+    /// Returns the shard for a new replica. Leaders are balanced by themselves, because they have more work.
+    unsigned place(const Wanted& wanted);
 
     // Going: partition_removal.cpp.
     void leave(const TopicId& id, const storage::TopicPartition& name);
@@ -264,7 +265,12 @@ class PartitionManager {
     TopicSettingsOf settings_;
     CleanerSettingsOf cleaner_settings_;
     PartitionTable table_;
-    std::vector<unsigned> load_;  ///< partitions a shard
+    struct ShardLoad {
+        unsigned replicas = 0;
+        unsigned preferred_leaders = 0;
+    };
+    std::vector<ShardLoad> load_;       ///< of each partition shard
+    std::set<PartitionKey> preferred_;  ///< those that were opened as preferred leaders
     std::vector<Leaving> retiring_;
     Partitions abandoned_;  ///< until retire()
     const UpkeepTimes times_;

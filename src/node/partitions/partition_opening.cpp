@@ -275,9 +275,7 @@ Task<void> PartitionManager::make_partitions(std::vector<Opening> openings) {
         const bool may_follow = each.wanted.assignment.replicas.size() > 1;
         each.high_watermark =
             may_follow ? directory_.high_watermark_at_start(each.options->name) : each.options->high_watermark;
-        const unsigned index = least_loaded();
-        ++load_[index];
-        by_shard[index].push_back(&each);
+        by_shard[place(each.wanted)].push_back(&each);
     }
     for (const auto& [index, of_shard] : by_shard) {
         // Made where they live, since they join what their shard keeps.
@@ -338,8 +336,15 @@ Task<Result<bool>> PartitionManager::bring_back(const Wanted& wanted, std::strin
     co_return brought;
 }
 
-unsigned PartitionManager::least_loaded() const {
-    return static_cast<unsigned>(std::ranges::min_element(load_) - load_.begin());
+unsigned PartitionManager::place(const Wanted& wanted) {
+    const auto& replicas = wanted.assignment.replicas;
+    const bool is_preferred = !replicas.empty() && replicas.front() == self_ && load_.size() > 1;
+    const auto least = std::ranges::min_element(load_, {}, [is_preferred](const ShardLoad& load) {
+        return std::pair(is_preferred ? load.preferred_leaders : 0, load.replicas);
+    });
+    ++least->replicas;
+    if (is_preferred && preferred_.insert({wanted.topic_id, wanted.index}).second) ++least->preferred_leaders;
+    return static_cast<unsigned>(least - load_.begin());
 }
 
 }  // namespace moldau::node

@@ -7,6 +7,7 @@
 #include <moldau/broker/broker.h>
 #include <moldau/metadata/feature_levels.h>
 #include <moldau/metadata/tables.h>
+#include <moldau/metrics/shard_metrics.h>
 #include <moldau/protocol/writer.h>
 #include <moldau/raft/format.h>
 
@@ -69,6 +70,19 @@ void format_second_directory(runtime::Disk& disk, const BrokerStart& start) {
     MOLDAU_ASSERT(written);
 }
 
+runtime::World draw_spare_shards(runtime::World world) {
+    if (world.shard(0).random().below(2) == 0) world.spare_shards = world.shards.size() / 2;
+    return world;
+}
+
+/// Lets a shard seem busy and idle in turns of some seconds, so that connections move to spare shards and back.
+void feign_load(runtime::Shard& shard, std::int64_t busy_percent) {
+    constexpr runtime::Duration step = std::chrono::milliseconds(200);
+    if (shard.random().below(20) == 0) busy_percent = shard.random().below(2) == 0 ? 0 : 100;
+    shard.metrics().busy.add(step * busy_percent / 100);
+    shard.timers().add(shard.now() + step, [&shard, busy_percent] { feign_load(shard, busy_percent); });
+}
+
 class RealBroker final : public BrokerProcess, broker::Host {
  public:
     explicit RealBroker(const BrokerStart& start)
@@ -76,7 +90,10 @@ class RealBroker final : public BrokerProcess, broker::Host {
           exited_(start.exited),
           store_(start.store),
           lake_(start.lake),
-          broker_(start.world, start.control, options_of(start)) {
+          world_(draw_spare_shards(start.world)),
+          broker_(world_, start.control, options_of(start)) {
+        if (world_.spare_shards > 0)
+            for (runtime::Shard* shard : world_.shards) shard->post([shard] { feign_load(*shard, 0); });
         if (!start.voters.empty()) format_member(start.world.disk, start);
         if (start.has_second_directory) format_second_directory(start.world.disk, start);
         first_.post([this] { runtime::spawn(first_, live()); });
@@ -160,6 +177,7 @@ class RealBroker final : public BrokerProcess, broker::Host {
     const std::function<void(Exit)> exited_;
     const std::shared_ptr<StoreAccess> store_;
     const std::shared_ptr<LakeAccess> lake_;
+    const runtime::World world_;
     broker::Broker broker_;
 };
 

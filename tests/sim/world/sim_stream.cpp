@@ -67,6 +67,12 @@ void SimStream::async_wait_writable(runtime::Handler<Result<>> handler) {
     network_.schedule_write(connection_, side_, own().writes_block_until);
 }
 
+Result<> SimStream::move_to(runtime::Shard& owner) {
+    MOLDAU_ASSERT(!own().reader && !own().writer);
+    set_owner(static_cast<SimShard&>(owner));
+    return {};
+}
+
 void SimListener::async_accept(runtime::Shard& owner, Network::AcceptHandler handler) {
     MOLDAU_ASSERT(!waiting_);
     owner_ = static_cast<SimShard*>(&owner);

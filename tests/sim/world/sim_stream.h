@@ -17,6 +17,7 @@ class SimStream final : public runtime::Stream {
     void async_wait_writable(runtime::Handler<Result<>> handler) override;
     Result<std::size_t> try_send_file(const runtime::File& file, std::uint64_t position, std::size_t size) override;
     void set_reset_on_close(bool reset) override { own().resets_on_close = reset; }
+    Result<> move_to(runtime::Shard& owner) override;
     void close() override { network_.close(connection_, side_); }
     const runtime::Endpoint& peer() const override { return connection_->sides[1 - side_].local; }
     const runtime::Endpoint& local() const override { return connection_->sides[side_].local; }

@@ -18,6 +18,13 @@ TEST(ShardCount, SettingWinsAndZeroMeansAllProcessors) {
     EXPECT_EQ(shard_count(0, 64), 64U);
 }
 
+TEST(ShardCount, SpareShardsFillTheOtherProcessorsUnlessThereIsASetting) {
+    EXPECT_EQ(spare_shard_count(std::nullopt, 1), 0U);
+    EXPECT_EQ(spare_shard_count(std::nullopt, 5), 3U);
+    EXPECT_EQ(spare_shard_count(std::nullopt, 64), 24U);
+    EXPECT_EQ(spare_shard_count(2, 64), 0U);
+}
+
 TEST(ShardCount, MoreAreAdvisedOnlyIfAllAreBusyAndProcessorsAreLeft) {
     EXPECT_TRUE(advise_on_shards(std::array{0.9, 0.8}, 3).value_or("").contains("moldau.shards=3 "));
     EXPECT_FALSE(advise_on_shards(std::array{0.9, 0.8}, 2));

@@ -113,12 +113,12 @@ class TestService final : public Service {
 
 class ServerTest : public testing::Test {
  public:
-    void start(ServerOptions options = {}, unsigned shard_count = 1) {
+    void start(ServerOptions options = {}, unsigned shard_count = 1, unsigned spare_shards = 0) {
         shards.emplace(posix::ShardsOptions{.count = shard_count});
         std::vector<Service*> all;
         for (unsigned i = 0; i < shard_count; ++i) all.push_back(services.emplace_back(new TestService).get());
         for (const auto& service : services) service->listener_kind = listener_kind;
-        server.emplace(runtime::World{disk, transport, shards->all()}, all, options);
+        server.emplace(runtime::World{disk, transport, shards->all(), spare_shards}, all, options);
         const auto local = server->listen("PLAINTEXT", {"127.0.0.1", 0});
         ASSERT_TRUE(local);
         endpoint = *local;

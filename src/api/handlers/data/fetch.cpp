@@ -582,7 +582,8 @@ void release_frame(Call& call, FetchRequest& request) {
 
 /// A follower's session needs fewer hops on the shard of its partitions, if they share one.
 Shell& shell_for_new_session(Call& call, const FetchRequest& request) {
-    if (!is_trusted_follower(call.shell, call, request)) return call.shell;
+    Shell& usual = call.shell.on_shard(call.shell.session_shard);
+    if (!is_trusted_follower(call.shell, call, request)) return usual;
     const node::View& view = call.shell.node.view(call.shard());
     std::set<unsigned> shards;
     for (const auto& asked : request.topics) {
@@ -592,7 +593,7 @@ Shell& shell_for_new_session(Call& call, const FetchRequest& request) {
             if (const auto found = view.find(*topic, each.partition, call.shell.node.options().id); found.partition)
                 shards.insert(found.partition->shard().index());
     }
-    return shards.size() == 1 ? call.shell.on_shard(*shards.begin()) : call.shell;
+    return shards.size() == 1 ? call.shell.on_shard(*shards.begin()) : usual;
 }
 
 runtime::Task<FetchAnswer> run_fetch(Shell& shell, Call& call, FetchRequest& request, Patience& patience) {
@@ -615,7 +616,7 @@ Answer<net::Response> fetch(Call& call, FetchRequest& request) {
         co_await runtime::call_on(call.shard(), where->shard, [where, &call, &request] {
             sessions_for(*where, call, request).end(request.session_id, call.peer().principal);
         });
-        where = &call.shell;
+        where = &call.shell.on_shard(call.shell.session_shard);
     }
     if (request.session_epoch == 0 && request.session_id == 0) where = &shell_for_new_session(call, request);
     const auto patience = std::make_shared<Patience>();
