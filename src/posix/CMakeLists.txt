@@ -1,5 +1,6 @@
 moldau_module(posix
   SOURCES
+    block_cache.cpp
     connector.cpp
     console.cpp
     cpu_quota.cpp

@@ -9,6 +9,8 @@
 #include <moldau/base/log.h>
 #include <moldau/metrics/shard_metrics.h>
 
+#include "block_cache.h"
+
 namespace moldau::posix {
 
 using runtime::never;
@@ -163,6 +165,7 @@ void PosixShard::end_turn(TimePoint begin, unsigned pieces) {
 }
 
 void PosixShard::run() {
+    BlockCache blocks;  // NOLINT(misc-const-correctness): `new` and `delete` change it
     current_ = this;
     io_.run();
     current_ = nullptr;

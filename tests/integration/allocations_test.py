@@ -29,7 +29,7 @@ class Allocations(unittest.TestCase):
             self.counter = mmap.mmap(file.fileno(), 8)
         self.addCleanup(self.counter.close)
         # What the broker does by itself now and then would be counted too.
-        self.broker = broker(environment={"LD_PRELOAD": COUNTING, "ALLOCATION_COUNTER": str(counter)},
+        self.broker = broker(environment={"LD_PRELOAD": COUNTING, "ALLOCATION_COUNTER": str(counter), "MOLDAU_NO_BLOCK_CACHE": "1"},
                              **{"replica.high.watermark.checkpoint.interval.ms": "600000"})
         self.broker.start()
         self.addCleanup(self.broker.close)
