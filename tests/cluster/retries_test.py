@@ -53,6 +53,10 @@ def create_compacted_topic(cluster):
     return cluster.wait_for_leader(rig.TOPIC)
 
 
+def trim_before(cluster, offset):
+    moldau_broker.run("topic", "trim", rig.TOPIC, "--before", str(offset), "--execute", "--bootstrap", cluster.bootstrap)
+
+
 def compact_until(node, first_count):
     """Overwrites the key of keyed_batch() until the first batch has so many records."""
     times = itertools.count(1000, 1000)
@@ -113,9 +117,17 @@ class RetriesTest(unittest.TestCase):
             cluster.create_topic(rig.TOPIC, 1)
             node = cluster.wait_for_leader(rig.TOPIC)
             send(node, range(2))
-            moldau_broker.run("topic", "trim", rig.TOPIC, "--before", "2", "--execute", "--bootstrap", cluster.bootstrap)
+            trim_before(cluster, 2)
             self.assertEqual(send(node, range(2)), [0, 1])
             self.assert_out_of_order(node, keyed_batch(0, b"other", timestamp=1))
+
+    def test_a_retry_of_deleted_records_is_recognised_without_the_timestamps_of_its_client(self):
+        with rig.Cluster(1, overrides={"log.message.timestamp.type": "LogAppendTime"}) as cluster:
+            cluster.create_topic(rig.TOPIC, 1)
+            node = cluster.wait_for_leader(rig.TOPIC)
+            send(node, range(3))
+            trim_before(cluster, 1)
+            self.assertEqual(send(node, range(3)), [0, 1, 2])
 
 
 if __name__ == "__main__":

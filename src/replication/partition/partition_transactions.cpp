@@ -55,18 +55,20 @@ Bytes read_batch(storage::Log& log, Offset offset) {
     return protocol::parse_batch(stored).status == protocol::BatchStatus::whole ? stored : Bytes();
 }
 
-/// Whether `batch`, which has the sequences of `original`, also has its records.
+/// Whether `batch`, which has the sequences of a stored one, also has its records.
 ///
-/// If retention or compaction has left none of them, the timestamps decide. A retry that its client has stamped again
-/// then counts as new. It may be stored a second time, but only when the log no longer has the first copy.
-bool is_retry_of(const storage::ProducerBatch& original, const BatchView& batch, storage::Log& log,
-                 protocol::Decompressor& decompressor) {
+/// If none of those can be read, the client's timestamps decide. With LogAppendTime they are gone, and one of the last
+/// five batches counts as retried, as in Apache Kafka: after a refusal the client would also repeat the later ones.
+bool is_retry(const storage::ProducerCheck& check, const BatchView& batch, storage::Log& log,
+              protocol::Decompressor& decompressor) {
+    const storage::ProducerBatch& original = check.original;
     if (const Bytes bytes = original.last_offset < log.log_start() ? Bytes() : read_batch(log, original.last_offset);
         !bytes.empty()) {
         const BatchView stored = protocol::parse_batch(bytes).batch;
         if (stored.last_offset() == original.last_offset && stored.count() > 0)
             return protocol::has_records_of(batch, stored, decompressor);
     }
+    if (batch.timestamp_type() != protocol::TimestampType::create_time) return !check.is_earlier;
     return batch.max_timestamp() == original.timestamp;
 }
 
@@ -95,8 +97,7 @@ storage::ProducerCheck Partition::check_producer(const BatchView& batch, const A
     const bool is_verified = batch.is_transactional() && config_.verifies_transactions;
     const bool compares = check.is_earlier || is_verified || !batch.is_transactional();
     if (check.verdict == ProducerVerdict::duplicate && compares &&
-        ((is_verified && reuses_sequences(*known, batch)) ||
-         !is_retry_of(check.original, batch, *log_, tools_.decompressor)))
+        ((is_verified && reuses_sequences(*known, batch)) || !is_retry(check, batch, *log_, tools_.decompressor)))
         return {ProducerVerdict::out_of_order_sequence};
     if (!batch.is_transactional()) return check;
     if (is_final(check.verdict) || is_in_transaction(known, batch)) return check;
