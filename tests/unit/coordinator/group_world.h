@@ -155,12 +155,14 @@ class GroupWorld {
         std::int64_t retention_ms = -1;
         std::int16_t version = 8;
         std::string metadata{};
+        std::optional<std::string> instance{};
     };
     ErrorCode commit(const std::string& topic, std::int32_t partition, std::int64_t offset, const CommitAs& as) {
         protocol::OffsetCommitRequest request;
         request.group_id = Text(group);
         request.generation_id_or_member_epoch = as.generation;
         request.member_id = Text(as.member);
+        if (as.instance) request.group_instance_id = Text(*as.instance);
         request.retention_time_ms = as.retention_ms;
         auto& committed = request.topics.emplace_back();
         committed.name = Text(topic);

@@ -48,6 +48,7 @@ TEST_F(StaticMembersTest, ARestartedInstanceKeepsItsAssignmentWithoutARound) {
 TEST_F(StaticMembersTest, AnInstanceThatHasForgottenItsIdIsNotFenced) {
     ids = stable_pair();
     EXPECT_EQ(world.heartbeat("", 1, "b"), ErrorCode::unknown_member_id);
+    EXPECT_EQ(world.commit("topic", 0, 7, {.generation = 1, .instance = "b"}), ErrorCode::unknown_member_id);
 }
 
 TEST_F(StaticMembersTest, ReplacementNamesBothMembersInTheLog) {

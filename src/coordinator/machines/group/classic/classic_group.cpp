@@ -103,6 +103,8 @@ bool ClassicGroup::is_subscribed_to(std::string_view topic) const {
 
 ErrorCode ClassicGroup::check_member(std::string_view member_id,
                                      const std::optional<protocol::Text>& instance_id) const {
+    // librdkafka forgets its id when its own session timeout ends. FENCED_INSTANCE_ID would end a static member.
+    if (member_id.empty()) return ErrorCode::unknown_member_id;
     if (instance_id) {
         const std::string* holder = find_static(*instance_id);
         if (holder == nullptr) return ErrorCode::unknown_member_id;

@@ -119,8 +119,6 @@ void sync(Turn& turn, Group& group, Ticket ticket, const protocol::SyncGroupRequ
 }
 
 ErrorCode heartbeat(Turn& turn, Group& group, const protocol::HeartbeatRequest& request) {
-    // librdkafka forgets its id when its own session timeout ends. FENCED_INSTANCE_ID would end a static member.
-    if (request.member_id.view().empty()) return ErrorCode::unknown_member_id;
     const ClassicGroup& classic = group.classic;
     if (const ErrorCode error = classic.check_member(request.member_id, request.group_instance_id);
         error != ErrorCode::none)
