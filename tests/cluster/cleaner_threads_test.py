@@ -1,6 +1,10 @@
 #!/usr/bin/env python3
 """log.cleaner.threads compactions run at a time, also in one log directory."""
 
+import os
+import pathlib
+import subprocess
+import tempfile
 import unittest
 
 import rig
@@ -9,8 +13,23 @@ import rig
 import moldau_broker
 import processes
 import wire
+from ext4_disk import Ext4Disk
 
 PARTITIONS, THREADS = 4, 3
+
+
+def start_compaction(bootstrap):
+    settings = ("--add", "cleanup.policy=compact", "--add", "min.cleanable.dirty.ratio=0")
+    moldau_broker.run("topic", "alter", rig.TOPIC, *settings, "--bootstrap", bootstrap)
+
+
+def close_segment(connection, index):
+    """By the time of its record."""
+    connection.produce(rig.TOPIC, wire.record_batch([b"roll"], 1 << 40, keys=[b"last"]), index)
+
+
+def is_compacted(node, index):
+    return any(f"{rig.TOPIC}-{index} is compacted" in line for line in node.server.lines())
 
 
 class CleanerThreadsTest(unittest.TestCase):
@@ -30,17 +49,52 @@ class CleanerThreadsTest(unittest.TestCase):
                 for index in range(PARTITIONS):
                     value = bytes(900_000 if index in large else 1)
                     connection.produce(rig.TOPIC, wire.record_batch([value], keys=[b"key"]), index)
-                    # Its time closes the segment.
-                    connection.produce(rig.TOPIC, wire.record_batch([b"roll"], 1 << 40, keys=[b"last"]), index)
-            settings = ("--add", "cleanup.policy=compact", "--add", "min.cleanable.dirty.ratio=0")
-            moldau_broker.run("topic", "alter", rig.TOPIC, *settings, "--bootstrap", cluster.bootstrap)
-
-            def is_compacted(index):
-                return any(f"{rig.TOPIC}-{index} is compacted" in line for line in node.server.lines())
-
-            processes.wait_until(lambda: all(map(is_compacted, small)), "the compaction of the small logs")
-            self.assertFalse(any(map(is_compacted, large)))
+                    close_segment(connection, index)
+            start_compaction(cluster.bootstrap)
+            processes.wait_until(lambda: all(is_compacted(node, each) for each in small), "the small logs' compaction")
+            self.assertFalse(any(is_compacted(node, each) for each in large))
             self.assertEqual(node.stop(), 0)
+
+    def test_compactions_do_not_count_the_same_free_space(self):
+        """The disk has room for the copies of two logs, but not for all."""
+        disk = Ext4Disk(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())))
+        self.addCleanup(disk.remove)
+        try:
+            disk.insert_new(400 << 20)
+        except (OSError, subprocess.CalledProcessError) as error:
+            self.skipTest(f"no file system can be mounted here: {error}")
+        logs = range(6)
+        overrides = {
+            "log.dirs": disk.mount / "data",
+            "log.cleaner.threads": len(logs),
+            "log.cleaner.backoff.ms": 50,
+            "log.cleaner.io.max.bytes.per.second": 200e6,
+            "log.segment.delete.delay.ms": 0,
+            "log.segment.bytes": 32 << 20,
+        }
+        with moldau_broker.MoldauBroker(overrides=overrides) as node, wire.Connection(node.port) as connection:
+            moldau_broker.run("topic", "create", rig.TOPIC, "-p", str(len(logs)), "--bootstrap", node.address)
+            rig.produce(connection, rig.TOPIC, b"first")
+            for key in range(50):
+                batch = wire.record_batch([bytes(500_000)], keys=[b"%d" % max(key, 1)])
+                for index in logs:
+                    connection.produce(rig.TOPIC, batch, index)
+            for index in logs:
+                close_segment(connection, index)
+
+            def free_bytes():
+                status = os.statvfs(disk.mount)
+                return status.f_bavail * status.f_frsize
+
+            with (disk.mount / "ballast").open("wb") as ballast:
+                os.posix_fallocate(ballast.fileno(), 0, free_bytes() - (90 << 20))
+            start_compaction(node.address)
+
+            def is_done():
+                self.assertGreater(free_bytes(), 5 << 20)
+                return all(is_compacted(node, index) for index in logs)
+
+            processes.wait_until(is_done, "the compactions")
 
 
 if __name__ == "__main__":

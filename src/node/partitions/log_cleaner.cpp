@@ -61,15 +61,16 @@ Task<void> LogCleaner::run(runtime::Gate::Hold /*hold*/) {
     while (!stopping_) {
         const auto next = runtime::after(shard_.now(), std::max(ports_.settings().backoff, shortest_backoff));
         while (!stopping_ && shard_.now() < next) co_await changed_.wait(next);
-        if (!stopping_) add_worker(ports_.settings().threads);
+        if (!stopping_) add_workers(ports_.settings().threads);
     }
     while (workers_ > 0) co_await changed_.wait();
 }
 
-void LogCleaner::add_worker(std::size_t threads) {
-    if (workers_ >= threads) return;
-    ++workers_;
-    runtime::spawn(shard_, run_worker());
+void LogCleaner::add_workers(std::size_t threads) {
+    for (std::size_t count = workers_; count < threads; ++count) {
+        ++workers_;
+        runtime::spawn(shard_, run_worker());
+    }
 }
 
 Task<void> LogCleaner::run_worker() {
@@ -93,7 +94,6 @@ Task<bool> LogCleaner::clean_dirtiest(CleanerSettings settings) {
         std::ranges::max_element(candidates, {}, [](const Candidate& candidate) { return candidate.what.dirty_ratio; });
     if (stopping_ || dirtiest == candidates.end()) co_return false;
     const auto turn = line_.insert(line_.end(), {.cleaner = this, .partition = dirtiest->partition.get()});
-    if (candidates.size() > 1) add_worker(settings.threads);
     const bool progressed = co_await await_turn(*turn, settings.threads) && co_await clean(*dirtiest, settings, *turn);
     line_.erase(turn);
     changed_.notify_all();
@@ -151,14 +151,17 @@ void LogCleaner::set_aside(const Candidate& candidate, std::string_view why) {
 Task<bool> LogCleaner::clean(Candidate candidate, CleanerSettings settings, CleanerTurn& turn) {
     const auto* there = ports_.table().find(candidate.key);
     if (there == nullptr || *there != candidate.partition || candidate.key == suspended_) co_return false;
-    if (!directory_.has_room(false, candidate.what.room_bytes)) {
-        if (!std::exchange(told_of_room_, true))
+    std::uint64_t promised_bytes = 0;
+    for (const CleanerTurn& other : line_) promised_bytes += other.cleaner == this ? other.room_bytes : 0;
+    if (!directory_.has_room(false, promised_bytes + candidate.what.room_bytes)) {
+        if (promised_bytes == 0 && !std::exchange(told_of_room_, true))
             log::warn("{}: compaction waits for room: {} bytes for the next segment", directory_.path(),
                       candidate.what.room_bytes);
         co_return false;
     }
     told_of_room_ = false;
     turn.is_working = true;
+    turn.room_bytes = candidate.what.room_bytes;
     Work work{.candidate = std::move(candidate), .settings = settings, .turn = turn, .job = nullptr};
     storage::CleaningOptions options{.now = shard_.clock().wall_time(),
                                      .map_bytes = settings.map_bytes,

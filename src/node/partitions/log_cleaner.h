@@ -33,6 +33,7 @@ struct CleanerTurn {
     LogCleaner* cleaner;
     const replication::Partition* partition;
     runtime::TimePoint hangs_after{};
+    std::uint64_t room_bytes = 0;  ///< that it may still take on the disk
     bool is_working = false;
     bool is_wanted_back = false;  ///< by LogCleaner::release()
 };
@@ -82,8 +83,8 @@ class LogCleaner {
 
     /// Returns the partition's place in the line, or null.
     CleanerTurn* find_turn(const replication::Partition& partition);
-    /// Does nothing if there are `threads` already.
-    void add_worker(std::size_t threads);
+    /// Until there are `threads`.
+    void add_workers(std::size_t threads);
     /// Compacts one log after the other, for as long as there is one.
     runtime::Task<void> run_worker();
     /// True when something was done.
