@@ -179,7 +179,7 @@ void Process::end_on_signals(runtime::TimePoint from) {
 
 Task<void> Process::live() {
     runtime::spawn(shards_[0], security_->run(broker_.node(), shards_[0], upkeep_.enter(), stop_, stopping_));
-    runtime::spawn(shards_[0], watch_shard_loads(world_.partition_shards(), processors_));
+    runtime::spawn(shards_[0], watch_shard_loads(world_.shards, world_.spare_shards, processors_));
     const broker::Ending ending = co_await broker_.run(*this);
     co_await monitor_.stop();
     stop_.notify_all();

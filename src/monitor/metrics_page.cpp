@@ -183,7 +183,8 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
                .quorum = std::move(quorum),
                .partitions = partitions,
                .groups = groups,
-               .recent = history.snapshots.add({counted_at, snapshot})});
+               .recent = history.snapshots.add({counted_at, snapshot}),
+               .partition_shards = world.partition_shards().size()});
     kafka::add_jmx_names(page, scrape);
     if (is_enabled(config, "moldau.metrics.kafka.exporter.names")) kafka::add_exporter_names(page, scrape);
     co_return page;

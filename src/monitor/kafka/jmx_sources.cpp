@@ -79,6 +79,8 @@ double idle_share(const Scrape& scrape) {
     for (const auto& [shard, total] : scrape.counted().series(busy_metric)) {
         // The control thread serves the requests of a node that is no broker.
         if ((shard == metrics::control_shard) == scrape.is_broker) continue;
+        // Idle spare shards would hide full ones.
+        if (scrape.is_broker && shard >= scrape.partition_shards) continue;
         busy_ns += scrape.recent.of(busy_metric, shard).front();
         ++threads;
     }

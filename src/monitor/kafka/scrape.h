@@ -29,6 +29,7 @@ struct Scrape {
     std::shared_ptr<const PartitionNumbers> partitions;
     std::shared_ptr<const GroupNumbers> groups;
     RecentGrowth recent;
+    std::size_t partition_shards = SIZE_MAX;
 
     const metrics::Snapshot& counted() const { return *recent.to.counted; }
     const metadata::Image& image() const { return *partitions->image; }

@@ -31,5 +31,10 @@ TEST(ShardCount, MoreAreAdvisedOnlyIfAllAreBusyAndProcessorsAreLeft) {
     EXPECT_FALSE(advise_on_shards(std::array{1.0, 0.1}, 4));
 }
 
+TEST(ShardCount, TheAdviceCountsTheSpareShardsInUse) {
+    EXPECT_FALSE(advise_on_shards(std::array{0.9, 0.9}, 4, std::array{0.9, 0.9}));
+    EXPECT_TRUE(advise_on_shards(std::array{0.9}, 8, std::array{0.9, 0.6, 0.0}).value_or("").contains("shards=4 "));
+}
+
 }  // namespace
 }  // namespace moldau::app
