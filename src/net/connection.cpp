@@ -100,7 +100,10 @@ Connection::Connection(std::shared_ptr<ShardConnections> shared, std::unique_ptr
       last_write_(last_read_) {
     shared_->open.emplace(peer_.id, this);
     shared_->shard.metrics().connections.raise();
-    if (admission_.has_moved) return;
+    if (admission_.has_moved) {
+        stay_a_while();
+        return;
+    }
     if (shared_->service.kind_of(peer_.listener) == ListenerKind::clients_only) {
         stream_->use_client_buffers();
     } else {
@@ -127,7 +130,7 @@ void Connection::close(std::string_view reason) {
     } else if (const auto admitted = shared_->refusals.admit(shared_->shard.now(), std::move(line))) {
         log::info("{}", *admitted);
     }
-    ++shared_->shard.metrics().listeners[peer_.listener].closed;
+    count_end();
     if (core_.was_refused()) shared_->shard.metrics().connections_refused.add();
     leave_shard(reason);
     tell_input_end();
@@ -250,12 +253,13 @@ Task<void> Connection::read_loop(std::shared_ptr<Connection> /*self*/) {
             reads = 0;
             continue;
         }
-        if (is_chosen_to_move()) {
+        const bool is_leaving = is_chosen_to_move();
+        if (is_leaving && !core_.is_inside_frame()) {
             co_await move_away();
             if (closed_) co_return;
             continue;
         }
-        const MutableBytes target = core_.read_target(shared_->read_scratch.bytes());
+        const MutableBytes target = core_.read_target(shared_->read_scratch.bytes(), is_leaving);
         const Result<std::size_t> count = stream_->try_read_some(target);
         if (!count) {
             if (count.error().code == Errc::invalid) refuse("TLS: " + count.error().message);

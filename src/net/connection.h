@@ -21,6 +21,7 @@ struct Admission {
     std::move_only_function<void()> on_node;  ///< the first request is a node's
     std::move_only_function<void()> on_end;   ///< the connection is gone
     bool has_moved = false;  ///< it comes from another shard, which has done the handshake and the login
+    runtime::Shard* accepted_by = nullptr;  ///< set by its first move; that shard also counts its end
 };
 
 class Connection : public std::enable_shared_from_this<Connection> {
@@ -82,8 +83,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
     void tell_input_end();
 
     // connection_move.cpp
+    void stay_a_while();
+    void count_end();
     bool is_movable() const;
-    /// Counts it as active. Returns whether it is to move before it reads on.
+    /// Counts it as active. Returns whether it is to move at the end of the frame that is arriving, if any.
     bool is_chosen_to_move();
     /// Waits briefly until all is answered, and hands the stream to a new Connection on the other shard. This one is
     /// closed then.
@@ -127,7 +130,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     bool closed_ = false;
     bool can_send_file_;
     std::uint64_t active_round_ = 0;  // the shard's last round in which it has read
-    std::uint64_t moving_round_ = 0;  // and in which it has tried to move
+    runtime::TimePoint stays_until_;
     std::size_t loaded_bytes_ = 0;  // of the first slice of the output: the page cache has them
 
     runtime::TimePoint last_read_;   // or when reading was resumed

@@ -91,7 +91,7 @@ bool ConnectionCore::waits_for_budget() const {
     return has_room() && !budget_allows();
 }
 
-MutableBytes ConnectionCore::read_target(MutableBytes scratch) {
+MutableBytes ConnectionCore::read_target(MutableBytes scratch, bool ends_with_frame) {
     const bool has_size = prefix_filled_ == sizeof prefix_;
     const std::size_t missing = has_size ? announced_ - arrived_ : sizeof prefix_ - prefix_filled_;
     if (awaits_header_ && budget_->is_spent())
@@ -102,7 +102,7 @@ MutableBytes ConnectionCore::read_target(MutableBytes scratch) {
     }
     if (output_bytes_ >= limits_.max_output_bytes / 8)
         scratch = scratch.first(std::min(scratch.size(), hesitant_read_bytes));
-    if (!budget_->is_spent()) return scratch;
+    if (!budget_->is_spent() && !ends_with_frame) return scratch;
     return scratch.first(std::min(scratch.size(), missing));  // nothing of the next frame
 }
 

@@ -64,8 +64,8 @@ class ConnectionCore {
     /// It would read, but for the budget.
     bool waits_for_budget() const;
     /// Where to read to: the rest of a large frame's own memory, or `scratch` (or a part of it). Requires:
-    /// wants_read().
-    MutableBytes read_target(MutableBytes scratch);
+    /// wants_read(). `ends_with_frame`: nothing of the next frame is to be read.
+    MutableBytes read_target(MutableBytes scratch, bool ends_with_frame = false);
     /// `bytes`, of read_target(), have arrived. Not empty.
     void on_read(ByteView bytes);
     /// The peer will send no more, or we do not want more.
