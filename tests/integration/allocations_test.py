@@ -10,6 +10,7 @@ import unittest
 
 from integration import broker, create_topic  # first: it says where the others are
 
+import processes
 import wire
 
 REQUESTS = 1000
@@ -57,17 +58,25 @@ class Allocations(unittest.TestCase):
         return self.for_each(lambda: self.connection.produce(TOPIC, batch, acks=acks))
 
     def test_a_produce_allocates_a_bounded_number_of_times(self):
-        self.assertLess(self.produce(1, acks=1), 30)
+        self.assertLess(self.produce(1, acks=1), 25)
 
     def test_a_produce_with_acks_all_does_too(self):
-        self.assertLess(self.produce(1, acks=-1), 40)
+        self.assertLess(self.produce(1, acks=-1), 39)
 
     def test_a_produce_of_more_records_allocates_no_more_often(self):
         self.assertLess(self.produce(100, acks=1), self.produce(1, acks=1) + 2)
 
     def test_a_fetch_allocates_a_bounded_number_of_times(self):
         self.connection.produce(TOPIC, wire.record_batch([b"counted"]))
-        self.assertLess(self.for_each(lambda: self.connection.fetch(TOPIC, 0, 0)), 50)
+        self.assertLess(self.for_each(lambda: self.connection.fetch(TOPIC, 0, 0)), 48)
+
+    def test_each_further_offset_of_a_commit_allocates_only_its_key_and_value(self):
+        create_topic(self.broker, "wide", 8)
+        self.connection.call(wire.FIND_COORDINATOR, 0, wire.text("group"))
+        processes.wait_until(lambda: self.connection.commit("group", "wide", [0]) == 0, "the coordinator")
+        one, eight = (self.for_each(lambda n=n: self.connection.commit("group", "wide", [7] * n)) for n in (1, 8))
+        self.assertEqual(self.connection.committed("group", "wide", 8), [(0, 7)] * 8)
+        self.assertLess(eight - one, 7 * 2 + 10)  # the batch and the response grow a few times
 
 
 if __name__ == "__main__":

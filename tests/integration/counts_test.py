@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 """System calls on the hot path, counted from outside: bounds that do not depend on how fast the machine is."""
 
+import pathlib
+import ssl
 import unittest
 
 from integration import broker, create_topic  # first: it says where the others are
 
+import secured
 import wire
 from system_calls import NotPermitted, SystemCalls
 
@@ -101,6 +104,25 @@ class Counts(unittest.TestCase):
         found = self.counted(work)
         self.assertEqual(found["socket calls"], 2 * REQUESTS)
         self.assertLessEqual(found["reads"], REQUESTS)
+
+    def test_a_fetch_over_tls_reads_no_byte_twice_while_the_socket_is_full(self):
+        offset = self.connection.produce(TOPIC, wire.record_batch([bytes(900_000)]))
+        authority = secured.Authority(self.broker.directory)
+        self.broker.stop()
+        self.broker.start(**{"listener.security.protocol.map": "PLAINTEXT:SSL,CONTROLLER:PLAINTEXT",
+                             "ssl.keystore.type": "PEM", "ssl.keystore.location": authority.issue("node"),
+                             "socket.send.buffer.bytes": 16384})
+        connection = self.enterContext(wire.Connection(self.broker.port))
+        context = ssl.create_default_context(cafile=authority.certificate)
+        connection.socket = context.wrap_socket(connection.socket, server_hostname="localhost")
+
+        def read_bytes():
+            return int(pathlib.Path(f"/proc/{self.broker.server.process.pid}/io").read_text().split()[1])
+
+        connection.fetch(TOPIC, 0, offset)
+        before = read_bytes()
+        sent = sum(len(connection.fetch(TOPIC, 0, offset)) for _ in range(20))
+        self.assertLess(read_bytes() - before, 1.1 * sent)
 
 
 if __name__ == "__main__":
