@@ -11,22 +11,19 @@ import subprocess
 import sys
 import tempfile
 import time
-import unittest.mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 
 import contestants
 import processes
-import secured
 import wire
 import work
+from capped_disk import capped_disk
 from clusters import NODES, ClusterContestant
 from counts import counted
 from ext4_disk import Ext4Disk
 from moldau_broker import MoldauBroker
 from rows import run_rows
-
-import security
 
 contestants.before = os.environ.get("MOLDAU_BEFORE")
 BINARIES = {"moldau": None} | ({"before": contestants.before} if contestants.before else {})
@@ -160,42 +157,6 @@ def many_partitions(stack, rounds):
         yield name, {"start after a power cut, s": took, "its MB": int(status.split("VmHWM:")[1].split()[0]) / 1000}
 
 
-def shards(stack, rounds):
-    """One node and its load on all cores, with the default number of shards and with one for each core."""
-    stack.callback(setattr, contestants, "pinned", contestants.pinned)
-    contestants.pinned = False
-    directory = scratch(stack)
-    authority = secured.Authority(directory)
-    stack.enter_context(unittest.mock.patch.dict(os.environ, MOLDAU_BENCH_CA=str(authority.certificate)))
-    brokers = {}
-    for name, settings in (("default", {}), ("all-cores", {"moldau.shards": "0"})):
-        brokers[name] = security.start(name, directory, authority, **settings)
-        stack.callback(brokers[name].close)
-    for name, node in list(brokers.items()) * rounds:
-        work.run_load(node.address, "create", partitions=8)
-        tls = work.run_load(node.address, "produce", partitions=8, producers=4, size=1024, acks=1, count=100_000)
-        small = work.run_load(node.plain_address, "prepared-lone", partitions=8, producers=32, count=2000, acks=1)
-        bulk = work.run_load(node.plain_address, "prepared-produce", partitions=8, count=400_000)
-        work.run_load(node.address, "delete")
-        yield name, {"TLS, MB/s": work.value_of("MB/s", tls), "bulk, MB/s": work.value_of("MB/s", bulk)}
-        yield name, {"single records/s": work.value_of("records/s", small)}
-
-
-def free_memory(stack, rounds):
-    """Keeps the records, so that each round fills memory that was free. Run it on a machine that has been idle."""
-    makers = contestants.makers(scratch(stack), None)
-    brokers = {name: stack.enter_context(makers[name][0]()) for name in ("kafka", "moldau")}
-    shape = {"partitions": 4, "size": 1024, "acks": 1}
-    for node in brokers.values():
-        work.run_load(node.address, "create", partitions=4)
-        work.run_load(node.address, "produce", count=3_000_000, **shape)
-    for name, node in list(brokers.items()) * rounds:
-        cpu = node.server.cpu_seconds()
-        done = work.run_load(node.address, "produce", count=500_000, **shape)
-        cost = (node.server.cpu_seconds() - cpu) / done["bytes"] * 1e9
-        yield name, {"1 KiB, acks=1, into free memory, MB/s": work.value_of("MB/s", done), "its CPU s/GB": cost}
-
-
 if __name__ == "__main__":
-    disks = slow_syncs, slow_cluster, kafka, beside_bulk
-    run_rows(__doc__, free_memory, *disks, idle_connections, many_partitions, shards)
+    disks = slow_syncs, slow_cluster, kafka, beside_bulk, capped_disk
+    run_rows(__doc__, *disks, idle_connections, many_partitions)
