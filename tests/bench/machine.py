@@ -1,6 +1,8 @@
 """The limits of the machine, measured without a broker."""
 
 import concurrent.futures
+import contextlib
+import itertools
 import mmap
 import os
 import socket
@@ -10,6 +12,7 @@ import time
 import contestants
 
 FILES, PIECE_BYTES, BLOCK_BYTES = 4, 4 << 20, 4096
+JOURNAL_BYTES = 128 << 20
 
 
 def move_to(core):
@@ -52,6 +55,31 @@ def durable_write(directory, size):
     finally:
         for descriptor in descriptors:
             os.close(descriptor)
+
+
+def journaled_appends(directory, seconds, files, size):
+    """Appends to each file in turn, and makes each pass durable by one sync of a journal. Returns MB/s.
+
+    The time ends when the disk also has the files. The journal is overwritten in a circle, as the broker's is.
+    """
+    pieces = [os.urandom(size) for _ in range(files)]
+    with contextlib.ExitStack() as stack:
+        journal, *logs = descriptors = [os.open(directory, os.O_WRONLY | os.O_TMPFILE) for _ in range(files + 1)]
+        for descriptor in descriptors:
+            stack.callback(os.close, descriptor)
+        positions = range(0, JOURNAL_BYTES, files * size)
+        for position in positions:
+            os.pwritev(journal, pieces, position)
+        os.sync()
+        start, written = time.monotonic(), 0
+        for position in itertools.cycle(positions):
+            written += sum(map(os.write, logs, pieces))
+            os.pwritev(journal, pieces, position)
+            os.fdatasync(journal)
+            if time.monotonic() - start > seconds:
+                break
+        os.sync()
+        return written / 1e6 / (time.monotonic() - start)
 
 
 def one_sync(directory, size):

@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 import contestants
+import machine
 import processes
 import secured
 import work
@@ -83,7 +84,8 @@ class Racer:
             "ssl.truststore.location": authority.certificate,
             **({"moldau.shards": name.removeprefix(SHARDS)} if name.startswith(SHARDS) else {}),
         }
-        self.cluster = Cluster(nodes, overrides=settings, program=program, directory=contestants.fresh(directory / name))
+        parent = contestants.fresh(directory / name)
+        self.cluster = Cluster(nodes, overrides=settings, program=program, directory=parent)
         ports = processes.free_ports(nodes)
         self.tls_bootstrap = ",".join(f"127.0.0.1:{port}" for port in ports)
         for node, port in zip(self.cluster.nodes, ports, strict=True):
@@ -97,8 +99,8 @@ class Racer:
         return sum(node.server.cpu_seconds() for node in self.cluster.nodes)
 
     def create(self, topic: str, partitions: int, **options: Any) -> None:
-        replicas = len(self.cluster.nodes)
-        work.run_load(self.cluster.bootstrap, "create", topic=topic, partitions=partitions, replicas=replicas, **options)
+        shape = {"partitions": partitions, "replicas": len(self.cluster.nodes)}
+        work.run_load(self.cluster.bootstrap, "create", topic=topic, **shape, **options)
         self.cluster.wait_until_in_sync(topic)
 
     def delete(self, topic: str) -> None:
@@ -172,7 +174,11 @@ def race(table: Table, load: Load, racers: list[Racer], rounds: int, seconds: fl
     """Kafka never waits for the disk, so its rounds also count for the row with `page-cache`."""
     configs = {"": "", ", page-cache": LIKE_KAFKA} if load.command == "crowd-produce" else {"": ""}
     results: dict[str, dict[str, list[tuple[float, float]]]] = {suffix: {} for suffix in configs}
+    floors = []
     for _ in range(rounds):
+        if load is LOADS[0] and len(racers[0].cluster.nodes) == 1:
+            directory = racers[0].cluster.directory
+            floors.append((machine.journaled_appends(directory, seconds, PARTITIONS, load.options["size"]), None))
         for racer in racers:
             for suffix, config in configs.items():
                 is_same = racer.name == "kafka" and config
@@ -182,13 +188,15 @@ def race(table: Table, load: Load, racers: list[Racer], rounds: int, seconds: fl
     for suffix, by_name in results.items():
         for index, (what, unit) in enumerate((("CPU", load.unit), ("rate", RATE_UNITS[load.unit]))):
             figures = {name: [(each[index], None) for each in done] for name, done in by_name.items()}
+            if floors and what == "rate" and not suffix:
+                figures["machine"] = floors
             table.row(f"{prefix}{load.name}{suffix}: {what}", unit, figures)
 
 
 def measure(
     table: Table, names: list[str], nodes: int, rounds: int, directory: pathlib.Path, page_cache: Any, is_quick: bool
 ) -> None:
-    """Three nodes get only the loads that they replicate."""
+    """Metadata is answered by one node alone, so three nodes omit it."""
     authority = secured.Authority(contestants.fresh(directory))
     loads = [load for load in LOADS if nodes == 1 or load.command != "crowd-metadata"]
     with contextlib.ExitStack() as stack:

@@ -54,7 +54,8 @@ def create_compacted_topic(cluster):
 
 
 def trim_before(cluster, offset):
-    moldau_broker.run("topic", "trim", rig.TOPIC, "--before", str(offset), "--execute", "--bootstrap", cluster.bootstrap)
+    options = ("--before", str(offset), "--execute", "--bootstrap", cluster.bootstrap)
+    moldau_broker.run("topic", "trim", rig.TOPIC, *options)
 
 
 def compact_until(node, first_count):
