@@ -95,7 +95,8 @@ bool note_data(ProducerEntry& entry, const BatchView& batch) {
     entry.add({.last_sequence = batch.last_sequence(),
                .offset_delta = static_cast<std::int32_t>(batch.last_offset() - batch.base_offset()),
                .last_offset = batch.last_offset(),
-               .timestamp = batch.max_timestamp()});
+               .timestamp = batch.max_timestamp(),
+               .checksum = protocol::records_checksum(batch)});
     entry.last_timestamp = batch.max_timestamp();
     entry.foreign_last_offset = no_offset;
     if (!batch.is_transactional() || entry.in_transaction()) return false;

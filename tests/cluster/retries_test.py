@@ -23,13 +23,13 @@ def keyed_batch(sequence, value=b"value", timestamp=0, more=()):
     return bytes(batch)
 
 
-def send(node, sequences):
+def send(node, sequences, more=()):
     """Returns the offsets. A broker names itself as leader before it has opened the partition."""
 
     def try_all():
         with wire.Connection(node.port) as connection:
             try:
-                return [connection.produce(rig.TOPIC, keyed_batch(sequence)) for sequence in sequences]
+                return [connection.produce(rig.TOPIC, keyed_batch(sequence, more=more)) for sequence in sequences]
             except wire.Refused as refusal:
                 if refusal.code != rig.NOT_LEADER_OR_FOLLOWER:
                     raise
@@ -102,9 +102,9 @@ class RetriesTest(unittest.TestCase):
             node.start()
             self.assertEqual(send(cluster.wait_for_leader(rig.TOPIC), range(5)), [0, 1, 2, 3, 4])
             for sequence in (0, 4):
-                self.assert_out_of_order(node, keyed_batch(sequence, b"other", timestamp=1))
+                self.assert_out_of_order(node, keyed_batch(sequence, b"other"))
 
-    def test_the_records_that_compaction_has_left_tell_a_retry_from_new_records(self):
+    def test_new_records_are_refused_even_if_they_differ_only_where_compaction_has_removed_one(self):
         with rig.Cluster(1, overrides={"log.cleaner.backoff.ms": 50}) as cluster:
             node = create_compacted_topic(cluster)
             with wire.Connection(node.port) as connection:
@@ -112,6 +112,22 @@ class RetriesTest(unittest.TestCase):
                 compact_until(node, first_count=1)
                 self.assertEqual(connection.produce(rig.TOPIC, keyed_batch(0, timestamp=1, more=[b"kept"])), 0)
             self.assert_out_of_order(node, keyed_batch(0, more=[b"other"]))
+            self.assert_out_of_order(node, keyed_batch(0, b"other", more=[b"kept"]))
+
+    def test_without_a_checksum_the_records_and_timestamps_that_compaction_has_left_decide(self):
+        """The node reads the compacted log, as a new replica would."""
+        with rig.Cluster(1, overrides={"log.cleaner.backoff.ms": 50}) as cluster:
+            node = create_compacted_topic(cluster)
+            with wire.Connection(node.port) as connection:
+                connection.produce(rig.TOPIC, keyed_batch(0, more=[b"kept"]))
+            compact_until(node, first_count=1)
+            node.kill()
+            for snapshot in node.data.glob(f"{rig.TOPIC}-0/*.snapshot"):
+                snapshot.unlink()
+            node.start()
+            self.assertEqual(send(cluster.wait_for_leader(rig.TOPIC), [0], more=[b"kept"]), [0])
+            self.assert_out_of_order(node, keyed_batch(0, more=[b"other"]))
+            self.assert_out_of_order(node, keyed_batch(0, b"other", timestamp=1, more=[b"kept"]))
 
     def test_new_records_with_the_sequences_of_deleted_ones_are_not_taken_for_a_retry(self):
         with rig.Cluster(1) as cluster:
@@ -120,15 +136,21 @@ class RetriesTest(unittest.TestCase):
             send(node, range(2))
             trim_before(cluster, 2)
             self.assertEqual(send(node, range(2)), [0, 1])
-            self.assert_out_of_order(node, keyed_batch(0, b"other", timestamp=1))
+            self.assert_out_of_order(node, keyed_batch(0, b"other"))
 
-    def test_a_retry_of_deleted_records_is_recognised_without_the_timestamps_of_its_client(self):
-        with rig.Cluster(1, overrides={"log.message.timestamp.type": "LogAppendTime"}) as cluster:
+    def test_deleted_records_are_known_without_their_timestamps_after_a_restart_and_an_election(self):
+        with rig.Cluster(overrides={"log.message.timestamp.type": "LogAppendTime"}) as cluster:
             cluster.create_topic(rig.TOPIC, 1)
-            node = cluster.wait_for_leader(rig.TOPIC)
-            send(node, range(3))
-            trim_before(cluster, 1)
-            self.assertEqual(send(node, range(3)), [0, 1, 2])
+            send(cluster.wait_for_leader(rig.TOPIC), range(3))
+            trim_before(cluster, 3)
+            for node in cluster.nodes:
+                node.stop()
+                node.start()
+                cluster.wait_until_in_sync(rig.TOPIC)
+            leader = cluster.wait_for_leader(rig.TOPIC)
+            self.assertEqual(send(leader, range(3)), [0, 1, 2])
+            for sequence in range(3):
+                self.assert_out_of_order(leader, keyed_batch(sequence, b"other"))
 
 
 if __name__ == "__main__":

@@ -53,6 +53,8 @@ class Files(unittest.TestCase):
         dump = apache_kafka.dump_log(snapshots[-1])
         # We keep up to five batches a producer, one line each.
         self.assertEqual(len(set(re.findall(r"producerId: (\d+) producerEpoch: 0", dump))), 2, dump)
+        # That field holds our checksums.
+        self.assertEqual(set(re.findall(r"currentTxnFirstOffset: (\S+)", dump)), {"OptionalLong.empty"})
 
     def test_the_metadata_log_and_checkpoints_are_decoded(self):
         metadata = self.broker.data / "__cluster_metadata-0"

@@ -17,6 +17,7 @@
 #include <moldau/base/persistent_map.h>
 #include <moldau/base/result.h>
 #include <moldau/protocol/record_batch.h>
+#include <moldau/protocol/same_records.h>
 
 namespace moldau::storage {
 
@@ -25,6 +26,7 @@ struct ProducerBatch {
     std::int32_t offset_delta = 0;  ///< last offset − first offset
     Offset last_offset = no_offset;
     Timestamp timestamp = no_timestamp;  ///< the batch's largest
+    protocol::RecordsChecksum checksum = protocol::RecordsChecksum::unknown;
 
     Offset first_offset() const { return last_offset - offset_delta; }
     std::int32_t first_sequence() const;

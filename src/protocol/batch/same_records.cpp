@@ -1,5 +1,7 @@
 #include <algorithm>
+#include <utility>
 
+#include <moldau/base/crc32c.h>
 #include <moldau/protocol/record.h>
 #include <moldau/protocol/same_records.h>
 
@@ -22,7 +24,26 @@ bool are_equal_or_null(std::optional<ByteView> first, std::optional<ByteView> se
     return first && second ? std::ranges::equal(*first, *second) : !first && !second;
 }
 
+constexpr unsigned crc_bits = 31;
+
+RecordsChecksum join(std::uint32_t header_crc, std::uint32_t batch_crc) {
+    return RecordsChecksum{std::uint64_t{header_crc} << crc_bits | batch_crc >> 1U};
+}
+
 }  // namespace
+
+// A batch's CRC continues that of its header over the records. So the pair identifies them without a pass of its own.
+RecordsChecksum records_checksum(const BatchView& batch) {
+    if (batch.count() - std::int64_t{1} != batch.last_offset_delta() || batch.has_delete_horizon())
+        return RecordsChecksum::unknown;
+    return join(crc32c(batch.bytes().first(batch_layout::header_bytes).subspan(batch_layout::attributes)), batch.crc());
+}
+
+bool has_checksum(const BatchView& batch, RecordsChecksum checksum) {
+    if (checksum == RecordsChecksum::unknown) return false;
+    const auto header_crc = static_cast<std::uint32_t>(std::to_underlying(checksum) >> crc_bits);
+    return join(header_crc, crc32c(batch.records(), header_crc)) == checksum;
+}
 
 bool has_records_of(const BatchView& sent, const BatchView& stored, Decompressor& decompressor) {
     if (sent.count() < stored.count()) return false;
@@ -30,6 +51,7 @@ bool has_records_of(const BatchView& sent, const BatchView& stored, Decompressor
     const std::optional<Bytes> sent_section = copy_records(sent, decompressor);
     const std::optional<Bytes> stored_section = copy_records(stored, decompressor);
     if (!sent_section || !stored_section) return false;
+    const bool compares_times = stored.count() < sent.count() && stored.timestamp_type() == TimestampType::create_time;
     RecordIterator sent_records(*sent_section, sent.count());
     RecordIterator stored_records(*stored_section, stored.count());
     for (std::int32_t i = 0; i < stored.count(); ++i) {
@@ -41,6 +63,7 @@ bool has_records_of(const BatchView& sent, const BatchView& stored, Decompressor
         if (!is_found || again.offset_delta != kept.offset_delta || !are_equal_or_null(kept.key, again.key) ||
             !are_equal_or_null(kept.value, again.value) || !std::ranges::equal(kept.header_bytes, again.header_bytes))
             return false;
+        if (compares_times && timestamp_of(stored, kept) != timestamp_of(sent, again)) return false;
     }
     return true;
 }

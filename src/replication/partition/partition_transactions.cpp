@@ -56,20 +56,22 @@ Bytes read_batch(storage::Log& log, Offset offset) {
 }
 
 /// Whether `batch`, which has the sequences of a stored one, also has its records.
-///
-/// If none of those can be read, the client's timestamps decide. With LogAppendTime they are gone, and one of the last
-/// five batches counts as retried, as in Apache Kafka: after a refusal the client would also repeat the later ones.
 bool is_retry(const storage::ProducerCheck& check, const BatchView& batch, storage::Log& log,
               protocol::Decompressor& decompressor) {
     const storage::ProducerBatch& original = check.original;
-    if (const Bytes bytes = original.last_offset < log.log_start() ? Bytes() : read_batch(log, original.last_offset);
-        !bytes.empty()) {
-        const BatchView stored = protocol::parse_batch(bytes).batch;
-        if (stored.last_offset() == original.last_offset && stored.count() > 0)
-            return protocol::has_records_of(batch, stored, decompressor);
-    }
-    if (batch.timestamp_type() != protocol::TimestampType::create_time) return !check.is_earlier;
-    return batch.max_timestamp() == original.timestamp;
+    if (protocol::has_checksum(batch, original.checksum)) return true;
+    // A client may have stamped or compressed the same records again.
+    const Bytes bytes = original.last_offset < log.log_start() ? Bytes() : read_batch(log, original.last_offset);
+    const BatchView stored = protocol::parse_batch(bytes).batch;
+    const std::int32_t kept = !bytes.empty() && stored.last_offset() == original.last_offset ? stored.count() : 0;
+    if (kept == batch.count()) return protocol::has_records_of(batch, stored, decompressor);
+    if (original.checksum != protocol::RecordsChecksum::unknown) return false;
+    // This replica has never seen the whole batch. A refused retry would be stored again, so what is left decides.
+    // Clients that reuse sequences begin at 0.
+    const bool has_client_times = batch.timestamp_type() == protocol::TimestampType::create_time;
+    if (!has_client_times && batch.base_sequence() == 0) return false;
+    if (kept > 0) return protocol::has_records_of(batch, stored, decompressor);
+    return has_client_times ? batch.max_timestamp() == original.timestamp : !check.is_earlier;
 }
 
 }  // namespace

@@ -143,6 +143,22 @@ TEST_F(ProducerStateTest, SnapshotsKeepAllFiveBatchesAndOpenTransactions) {
     EXPECT_EQ(copy.encode_snapshot(), file);
 }
 
+TEST_F(ProducerStateTest, SnapshotsKeepTheChecksumOfEachBatch) {
+    for (const bool is_transactional : {false, true}) {
+        state.clear(Offset(0));
+        const Bytes batches[] = {make_batch(Offset(0), 1, by(0, 0, is_transactional)),
+                                 make_batch(Offset(1), 2, by(1, 0, is_transactional))};
+        for (const Bytes& each : batches) EXPECT_FALSE(state.apply(BatchView(each), wall_now));
+        ProducerState copy;
+        ASSERT_TRUE(copy.decode_snapshot(state.encode_snapshot(), state.end_offset()));
+        EXPECT_EQ(copy.find(id)->in_transaction(), is_transactional);
+        for (const Bytes& each : batches) {
+            const BatchView batch(each);
+            EXPECT_TRUE(protocol::has_checksum(batch, copy.check(batch, ProducerOrigin::client).original.checksum));
+        }
+    }
+}
+
 TEST_F(ProducerStateTest, TransactionThatWasSetAsideEndsWithItsFirstOffset) {
     apply(by(0, 0, true));
     state.set_deleted_transactions_aside(Offset(1));

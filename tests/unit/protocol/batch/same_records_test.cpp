@@ -32,5 +32,24 @@ TEST(SameRecords, KeysValuesAndHeadersCountButTimestampsDoNot) {
     }
 }
 
+TEST(SameRecords, TheChecksumFollowsTheRecordsAndIgnoresTheHeader) {
+    for (const Codec codec : {Codec::none, Codec::zstd}) {
+        const Bytes sent = batch_ending_with({.value = bytes_of("v")}, codec);
+        Bytes stored = sent;
+        set_max_timestamp(stored, TimestampType::log_append_time, Timestamp(9000));
+        const RecordsChecksum checksum =
+            records_checksum(BatchView(ByteView(stored).first(batch_layout::header_bytes)));
+        EXPECT_TRUE(has_checksum(BatchView(sent), checksum));
+        EXPECT_FALSE(has_checksum(BatchView(batch_ending_with({.value = bytes_of("w")}, codec)), checksum));
+        EXPECT_FALSE(has_checksum(BatchView(sent), RecordsChecksum::unknown));
+    }
+}
+
+TEST(SameRecords, ACompactedBatchHasNoChecksum) {
+    Bytes batch = batch_ending_with({.value = bytes_of("v")}, Codec::none);
+    store_big_endian(batch.data() + batch_layout::count, std::int32_t{1});
+    EXPECT_EQ(records_checksum(BatchView(batch)), RecordsChecksum::unknown);
+}
+
 }  // namespace
 }  // namespace moldau::protocol
