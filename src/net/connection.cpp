@@ -100,7 +100,7 @@ Connection::Connection(std::shared_ptr<ShardConnections> shared, std::unique_ptr
       last_write_(last_read_) {
     shared_->open.emplace(peer_.id, this);
     shared_->shard.metrics().connections.raise();
-    if (admission_.has_moved) {
+    if (admission_.has_moved()) {
         stay_a_while();
         return;
     }
@@ -230,9 +230,9 @@ void Connection::drain() {
 
 Task<void> Connection::read_loop(std::shared_ptr<Connection> /*self*/) {
     runtime::Shard& shard = shared_->shard;
-    bool may_have_more = admission_.has_moved;
+    bool may_have_more = admission_.has_moved();
     unsigned reads = 0;
-    if (!admission_.has_moved) co_await open();
+    if (!admission_.has_moved()) co_await open();
     while (core_.input_is_open()) {
         if (!core_.wants_read() || (is_throttled_ && !core_.is_inside_frame())) {
             reader_paused_ = true;

@@ -20,8 +20,10 @@ struct Admission {
     std::string exceeded_limit;
     std::move_only_function<void()> on_node;  ///< the first request is a node's
     std::move_only_function<void()> on_end;   ///< the connection is gone
-    bool has_moved = false;  ///< it comes from another shard, which has done the handshake and the login
     runtime::Shard* accepted_by = nullptr;  ///< set by its first move; that shard also counts its end
+
+    /// Whether it comes from another shard, which has done the handshake and the login.
+    bool has_moved() const { return accepted_by != nullptr; }
 };
 
 class Connection : public std::enable_shared_from_this<Connection> {

@@ -22,7 +22,7 @@ void Connection::stay_a_while() {
 
 // A shard's open connections of a listener are the difference of its two counts.
 void Connection::count_end() {
-    if (admission_.accepted_by == nullptr) {
+    if (!admission_.has_moved()) {
         ++shared_->shard.metrics().listeners[peer_.listener].closed;
         return;
     }
@@ -60,7 +60,7 @@ runtime::Task<void> Connection::move_away() {
     shared_->shard.metrics().connections_moved.add();
     leave_shard("it has moved to another shard");
     peer_.shard = &destination->shard;
-    if (!std::exchange(admission_.has_moved, true)) admission_.accepted_by = &shared_->shard;
+    if (!admission_.has_moved()) admission_.accepted_by = &shared_->shard;
     destination->shard.post([destination, stream = std::move(stream_), peer = std::move(peer_),
                              admission = std::exchange(admission_, {})]() mutable {
         start(destination, std::move(stream), std::move(peer), std::move(admission));
