@@ -6,9 +6,6 @@ moldau_precompiled(moldau_bench_load OFF)
 add_library(imitated_sync MODULE imitated_sync.cpp)
 target_link_libraries(imitated_sync PRIVATE moldau_options)
 
-add_library(slow_sync MODULE slow_sync.cpp)
-target_link_libraries(slow_sync PRIVATE moldau_options)
-
 add_executable(moldau_bench_planner planner.cpp)
 target_link_libraries(moldau_bench_planner PRIVATE moldau::client)
 moldau_precompiled(moldau_bench_planner OFF)

@@ -83,7 +83,7 @@ def slow_cluster(stack, rounds):
 
 def kafka(stack, rounds):
     """The last two rows for Apache Kafka. It waits for no sync, so their time does not matter."""
-    with contestants.makers(scratch(stack), None)["kafka"][0]() as node:
+    with contestants.makers(scratch(stack), None)["kafka"]() as node:
         work.run_load(node.address, "create", partitions=8)
         work.repeat_until_flat(lambda: 1 / single_records(node, 32, 3000)["seconds"])
         for _ in range(rounds):

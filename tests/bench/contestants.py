@@ -67,21 +67,16 @@ class FullPageCache:
 
 
 def makers(directory, before):
-    """How each kind of broker is made: name to a function and the topic configuration. `before`: another binary of ours, or None."""
+    """How each kind of broker is made: name to a function. `before`: another binary of ours, or None."""
     # What is deleted goes before the next round: pages that become free within it would be touched for the first time.
     at_once = {"group.initial.rebalance.delay.ms": "0", "log.segment.delete.delay.ms": "0"}
     kafka = {"num.partitions": "1", "log.retention.check.interval.ms": "3600000", **at_once}
     moldau = lambda name, binary: lambda: moldau_broker.MoldauBroker(  # noqa: E731
         directory=fresh(directory / name), prefix=on_core(BROKER_CORE), overrides=at_once, executable=binary)
-    kafka_in = lambda name, overrides: lambda: apache_kafka.KafkaBroker(  # noqa: E731
-        directory=fresh(directory / name), prefix=on_core(BROKER_CORE), heap="1g", overrides=overrides, is_quick=False)
-    older = {"before": (moldau("before", before), "")} if before else {}
-    return {
-        "kafka": (kafka_in("kafka", kafka), ""),
-        "kafka-fsync": (kafka_in("kafka-fsync", {**kafka, "log.flush.interval.messages": "1"}), FSYNC),
-        "moldau": (moldau("moldau", None), ""),
-        **older,
-    }
+    apache = lambda: apache_kafka.KafkaBroker(  # noqa: E731
+        directory=fresh(directory / "kafka"), prefix=on_core(BROKER_CORE), heap="1g", overrides=kafka, is_quick=False)
+    older = {"before": moldau("before", before)} if before else {}
+    return {"kafka": apache, "moldau": moldau("moldau", None), **older}
 
 
 def fresh(directory):

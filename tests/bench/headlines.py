@@ -5,18 +5,19 @@ import re
 import chart
 
 BEGIN, END = (f"<!-- {which} of the table written by ./dev bench -->\n" for which in ("begin", "end"))
-KAFKA, MOLDAU, RATIO, KAFKA_RANGE, MOLDAU_RANGE = 1, 3, 4, 6, 7
-# Table, row and label. All are rates, so that higher is always better. Keep one that Moldau loses.
+KAFKA, MOLDAU, RATIO, KAFKA_RANGE, MOLDAU_RANGE, KAFKA_CPU, MOLDAU_CPU = 1, 3, 4, 6, 7, 8, 9
+# Table, the rows of the rate and of its CPU, and label. Keep the worst rate among them.
 ROWS = (
-    ("keyed", "300 partitions: 1,000 in flight", "3 nodes: Java's producer, 1,000 records in flight"),
-    ("cluster", "3 nodes: produce 1 KiB, acks=all", "3 nodes: produce 1 KiB, acks=all"),
-    ("pinned", "produce 1 KiB, acks=1", "produce 1 KiB, acks=1"),
-    ("pinned", "Java's consumer, 1 KiB, hot", "Java's consumer"),
-    ("pinned", "acks=all, 4 producers with one each", "single records of 4 producers, acks=all"),
+    ("keyed", "300 partitions: 1,000 in flight", "300 partitions: CPU", "3 nodes, Java's default producer, 300 partitions"),
+    ("production", "small batches with TLS: rate", "small batches with TLS: CPU", "60 producers, 1 KiB batches, TLS"),
+    ("production", "commits: rate", "commits: CPU", "100 clients commit offsets"),
+    ("production", "lz4: rate", "lz4: CPU", "50 producers, 16 KiB batches, lz4"),
+    ("production", "uncompressed: rate", "uncompressed: CPU", "the same, uncompressed"),
+    ("pinned", "acks=all, 4 producers with one each", None, "4 producers wait for each record"),
 )
 SINGLE_RECORD = "acks=all, one in flight"
 # The rows of one node that the README needs, by the names that ./dev bench takes.
-PINNED_ROWS = ["start", SINGLE_RECORD, *(row for section, row, _ in ROWS if section == "pinned")]
+PINNED_ROWS = ["start", SINGLE_RECORD, *(row for section, row, _, _ in ROWS if section == "pinned")]
 
 
 def numbers_in(cell):
@@ -30,11 +31,15 @@ def replace_once(pattern, replacement, text):
     return text
 
 
-def format_row(label, cells):
+def format_row(results, section, row, cpu_row, label):
+    """Without `cpu_row`, the row has its CPU in columns of its own."""
+    cells = chart.read_cells(results, section, row)
+    own_cpu = None if cpu_row else float(cells[MOLDAU_CPU]) / float(cells[KAFKA_CPU])
+    cpu = own_cpu or chart.read_ratio(results, section, cpu_row)
     lows, highs = zip(*(numbers_in(cells[column]) or [0, 0] for column in (KAFKA_RANGE, MOLDAU_RANGE)), strict=True)
     overlap = "\N{DAGGER}" if 0 < max(lows) <= min(highs) else ""
     verdict = ", **worse**" if numbers_in(cells[RATIO])[0] < 1 else ""
-    return f"| {label} | {cells[KAFKA]} | {cells[MOLDAU]} | {cells[RATIO]}{overlap}{verdict} |\n"
+    return f"| {label} | {cells[KAFKA]} | {cells[MOLDAU]} | {cells[RATIO]}{overlap}{verdict} | {cpu:.2f}{chart.TIMES} |\n"
 
 
 def update(readme, results):
@@ -43,8 +48,8 @@ def update(readme, results):
     def figure(section, row, column):
         return numbers_in(chart.read_cells(results, section, row)[column])[0]
 
-    table = "| work | Apache Kafka 4.4.0 | Moldau | ratio |\n|---|---|---|---|\n"
-    table += "".join(format_row(label, chart.read_cells(results, section, row)) for section, row, label in ROWS)
+    table = "| load | Apache Kafka 4.4.0 | Moldau | rate | CPU |\n|---|---|---|---|---|\n"
+    table += "".join(format_row(results, *row) for row in ROWS)
     readme = replace_once(f"(?s){BEGIN}.*{END}", BEGIN + table + END, readme)
     memory, start = ("pinned", "resident, idle"), ("pinned", "start to the first answer")
     phrases = {

@@ -13,11 +13,10 @@ from clusters import NODES, ClusterContestant
 from counts import counted
 
 ROW = "keyed"  # measured only if it is named
-PARTITIONS = (300, 3_000)
+PARTITIONS = 300
 STEADY_RATE = 2_000
 ROUND_S = 5
 COUNTS = (("system calls", "calls/record"), ("syncs", "syncs/s"))
-SLOW_SYNC = work.LOAD.with_name("libslow_sync.so")
 
 
 def disk_writes(path):
@@ -30,9 +29,9 @@ def disk_writes(path):
 class Racer:
     """A cluster with its producer."""
 
-    def __init__(self, name, directory, stack, prefix=(), overrides=None):
+    def __init__(self, name, directory, stack):
         self.name = name
-        self.contestant = ClusterContestant(name, directory, prefix, overrides)
+        self.contestant = ClusterContestant(name, directory)
         self.cluster = self.contestant.cluster
         stack.callback(self.cluster.close)
         self.cluster.start()
@@ -71,9 +70,11 @@ class Racer:
             done = self.run(seconds, rate)
         return {"calls/record": counts["calls"] / done["records"], "syncs/s": counts["syncs"] / done["seconds"]}
 
-    def warm_up(self, seconds):
-        length = 2 * seconds if self.name == "kafka" else seconds
-        work.repeat_until_flat(lambda: self.run(length)["records/s"])
+    def warm_up(self, seconds, is_quick):
+        """The producer is a JVM too, so it also runs until its rate has stopped rising."""
+        rates = (0, STEADY_RATE)
+        work.warm_up(self.name, lambda: [self.run(2 * seconds, rate)["us/record"] for rate in rates], is_quick)
+        work.repeat_until_flat(lambda: self.run(seconds)["records/s"])
 
     def check_nobody_was_fenced(self):
         fenced = [line for node in self.cluster.nodes for line in node.server.lines() if "sent no heartbeat" in line]
@@ -93,34 +94,19 @@ def race(table, title, racers, rounds, seconds, rate, rows, run=Racer.run):
         table.row(f"{title}: {row}", unit, figures)
 
 
-def measure(table, names, rounds, directory, quick=False, only_headlines=False):
+def measure(table, names, rounds, directory, quick=False):
     seconds = 1 if quick else ROUND_S
     with contextlib.ExitStack() as stack:
         racers = [Racer(name, directory, stack) for name in names]
-        for partitions in PARTITIONS[:1] if quick or only_headlines else PARTITIONS:
-            for racer in racers:
-                racer.create(partitions)
-                racer.warm_up(seconds)
-            rows = (("1,000 in flight", "records/s"), ("disk", "writes/record"), ("CPU", "us/record"))
-            race(table, f"{partitions:,} partitions", racers, rounds, seconds, 0, rows)
-            if partitions == PARTITIONS[0]:
-                rows = (("disk", "writes/s"), ("CPU", "us/record"), ("p99", "ms"))
-                race(table, "steady", racers, rounds, seconds, STEADY_RATE, rows)
-                race(table, "steady", racers, rounds, seconds, STEADY_RATE, COUNTS, Racer.count)
-                memory = {each.name: [(each.contestant.resident_bytes() / NODES / 1e6, None)] for each in racers}
-                table.row("steady: resident, one node", "MB", memory)
+        for racer in racers:
+            racer.create(PARTITIONS)
+            racer.warm_up(seconds, quick)
+        rows = (("1,000 in flight", "records/s"), ("disk", "writes/record"), ("CPU", "us/record"))
+        race(table, f"{PARTITIONS} partitions", racers, rounds, seconds, 0, rows)
+        rows = (("disk", "writes/s"), ("CPU", "us/record"), ("p99", "ms"))
+        race(table, "steady", racers, rounds, seconds, STEADY_RATE, rows)
+        race(table, "steady", racers, rounds, seconds, STEADY_RATE, COUNTS, Racer.count)
+        memory = {each.name: [(each.contestant.resident_bytes() / NODES / 1e6, None)] for each in racers}
+        table.row("steady: resident, one node", "MB", memory)
         for racer in racers:
             racer.check_nobody_was_fenced()
-    if "moldau" in names and not only_headlines:
-        with contextlib.ExitStack() as stack:
-            racer = Racer("moldau", directory, stack, overrides={"moldau.shards": 16})
-            racer.create(PARTITIONS[0])
-            racer.run(2 * seconds)  # warms the producer up
-            race(table, "steady, 16 shards", [racer], rounds, seconds, STEADY_RATE, COUNTS, Racer.count)
-        with contextlib.ExitStack() as stack:
-            racer = Racer("moldau", directory, stack, ("env", f"LD_PRELOAD={SLOW_SYNC}"))
-            racer.create(PARTITIONS[0])
-            racer.run(4 * seconds, STEADY_RATE)  # warms the producer up
-            # Long enough to contain the checkpoints of all partitions.
-            rows = (("rate", "records/s"), ("p99", "ms"))
-            race(table, "steady, slow disk", [racer], 1, 14 * seconds, STEADY_RATE, rows)

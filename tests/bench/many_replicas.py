@@ -7,6 +7,7 @@ import work
 from clusters import NODES, ClusterContestant
 from processes import wait_until
 
+ROW = "cluster"  # measured only if it is named
 PARTITIONS = 3_000
 TOPIC = "many"
 IDLE_S, LIMIT_S = 10, 240

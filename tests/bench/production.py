@@ -27,14 +27,7 @@ ROWS = {"production": 1, "production-3": 3}  # the nodes of each
 SHARDS = "shards-"  # and a number: Moldau with this value of moldau.shards
 PARTITIONS, LISTED_TOPICS, LISTED_PARTITIONS = 48, 31, 100
 ROUND_S, WARM_ROUND_S = 3.0, 6.0
-# Kafka is warm after so long, once a pass over all loads has not lowered the CPU of any by this share.
-LEAST_WARM_UP_S, LONGEST_WARM_UP_S, WARM_GAIN = 240, 600, 0.1
-# Kafka's defaults, for both brokers.
-SHARED_SETTINGS = {
-    "broker.heartbeat.interval.ms": 2000,
-    "broker.session.timeout.ms": 9000,
-    "offsets.topic.num.partitions": 50,
-}
+SHARED_SETTINGS = {"offsets.topic.num.partitions": 50}  # as in Kafka
 
 
 @dataclass(frozen=True)
@@ -160,14 +153,8 @@ class Racer:
         return cpu * 1e6 / done["records"], done["records"] / elapsed
 
     def warm_up(self, loads: list[Load], is_quick: bool) -> None:
-        lowest = [self.run(load, 0.1 if is_quick else 1)[0] for load in loads]
-        begin = time.monotonic()
-        while self.name == "kafka" and not is_quick and time.monotonic() - begin < LONGEST_WARM_UP_S:
-            costs = [self.run(load, WARM_ROUND_S)[0] for load in loads]
-            is_flat = all(cost > (1 - WARM_GAIN) * low for cost, low in zip(costs, lowest, strict=True))
-            lowest = list(map(min, costs, lowest))
-            if is_flat and time.monotonic() - begin >= LEAST_WARM_UP_S:
-                return
+        seconds = 0.1 if is_quick else WARM_ROUND_S if self.name == "kafka" else 1
+        work.warm_up(self.name, lambda: [self.run(load, seconds)[0] for load in loads], is_quick)
 
 
 def race(table: Table, load: Load, racers: list[Racer], rounds: int, seconds: float, page_cache: Any) -> None:

@@ -1,4 +1,4 @@
-"""The cost of security: records over TLS, logins, many ACLs, and how closely a quota holds."""
+"""The cost of security: logins, many ACLs, and how closely a quota holds."""
 
 import concurrent.futures
 import contextlib
@@ -22,10 +22,6 @@ import work
 from table import Table
 
 ROW = "security"
-TLS_ROWS = (
-    work.Row("TLS: produce 1 KiB, acks=1", "produce", 500_000, 1024, work.BANDWIDTH, 4, {"acks": "1"}),
-    work.Row("TLS: fetch 1 KiB, hot", "fetch", 500_000, 1024, work.BANDWIDTH, 4),
-)
 SMALL_REQUESTS = work.Row("", "lone", 2_000, 100, work.RATE, 8, {"acks": "1", "producers": 32})
 LOGINS, LOGIN_THREADS, ACLS, QUOTA_BYTES = 500, 4, 10_000, 10_000_000
 Rounds = dict[str, list[tuple[float, float | None]]]
@@ -95,22 +91,7 @@ def take_turns(brokers: dict[str, Any], rounds: int, once: Callable[[Any], Any])
     return {name: [result[name] for result in results[1:]] for name in brokers}
 
 
-def measure_tls(
-    table: Table,
-    brokers: dict[str, Any],
-    authority: secured.Authority,
-    rounds: int,
-    scale: int,
-    fill: Callable[[], None],
-) -> None:
-    for row in TLS_ROWS:
-
-        def once(contestant: Any, row: Any = row) -> tuple[float, float]:
-            fill()
-            values, cpu = work.measure(row, contestant, row.count // scale)
-            return values[0], cpu
-
-        table.row(row.name, "MB/s", take_turns(brokers, rounds, once))
+def measure_logins(table: Table, brokers: dict[str, Any], authority: secured.Authority, rounds: int, scale: int) -> None:
     results = take_turns(
         brokers, rounds, lambda contestant: logins(contestant.broker, authority, max(LOGINS // scale, 10))
     )
@@ -157,10 +138,7 @@ def measure_acls(table: Table, brokers: dict[str, Any], rounds: int, scale: int)
         )
 
 
-def measure(
-    table: Table, names: list[str], rounds: int, directory: pathlib.Path, page_cache: Any, is_quick: bool,
-    only_tls: bool = False,
-) -> None:
+def measure(table: Table, names: list[str], rounds: int, directory: pathlib.Path, is_quick: bool) -> None:
     scale = 1000 if is_quick else 1
     authority = secured.Authority(contestants.fresh(directory))
     with (
@@ -168,9 +146,7 @@ def measure(
         unittest.mock.patch.dict(os.environ, MOLDAU_BENCH_CA=str(authority.certificate)),
     ):
         brokers = {name: stack.enter_context(contextlib.closing(start(name, directory, authority))) for name in names}
-        measure_tls(table, brokers, authority, rounds, scale, page_cache.fill if page_cache else lambda: None)
-        if only_tls:
-            return
+        measure_logins(table, brokers, authority, rounds, scale)
         measure_quota(table, brokers, scale)
     enforced = {"authorizer.class.name": secured.AUTHORIZER, "allow.everyone.if.no.acl.found": "true"}
     with contextlib.ExitStack() as stack:

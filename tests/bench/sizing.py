@@ -5,11 +5,10 @@ import math
 import re
 
 import chart
-from headlines import MOLDAU, numbers_in, replace_once
+from headlines import MOLDAU, MOLDAU_CPU, numbers_in, replace_once
 
-MOLDAU_CPU = 9
 # The loads of the benchmark's rows.
-STEADY_RECORDS_PER_S, RESIDENT_REPLICAS, STARTED_PARTITIONS = 2_000, 9_000, 10_000
+STEADY_RECORDS_PER_S, RESIDENT_REPLICAS, STARTED_PARTITIONS = 2_000, 9_000, 3_000
 # The loads of the page's examples.
 GROUPS, SMALL_RECORDS_PER_S, SINGLE_RECORDS_PER_S = 2, 500_000, 100_000
 
@@ -29,12 +28,11 @@ def update(page, results):
     def record_cost(cpu_us, writes):
         return f"{round_up(cpu_us)} CPU us and {round_up(writes)} disk writes a record"
 
-    write_s_per_gb = figure("cluster", "3 nodes: produce 1 KiB, acks=all", MOLDAU_CPU)
-    read_s_per_gb = max(figure("pinned", f"fetch 1 KiB, {cache}", MOLDAU_CPU) for cache in ("hot", "cold"))
-    tls_s_per_gb = max(
-        figure("security", f"TLS: {row}", MOLDAU_CPU) - figure("pinned", row, MOLDAU_CPU)
-        for row in ("produce 1 KiB, acks=1", "fetch 1 KiB, hot")
-    )
+    def on_three_nodes(load):
+        return figure("production", f"3 nodes: {load}: CPU")
+
+    write_s_per_gb = on_three_nodes("uncompressed")
+    read_s_per_gb = figure("pinned", "prepared fetch, hot", MOLDAU_CPU)
     small_us, small_writes = figure("keyed", "300 partitions: CPU"), figure("keyed", "300 partitions: disk")
     single_us, single_writes = figure("keyed", "steady: CPU"), figure("keyed", "steady: disk") / STEADY_RECORDS_PER_S
     replica_kb = 1000 * figure("cluster", "3 nodes: resident") / RESIDENT_REPLICAS
@@ -49,21 +47,25 @@ def update(page, results):
     )
     busy_cores = [(cores + GROUPS * gb_per_s * read_s_per_gb) / brokers for brokers, gb_per_s, cores in examples]
     rows = {
-        "write batches of up to 1 MB": [f"{round_up(write_s_per_gb)} CPU s/GB"],
-        "write small batches at full load, 300 partitions": [record_cost(small_us, small_writes)],
-        "the same with 3,000 partitions": [
-            record_cost(figure("keyed", "3,000 partitions: CPU"), figure("keyed", "3,000 partitions: disk"))
+        "write batches of 16 KiB, uncompressed · lz4 · gzip": [
+            " · ".join(round_up(on_three_nodes(codec)) for codec in ("uncompressed", "lz4", "gzip"))
+            + " CPU s/GB before compression"
         ],
+        "write lz4 batches of 1 KiB with TLS": [f"{round_up(on_three_nodes('small batches with TLS'))} CPU us a batch"],
+        "write from Java's default producer at full load": [record_cost(small_us, small_writes)],
         "write single records at a low rate": [record_cost(single_us, single_writes)],
-        "read, for each group": [f"{round_up(read_s_per_gb)} CPU s/GB"],
-        "TLS": [f"{round_up(tls_s_per_gb)} CPU s/GB more at each broker that receives or sends the bytes"],
+        "read from memory without TLS, for each group": [f"{round_up(read_s_per_gb)} CPU s/GB"],
+        "write lz4 batches of 16 KiB, and five groups read them, all with TLS": [
+            f"{round_up(on_three_nodes('five groups with TLS'))} CPU us a batch"
+        ],
+        "commit eight offsets": [f"{round_up(on_three_nodes('commits'))} CPU us"],
         "a replica": [f"{round_up(replica_kb)} kB of memory, and {round_up(replica_ms)} ms at a start"],
         "busy cores": [round_up(cores) for cores in busy_cores],
         "cores to provide": [str(2 * math.ceil((2 * cores + 1) / 2)) for cores in busy_cores],
         "disk writes a second": [
-            "400 of 256 KiB, and their syncs",
+            "800 of 256 KiB, and the journal's syncs",
             round_up(SMALL_RECORDS_PER_S * small_writes / 3),
-            "2,000 of 256 KiB, and their syncs",
+            "4,000 of 256 KiB, and the journal's syncs",
             f"{round_up(SINGLE_RECORDS_PER_S * single_writes / 30)} of at least 4 KiB",
         ],
     }

@@ -6,9 +6,9 @@
 //
 // create: --partitions N --replicas N --config key=value. produce: --partitions N --size BYTES --count N --acks 1|all
 // --idempotent true|false --linger MS --producers P (each sends the count) --keys K (random, in place of round robin).
-// lone: each of the producers has one record in flight. transactions: each runs the count, with a record in each.
-// fetch: --partitions N --count N. latency: --rate records/s
-// --broker-core N. prepared-produce, -lone, -transactions, -fetch: the same without a library, for brokers on loopback.
+// lone: each of the producers has one record in flight. fetch: --partitions N --count N. latency: --rate records/s.
+// prepared-produce, -lone, -fetch: the same without a library, for brokers on loopback.
+// prepared-transactions: each producer runs the count, with a record in each.
 // prepared-spread: a record for each of 100 partitions in a request. It and prepared-produce take --rate bytes/s.
 // crowd-…: --clients N without a library, for --ms N; see crowd_*.cpp.
 
@@ -26,7 +26,6 @@ int main(int count, char** words) {
         {"lone", lone},
         {"fetch", fetch},
         {"latency", latency},
-        {"transactions", transactions},
         {"prepared-produce", produce_prepared},
         {"prepared-lone", lone_prepared},
         {"prepared-spread", spread_prepared},
@@ -38,7 +37,7 @@ int main(int count, char** words) {
     const auto command = count > 1 ? commands.find(words[1]) : commands.end();
     if (command == commands.end())
         fail(
-            "usage: moldau_bench_load create|delete|latency|prepared-spread|crowd-{produce|commit|metadata}|"
-            "[prepared-]{produce|lone|transactions|fetch} [--name value …]");
+            "usage: moldau_bench_load create|delete|latency|crowd-{produce|commit|metadata}|"
+            "[prepared-]{produce|lone|fetch}|prepared-{spread|transactions} [--name value …]");
     command->second(Options(count, words));
 }
