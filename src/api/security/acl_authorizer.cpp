@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/log.h>
+#include <moldau/metadata/tables.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/metrics/shard_metrics.h>
 
@@ -24,24 +25,41 @@ metadata::Access access_of(const net::Peer& peer, Operation operation, ResourceT
     return {peer.principal, peer.address.host, operation, type, name, peer.groups};
 }
 
+bool describes(Operation operation) {
+    return operation == Operation::describe || operation == Operation::describe_configs;
+}
+
 AclDecision decide_access(const security::AclSettings& settings, const metadata::Image& image,
                           const metadata::Access& access) {
     if (!settings.is_enforced) return {true, "ACLs are off"};
     const auto is_super = [&settings](std::string_view principal) { return settings.super_users.contains(principal); };
     if (is_super(access.principal) || std::ranges::any_of(access.groups, is_super)) return {true, "super user"};
     if (image.metadata_version() == 0) return {false, "only super users pass until the ACLs are loaded"};
+    const auto decide_instead = [&](Operation operation, ResourceType type, std::string_view name) {
+        return decide_access(settings, image, {access.principal, access.host, operation, type, name, access.groups});
+    };
     // A forged record there would delete local segments, or expose the objects of another topic.
     if (access.resource == ResourceType::topic && access.name == metadata::remote_metadata_topic) {
-        const AclDecision as_node = decide_access(settings, image,
-                                                  {access.principal, access.host, Operation::cluster_action,
-                                                   ResourceType::cluster, cluster_resource, access.groups});
+        const AclDecision as_node = decide_instead(Operation::cluster_action, ResourceType::cluster, cluster_resource);
         if (as_node.is_allowed) return as_node;
-        const bool only_reads = access.operation == Operation::read || access.operation == Operation::describe ||
-                                access.operation == Operation::describe_configs;
-        if (!only_reads) return {false, "changing this topic needs ClusterAction on the cluster"};
+        if (!describes(access.operation) && access.operation != Operation::read)
+            return {false, "changing this topic needs ClusterAction on the cluster"};
+    }
+    // Its offsets release a topic's records to retention, and a member would keep the table's writer out.
+    const bool is_of_table =
+        access.resource == ResourceType::group && access.name.starts_with(metadata::table_group_prefix);
+    if (is_of_table) {
+        for (const Operation right : {Operation::cluster_action, Operation::alter})
+            if (const AclDecision as_admin = decide_instead(right, ResourceType::cluster, cluster_resource);
+                as_admin.is_allowed)
+                return as_admin;
+        if (!describes(access.operation)) return {false, "changing a table's group needs Alter on the cluster"};
     }
     const metadata::AclVerdict verdict = image.acl_index.decide(access);
     const bool is_allowed = verdict.is_allowed(settings.allows_unprotected);
+    if (is_of_table && access.operation == Operation::describe && !is_allowed && verdict.acl == nullptr)
+        return decide_instead(Operation::describe, ResourceType::topic,
+                              access.name.substr(metadata::table_group_prefix.size()));
     return {is_allowed, is_allowed ? "allow.everyone.if.no.acl.found" : "no ACL allows it", verdict.acl};
 }
 
