@@ -8,6 +8,7 @@
 
 #include <moldau/base/number.h>
 #include <moldau/config/hints.h>
+#include <moldau/metadata/tables.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/metadata/topic_rules.h>
 
@@ -86,6 +87,15 @@ Result<ValueTest> parse_name_pattern(std::string_view text) {
     return [pattern](std::string_view name) { return RE2::FullMatch({name.data(), name.size()}, *pattern); };
 }
 
+/// A name that ends with '*' is a prefix.
+ValueTest parse_table_names(std::string_view text) {
+    return [names = std::string(text)](std::string_view name) {
+        return std::ranges::any_of(alternatives_in(names), [name](std::string_view each) {
+            return each.ends_with('*') ? name.starts_with(each.substr(0, each.size() - 1)) : name == each;
+        });
+    };
+}
+
 Result<ValueTest> parse_limit(std::string_view part, std::string_view text) {
     if (text.empty() || text.size() > max_rule_value_bytes)
         return fail(Errc::invalid, fmt::format("the value needs 1 to {} bytes", max_rule_value_bytes));
@@ -103,13 +113,24 @@ Result<ValueTest> parse_limit(std::string_view part, std::string_view text) {
     if (def == nullptr)
         return fail(Errc::invalid,
                     fmt::format("topics have no setting {}{}", key, unknown_config_hint(topic_configs(), key)));
+    if (key == table_name_key) return parse_table_names(text);
     const bool is_number =
         def->type == ConfigType::integer || def->type == ConfigType::long_integer || def->type == ConfigType::real;
     return is_number ? parse_ranges(text, is_retention(key)) : parse_choices(*def, text);
 }
 
+/// Returns `nullopt` if the topic has no table.
+std::optional<std::string> table_name_of(std::string_view topic, const decltype(TopicFacts::setting)& find) {
+    ConfigMap settings;
+    for (const std::string_view key : {table_mode_key, table_name_key})
+        if (const auto value = find(key)) settings.set(std::string(key), *value);
+    return table_of(std::string(topic), {}, settings).transform([](const Table& table) { return table.name; });
+}
+
 /// A local retention of -2 stands for the whole retention, and internal.segment.bytes overrides segment.bytes.
-std::optional<std::string> resolved_setting(const decltype(TopicFacts::setting)& find, std::string_view key) {
+std::optional<std::string> resolved_setting(std::string_view topic, const decltype(TopicFacts::setting)& find,
+                                            std::string_view key) {
+    if (find && key == table_name_key) return table_name_of(topic, find);
     if (find && key == segment_bytes_key)
         if (auto internal = find(internal_segment_bytes_key); internal && !internal->empty()) return internal;
     std::optional<std::string> value = find ? find(key) : std::nullopt;
@@ -127,8 +148,8 @@ std::vector<std::string> values_to_check(const TopicFacts& topic, std::string_vi
         for (const std::size_t count : topic.replicas) values.push_back(std::to_string(count));
     } else {
         const std::string_view key = part.substr(rule_part::config.size());
-        const auto value = resolved_setting(topic.setting, key);
-        if (value && value != resolved_setting(topic.former_setting, key)) values.push_back(*value);
+        const auto value = resolved_setting(topic.name, topic.setting, key);
+        if (value && value != resolved_setting(topic.name, topic.former_setting, key)) values.push_back(*value);
     }
     return values;
 }
@@ -202,6 +223,7 @@ std::set<std::string> TopicRules::setting_keys() const {
         const std::string& key = *keys.insert(part.substr(rule_part::config.size())).first;
         if (key.starts_with(local_prefix)) keys.insert(key.substr(local_prefix.size()));
         if (key == segment_bytes_key) keys.emplace(internal_segment_bytes_key);
+        if (key == table_name_key) keys.emplace(table_mode_key);
     }
     return keys;
 }

@@ -56,6 +56,19 @@ TEST(TopicRules, UnlimitedRetentionIsAboveEveryBound) {
     EXPECT_TRUE(rule_allows("retention.ms", "..1000 | -1", "-1"));
 }
 
+TEST(TopicRules, TableNamesAreLimitedToPrefixesAlsoIfTheTopicGivesTheName) {
+    const auto allows = [](std::string_view topic, const char* mode, const char* name) {
+        const auto setting = settings_from({{"moldau.table.mode", mode}, {"moldau.table.name", name}});
+        return broken_rules({{"r.config.moldau.table.name", "shop_* | all"}}, {.name = topic, .setting = setting})
+            .empty();
+    };
+    EXPECT_TRUE(allows("shop.orders", "text", ""));
+    EXPECT_TRUE(allows("shop.orders", "text", "all"));
+    EXPECT_FALSE(allows("shop.orders", "text", "bank_orders"));
+    EXPECT_FALSE(allows("bank.orders", "text", ""));
+    EXPECT_TRUE(allows("bank.orders", "off", ""));
+}
+
 TEST(TopicRules, InheritedLocalRetentionFollowsTheRetention) {
     const TopicFacts topic{.name = "t",
                            .setting = settings_from({{"local.retention.ms", "-2"}, {"retention.ms", "2000"}}),
