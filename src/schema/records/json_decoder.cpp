@@ -77,8 +77,11 @@ class Decoder {
     /// A text in another form is null rather than an error, because validators do not check "format" either.
     void write_time(const Column& column, std::string_view text) {
         const bool is_date = column.kind == parquet::Kind::date;
-        const std::optional<Instant> instant = parse_time(text, is_date ? TimeForm::date : TimeForm::universal);
-        if (!instant) return row_.mark_inexact();
+        std::optional<Instant> instant = parse_time(text, is_date ? TimeForm::date : TimeForm::universal);
+        if (!instant) row_.mark_inexact();
+        // pydantic writes times without a zone.
+        if (!instant && !is_date) instant = parse_time(text, TimeForm::local);
+        if (!instant) return;
         is_date ? row_.integer(instant->seconds / seconds_per_day) : row_.timestamp(*instant);
     }
 

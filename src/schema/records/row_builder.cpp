@@ -160,13 +160,12 @@ bool RowBuilder::decimal(ByteView unscaled, int scale, const Path& path) {
     return true;
 }
 
-bool RowBuilder::time(std::int64_t ticks, TimeType type, const Path& path) {
+bool RowBuilder::time(std::int64_t ticks, TimeType type, const Path& /*path*/) {
     Int128 count = ticks;
     if (column_->kind == parquet::Kind::utc_timestamp || column_->kind == parquet::Kind::local_timestamp)
         count *= micros_per_second / type.ticks_per_second;
-    if (count != static_cast<std::int64_t>(count))
-        return findings_.reject(path, "{} is too large for a timestamp in microseconds", ticks);
-    slot_->content = count;
+    // Debezium sends PostgreSQL's "infinity" as such a number.
+    count == static_cast<std::int64_t>(count) ? wide_integer(count) : mark_inexact();
     return true;
 }
 
@@ -207,10 +206,7 @@ bool RowBuilder::convert_message(const Values& fields, const Path& path) {
         return true;
     }
     const Instant instant{integer_or_zero(fields[0]), integer_or_zero(fields[1])};
-    if (!instant.is_valid())
-        return findings_.reject(path, "{} seconds and {} nanoseconds are no timestamp of the years 0 to 9999",
-                                instant.seconds, instant.nanos);
-    timestamp(instant);
+    instant.is_valid() ? timestamp(instant) : mark_inexact();
     return true;
 }
 

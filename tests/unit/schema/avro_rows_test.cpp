@@ -70,8 +70,8 @@ TEST(AvroRows, TimesHaveTheirColumnsAndUnits) {
         EXPECT_EQ(table.columns(), fmt::format("value {}", kind)) << name;
         EXPECT_EQ(table.row(avro_long(-3)), value) << name;
     }
-    EXPECT_TRUE(has(Table(Format::avro, logical_type("long", "timestamp-millis")).row(avro_long(1LL << 60)),
-                    "too large for a timestamp"));
+    EXPECT_EQ(Table(Format::avro, logical_type("long", "timestamp-millis")).row(avro_long(1LL << 60)),
+              "null (inexact)");
 }
 
 TEST(AvroRows, DecimalMustFitItsPrecision) {

@@ -64,7 +64,8 @@ TEST(JsonRows, TimeInAnotherFormIsNull) {
     EXPECT_EQ(times.columns(), "value timestamptz");
     EXPECT_EQ(times.row(R"("1970-01-01T01:00:01.5+01:00")"), "1500000");
     EXPECT_EQ(times.row(R"("1970-01-01T00:00:00.0000019Z")"), "1 (inexact)");
-    EXPECT_EQ(times.row(R"("1970-01-01T00:00:00")"), "null (inexact)");
+    EXPECT_EQ(times.row(R"("1970-01-01T00:00:02")"), "2000000 (inexact)");
+    EXPECT_EQ(times.row(R"("soon")"), "null (inexact)");
     EXPECT_EQ(Table(Format::json, R"({"type":"string","format":"date"})").row(R"("1969-12-31")"), "-1");
 }
 

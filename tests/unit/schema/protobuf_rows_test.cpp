@@ -57,8 +57,8 @@ TEST(ProtobufRows, TimestampIsRoundedDownToMicroseconds) {
     EXPECT_EQ(table.columns(), "t timestamptz");
     EXPECT_EQ(table.row_of_json(R"({"t":"1970-01-01T00:00:01.000002Z"})"), "1000002");
     EXPECT_EQ(table.row_of_json(R"({"t":"1969-12-31T23:59:59.999999999Z"})"), "-1 (inexact)");
-    EXPECT_TRUE(has(table.row_of_json(R"({"t":{"nanos":-1}})"), "field 't': 0 seconds and -1 nanoseconds are no"));
-    EXPECT_TRUE(has(table.row_of_json(R"({"t":{"seconds":"9223372036854775807"}})"), "are no timestamp"));
+    EXPECT_EQ(table.row_of_json(R"({"t":{"nanos":-1}})"), "null (inexact)");
+    EXPECT_EQ(table.row_of_json(R"({"t":{"seconds":"9223372036854775807"}})"), "null (inexact)");
 }
 
 TEST(ProtobufRows, IncompleteDateIsNull) {
