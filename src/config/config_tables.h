@@ -16,7 +16,7 @@ struct BrokerKey {
 
 // Each in order of name.
 extern const std::array<ConfigDef, 111> coordinator_config_table;
-extern const std::array<ConfigDef, 19> lake_config_table;
+extern const std::array<ConfigDef, 21> lake_config_table;
 extern const std::array<ConfigDef, 124> log_config_table;
 extern const std::array<ConfigDef, 104> security_config_table;
 extern const std::array<ConfigDef, 96> server_config_table;

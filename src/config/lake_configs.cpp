@@ -5,11 +5,13 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 19> lake_config_table{{
+const std::array<ConfigDef, 21> lake_config_table{{
     {"moldau.tables.catalog.credential", password, nullptr, any, medium, read_only, works,
      "OAuth2 client of the REST catalog, as ID:SECRET."},
     {"moldau.tables.catalog.oauth2-server-uri", string, "", any, low, read_only, works,
      "Endpoint that issues tokens for that client. Empty: the catalog's own."},
+    {"moldau.tables.catalog.prefix", string, "", any, low, read_only, works,
+     "Part of the REST catalog's paths after /v1/, unless the catalog overrides it. Empty: the one that it sends."},
     {"moldau.tables.catalog.rest.signing-name", string, "", any, low, read_only, works,
      "Service for which requests to the catalog are signed by SigV4, such as glue or s3tables. Empty: none."},
     {"moldau.tables.catalog.rest.signing-region", string, "", any, low, read_only, works,
@@ -32,6 +34,9 @@ const std::array<ConfigDef, 19> lake_config_table{{
      "Bearer token for the REST catalog."},
     {"moldau.tables.catalog.uri", string, "", any, medium, read_only, works,
      "Iceberg REST catalog in which this broker writes tables. Empty: none."},
+    {"moldau.tables.catalog.vended-credentials-enabled", boolean, nullptr, any, low, read_only, works,
+     "Whether the REST catalog is asked for keys to the files of tables. None: unless this node has a key only for "
+     "S3."},
     {"moldau.tables.catalog.warehouse", string, "", any, medium, read_only, works,
      "Warehouse that the REST catalog is asked for."},
     {"moldau.tables.directory", string, "", any, medium, read_only, works,
@@ -43,7 +48,7 @@ const std::array<ConfigDef, 19> lake_config_table{{
     {"moldau.tables.namespace", string, "moldau", non_empty, medium, read_only, works,
      "Namespace of the tables. Dots separate its levels."},
     {"moldau.tables.threads", integer, "1", between(1, 64), low, read_only, works,
-     "Threads that write tables. Each writes one table at a time."},
+     "Threads that write tables. Each writes one table at a time. Up to three more replace those that hang."},
 }};
 
 }  // namespace moldau::metadata

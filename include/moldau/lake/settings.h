@@ -26,6 +26,8 @@ struct CatalogSettings {
     std::string directory{};   ///< absolute; empty with a REST catalog, and the only other field that is set without
     std::string uri{};         ///< without a trailing slash
     std::string warehouse{};
+    std::string prefix{};               ///< of the paths after /v1/, unless the catalog overrides it
+    bool asks_for_credentials = false;  ///< for the files of tables
     std::string location{};  ///< the base of new tables, without a trailing slash; empty: the catalog chooses
 
     std::string token{};

@@ -1,5 +1,7 @@
 #include "connections.h"
 
+#include <fmt/format.h>
+
 namespace moldau::lake {
 namespace {
 
@@ -42,10 +44,16 @@ Result<objects::Credentials> Connections::own_credentials() {
     return chain_.current();
 }
 
-Result<> Connections::with_store(const objects::S3Settings& bucket,
+Result<> Connections::with_store(const objects::S3Settings& bucket, std::chrono::milliseconds timeout,
                                  const std::function<Result<>(objects::Store&)>& use) {
+    const Timestamp deadline = host_.wall_time() + timeout.count();
+    const auto exchange_in_time = [&](objects::Request request) -> Result<objects::Response> {
+        request.timeout = std::min(timeout, std::chrono::milliseconds(deadline - host_.wall_time()));
+        if (request.timeout.count() > 0) return exchange(std::move(request));
+        return fail(Errc::timed_out, fmt::format("a file took more than {} s", timeout.count() / 1000));
+    };
     // A store with a key has no state, and each table may have a bucket and a key of its own.
-    const auto store = objects::open_bucket(bucket, host_, std::bind_front(&Connections::exchange, this));
+    const auto store = objects::open_bucket(bucket, host_, exchange_in_time);
     const auto entry = stores_in_use_.with([&store](auto& stores) { return stores.insert(stores.end(), store.get()); });
     Result<> outcome = use(*store);
     stores_in_use_.with([entry](auto& stores) { stores.erase(entry); });

@@ -34,8 +34,10 @@ class Connections {
     Result<objects::Response> exchange(objects::Request request) const;
     /// Returns the credentials of the settings or the environment. May wait for their renewal.
     Result<objects::Credentials> own_credentials();
-    /// Calls `use` with a store that cancel() reaches. Requires: `bucket` holds a key.
-    Result<> with_store(const objects::S3Settings& bucket, const std::function<Result<>(objects::Store&)>& use);
+    /// Calls `use` with a store that cancel() reaches. All its requests and their retries end within `timeout`.
+    /// Requires: `bucket` holds a key.
+    Result<> with_store(const objects::S3Settings& bucket, std::chrono::milliseconds timeout,
+                        const std::function<Result<>(objects::Store&)>& use);
 
     /// Lets all calls, also later ones, fail soon with Errc::closed.
     void cancel();

@@ -102,6 +102,7 @@ RestCatalog::Configuration RestCatalog::parse_configuration(const boost::json::v
                          .defaults = string_map(body, "defaults"),
                          .overrides = string_map(body, "overrides")};
     Properties all = parsed.overrides;
+    if (!settings_.prefix.empty()) all.emplace("prefix", settings_.prefix);
     all.insert(parsed.defaults.begin(), parsed.defaults.end());
     all.emplace("namespace-separator", "%1F");
     // Another server must not get our token. Often it is only the catalog's name behind a proxy.
@@ -119,9 +120,7 @@ RestCatalog::Configuration RestCatalog::parse_configuration(const boost::json::v
 
 RestCall RestCatalog::table_call(HttpUrl url, std::string_view body) const {
     RestCall call{.url = std::move(url), .body = body};
-    // A catalog that cannot send credentials may reject the request, so a node with a key for S3 does not ask.
-    if (settings_.storage.access_key_id.empty() || !settings_.signing_name.empty())
-        call.headers["x-iceberg-access-delegation"] = "vended-credentials";
+    if (settings_.asks_for_credentials) call.headers["x-iceberg-access-delegation"] = "vended-credentials";
     return call;
 }
 
@@ -191,6 +190,11 @@ Result<LoadedTable> RestCatalog::create(const std::string& table, const std::str
         for (const std::string& level : levels_) location += "/" + percent_encoded(level);
         parsed->get_object()["location"] = location + "/" + percent_encoded(table);
     }
+    // S3 Tables expires no snapshot of a table with this property. Glue serves such tables too.
+    boost::json::value* properties = parsed->get_object().if_contains("properties");
+    if (properties != nullptr &&
+        (settings_.signing_name == "s3tables" || settings_.warehouse.contains("s3tablescatalog")))
+        properties->get_object().erase("history.expire.max-snapshot-age-ms");
     const std::string body = boost::json::serialize(*parsed);
     MOLDAU_TRY(known, configuration());
     const RestCall call = table_call(known->tables, body);

@@ -5,12 +5,14 @@
 #include <fmt/format.h>
 
 #include <moldau/base/json_reader.h>
+#include <moldau/base/number.h>
 
 namespace moldau::lake {
 namespace {
 
 constexpr std::chrono::seconds catalog_stall_timeout{30};
 constexpr std::chrono::seconds catalog_call_timeout{120};
+constexpr std::int64_t max_retry_after_s = 300;
 /// Also for tokens that name no lifetime.
 constexpr std::int64_t max_token_lifetime_s = 24 * 3600;
 
@@ -31,6 +33,17 @@ void summarize(RestReply& reply, std::initializer_list<std::string_view> secrets
 }  // namespace
 
 Result<RestReply> RestClient::send(const RestCall& call) {
+    // A clock that was set back must not prolong the wait.
+    if (const std::int64_t wait_ms = retry_at_.load() - connections_.host().wall_time();
+        wait_ms > 0 && wait_ms <= max_retry_after_s * 1000)
+        return fail(Errc::io, "it is busy, and has asked for a pause by Retry-After");
+    Result<RestReply> reply = send_with_login(call);
+    if (reply && reply->may_pass() && reply->retry_after_s > 0)
+        retry_at_ = connections_.host().wall_time() + std::min(reply->retry_after_s, max_retry_after_s) * 1000;
+    return reply;
+}
+
+Result<RestReply> RestClient::send_with_login(const RestCall& call) {
     if (!settings_.signing_name.empty()) return send_signed(call);
     if (settings_.credential.empty()) return send_with_token(call, settings_.token);
     const auto now = [this] { return connections_.host().wall_time(); };
@@ -100,7 +113,8 @@ Result<RestReply> RestClient::transmit(const RestCall& call, std::initializer_li
     if (is_too_large)
         return fail(Errc::unsupported, fmt::format("its response has more than {} MiB; expire snapshots of the table",
                                                    max_catalog_response_bytes >> 20));
-    RestReply reply{.status = response->status};
+    RestReply reply{.status = response->status,
+                    .retry_after_s = parse_number<std::int64_t>(response->header("retry-after")).value_or(0)};
     Result<boost::json::value> parsed = parse_json(response->is_success() ? text : response->body);
     if (parsed && parsed->is_object()) reply.body = std::move(*parsed);
     summarize(reply, secrets);

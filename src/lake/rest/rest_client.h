@@ -27,6 +27,7 @@ struct RestReply {
     boost::json::value body{};  ///< null unless it is a JSON object
     std::string error_type{};   ///< such as NoSuchTableException
     std::string summary{};      ///< status, type and the server's message, without secrets
+    std::int64_t retry_after_s = 0;
 
     bool is_success() const { return status >= 200 && status < 300; }
     bool may_pass() const { return status >= 500 || status == 408 || status == 429; }
@@ -38,7 +39,8 @@ class RestClient {
     /// Requires: `connections` outlives it.
     explicit RestClient(Connections& connections) : connections_(connections), settings_(connections.settings()) {}
 
-    /// Returns the reply with any status. Sends the call a second time only if an OAuth2 token was rejected.
+    /// Returns the reply with any status. Sends the call a second time only if an OAuth2 token was rejected. Fails at
+    /// once while a Retry-After of the catalog lasts.
     Result<RestReply> send(const RestCall& call);
     /// Returns the remedy for a login that the catalog rejects.
     std::string_view login_remedy() const;
@@ -46,6 +48,7 @@ class RestClient {
  private:
     using Token = security::TokenCache::Token;
 
+    Result<RestReply> send_with_login(const RestCall& call);
     Result<RestReply> send_signed(RestCall call);
     Result<RestReply> send_with_token(RestCall call, const std::string& token);
     /// Hides `secrets` in the summary.
@@ -56,6 +59,7 @@ class RestClient {
     Connections& connections_;
     const CatalogSettings& settings_;
     security::TokenCache tokens_;
+    std::atomic<Timestamp> retry_at_ = no_timestamp;
 };
 
 }  // namespace moldau::lake

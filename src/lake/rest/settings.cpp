@@ -95,6 +95,11 @@ class CatalogSettingsReader {
         MOLDAU_CHECK(read_location());
         MOLDAU_CHECK(read_storage());
         MOLDAU_CHECK(read_signing());
+        settings_.prefix = text("moldau.tables.catalog.prefix");
+        // A catalog that cannot send credentials may reject the request, so a node with a key for S3 does not ask.
+        const std::string asks = lower_case(text("moldau.tables.catalog.vended-credentials-enabled"));
+        settings_.asks_for_credentials =
+            asks.empty() ? settings_.storage.access_key_id.empty() || !settings_.signing_name.empty() : asks == "true";
         return read_tokens();
     }
 

@@ -12,6 +12,9 @@
 namespace moldau::lake {
 namespace {
 
+constexpr std::chrono::seconds file_timeout{60};
+constexpr std::size_t slowest_bytes_per_s = 256 << 10;
+
 /// In the order of precedence; null for a missing one.
 using PropertyLayers = std::array<const Properties*, 5>;
 
@@ -95,7 +98,7 @@ const Properties* TableFiles::find_credential(std::string_view location) const {
     return best;
 }
 
-Result<> TableFiles::with_object(const std::string& location, const Use& use) const {
+Result<> TableFiles::with_object(const std::string& location, std::size_t sent_bytes, const Use& use) const {
     const std::optional<BucketKey> object = parse_s3_location(location);
     if (!object || object->key.empty())
         return fail(Errc::invalid,
@@ -114,12 +117,13 @@ Result<> TableFiles::with_object(const std::string& location, const Use& use) co
     bucket.secret_access_key = keys.secret_access_key;
     bucket.session_token = keys.session_token;
     bucket.names.access_key_id = keys.origin;
-    return connections_->with_store(bucket, [&](objects::Store& store) { return use(store, object->key); });
+    const auto timeout = file_timeout + std::chrono::seconds(sent_bytes / slowest_bytes_per_s);
+    return connections_->with_store(bucket, timeout, [&](objects::Store& store) { return use(store, object->key); });
 }
 
 Result<> TableFiles::put(const std::string& location, ByteView content) {
     if (is_local(location)) return local_->put(location, content);
-    return with_object(location, [content](objects::Store& store, const std::string& key) {
+    return with_object(location, content.size(), [content](objects::Store& store, const std::string& key) {
         return store.put(key, objects::Content::of(content));
     });
 }
@@ -127,7 +131,7 @@ Result<> TableFiles::put(const std::string& location, ByteView content) {
 Result<Bytes> TableFiles::get(const std::string& location) {
     if (is_local(location)) return local_->get(location);
     Bytes content;
-    MOLDAU_CHECK(with_object(location, [&content](objects::Store& store, const std::string& key) -> Result<> {
+    MOLDAU_CHECK(with_object(location, 0, [&content](objects::Store& store, const std::string& key) -> Result<> {
         MOLDAU_TRY(bytes, store.get(key, {0, max_read_object_bytes + 1}));
         content = std::move(bytes);
         return {};
@@ -139,7 +143,7 @@ Result<Bytes> TableFiles::get(const std::string& location) {
 
 Result<> TableFiles::remove(const std::string& location) {
     if (is_local(location)) return local_->remove(location);
-    return with_object(location, [](objects::Store& store, const std::string& key) { return store.remove(key); });
+    return with_object(location, 0, [](objects::Store& store, const std::string& key) { return store.remove(key); });
 }
 
 }  // namespace moldau::lake

@@ -37,7 +37,7 @@ class TableFiles final : public Files {
     using Use = std::function<Result<>(objects::Store& store, const std::string& key)>;
 
     bool is_local(std::string_view location) const;
-    Result<> with_object(const std::string& location, const Use& use) const;
+    Result<> with_object(const std::string& location, std::size_t sent_bytes, const Use& use) const;
     /// Returns null if no storage credential covers the location.
     const Properties* find_credential(std::string_view location) const;
 

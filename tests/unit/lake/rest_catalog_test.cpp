@@ -162,6 +162,36 @@ TEST_F(OAuthTest, RejectedTokenIsReplacedOnce) {
     EXPECT_TRUE(responses.empty());
 }
 
+TEST_F(RestCatalogTest, RetryAfterHoldsLaterCallsBack) {
+    respond(200, plain_config);
+    responses.emplace_back(objects::Response{429, {{"retry-after", "20"}}, ""});
+    EXPECT_FALSE(catalog().load("t"));
+    now = now + 19'000;
+    EXPECT_TRUE(fails(catalog().load("t"), Errc::io, "Retry-After"));
+    EXPECT_EQ(requests.size(), 2U);
+    now = now + 1000;
+    respond(200, plain_table);
+    EXPECT_TRUE(catalog().load("t"));
+}
+
+TEST_F(RestCatalogTest, SettingsGiveThePrefixAndTurnOffTheRequestForKeys) {
+    set("catalog.prefix", "main");
+    set("catalog.vended-credentials-enabled", "False");
+    respond(200, plain_config);
+    respond(200, plain_table);
+    ASSERT_TRUE(catalog().load("t"));
+    EXPECT_EQ(requests.back().line, "GET http://127.0.0.1:1/api/v1/main/namespaces/moldau/tables/t");
+    EXPECT_FALSE(requests.back().headers.contains("x-iceberg-access-delegation"));
+}
+
+TEST_F(RestCatalogTest, AmazonsTableBucketsGetNoPropertyThatStopsTheirExpiry) {
+    set("catalog.warehouse", "123:s3tablescatalog/bucket");
+    respond(200, plain_config);
+    respond(200, plain_table);
+    ASSERT_TRUE(catalog().create("t", R"({"properties":{"history.expire.max-snapshot-age-ms":"1","other":"2"}})"));
+    EXPECT_TRUE(requests.back().body.contains(R"("properties":{"other":"2"})")) << requests.back().body;
+}
+
 /// The expected signature is botocore's for the same request.
 TEST_F(RestCatalogTest, SignatureNamesTheServiceAndEncodesThePathTwice) {
     set("catalog.rest.signing-name", "s3tables");

@@ -41,6 +41,16 @@ TEST_F(TableFilesTest, OwnKeyGoesOnlyToOwnEndpoint) {
     EXPECT_EQ(requests.back().headers["x-amz-security-token"], "s3cr3t-session");
 }
 
+TEST_F(TableFilesTest, UploadIsNotRepeatedAfterItsDeadline) {
+    give_own_key();
+    set("catalog.s3.endpoint", "http://127.0.0.1:3");
+    const auto files = files_of(R"("config":{})");
+    responses.assign(4, fail(Errc::timed_out, "no response"));
+    on_request = [this] { now = now + 30'000; };
+    EXPECT_TRUE(fails(files->put("s3://b/k", bytes_of("x")), Errc::timed_out, "more than 60 s"));
+    EXPECT_EQ(responses.size(), 2U);
+}
+
 TEST_F(TableFilesTest, EndpointOfTheCatalogGetsNoKeyOfTheEnvironment) {
     variables = {{"AWS_ACCESS_KEY_ID", "own"}, {"AWS_SECRET_ACCESS_KEY", "s3cr3t"}};
     const auto files = files_of(R"("config":{})", R"({"overrides":{"s3.endpoint":"http://127.0.0.1:2"}})");
