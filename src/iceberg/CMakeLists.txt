@@ -4,6 +4,7 @@ moldau_module(iceberg
     avro_reader.cpp
     avro_schema.cpp
     avro_writer.cpp
+    column_notes.cpp
     json_members.cpp
     manifest.cpp
     manifest_list.cpp
@@ -17,5 +18,5 @@ moldau_module(iceberg
     table_metadata.cpp
     upkeep.cpp
   USES moldau::parquet ZLIB::ZLIB PkgConfig::ZSTD Snappy::snappy
-  COLD "avro|json|manifest|metadata|requests|schema|upkeep"
+  COLD "avro|json|manifest|metadata|notes|requests|schema|upkeep"
   ALL_CHECKS)

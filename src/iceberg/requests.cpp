@@ -14,6 +14,12 @@ void write_properties(Json& json, std::string_view name, const Properties& prope
     json.end_object();
 }
 
+void update_properties(Json& json, const Properties& properties) {
+    if (properties.empty()) return;
+    write_properties(json.begin_object().field("action", "set-properties"), "updates", properties);
+    json.end_object();
+}
+
 void require_number(Json& json, std::string_view type, std::string_view name, std::int64_t value) {
     json.begin_object().field("type", type).field(name, value).end_object();
 }
@@ -80,10 +86,7 @@ std::string snapshot_request(const TableMetadata& table, const Snapshot& snapsho
     }
     json.end_object();
 
-    if (!properties.empty()) {
-        write_properties(json.begin_object().field("action", "set-properties"), "updates", properties);
-        json.end_object();
-    }
+    update_properties(json, properties);
     return end_commit(json);
 }
 
@@ -103,9 +106,11 @@ std::string schema_request(const TableMetadata& table, const SchemaUnion& united
     Json json = begin_commit(table);
     require_number(json, "assert-current-schema-id", "current-schema-id", table.schema.id);
     require_number(json, "assert-last-assigned-field-id", "last-assigned-field-id", table.last_column_id);
+    update_properties(begin_updates(json), united.properties);
+    if (united.schema.columns == table.schema.columns) return end_commit(json);
     Schema schema = united.schema;
     schema.id = static_cast<std::int32_t>(table.next_schema_id);
-    begin_updates(json).begin_object().field("action", "add-schema").key("schema").json(to_json(schema));
+    json.begin_object().field("action", "add-schema").key("schema").json(to_json(schema));
     json.field("last-column-id", united.last_column_id).end_object();
     // -1 stands for the added schema, to which the catalog may give another id.
     json.begin_object().field("action", "set-current-schema").field("schema-id", -1).end_object();

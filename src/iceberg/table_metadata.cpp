@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
 #include <moldau/base/json.h>
@@ -139,6 +140,8 @@ Result<TableMetadata> read_metadata(const JsonValue& json) {
 
     for (const auto& [name, value] : object_member(json, "properties"))
         if (value.is_string()) table.properties[std::string(name)] = std::string_view(value.get_string());
+    for (const char* name : {"schemas", "properties"})
+        table.schemas_bytes += boost::json::serialize(member(json, name)).size();
     MOLDAU_CHECK(parse_references(json, table));
     MOLDAU_CHECK(parse_snapshots(json, table));
     return table;

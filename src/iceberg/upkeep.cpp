@@ -12,12 +12,17 @@ constexpr std::int64_t default_max_snapshot_age_ms = 5LL * 24 * 3600 * 1000;
 // Bounds one request, and the deletions after it.
 constexpr std::size_t max_expired_at_once = 1000;
 
+bool is_outdated(const TableMetadata& table, const Snapshot& snapshot, std::int64_t max_age_ms, Timestamp now) {
+    return now - snapshot.timestamp > max_age_ms ||
+           snapshot.sequence_number <= table.last_sequence_number - max_snapshots;
+}
+
 void keep_branch(const TableMetadata& table, SnapshotId head, std::int64_t min_snapshots, std::int64_t max_age_ms,
                  Timestamp now, std::set<SnapshotId>& kept) {
     auto ancestor = table.snapshots.find(head);
     for (std::int64_t count = 0; ancestor != table.snapshots.end() && count < std::ssize(table.snapshots); ++count) {
         const Snapshot& snapshot = ancestor->second;
-        if (count >= min_snapshots && now - snapshot.timestamp > max_age_ms) return;
+        if (count >= min_snapshots && is_outdated(table, snapshot, max_age_ms, now)) return;
         kept.insert(snapshot.id);
         ancestor = snapshot.parent ? table.snapshots.find(*snapshot.parent) : table.snapshots.end();
     }
@@ -26,8 +31,8 @@ void keep_branch(const TableMetadata& table, SnapshotId head, std::int64_t min_s
 }  // namespace
 
 bool is_own_file(std::string_view location) {
-    return location.substr(0, location.rfind('/') + 1).ends_with(fmt::format("/{}/", own_folder)) &&
-           location.substr(location.rfind('/') + 1).starts_with(fmt::format("{}-", engine_name));
+    return location.substr(location.rfind('/') + 1).starts_with(fmt::format("{}-", engine_name)) &&
+           (location.ends_with("-manifest.avro") || location.ends_with("-list.avro"));
 }
 
 std::vector<std::size_t> plan_merge(const TableMetadata& table, std::span<const ManifestFile> manifests) {
@@ -64,7 +69,8 @@ std::vector<Snapshot> plan_expiry(const TableMetadata& table, Timestamp now) {
 
     std::multimap<std::int64_t, const Snapshot*> by_sequence;
     for (const auto& [id, snapshot] : table.snapshots)
-        if (snapshot.sequence_number < first_foreign && now - snapshot.timestamp > max_age_ms && !kept.contains(id))
+        if (snapshot.sequence_number < first_foreign && is_outdated(table, snapshot, max_age_ms, now) &&
+            !kept.contains(id))
             by_sequence.emplace(snapshot.sequence_number, &snapshot);
     std::vector<Snapshot> expired;
     for (const auto& [sequence_number, snapshot] : by_sequence)

@@ -27,6 +27,7 @@ class ColumnWriter {
     Thrift finish(Bytes& file);
 
     std::int32_t id() const { return id_; }
+    const std::vector<std::string>& path() const { return path_; }
     const Statistics& statistics() const { return statistics_; }
     std::size_t uncompressed_bytes() const { return uncompressed_bytes_; }
     std::size_t memory_bytes() const;

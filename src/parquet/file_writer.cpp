@@ -9,6 +9,9 @@ namespace {
 
 constexpr std::string_view file_magic = "PAR1";
 
+// Two levels and a number or an index.
+constexpr std::size_t entry_bytes = 16;
+
 /// `highest`: the levels at which `field` is present.
 void add_columns(std::vector<ColumnWriter>& columns, const Field& field, std::vector<std::string> path,
                  Levels highest) {
@@ -30,6 +33,8 @@ class RowSplitter {
  public:
     explicit RowSplitter(std::span<ColumnWriter> columns) : columns_(columns) {}
 
+    std::size_t added_bytes() const { return added_bytes_; }
+
     void add_optional(std::span<const Field> fields, std::span<const Value> values, Levels levels,
                       std::uint32_t depth) {
         MOLDAU_ASSERT(values.size() <= fields.size());
@@ -43,13 +48,19 @@ class RowSplitter {
     }
 
  private:
+    void add_entry(const Value& value, Levels levels) {
+        const auto* text = std::get_if<std::string>(&value.content);
+        added_bytes_ += entry_bytes + (text != nullptr ? text->size() : 0);
+        columns_[next_++].add(value, levels);
+    }
+
     void add_nulls(const Field& field, Levels levels) {
-        if (field.children.empty()) columns_[next_++].add({}, levels);
+        if (field.children.empty()) add_entry({}, levels);
         for (const Field& child : field.children) add_nulls(child, levels);
     }
 
     void add_present(const Field& field, const Value& value, Levels levels, std::uint32_t depth) {
-        if (field.children.empty()) return columns_[next_++].add(value, levels);
+        if (field.children.empty()) return add_entry(value, levels);
         std::span values = std::get<std::vector<Value>>(value.content);
         if (field.kind == Kind::structure) return add_optional(field.children, values, levels, depth);
         if (values.empty()) return add_nulls(field, levels);
@@ -66,23 +77,37 @@ class RowSplitter {
 
     std::span<ColumnWriter> columns_;
     std::size_t next_ = 0;
+    std::size_t added_bytes_ = 0;
 };
 
 }  // namespace
 
-FileWriter::FileWriter(std::vector<Field> fields) : fields_(std::move(fields)) {
+std::size_t memory_bytes(std::span<const Field> fields) {
+    std::size_t size = fields.size_bytes();
+    for (const Field& field : fields)
+        size +=
+            field.name.size() * (field.source.name ? 2 : 1) + field.source.type.size() + memory_bytes(field.children);
+    return size;
+}
+
+FileWriter::FileWriter(std::vector<Field> fields)
+    : fields_(std::move(fields)), schema_bytes_(parquet::memory_bytes(fields_)) {
     for (const Field& field : fields_) add_columns(columns_, field, {}, {.definition = 1});
+    for (const ColumnWriter& column : columns_)
+        for (const std::string& name : column.path()) schema_bytes_ += sizeof(std::string) + name.size();
 }
 
 FileWriter::~FileWriter() = default;
 
-void FileWriter::add_row(std::span<const Value> values) {
-    RowSplitter(columns_).add_optional(fields_, values, {}, 0);
+std::size_t FileWriter::add_row(std::span<const Value> values) {
+    RowSplitter splitter(columns_);
+    splitter.add_optional(fields_, values, {}, 0);
     ++rows_;
+    return splitter.added_bytes();
 }
 
 std::size_t FileWriter::memory_bytes() const {
-    std::size_t size = columns_.size() * sizeof(ColumnWriter);
+    std::size_t size = schema_bytes_ + columns_.capacity() * sizeof(ColumnWriter);
     for (const ColumnWriter& column : columns_) size += column.memory_bytes();
     return size;
 }

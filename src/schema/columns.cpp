@@ -36,9 +36,19 @@ std::vector<parquet::Field> parquet_fields(std::span<const Column> columns, Name
                           .kind = column.kind,
                           .precision = column.precision,
                           .scale = column.scale,
-                          .children = parquet_fields(column.children, {})});
+                          .children = parquet_fields(column.children, {}),
+                          .source = {std::nullopt, std::string(column.type), column.is_named, column.is_union}});
     make_names_unique(fields, std::move(taken));
+    for (std::size_t i = 0; i < fields.size(); ++i)
+        if (fields[i].name != columns[i].name) fields[i].source.name = columns[i].name;
     return fields;
+}
+
+std::size_t path_bytes_of(const Column& column, std::size_t prefix_bytes) {
+    const std::size_t path_bytes = prefix_bytes + column.name.size();
+    std::size_t sum = path_bytes + column.type.size();
+    for (const Column& child : column.children) sum += path_bytes_of(child, path_bytes + 1);
+    return sum;
 }
 
 }  // namespace
@@ -69,13 +79,18 @@ Column ColumnFactory::map(const Column& key, FunctionRef<Column()> make) {
                 [&](std::size_t index) { return index == 0 ? named("key", leaf(key)) : named("value", make()); });
 }
 
-Result<> ColumnFactory::check() const {
+Result<> ColumnFactory::check(const Column& root) const {
     if (leaves_ > max_columns)
         return fail(Errc::unsupported, fmt::format("the schema needs more than the limit of {} columns", max_columns));
     if (longest_name_bytes_ > max_name_bytes)
         return fail(Errc::unsupported,
                     fmt::format("the name of a field has {} bytes, more than the limit of {} for a column",
                                 longest_name_bytes_, max_name_bytes));
+    // A small schema can repeat a type with long names in many columns, and each file stores their paths.
+    if (path_bytes_of(root, 0) > max_path_bytes)
+        return fail(Errc::unsupported, fmt::format("the dotted names of the schema's columns have more than the limit "
+                                                   "of {} MiB together",
+                                                   max_path_bytes >> 20));
     return {};
 }
 

@@ -28,6 +28,10 @@ struct Column {
     std::string_view name{};  ///< of a field, as the schema spells it; borrows
     std::vector<Column> children{};
     std::size_t size = 1;  ///< itself and all columns below it
+    // As in parquet::Source. `type` borrows.
+    std::string_view type{};
+    bool is_named = false;
+    bool is_union = false;
 };
 
 /// Creates the columns of one schema and counts them. It stops descending after max_columns. That bounds the time,
@@ -47,7 +51,7 @@ class ColumnFactory {
     Column map(const Column& key, FunctionRef<Column()> make);
 
     /// Errc::unsupported if the columns pass a limit.
-    Result<> check() const;
+    Result<> check(const Column& root) const;
 
  private:
     bool has_room() const { return depth_ < max_column_depth && leaves_ <= max_columns; }

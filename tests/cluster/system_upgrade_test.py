@@ -13,6 +13,7 @@ import verifiable
 
 # isort: split
 import backups
+import iceberg_tables
 import last_release
 import moldau_broker
 import processes
@@ -22,7 +23,7 @@ import wire
 from cluster import Cluster, MoldauProgram
 from mirrors import ANY_LOOPBACK_PORT, Site
 from object_stores import directory_settings
-from schema_registry import Registry, avro_record
+from schema_registry import Registry, avro_record, framed
 
 BEFORE = last_release.binary()
 
@@ -73,6 +74,33 @@ class DirectoryTest(unittest.TestCase):
 
     def test_directory_opens_whole_after_a_kill(self):
         self.upgrade_after(moldau_broker.MoldauBroker.kill)
+
+
+class TableTest(unittest.TestCase):
+    def test_table_goes_on_with_its_columns_and_the_way_back_stays_open(self):
+        home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        *ports, registry_port = processes.free_ports(3)
+        registry, lake = Registry(registry_port), home / "lake"
+        settings = {"moldau.registry.listener": registry.address, "moldau.tables.directory": lake}
+        card, bank = json.loads(avro_record("Card", "holder")), json.loads(avro_record("Bank", "holder", "iban"))
+        # Each program gets a version of the field `pay`, and a record with a card.
+        steps = ((BEFORE, [card], b"\0\2"), (None, [bank, card], b"\2\2"), (BEFORE, [card], b"\0\2"))
+        for rows, (program, branches, data) in enumerate(steps, start=1):
+            with moldau_broker.MoldauBroker(home, ports, settings, executable=program) as node:
+                site = Site(node.address)
+                if rows == 1:
+                    iceberg_tables.create(site, "t", "schema")
+                iceberg_tables.catch_up(site, "t")
+                schema = {"type": "record", "name": "r", "fields": [{"name": "pay", "type": branches}]}
+                record = framed(registry.register("t-value", json.dumps(schema)), data)
+                with wire.Connection(node.port) as connection:
+                    connection.produce("t", wire.record_batch([record]))
+                self.assertEqual(iceberg_tables.catch_up(site, "t")["bad_records"], 0)
+                node.stop()
+            self.assertEqual(iceberg_tables.row_count(lake, "t"), rows)
+        columns = iceberg_tables.columns(lake, "t")
+        fields = {name: [field["name"] for field in column["fields"]] for name, column in columns.items()}
+        self.assertEqual(fields, {"pay": ["holder"], "pay_Bank": ["holder", "iban"]})
 
 
 class UpgradeTest(rig.FaultTest):

@@ -10,16 +10,19 @@ namespace moldau::iceberg {
 
 inline constexpr std::size_t max_columns = 1000;  ///< counts those without children
 inline constexpr std::size_t max_nesting = 64;
+inline constexpr std::size_t max_path_bytes = 4 << 20;  ///< the sum of all columns' dotted names
 
 struct SchemaUnion {
     Schema schema;
     std::int32_t last_column_id = 0;
-    std::vector<parquet::Field> fields;  ///< the given ones with the ids of their columns, or 0 without a column
+    /// The given ones with the ids of their columns, or 0 without a column. A field's column may be a branch of a union
+    /// at its place. The branches of a union without a column may have columns at its place.
+    std::vector<parquet::Field> fields;
+    Properties properties{};  ///< to set. It has the notes on columns that have changed
 };
 
-/// Matches names without regard to the case of ASCII letters, and prefers an exact match. A field gets no column if
-/// its name is empty, or if its dotted path is that of another field or the name of a partition field.
-/// Errc::unsupported, with a remedy, if a field cannot be written to its column or a limit is passed.
+/// A field keeps its column, and a type that does not fit gets another one beside it (docs/formats/tables.md). Only a
+/// field without a name gets none. Errc::unsupported, with a remedy, if a limit is passed or a column is required.
 Result<SchemaUnion> unite(const TableMetadata& table, std::vector<parquet::Field> fields);
 
 }  // namespace moldau::iceberg

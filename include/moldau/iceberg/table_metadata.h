@@ -63,6 +63,7 @@ struct TableMetadata {
     Schema schema;       ///< the current one
     PartitionSpec spec;  ///< the default one
     Properties properties;
+    std::size_t schemas_bytes = 0;  ///< of the JSON of all its schemas and properties
     std::map<SnapshotId, Snapshot> snapshots;
     std::map<std::string, Reference, std::less<>> references;  ///< each names one of `snapshots`
     /// The members total-* of the current snapshot's summary. Other engines may omit some.

@@ -29,7 +29,8 @@ class FileWriter {
     ~FileWriter();
 
     /// Takes the values of the fields as those of a structure. Requires: each fits its field's kind and range.
-    void add_row(std::span<const Value> values);
+    /// Returns roughly the most by which memory_bytes() grows.
+    std::size_t add_row(std::span<const Value> values);
     /// Returns an estimate. It takes time in proportion to the number of columns.
     std::size_t memory_bytes() const;
     /// Requires: at least one row.
@@ -38,6 +39,7 @@ class FileWriter {
  private:
     std::vector<Field> fields_;
     std::vector<ColumnWriter> columns_;  ///< depth first
+    std::size_t schema_bytes_ = 0;       ///< of the fields, and of the columns' paths
     std::int64_t rows_ = 0;
 };
 

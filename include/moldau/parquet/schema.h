@@ -2,6 +2,8 @@
 // The columns and values of a Parquet file, as far as Apache Iceberg's tables need them.
 
 #include <cstdint>
+#include <optional>
+#include <span>
 #include <string>
 #include <variant>
 #include <vector>
@@ -25,6 +27,14 @@ enum class Kind : std::uint8_t {
     map,        ///< has the children "key" and "value"
 };
 
+/// Describes the field of a record's schema, by which a table finds its column. Files do not store it.
+struct Source {
+    std::optional<std::string> name{};  ///< as the schema spells it, if that is not the field's name
+    std::string type{};                 ///< in Avro, the name under which a union lists this type
+    bool is_named = false;              ///< `type` is the name of a record, enum or fixed
+    bool is_union = false;              ///< the children are branches, of which a value has one
+};
+
 /// Every field may be null, except the key of a map.
 struct Field {
     std::string name;
@@ -33,7 +43,11 @@ struct Field {
     std::int32_t precision = 0;  ///< of a decimal: 1 to 38
     std::int32_t scale = 0;
     std::vector<Field> children{};
+    Source source{};
 };
+
+/// Returns an estimate for one copy of the fields.
+std::size_t memory_bytes(std::span<const Field> fields);
 
 __extension__ using Int128 = __int128;
 

@@ -13,6 +13,8 @@ namespace moldau::schema {
 
 /// The columns without children that one schema may have.
 inline constexpr std::size_t max_columns = 1'000;
+/// The sum of the dotted paths of all its columns and of the names of their types.
+inline constexpr std::size_t max_path_bytes = 2 << 20;
 
 struct Row {
     std::vector<parquet::Value> values;  ///< one for each column, as parquet::FileWriter::add_row() requires them
@@ -33,7 +35,7 @@ class RowReader {
 };
 
 /// `record` only chooses the Protobuf message, so one reader serves all records with the same Schema::message_of().
-/// Errc::invalid if it names no message. Errc::unsupported if the schema has more than max_columns.
+/// Errc::invalid if it names no message. Errc::unsupported if the schema passes one of the limits above.
 Result<std::unique_ptr<RowReader>> make_row_reader(SchemaPtr schema, const Framed& record);
 
 }  // namespace moldau::schema

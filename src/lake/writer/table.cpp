@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <moldau/iceberg/requests.h>
-#include <moldau/iceberg/upkeep.h>
 
 #include "progress.h"
 
@@ -14,6 +13,8 @@ namespace {
 
 constexpr std::size_t timestamp_position = 2;
 constexpr std::int32_t first_partition_field_id = 1000;
+// A table keeps all its former schemas, and each round parses them.
+constexpr std::size_t max_schemas_bytes = 32 << 20;
 
 Result<std::string> new_table_request(const std::string& name, const std::string& topic_id) {
     MOLDAU_TRY(united, iceberg::unite({}, kafka_fields()));
@@ -117,13 +118,19 @@ Result<std::vector<parquet::Field>> Table::add_columns(const std::vector<parquet
         if (is_altered_) return fail(Errc::exists, "the table was altered during the round; the next one follows it");
         // After a commit this finds the ids that the catalog has assigned.
         MOLDAU_TRY(united, iceberg::unite(metadata_, fields));
-        if (united.schema.columns == metadata_.schema.columns) {
+        if (united.schema.columns == metadata_.schema.columns && united.properties.empty()) {
             // A catalog that accepts both of two racing commits may lose the schema, and assign its ids again.
             if (attempt > 0) is_stale_ = true;
             return std::move(united.fields);
         }
         if (attempt == max_commit_attempts) break;
-        committed = commit(iceberg::schema_request(metadata_, united));
+        const std::string request = iceberg::schema_request(metadata_, united);
+        if (metadata_.schemas_bytes + request.size() > max_schemas_bytes)
+            return fail(Errc::unsupported,
+                        fmt::format("the table's former schemas would have more than the limit of {} "
+                                    "MiB; set moldau.table.name to start a new table",
+                                    max_schemas_bytes >> 20));
+        committed = commit(request);
         if (!committed && !is_transient(committed.error())) break;
     }
     if (committed) return fail(Errc::io, fmt::format("{} accepts new columns but does not keep them", catalog_.name()));
@@ -156,8 +163,9 @@ std::string Table::new_data_location() const {
 }
 
 std::string Table::new_metadata_location(std::string_view kind) const {
-    return fmt::format("{}/{}/{}-{}.avro", folder("write.metadata.path", "metadata"), iceberg::own_folder,
-                       new_file_name(), kind);
+    // A directory of tables lists this folder at each commit. SeaweedFS's catalog rejects a subfolder.
+    const std::string_view subfolder = metadata_.location.starts_with('/') ? "moldau/" : "";
+    return fmt::format("{}/{}{}-{}.avro", folder("write.metadata.path", "metadata"), subfolder, new_file_name(), kind);
 }
 
 Result<std::vector<iceberg::ManifestFile>> Table::read_manifests() const {

@@ -10,12 +10,20 @@ class ColumnPlanner {
  public:
     Result<Column> run(const Type& root) {
         Column column = column_of(root);
-        MOLDAU_CHECK(factory_.check());
+        MOLDAU_CHECK(factory_.check(column));
         return column;
     }
 
  private:
     Column column_of(const Type& type) {
+        Column column = unlabelled_column(type);
+        if (type.kind == Kind::choice) return column;
+        column.type = type.label();
+        column.is_named = type.is_named();
+        return column;
+    }
+
+    Column unlabelled_column(const Type& type) {
         if (type.time) return factory_.leaf(kind_of_time(type));
         if (type.decimal) return decimal_column(*type.decimal);
         switch (type.kind) {
@@ -75,9 +83,11 @@ class ColumnPlanner {
         std::vector<const Type*> branches = type.branches;
         std::erase_if(branches, [](const Type* branch) { return branch->kind == Kind::null; });
         if (branches.size() == 1) return column_of(*branches[0]);
-        return factory_.structure(branches.size(), [&](std::size_t index) {
+        Column column = factory_.structure(branches.size(), [&](std::size_t index) {
             return named(branches[index]->label(), column_of(*branches[index]));
         });
+        column.is_union = column.kind == parquet::Kind::structure;
+        return column;
     }
 
     ColumnFactory factory_;

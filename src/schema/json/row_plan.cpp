@@ -10,7 +10,7 @@ class ColumnPlanner {
  public:
     Result<Column> run(const Rule& root) {
         Column column = column_of({&root});
-        MOLDAU_CHECK(factory_.check());
+        MOLDAU_CHECK(factory_.check(column));
         if (const Result<> work = findings_.result(true); !work)
             return fail(Errc::unsupported, "the schema is too complex for columns: " + work.error().message);
         return column;

@@ -71,7 +71,7 @@ class ColumnPlanner {
  public:
     Result<Column> run(const pb::Descriptor& root) {
         Column column = message_column(root, nullptr);
-        MOLDAU_CHECK(factory_.check());
+        MOLDAU_CHECK(factory_.check(column));
         return column;
     }
 

@@ -104,6 +104,15 @@ TEST_F(MetadataTest, ExpiryKeepsWhatReferencesAndOtherEnginesNeed) {
     EXPECT_TRUE(expired_at(99).empty());
 }
 
+TEST_F(MetadataTest, YoungSnapshotsExpireBeyondTheirLimit) {
+    for (std::int64_t id = 1; id <= 5; ++id) ASSERT_TRUE(apply(append(id)));
+    EXPECT_TRUE(expired_at(5).empty());
+    table.last_sequence_number = max_snapshots + 3;
+    EXPECT_EQ(expired_at(5), (std::vector<std::int64_t>{1, 2, 3}));
+    table.properties["history.expire.min-snapshots-to-keep"] = "4";
+    EXPECT_EQ(expired_at(5), (std::vector<std::int64_t>{1}));
+}
+
 TEST_F(MetadataTest, ExpiryConflictsWithNewTag) {
     for (std::int64_t id = 1; id <= 3; ++id) ASSERT_TRUE(apply(append(id)));
     const std::string request = expiry_request(table, plan_expiry(table, Timestamp(99)));

@@ -1,6 +1,7 @@
 moldau_unit_test(lake
   SOURCES altered_table_test.cpp commit_faults_test.cpp directory_catalog_test.cpp marker_test.cpp rest_catalog_test.cpp
-    rest_files_test.cpp rest_settings_test.cpp table_writer_test.cpp
+    rest_files_test.cpp rest_settings_test.cpp schema_chains_test.cpp table_writer_test.cpp
+  USES moldau::schema
   ASIO)
 
 add_executable(write_table write_table.cpp)

@@ -172,7 +172,7 @@ class Tables(unittest.TestCase):
 
     def test_odd_names_get_columns_or_stay_in_raw(self):
         names = ["with-dash", "a.b", "größe", "1st", 'quo"te', "ID"]
-        lost = ["id", "_kafka_offset", "_kafka_timestamp_day"]
+        lost = ["_kafka_offset"]
         kind = pa.struct([(name, pa.int32()) for name in names + lost])
         self.table.add(kind, dict.fromkeys(names, 7))
         self.table.add(kind, dict.fromkeys(names + lost, 8), raw=b"all of it")
