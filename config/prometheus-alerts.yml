@@ -270,6 +270,18 @@ groups:
         annotations:
           summary: "The table of {{ $labels.topic }} does not advance, so the topic grows; 'moldau table describe' names the cause"
 
+      - alert: MoldauTableGetsBadRecords
+        expr: delta(moldau_table_bad_records[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Records of {{ $labels.topic }} give rows without values; 'moldau table describe' has the last reason"
+
+      - alert: MoldauTableGetsInexactRecords
+        expr: delta(moldau_table_inexact_records[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The columns of the table of {{ $labels.topic }} lack parts of new records; _kafka_raw has them"
+
       - alert: MoldauTableSkippedRecords
         expr: delta(moldau_table_skipped_offsets[15m]) > 0
         labels: {severity: warning}

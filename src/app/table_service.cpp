@@ -75,7 +75,7 @@ Result<std::unique_ptr<TableService>> TableService::open(BrokerOptions& options,
 }
 
 tables::Options TableService::make_options() {
-    if (catalog_) workers_ = posix::make_workers("table", thread_count_);
+    if (catalog_) workers_ = posix::make_workers("table", thread_count_ + tables::max_hanging_rounds);
     const auto start_reader = [this]() -> runtime::Shard& {
         // It parses schemas, and delays no Kafka client.
         reader_.emplace(posix::ShardsOptions{.count = 1, .slow_turn_limit = std::chrono::seconds(1)}).start();

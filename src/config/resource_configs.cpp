@@ -11,7 +11,7 @@ constexpr ValidValues subject_name_strategies = one_of(
     "io.confluent.kafka.serializers.subject.RecordNameStrategy, "
     "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy");
 
-const std::array<ConfigDef, 57> topic_config_table{{
+const std::array<ConfigDef, 59> topic_config_table{{
     {"cleanup.policy", list, "delete", elements("compact, delete"), medium, cluster_wide, works,
      "Treatment of old segments: delete, compact or both."},
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
@@ -25,15 +25,13 @@ const std::array<ConfigDef, 57> topic_config_table{{
     {"confluent.key.schema.validation", boolean, "false", any, medium, cluster_wide, works,
      "Whether each key must have the id of a schema in its subject.", internal},
     {"confluent.key.subject.name.strategy", string, topic_name_strategy, subject_name_strategies, low, cluster_wide,
-     works,
-     "How the subject of a key is named.", internal},
+     works, "How the subject of a key is named.", internal},
     {"confluent.schema.validation.context.name", string, "default", non_empty, low, cluster_wide, works,
      "The registry's context that has the topic's subjects.", internal},
     {"confluent.value.schema.validation", boolean, "false", any, medium, cluster_wide, works,
      "Whether each value must have the id of a schema in its subject.", internal},
     {"confluent.value.subject.name.strategy", string, topic_name_strategy, subject_name_strategies, low, cluster_wide,
-     works,
-     "How the subject of a value is named.", internal},
+     works, "How the subject of a value is named.", internal},
     {"delete.retention.ms", long_integer, "86400000", at_least(0), medium, cluster_wide, works,
      "How long tombstones stay after compaction."},
     {"errors.deadletterqueue.group.enable", boolean, "false", any, medium, cluster_wide, works,
@@ -96,12 +94,16 @@ const std::array<ConfigDef, 57> topic_config_table{{
      "Whether the backups in remote storage also hold the records that no remote segment has."},
     {"moldau.schema.content.validation", boolean, "false", any, medium, cluster_wide, works,
      "Whether keys and values whose ids are checked must also fit their schemas.", internal},
+    {"moldau.table.flush", long_integer, nullptr, at_least(0), low, cluster_wide, works,
+     "A new value lets the topic's table commit at once. Set by 'moldau table flush'.", internal},
     {"moldau.table.interval.ms", long_integer, "300000", between(100, 86400000), medium, cluster_wide, works,
      "Time between two commits to the topic's table."},
     {"moldau.table.mode", string, "off", one_of("off, schema, text, bytes"), medium, cluster_wide, works,
      "Copies the records into an Apache Iceberg table: with the columns of their schema, or with one for the value."},
     {"moldau.table.name", string, nullptr, non_empty, low, cluster_wide, works,
      "The name of the topic's table; by default the topic's in lower case, with '_' for '.' and '-'."},
+    {"moldau.table.schema.wait.ms", long_integer, nullptr, between(0, 86400000), low, cluster_wide, works,
+     "Time for which the table waits for a record's missing schema. None: ten minutes for a mirrored topic, else 0."},
     {"preallocate", boolean, "false", any, medium, cluster_wide, ignored,
      "Whether segments get their full size at once."},
     {"remote.copy.lag.bytes", long_integer, "-1", at_least(-1), medium, cluster_wide, works,

@@ -11,6 +11,11 @@ namespace {
 constexpr std::size_t max_record_bytes = 32 << 20;
 constexpr std::int32_t max_headers = 10'000;
 constexpr std::size_t max_ids_in_lookup = 10'000;
+// A layout holds about four copies of its fields.
+constexpr std::size_t max_layouts_bytes = 8 << 20;
+// It names no schema and no subject, because they may be another team's.
+constexpr std::string_view foreign_schema =
+    "the value's schema is not in the topic's subject; see its confluent.value.subject.name.strategy";
 
 lake::BatchMark mark_of(const protocol::BatchView& batch) {
     const bool is_whole = batch.count() == batch.next_offset() - batch.base_offset();
@@ -34,7 +39,7 @@ lake::BatchMark mark_before(ByteView records, Offset end) {
 Error column_error(Error error, std::string_view remedy) {
     if (error.code == Errc::unsupported) error.message += fmt::format(". {}", remedy);
     // Otherwise the catalog's error would make a bad row.
-    if (error.code == Errc::corrupt) error.code = Errc::io;
+    if (error.code == Errc::corrupt || error.code == Errc::not_found) error.code = Errc::io;
     return error;
 }
 
@@ -84,7 +89,7 @@ Result<std::set<schema::SchemaId>> Converter::add(const client::FetchedPartition
     std::set<schema::SchemaId> unknown;
     Result<> added;
     const auto take = [&](Offset offset, Timestamp timestamp, const protocol::RecordView& view) {
-        is_out_of_time_ = !has_time_();
+        is_out_of_time_ = !has_time_() || writer_.is_full();
         if (is_out_of_time_) return false;
         std::optional<schema::Framed> framed;
         if (has_schemas && view.value)
@@ -134,22 +139,24 @@ Converter::Layout* Converter::find_layout(const schema::Framed& framed) {
 
 Result<Converter::Layout*> Converter::make_layout(const schema::Framed& framed, const registry::ListedSchema& listed) {
     const std::string id = schema::id_text(framed.id);
-    if (listed.subjects.empty() && listed.former_subjects.empty())
-        return fail(Errc::corrupt, fmt::format("schema {} is not registered in this cluster", id));
-    if (!listed.schema) return fail(Errc::corrupt, fmt::format("the broker cannot parse schema {}", id));
     const std::string subject =
-        validation::subject_of(table_.strategy, table_.topic, false, listed.schema.get(), framed);
+        listed.schema || table_.strategy == metadata::SubjectStrategy::topic
+            ? validation::subject_of(table_.strategy, table_.topic, false, listed.schema.get(), framed)
+            : "";
     if (!listed.subjects.contains(subject) && !listed.former_subjects.contains(subject))
-        return fail(
-            Errc::corrupt,
-            fmt::format("schema {} is not in subject '{}'; see the topic's confluent.value.subject.name.strategy", id,
-                        subject));
+        return fail(Errc::not_found, std::string(foreign_schema));
+    if (!listed.schema) return fail(Errc::corrupt, fmt::format("the broker cannot parse schema {}", id));
     auto reader = schema::make_row_reader(listed.schema, framed);
     if (!reader && reader.error().code != Errc::unsupported) return fail(Errc::corrupt, reader.error().message);
     constexpr std::string_view remedy = "Another moldau.table.name with moldau.table.mode=bytes takes all records";
     if (!reader) return std::unexpected(column_error(std::move(reader).error().within("schema " + id), remedy));
     auto columns = writer_.add_columns((*reader)->columns());
     if (!columns) return std::unexpected(column_error(std::move(columns).error().within("schema " + id), remedy));
+    if (layouts_bytes_ > max_layouts_bytes) {
+        accepted_.clear();
+        layouts_bytes_ = 0;
+    }
+    layouts_bytes_ += parquet::memory_bytes((*reader)->columns());
     Accepted& accepted = accepted_[framed.id];
     accepted.schema = listed.schema;
     return &(accepted.layouts[listed.schema->message_of(framed)] = {std::move(*reader), std::move(*columns)});
@@ -159,10 +166,20 @@ Result<> Converter::add_framed(const lake::Record& record, const schema::Framed&
                                const registry::Listing& listing) {
     Result<Layout*> layout = find_layout(framed);
     if (*layout == nullptr) layout = make_layout(framed, listing.schemas.at(framed.id));
+    if (!layout && layout.error().code == Errc::not_found) {
+        const auto waited = waited_for_.find(record.partition);
+        if (table_.schema_wait.count() == 0 || (waited != waited_for_.end() && record.offset < waited->second))
+            return add_bad(record, foreign_schema, "its id is " + schema::id_text(framed.id));
+        return fail(
+            Errc::would_block,
+            fmt::format("offset {} of partition {} waits for its schema to appear in the topic's subject. After "
+                        "{}={} it becomes a bad row",
+                        record.offset, record.partition, metadata::table_schema_wait_key, table_.schema_wait.count()));
+    }
     if (!layout && layout.error().code == Errc::corrupt) return add_bad(record, layout.error().message);
     if (!layout) return std::unexpected(std::move(layout).error());
     Result<schema::Row> row = (*layout)->reader->read(framed);
-    if (row) return writer_.add_row(record, *(*layout)->columns, std::move(row->values), !row->is_exact);
+    if (row) return add_values(record, *(*layout)->columns, std::move(*row));
     return add_bad(record, fmt::format("the value does not fit schema {}", schema::id_text(framed.id)),
                    row.error().message);
 }
@@ -173,22 +190,28 @@ Result<> Converter::add_unframed(const lake::Record& record) {
     const bool is_text = table_.mode == "text";
     if (!value_column_) {
         auto columns = writer_.add_columns({{"value", 0, is_text ? parquet::Kind::string : parquet::Kind::binary}});
-        if (!columns)
-            return std::unexpected(
-                column_error(columns.error(), "Or set the former moldau.table.mode, or another moldau.table.name"));
+        if (!columns) return std::unexpected(std::move(columns).error());
         value_column_ = std::move(*columns);
     }
     const std::string_view value = text_of(*record.value);
     if (is_text && !is_utf8(value)) return add_bad(record, "the value is not UTF-8");
     std::vector<parquet::Value> values;
     values.push_back({std::string(value)});
-    return writer_.add_row(record, *value_column_, std::move(values), false);
+    return add_values(record, *value_column_, {std::move(values)});
+}
+
+Result<> Converter::add_values(const lake::Record& record, const lake::Columns& columns, schema::Row row) {
+    MOLDAU_TRY(is_inexact, writer_.add_row(record, columns, std::move(row.values), !row.is_exact));
+    if (is_inexact) ++progress_.inexact_records;
+    progress_.last_bad_records = 0;
+    return {};
 }
 
 Result<> Converter::add_bad(const lake::Record& record, std::string_view reason, std::string_view detail) {
     MOLDAU_CHECK(writer_.add_bad_row(record, fmt::format("{}{}{:.300}", reason, detail.empty() ? "" : ": ", detail)));
     last_bad_record_ = reason;
     ++progress_.bad_records;
+    ++progress_.last_bad_records;
     return {};
 }
 

@@ -17,6 +17,8 @@
 
 namespace moldau::tables {
 
+using Offsets = std::map<std::int32_t, Offset>;
+
 /// Moves a partition to `start` if its records before that are deleted, and counts the gap.
 void skip_deleted(lake::Progress& progress, std::int32_t partition, Offset start);
 
@@ -26,10 +28,15 @@ std::unexpected<Error> divergence_of(std::int32_t partition, Offset table_end);
 class Converter {
  public:
     /// The references must outlive it. `progress` has an offset for each partition that is fetched. It adds no more
-    /// records once `has_time` has returned false.
+    /// records once `has_time` has returned false, or the writer is full. Records before the offsets in `waited_for`
+    /// no longer wait for their schemas.
     Converter(const metadata::Table& table, lake::TableWriter& writer, lake::Progress& progress,
-              std::function<bool()> has_time)
-        : table_(table), writer_(writer), progress_(progress), has_time_(std::move(has_time)) {}
+              const Offsets& waited_for, std::function<bool()> has_time)
+        : table_(table),
+          writer_(writer),
+          progress_(progress),
+          waited_for_(waited_for),
+          has_time_(std::move(has_time)) {}
 
     /// Returns whether an error was that of divergence_of().
     bool has_diverged() const { return has_diverged_; }
@@ -39,7 +46,8 @@ class Converter {
 
     /// Adds the records from the progress on, up to the first one whose schema must be looked up. Returns the ids for
     /// `listing` in the next call, or none if no record needs them. `listing` must be more recent than the records.
-    /// After an error, too, the progress covers exactly the rows that were added.
+    /// After an error, too, the progress covers exactly the rows that were added. Errc::would_block if a record waits
+    /// for its schema.
     Result<std::set<schema::SchemaId>> add(const client::FetchedPartition& fetched, const registry::Listing& listing);
 
  private:
@@ -56,17 +64,19 @@ class Converter {
 
     Result<> check_continuity(const client::FetchedPartition& fetched);
     Layout* find_layout(const schema::Framed& framed);
-    /// Errc::corrupt gives the reason for a bad row.
+    /// Errc::corrupt gives the reason for a bad row. Errc::not_found if the topic's subject lacks the schema.
     Result<Layout*> make_layout(const schema::Framed& framed, const registry::ListedSchema& listed);
     Result<> add_record(lake::Record record, const protocol::RecordView& view,
                         const std::optional<schema::Framed>& framed, const registry::Listing& listing);
     Result<> add_framed(const lake::Record& record, const schema::Framed& framed, const registry::Listing& listing);
     Result<> add_unframed(const lake::Record& record);
+    Result<> add_values(const lake::Record& record, const lake::Columns& columns, schema::Row row);
     Result<> add_bad(const lake::Record& record, std::string_view reason, std::string_view detail = {});
 
     const metadata::Table& table_;
     lake::TableWriter& writer_;
     lake::Progress& progress_;
+    const Offsets& waited_for_;
     std::function<bool()> has_time_;
     bool has_diverged_ = false;
     bool is_out_of_time_ = false;
@@ -74,6 +84,7 @@ class Converter {
     std::vector<lake::Header> headers_;
     client::RecordsReader records_;
     std::map<schema::SchemaId, Accepted> accepted_;
+    std::size_t layouts_bytes_ = 0;  ///< of one copy of their fields
     std::shared_ptr<const lake::Columns> value_column_;
 };
 

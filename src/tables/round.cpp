@@ -29,8 +29,6 @@ bool needs_operator(const Error& error) {
     return error.code == Errc::unsupported || error.code == Errc::invalid || error.code == Errc::denied;
 }
 
-using Offsets = std::map<std::int32_t, Offset>;
-
 }  // namespace
 
 class Round {
@@ -60,6 +58,7 @@ class Round {
             set_state(cluster_error(former.error()));
         }
         result_.pending = std::move(order_.pending);
+        result_.schema_wait = std::move(order_.schema_wait);
         client_.session.close();
         co_return std::move(result_);
     }
@@ -89,6 +88,8 @@ class Round {
         report.location = work_.writer->location();
         report.offsets = work_.progress.offsets;
         report.bad_records = work_.progress.bad_records;
+        report.last_bad_records = work_.progress.last_bad_records;
+        report.inexact_records = work_.progress.inexact_records;
         report.skipped_offsets = work_.progress.skipped_offsets;
         report.last_gap = work_.progress.last_gap;
         if (order_.only_reports) co_return Result<>();
@@ -104,8 +105,10 @@ class Round {
         MOLDAU_ASSERT(options.catalog != nullptr);
         const client::TableReport& former = result_.report;
         const bool must_exist = !former.uuid.empty();
+        lake::Surroundings surroundings = options.surroundings;
+        surroundings.is_stopped = [&is_stopped = rounds_.is_stopped_] { return is_stopped.load(); };
         auto opened = lake::TableWriter::open(*options.catalog, table_.name, table_.topic_id.to_string(),
-                                              options.surroundings, must_exist);
+                                              std::move(surroundings), must_exist);
         if (must_exist && (opened ? (*opened)->uuid() != former.uuid : opened.error().code == Errc::not_found))
             return fail(Errc::unsupported,
                         fmt::format("{} no longer has the table that was at {}. Bring it back, or correct the settings "
@@ -166,8 +169,12 @@ class Round {
             co_return fail(Errc::io, "the topic was created again");
         client::Consumer consumer(
             *session, {.topic = table_.topic, .read_committed = true, .max_bytes = max_fetch_bytes}, positions, *ends);
+        SchemaWait& wait = order_.schema_wait;
+        if (wait.since && shard_.now() - *wait.since >= table_.schema_wait) wait = {.waited_for = std::move(wait.ends)};
         consumer_ = &consumer;
         const Result<> read = co_await read_all();
+        if (!read && read.error().code == Errc::would_block && !wait.since)
+            wait = {shard_.now(), *ends, std::move(wait.waited_for)};
         consumer_ = nullptr;
         co_await consumer.finish();
         result_.has_more = std::ranges::any_of(
@@ -176,7 +183,8 @@ class Round {
     }
 
     Task<Result<>> read_all() {
-        Converter converter(table_, *work_.writer, work_.progress, [this] { return has_time(); });
+        Converter converter(table_, *work_.writer, work_.progress, order_.schema_wait.waited_for,
+                            [this] { return has_time(); });
         std::string notice = "no records arrive; see 'moldau cluster health'";
         consumer_->on_notice([&notice](const std::string& line) { notice = line; });
         Result<> read;

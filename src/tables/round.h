@@ -21,6 +21,13 @@ struct PendingCommit {
     lake::Progress progress{};
 };
 
+/// The wait for schemas that are not registered yet. One wait serves all records that exist when it begins.
+struct SchemaWait {
+    std::optional<runtime::TimePoint> since{};
+    Offsets ends{};        ///< of the partitions at that time
+    Offsets waited_for{};  ///< the ends of the last wait that is over
+};
+
 struct RoundOrder {
     metadata::Table table;
     NodeId broker;
@@ -29,11 +36,13 @@ struct RoundOrder {
     PendingCommit pending{};
     /// Set while another table waits for its round, or once this broker no longer writes this one.
     std::shared_ptr<const std::atomic<bool>> should_yield;
+    SchemaWait schema_wait{};
 };
 
 struct RoundResult {
     client::TableReport report{};
     PendingCommit pending{};
+    SchemaWait schema_wait{};
     bool has_committed = false;  ///< the report lacks that commit
     bool has_more = false;       ///< the round has not reached the ends
     std::int64_t copied_offsets = 0;

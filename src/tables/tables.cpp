@@ -19,6 +19,8 @@ constexpr runtime::Duration tick = std::chrono::seconds(1);
 constexpr runtime::Duration shortest_pause = std::chrono::seconds(1);
 constexpr runtime::Duration longest_retry_pause = std::chrono::seconds(30);
 constexpr runtime::Duration longest_round = std::chrono::minutes(10);
+/// A round stops reading within 5 s after another table has become due. If it lasts longer, it waits for its storage.
+constexpr runtime::Duration longest_yielding = std::chrono::seconds(7);
 
 /// A table that this broker writes.
 struct Written {
@@ -27,14 +29,21 @@ struct Written {
     runtime::TimePoint report_at = runtime::never;  ///< of a round that only reports the last commit
     runtime::Backoff retries{shortest_pause, longest_retry_pause};
     bool is_running = false;
-    runtime::TimePoint began_at{};  ///< of the last round
+    runtime::TimePoint began_at{};                     ///< of the last round
+    runtime::TimePoint yields_since = runtime::never;  ///< while it runs and another table waits
+    std::string flush_request{};                       ///< the last value of the setting
+    bool wants_flush = false;
+    SchemaWait schema_wait{};
     PendingCommit pending{};
     std::shared_ptr<std::atomic<bool>> should_yield = std::make_shared<std::atomic<bool>>();
     client::TableReport report{};
     std::int64_t copied_offsets = 0;
     std::uint64_t written_bytes = 0;
 
-    runtime::TimePoint due_at() const { return is_running ? runtime::never : std::min(round_at, report_at); }
+    runtime::TimePoint due_at() const {
+        if (is_running) return runtime::never;
+        return std::min({round_at, report_at, wants_flush ? began_at : runtime::never});
+    }
 };
 
 class BrokerTables final : public background::Service {
@@ -78,6 +87,8 @@ class BrokerTables final : public background::Service {
             [](const Written& each) { return static_cast<std::int64_t>(each.written_bytes); });
         add("moldau_table_bad_records", "Rows of the table that have an error instead of values.",
             [](const Written& each) { return each.report.bad_records; });
+        add("moldau_table_inexact_records", "Rows of the table whose columns lack a part of their record.",
+            [](const Written& each) { return each.report.inexact_records; });
         add("moldau_table_skipped_offsets", "Offsets that were deleted before the table read them.",
             [](const Written& each) { return each.report.skipped_offsets; });
         co_return out;
@@ -112,6 +123,7 @@ class BrokerTables final : public background::Service {
             const auto former = written_.find(table.topic);
             const bool is_same = former != written_.end() && former->second->table == table;
             written[table.topic] = is_same ? former->second : std::make_shared<Written>(table, shard_.now());
+            follow_flush_request(*written[table.topic]);
         }
         for (const auto& [topic, former] : written_)
             if (!written.contains(topic) || written.at(topic) != former) *former->should_yield = true;
@@ -120,13 +132,33 @@ class BrokerTables final : public background::Service {
         if (holds_) holds_->follow(std::move(tables));
     }
 
+    void follow_flush_request(Written& written) const {
+        const std::string* request =
+            image().find_config({metadata::ResourceType::topic, written.table.topic}, metadata::table_flush_key);
+        if (request == nullptr || *request == written.flush_request) return;
+        written.flush_request = *request;
+        written.wants_flush = true;
+    }
+
     void report_stalls() {
         for (const auto& [topic, each] : written_) {
             if (!each->is_running || shard_.now() - each->began_at < longest_round) continue;
             if (std::exchange(each->report.state, table_state::stalled) == table_state::stalled) continue;
-            log::warn("table {} of topic {} is stalled: a call to its catalog or storage hangs, and other tables wait",
-                      each->table.name, topic);
+            log::warn("table {} of topic {} is stalled: a call to its catalog or storage hangs", each->table.name,
+                      topic);
         }
+    }
+
+    /// Returns whether another round may begin. Otherwise asks those in progress to end.
+    bool make_room() {
+        const auto hanging = static_cast<std::size_t>(std::ranges::count_if(
+            running_, [this](const auto& each) { return each->yields_since <= shard_.now() - longest_yielding; }));
+        if (running_.size() < options_.max_rounds + std::min<std::size_t>(hanging, max_hanging_rounds)) return true;
+        for (const std::shared_ptr<Written>& each : running_) {
+            *each->should_yield = true;
+            each->yields_since = std::min(each->yields_since, shard_.now());
+        }
+        return false;
     }
 
     /// Returns when the next one is due.
@@ -135,15 +167,12 @@ class BrokerTables final : public background::Service {
             const std::shared_ptr<Written> next =
                 std::ranges::min_element(written_, {}, [](const auto& each) { return each.second->due_at(); })->second;
             if (next->due_at() > shard_.now()) return next->due_at();
-            if (running_ == options_.max_rounds) {
-                for (const auto& [topic, each] : written_)
-                    if (each->is_running) *each->should_yield = true;
-                break;
-            }
+            if (!make_room()) break;
             next->is_running = true;
             next->began_at = shard_.now();
             *next->should_yield = false;
-            ++running_;
+            next->yields_since = runtime::never;
+            running_.push_back(next);
             scheduler_.spawn(run_round(next));
         }
         return runtime::never;
@@ -158,11 +187,16 @@ class BrokerTables final : public background::Service {
     runtime::Task<void> run_round(std::shared_ptr<Written> written) {
         if (scheduler_.is_stopped()) co_return;
         if (thread_ == nullptr) thread_ = &options_.start_thread();
-        const bool only_reports = written->began_at < written->round_at;
-        RoundOrder order{written->table,  node_.options().id,          only_reports,
-                         find_obstacle(), std::move(written->pending), written->should_yield};
+        const bool only_reports = !std::exchange(written->wants_flush, false) && written->began_at < written->round_at;
+        RoundOrder order{written->table,
+                         node_.options().id,
+                         only_reports,
+                         find_obstacle(),
+                         std::move(written->pending),
+                         written->should_yield,
+                         std::move(written->schema_wait)};
         RoundResult result = co_await runtime::run_on(shard_, *thread_, [&] { return rounds().run(std::move(order)); });
-        --running_;
+        std::erase(running_, written);
         written->is_running = false;
         if (scheduler_.is_stopped()) co_return;
         if (!only_reports) written->round_at = written->began_at + written->table.interval;
@@ -191,6 +225,7 @@ class BrokerTables final : public background::Service {
         written.copied_offsets += result.copied_offsets;
         written.written_bytes += result.written_bytes;
         written.pending = std::move(result.pending);
+        written.schema_wait = std::move(result.schema_wait);
         written.report = std::move(result.report);
     }
 
@@ -202,8 +237,8 @@ class BrokerTables final : public background::Service {
     decltype(metadata::Image::brokers) brokers_;               ///< likewise
     decltype(metadata::Image::topics_by_name) topics_;         ///< likewise
     std::map<std::string, std::shared_ptr<Written>> written_;  ///< by topic
-    std::size_t running_ = 0;
-    std::optional<Holds> holds_;  ///< from the first table on
+    std::vector<std::shared_ptr<Written>> running_;            ///< also those that this broker no longer writes
+    std::optional<Holds> holds_;                               ///< from the first table on
     runtime::Shard* thread_ = nullptr;
     std::unique_ptr<Rounds> rounds_;  ///< belongs to `thread_`
     background::Scheduler scheduler_{shard_};

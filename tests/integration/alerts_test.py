@@ -93,6 +93,8 @@ CAUSES = {
     "MoldauRemoteBackupFails": {"moldau_remote_backup_failing_seconds": "0+60x30"},
     "MoldauBalancerBlocked": {"moldau_balancer_state": "1x30"},
     "MoldauTableDoesNotAdvance": {"moldau_table_state": "1x30"},
+    "MoldauTableGetsBadRecords": {"moldau_table_bad_records": "0x20 1x9"},
+    "MoldauTableGetsInexactRecords": {"moldau_table_inexact_records": "0x20 1x9"},
     "MoldauTableSkippedRecords": {"moldau_table_skipped_offsets": "0x20 1x9"},
 }
 LAG_ALERTS = {

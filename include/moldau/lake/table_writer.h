@@ -35,6 +35,8 @@ struct Progress {
     std::int64_t skipped_offsets = 0;             ///< moldau.skipped.offsets, cumulative
     std::string last_gap{};                       ///< moldau.last.gap
     std::map<std::int32_t, BatchMark> batches{};  ///< moldau.batches: the one before each offset, if it is known
+    std::int64_t inexact_records = 0;             ///< moldau.inexact.records, cumulative
+    std::int64_t last_bad_records = 0;            ///< moldau.last.bad.records: those since the last row with values
 
     friend bool operator==(const Progress&, const Progress&) = default;
 };
@@ -89,17 +91,20 @@ class TableWriter {
 
     /// These three may upload full files. After an error all rows are dropped, and commit() returns Outcome::expired.
     /// `values` are those of the fields that `columns` was made for; the last may be missing. The record's value is
-    /// kept in _kafka_raw if `keeps_raw`, or if a field without a column has a value.
-    virtual Result<> add_row(const Record& record, const Columns& columns, std::vector<parquet::Value> values,
-                             bool keeps_raw) = 0;
+    /// kept in _kafka_raw if `keeps_raw`, or if a field without a column has a value. Returns whether it is.
+    virtual Result<bool> add_row(const Record& record, const Columns& columns, std::vector<parquet::Value> values,
+                                 bool keeps_raw) = 0;
     virtual Result<> add_tombstone(const Record& record) = 0;
     virtual Result<> add_bad_row(const Record& record, std::string_view reason) = 0;
+
+    /// Returns whether the round has as many files as one commit should add.
+    virtual bool is_full() const = 0;
 
     /// Commits the rows and `next` at once, then merges manifests and expires snapshots. Sends nothing if nothing has
     /// changed. Tries a few times after conflicts and unknown outcomes.
     /// After an error the writer holds no rows in memory. Add none, and call again later with the same `next`: that
     /// uploads no data file again.
-    /// Requires: the offsets have changed if rows were added.
+    /// Requires: the offsets have changed if rows were added without an error.
     virtual Result<Commit> commit(Progress next) = 0;
 
     /// Returns the size of all data files that this writer has uploaded.

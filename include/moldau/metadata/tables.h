@@ -16,6 +16,8 @@ namespace moldau::metadata {
 inline constexpr std::string_view table_mode_key = "moldau.table.mode";
 inline constexpr std::string_view table_name_key = "moldau.table.name";
 inline constexpr std::string_view table_interval_key = "moldau.table.interval.ms";
+inline constexpr std::string_view table_flush_key = "moldau.table.flush";
+inline constexpr std::string_view table_schema_wait_key = "moldau.table.schema.wait.ms";
 
 // Nodes announce these features in their registrations. They are never finalised.
 
@@ -37,6 +39,7 @@ struct Table {
     std::chrono::milliseconds interval{300'000};
     SubjectStrategy strategy = SubjectStrategy::topic;
     std::string context{};  ///< of the schemas
+    std::chrono::milliseconds schema_wait{0};
 
     bool operator==(const Table&) const = default;
 };

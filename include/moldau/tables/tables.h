@@ -13,11 +13,14 @@
 
 namespace moldau::tables {
 
+/// So many rounds may wait for a catalog or storage without counting among Options::max_rounds.
+inline constexpr unsigned max_hanging_rounds = 3;
+
 /// All that it refers to must outlive the stop.
 struct Options {
     lake::Catalog* catalog = nullptr;  ///< null if this broker has none
     lake::Surroundings surroundings;
-    runtime::Workers* workers = nullptr;  ///< convert the records and wait for the catalog
+    runtime::Workers* workers = nullptr;  ///< convert the records and wait for the catalog; one for each round
     std::size_t max_rounds = 1;           ///< at once
     /// Returns the thread that reads the topics. Called at most once, when this broker first writes a table.
     std::function<runtime::Shard&()> start_thread;

@@ -16,6 +16,10 @@ namespace {
 constexpr std::size_t max_report_text_bytes = 800;
 /// For the rounds of the writer's other tables, and for a change of the writer.
 constexpr std::int64_t report_grace_ms = 10 * 60'000;
+/// The limit of a response's size would cut off the rest.
+constexpr std::size_t topics_per_settings_request = 1000;
+/// So many bad rows in a row are no accident of a single record.
+constexpr std::int64_t alarming_bad_records = 10;
 
 std::string group_of(const metadata::Table& table) {
     return std::string(metadata::table_group_prefix) + table.topic;
@@ -37,9 +41,9 @@ std::string report_line(std::string_view key, std::string text) {
 }
 
 std::string encode_report(const TableReport& report) {
-    return fmt::format("writer={}\ntime={}\nstate={}\nbad={}\nskipped={}\ndiverged={:d}\n", report.writer,
-                       report.time.value(), report.state, report.bad_records, report.skipped_offsets,
-                       report.has_diverged) +
+    return fmt::format("writer={}\ntime={}\nstate={}\nbad={}\nlast.bad={}\ninexact={}\nskipped={}\ndiverged={:d}\n",
+                       report.writer, report.time.value(), report.state, report.bad_records, report.last_bad_records,
+                       report.inexact_records, report.skipped_offsets, report.has_diverged) +
            report_line("location", report.location) + report_line("gap", report.last_gap) +
            report_line("uuid", report.uuid) + report_line("error", report.last_bad_record) +
            report_line("reason", report.reason);
@@ -55,6 +59,8 @@ void decode_report(std::string_view text, TableReport& report) {
         if (key == "time") report.time = Timestamp(std::max<std::int64_t>(number, 0));
         if (key == "state") report.state = value;
         if (key == "bad") report.bad_records = number;
+        if (key == "last.bad") report.last_bad_records = number;
+        if (key == "inexact") report.inexact_records = number;
         if (key == "skipped") report.skipped_offsets = number;
         if (key == "location") report.location = value;
         if (key == "diverged") report.has_diverged = number != 0;
@@ -65,24 +71,45 @@ void decode_report(std::string_view text, TableReport& report) {
     }
 }
 
-Task<Outcome<std::vector<metadata::Table>>> fetch_table_settings(Session& session, std::optional<std::string> only) {
-    std::vector<std::string> names;
-    for (const auto& [name, topic] : session.cluster().topics)
-        if (topic.error == protocol::ErrorCode::none && (!only || name == *only)) names.push_back(name);
+/// Adds the table that the topic's group names, for a user who may not see the topic's settings.
+Task<void> add_reported_table(Session& session, std::string topic, std::vector<metadata::Table>& tables) {
+    const TopicInfo* info = session.topic(topic);
+    metadata::Table table{.topic = topic, .topic_id = info != nullptr ? info->id : TopicId(), .name = "", .mode = ""};
+    GroupClient groups(session, [](const std::string&) {});
+    OffsetMetadata texts;
+    if (!co_await groups.committed(group_of(table), &texts)) co_return;
+    const std::string text = texts[{topic, 0}];
+    const std::string start = fmt::format("{} ", table.topic_id);
+    if (!text.starts_with(start)) co_return;
+    table.name = text.substr(start.size(), text.find('\n') - start.size());
+    tables.push_back(std::move(table));
+}
+
+Task<Outcome<std::vector<metadata::Table>>> fetch_table_settings(Session& session, std::set<std::string> wanted,
+                                                                 bool finds_hidden) {
+    std::vector<std::vector<std::string>> batches;
+    for (const auto& [name, topic] : session.cluster().topics) {
+        if (topic.error != protocol::ErrorCode::none || !wanted.contains(name)) continue;
+        if (batches.empty() || batches.back().size() == topics_per_settings_request) batches.emplace_back();
+        batches.back().push_back(name);
+    }
     std::vector<metadata::Table> tables;
-    if (names.empty()) co_return tables;
-    const auto request =
-        configs_request(ConfigEntity::Kind::topic, names,
-                        {metadata::table_mode_key, metadata::table_name_key, metadata::table_interval_key});
-    CLI_CO_TRY(answer, co_await session.call(request));
-    for (const auto& result : answer->results) {
-        const std::string name = result.resource_name.str();
-        const TopicInfo* topic = session.topic(name);
-        metadata::ConfigMap settings;
-        for (const auto& config : result.configs)
-            if (config.value) settings.set(config.name.str(), config.value->str());
-        if (auto table = metadata::table_of(name, topic != nullptr ? topic->id : TopicId(), settings))
-            tables.push_back(std::move(*table));
+    for (const std::vector<std::string>& names : batches) {
+        const auto request =
+            configs_request(ConfigEntity::Kind::topic, names,
+                            {metadata::table_mode_key, metadata::table_name_key, metadata::table_interval_key});
+        CLI_CO_TRY(answer, co_await session.call(request));
+        for (const auto& result : answer->results) {
+            const std::string name = result.resource_name.str();
+            if (finds_hidden && result.error_code != protocol::ErrorCode::none)
+                co_await add_reported_table(session, name, tables);
+            const TopicInfo* topic = session.topic(name);
+            metadata::ConfigMap settings;
+            for (const auto& config : result.configs)
+                if (config.value) settings.set(config.name.str(), config.value->str());
+            if (auto table = metadata::table_of(name, topic != nullptr ? topic->id : TopicId(), settings))
+                tables.push_back(std::move(*table));
+        }
     }
     co_return tables;
 }
@@ -157,7 +184,15 @@ std::optional<std::int64_t> TableStatus::lag() const {
 }
 
 Task<Outcome<std::vector<TableStatus>>> fetch_tables(Session& session, std::optional<std::string> topic) {
-    CLI_CO_TRY(settings, co_await fetch_table_settings(session, std::move(topic)));
+    std::set<std::string> topics;
+    for (const auto& [name, info] : session.cluster().topics)
+        if (!topic || name == *topic) topics.insert(name);
+    return fetch_tables_of(session, std::move(topics), false);
+}
+
+Task<Outcome<std::vector<TableStatus>>> fetch_tables_of(Session& session, std::set<std::string> topics,
+                                                        bool finds_hidden) {
+    CLI_CO_TRY(settings, co_await fetch_table_settings(session, std::move(topics), finds_hidden));
     std::vector<TableStatus> tables;
     GroupClient groups(session, [](const std::string&) {});
     for (metadata::Table& table : settings) {
@@ -181,8 +216,17 @@ std::vector<Problem> find_table_problems(const std::vector<TableStatus>& tables)
     std::vector<Problem> problems;
     for (const TableStatus& status : tables) {
         const std::string& state = status.report.state;
-        if (state == table_state::running || state == table_state::starting || state == table_state::unknown) continue;
         const TopicPartitionSet partitions = partitions_of_table(status);
+        if (status.report.last_bad_records >= alarming_bad_records)
+            problems.push_back(
+                {.kind = "table-bad-records",
+                 .message = fmt::format("The last {} records of topic '{}' gave rows without values in its table: {}.",
+                                        status.report.last_bad_records, status.table.topic,
+                                        visible(status.report.last_bad_record)),
+                 .remedy = "Correct the producer or moldau.table.mode. The rows have the bytes in _kafka_raw. The next "
+                           "good record ends this, and so does removing the table's property moldau.last.bad.records.",
+                 .partitions = {partitions.begin(), partitions.end()}});
+        if (state == table_state::running || state == table_state::starting || state == table_state::unknown) continue;
         problems.push_back(
             {.kind = state == table_state::paused ? "table-paused" : "table-failing",
              .message = fmt::format("The table of topic '{}' is {}: {}.", status.table.topic, visible(state),
@@ -201,14 +245,19 @@ std::vector<Problem> find_table_notices(const std::vector<TableStatus>& tables) 
             notices.push_back(
                 {.kind = "unknown",
                  .message = fmt::format("Could not check the table of topic '{}': {}.", table.topic, report.reason),
-                 .remedy = fmt::format("Run the command again, with Describe on the group {}.", group_of(table))});
+                 .remedy = "Run the command again, with Describe on the topic."});
         if (report.state == table_state::starting)
             notices.push_back(
                 {.kind = "table-starting",
                  .message = fmt::format("No writer has reported on the table of topic '{}' yet.", table.topic),
-                 .remedy = fmt::format(
-                     "If that lasts, see the brokers' logs. Their user needs Read on the topic and on the group {}.",
-                     group_of(table))});
+                 .remedy = "If that lasts, see the brokers' logs. Their user needs Read on the topic."});
+        if (report.last_bad_records < alarming_bad_records && report.bad_records + report.inexact_records > 0)
+            notices.push_back(
+                {.kind = "table-incomplete-rows",
+                 .message = fmt::format("The table of topic '{}' has {} bad and {} inexact rows.", table.topic,
+                                        report.bad_records, report.inexact_records),
+                 .remedy = "Select the rows with a _kafka_raw or a _kafka_error. Removing the table's properties "
+                           "moldau.bad.records and moldau.inexact.records with an engine ends this note."});
         if (report.skipped_offsets > 0)
             notices.push_back(
                 {.kind = "table-gap",
@@ -237,6 +286,7 @@ Json& write_table_status(Json& json, const TableStatus& status) {
         .field("lag", status.lag())
         .field("bad_records", report.bad_records)
         .field("last_bad_record", report.last_bad_record)
+        .field("inexact_records", report.inexact_records)
         .field("skipped_offsets", report.skipped_offsets)
         .field("last_gap", report.last_gap);
     json.key("partitions").begin_array();

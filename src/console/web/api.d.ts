@@ -94,7 +94,7 @@ interface Partition extends Sized {
   end: string | null;
   records: number | null;
 }
-interface TopicTable { table: string; state: string; writer: number | null; lag: number | null; bad_records: number; skipped_offsets: number }
+interface TopicTable { table: string; state: string; writer: number | null; lag: number | null; bad_records: number; inexact_records: number; skipped_offsets: number }
 interface Topic extends TopicSummary { id: string; has_bytes: boolean; partitions: Partition[]; table?: TopicTable }
 
 interface RecordField { bytes: number; format: string; text: string; is_cut?: boolean; schema?: string; message?: string; error?: string }

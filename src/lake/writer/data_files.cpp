@@ -8,29 +8,28 @@ namespace moldau::lake {
 namespace {
 
 constexpr std::size_t full_manifest_bytes = 4 << 20;
-// Measuring a file takes as long as adding a row. It is done after this many bytes, and a row counts as at least 1/32.
-constexpr std::size_t measuring_interval_bytes = 64 << 10;
-constexpr std::size_t min_row_bytes = measuring_interval_bytes / 32;
+// Measuring a file takes as long as adding a row. In between, the estimates of its rows count.
+constexpr std::size_t max_unmeasured_rows = 32;
+constexpr std::size_t max_estimated_bytes = 1 << 20;
 
 }  // namespace
 
-Result<> DataFiles::add(std::span<const parquet::Value> row, std::size_t record_bytes) {
+Result<> DataFiles::add(std::span<const parquet::Value> row) {
     has_rows_ = true;
     if (has_lost_rows_) return fail(Errc::io, "an earlier upload of this round has failed");
     if (fields_ != table_.fields()) {
-        MOLDAU_CHECK(close_files());
+        if (!open_.empty()) MOLDAU_CHECK(close_files());
         adopt_fields();
     }
-    const iceberg::Partition partition = partition_of(row);
-    if (open_.size() == max_open_files && !open_.contains(partition)) MOLDAU_CHECK(close_files());
-    OpenFile& file = open_.try_emplace(partition, *fields_).first->second;
-    file.writer.add_row(row);
-    file.unmeasured_bytes += std::max(record_bytes, min_row_bytes);
-    if (file.measured_bytes > 0 && file.unmeasured_bytes < measuring_interval_bytes) return {};
-    open_bytes_ -= file.measured_bytes;
-    file.measured_bytes = file.writer.memory_bytes();
-    file.unmeasured_bytes = 0;
-    open_bytes_ += file.measured_bytes;
+    OpenFile& file = open_.try_emplace(partition_of(row), *fields_).first->second;
+    open_bytes_ -= file.measured_bytes + file.estimated_bytes;
+    file.estimated_bytes += file.writer.add_row(row);
+    if (file.measured_bytes == 0 || ++file.unmeasured_rows == max_unmeasured_rows ||
+        file.estimated_bytes >= max_estimated_bytes) {
+        file.measured_bytes = file.writer.memory_bytes();
+        file.estimated_bytes = file.unmeasured_rows = 0;
+    }
+    open_bytes_ += file.measured_bytes + file.estimated_bytes;
     // Finishing a file copies it, so it counts twice.
     return open_bytes_ + file.measured_bytes >= max_open_bytes ? close_files() : Result<>();
 }
@@ -50,6 +49,7 @@ iceberg::Partition DataFiles::partition_of(std::span<const parquet::Value> row) 
 }
 
 Result<> DataFiles::close_files() {
+    if (!oldest_upload_) oldest_upload_ = table_.now();
     Result<> uploaded;
     for (; uploaded && !open_.empty(); open_.erase(open_.begin()))
         uploaded = upload_file(open_.begin()->first, open_.begin()->second.writer);
@@ -64,7 +64,7 @@ Result<> DataFiles::close_files() {
 }
 
 Result<> DataFiles::upload_file(iceberg::Partition partition, parquet::FileWriter& writer) {
-    if (!oldest_upload_) oldest_upload_ = table_.now();
+    if (table_.is_abandoned()) return fail(Errc::closed, "the broker stops");
     const parquet::WrittenFile written = std::move(writer).finish();
     const iceberg::DataFile file = iceberg::describe_file(table_.new_data_location(), partition, *fields_, written);
     MOLDAU_CHECK(table_.files().put(file.location, written.content));
@@ -89,7 +89,6 @@ Result<> DataFiles::upload_manifest() {
 }
 
 Result<> DataFiles::finish() {
-    if (!oldest_upload_) oldest_upload_ = table_.now();
     MOLDAU_CHECK(close_files());
     return upload_manifest();
 }

@@ -14,23 +14,27 @@ namespace moldau::lake {
 class DataFiles {
  public:
     static constexpr std::size_t max_open_bytes = 128 << 20;
-    static constexpr std::size_t max_open_files = 100;
+    /// Of a round. It covers ten years of days, so that a backfill with scattered times gives one file for each.
+    static constexpr std::size_t max_files = 4000;
 
     /// The files get the table's fields of the moment.
     explicit DataFiles(const Table& table) : table_(table), snapshot_id_(table.new_snapshot_id()) {}
 
-    /// Takes a value for each of the table's fields. `record_bytes` tells how soon to measure memory again.
-    Result<> add(std::span<const parquet::Value> row, std::size_t record_bytes);
+    /// Takes a value for each of the table's fields.
+    Result<> add(std::span<const parquet::Value> row);
+    /// Uploads the open data files, so that no rows stay in memory.
+    Result<> close_files();
     /// Uploads all that is left. After an error it may be called again.
     Result<> finish();
 
     /// Returns whether an error has dropped rows. Later ones are then dropped too.
     bool has_lost_rows() const { return has_lost_rows_; }
     bool has_rows() const { return has_rows_; }
+    bool is_full() const { return static_cast<std::size_t>(uploaded_.files) + open_.size() >= max_files; }
     iceberg::SnapshotId snapshot_id() const { return snapshot_id_; }
     const iceberg::AddedData& uploaded() const { return uploaded_; }
     const std::vector<iceberg::ManifestFile>& manifests() const { return manifests_; }
-    /// Returns the time of the first upload, or else of the first finish().
+    /// Returns the time of the first close_files().
     std::optional<Timestamp> oldest_upload() const { return oldest_upload_; }
 
  private:
@@ -39,12 +43,12 @@ class DataFiles {
 
         parquet::FileWriter writer;
         std::size_t measured_bytes = 0;
-        std::size_t unmeasured_bytes = 0;
+        std::size_t estimated_bytes = 0;  ///< of the rows since then
+        std::size_t unmeasured_rows = 0;
     };
 
     void adopt_fields();
     iceberg::Partition partition_of(std::span<const parquet::Value> row) const;
-    Result<> close_files();
     Result<> upload_file(iceberg::Partition partition, parquet::FileWriter& writer);
     Result<> upload_manifest();
 

@@ -14,6 +14,8 @@ namespace {
 constexpr const char* offsets_property = "moldau.offsets";
 constexpr const char* batches_property = "moldau.batches";
 constexpr const char* bad_records_property = "moldau.bad.records";
+constexpr const char* last_bad_records_property = "moldau.last.bad.records";
+constexpr const char* inexact_records_property = "moldau.inexact.records";
 constexpr const char* skipped_offsets_property = "moldau.skipped.offsets";
 constexpr const char* last_gap_property = "moldau.last.gap";
 
@@ -48,6 +50,13 @@ std::map<std::int32_t, BatchMark> parse_batches(std::string_view text, const std
     return batches;
 }
 
+/// A user may create the table without offsets. With rows, as in a copy of a table, that would repeat them all.
+bool may_have_rows(const iceberg::TableMetadata& table) {
+    if (table.current_snapshot() == nullptr) return false;
+    const auto total = table.totals.find("total-records");
+    return total == table.totals.end() || total->second > 0;
+}
+
 Result<> check_topic(const iceberg::TableMetadata& table, std::string_view topic_id) {
     const auto owner = table.properties.find(topic_id_property);
     if (owner == table.properties.end())
@@ -58,8 +67,9 @@ Result<> check_topic(const iceberg::TableMetadata& table, std::string_view topic
         return fail(
             Errc::unsupported,
             fmt::format("the table belongs to the topic with the id {:?}, not {:?}: another topic, or an earlier "
-                        "one of this name; set moldau.table.name to another name. If this topic was restored "
-                        "from that one's backup, set the table's property moldau.topic.id to the new id instead",
+                        "one of this name; set moldau.table.name to another name. Only if that topic is gone "
+                        "and this one was restored from its backup, set the table's property moldau.topic.id to the "
+                        "new id instead",
                         owner->second, topic_id));
     return {};
 }
@@ -79,6 +89,8 @@ iceberg::Properties properties_of(const Progress& progress) {
     return {{offsets_property, offsets.end_object().take()},
             {batches_property, batches.end_object().take()},
             {bad_records_property, fmt::to_string(progress.bad_records)},
+            {last_bad_records_property, fmt::to_string(progress.last_bad_records)},
+            {inexact_records_property, fmt::to_string(progress.inexact_records)},
             {skipped_offsets_property, fmt::to_string(progress.skipped_offsets)},
             {last_gap_property, progress.last_gap}};
 }
@@ -89,19 +101,20 @@ Result<Progress> read_progress(const iceberg::TableMetadata& table, std::string_
         const auto found = table.properties.find(name);
         return found == table.properties.end() ? std::string(fallback) : found->second;
     };
-    // A user may create the table without offsets. Later their loss would repeat all rows.
-    const bool has_our_rows =
-        std::ranges::any_of(table.snapshots, [](const auto& each) { return each.second.is_ours; });
-    auto offsets = parse_offsets(text_or(offsets_property, has_our_rows ? "" : "{}"));
-    if (!offsets)
+    auto offsets = parse_offsets(text_or(offsets_property, "{}"));
+    if (!offsets || (offsets->empty() && may_have_rows(table)))
         return fail(Errc::unsupported,
                     fmt::format("the table's property {} is missing or malformed; set it to each "
                                 "partition's highest _kafka_offset plus 1, as in {{\"0\":42,\"1\":7}}",
                                 offsets_property));
     auto batches = parse_batches(text_or(batches_property, ""), *offsets);
-    return Progress{std::move(*offsets), table.number_property(bad_records_property, 0),
-                    table.number_property(skipped_offsets_property, 0), text_or(last_gap_property, ""),
-                    std::move(batches)};
+    return Progress{std::move(*offsets),
+                    table.number_property(bad_records_property, 0),
+                    table.number_property(skipped_offsets_property, 0),
+                    text_or(last_gap_property, ""),
+                    std::move(batches),
+                    table.number_property(inexact_records_property, 0),
+                    table.number_property(last_bad_records_property, 0)};
 }
 
 }  // namespace moldau::lake

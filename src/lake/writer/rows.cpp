@@ -78,10 +78,4 @@ std::span<const Value> RowBuilder::finish(const Record& record, bool keeps_raw, 
     return row_;
 }
 
-std::size_t size_of(const Record& record) {
-    std::size_t size = record.key.value_or(ByteView()).size() + record.value.value_or(ByteView()).size();
-    for (const Header& header : record.headers) size += header.name.size() + header.value.value_or(ByteView()).size();
-    return size;
-}
-
 }  // namespace moldau::lake

@@ -40,7 +40,4 @@ class RowBuilder {
     std::vector<parquet::Value> row_;
 };
 
-/// Returns the size of its key, value and headers.
-std::size_t size_of(const Record& record);
-
 }  // namespace moldau::lake

@@ -45,6 +45,7 @@ class Table {
     const Fields& fields() const { return fields_; }
     Files& files() const { return *files_; }
     Timestamp now() const { return surroundings_.now(); }
+    bool is_abandoned() const { return surroundings_.is_stopped && surroundings_.is_stopped(); }
 
     iceberg::SnapshotId new_snapshot_id() const;
     /// These return a location that no file has had.

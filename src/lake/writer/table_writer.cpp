@@ -33,19 +33,24 @@ class RoundWriter final : public TableWriter {
     Result<std::shared_ptr<const Columns>> add_columns(const std::vector<parquet::Field>& fields) override {
         std::vector<parquet::Field> allowed = fields;
         const std::vector<parquet::Field> reserved = kafka_fields();
-        // A field without a name gets no column.
-        for (parquet::Field& field : allowed)
-            if (std::ranges::find(reserved, lower_case(field.name), &parquet::Field::name) != reserved.end())
-                field.name.clear();
+        const auto is_reserved = [&reserved](const std::string& name) {
+            return std::ranges::find(reserved, lower_case(name), &parquet::Field::name) != reserved.end();
+        };
+        for (parquet::Field& field : allowed) {
+            if (field.source.name && is_reserved(*field.source.name)) field.source.name.reset();
+            // A field without a name gets no column.
+            if (is_reserved(field.name)) field.name.clear();
+        }
         MOLDAU_TRY(with_ids, table_.add_columns(allowed));
         return std::make_shared<const Columns>(std::move(with_ids));
     }
 
-    Result<> add_row(const Record& record, const Columns& columns, std::vector<parquet::Value> values,
-                     bool keeps_raw) override {
+    Result<bool> add_row(const Record& record, const Columns& columns, std::vector<parquet::Value> values,
+                         bool keeps_raw) override {
         rows_.begin();
-        const bool is_complete = rows_.place(columns, values);
-        return finish_row(record, keeps_raw || !is_complete, std::nullopt);
+        const bool is_inexact = !rows_.place(columns, values) || keeps_raw;
+        MOLDAU_CHECK(finish_row(record, is_inexact, std::nullopt));
+        return is_inexact;
     }
 
     Result<> add_tombstone(const Record& record) override {
@@ -58,11 +63,13 @@ class RoundWriter final : public TableWriter {
         return finish_row(record, true, reason);
     }
 
+    bool is_full() const override { return files_->is_full(); }
+
     Result<Commit> commit(Progress next) override {
-        MOLDAU_ASSERT(!files_->has_rows() || next.offsets != start_.offsets);
-        MOLDAU_ASSERT(!pending_ || *pending_ == next);
         rows_.release();
         if (files_->has_lost_rows()) return Commit{Commit::Outcome::expired};
+        MOLDAU_ASSERT(!files_->has_rows() || next.offsets != start_.offsets);
+        MOLDAU_ASSERT(!pending_ || *pending_ == next);
         if (next == start_) return Commit{is_overtaken() ? Commit::Outcome::overtaken : Commit::Outcome::committed};
         pending_ = std::move(next);
         const Result<Commit::Outcome> outcome = send_until_decided();
@@ -86,7 +93,7 @@ class RoundWriter final : public TableWriter {
  private:
     Result<> finish_row(const Record& record, bool keeps_raw, std::optional<std::string_view> error) {
         MOLDAU_ASSERT(!pending_);
-        return files_->add(rows_.finish(record, keeps_raw, error), size_of(record));
+        return files_->add(rows_.finish(record, keeps_raw, error));
     }
 
     bool is_overtaken() const { return table_.progress().offsets != start_.offsets; }
@@ -106,8 +113,9 @@ class RoundWriter final : public TableWriter {
     }
 
     Result<Commit::Outcome> send_until_decided() {
-        // This comes first, so that no rows stay in memory while the catalog is down.
-        if (!has_expired()) MOLDAU_CHECK(files_->finish());
+        // This comes first, so that no rows stay in memory while the catalog is down. The manifest waits for
+        // the next load, which may bring a new key for the storage.
+        if (!has_expired()) MOLDAU_CHECK(files_->close_files());
         Result<> sent;
         for (int attempt = 0;; ++attempt) {
             if (Result<> loaded = table_.refresh(); !loaded) {
@@ -124,7 +132,10 @@ class RoundWriter final : public TableWriter {
     }
 
     Result<> send() {
-        MOLDAU_CHECK(files_->finish());
+        if (Result<> finished = files_->finish(); !finished) {
+            table_.forget_history();
+            return finished;
+        }
         iceberg::Snapshot snapshot = iceberg::next_snapshot(table_.metadata(), files_->snapshot_id(), table_.now());
         if (listed_ && listed_->parent == snapshot.parent && listed_->sequence_number == snapshot.sequence_number) {
             snapshot.manifest_list = listed_->manifest_list;

@@ -6,6 +6,7 @@
 #include <moldau/base/bytes.h>
 #include <moldau/base/number.h>
 #include <moldau/config/config_def.h>
+#include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/tables.h>
 #include <moldau/metadata/topic_name.h>
 
@@ -13,6 +14,8 @@ namespace moldau::metadata {
 namespace {
 
 constexpr std::size_t max_table_name_bytes = 255;
+// A mirror copies records and schemas independently.
+constexpr std::chrono::minutes mirrored_schema_wait{10};
 
 std::string default_table_name(std::string topic) {
     for (char& each : topic) {
@@ -68,6 +71,10 @@ std::optional<Table> table_of(const std::string& topic, const TopicId& id, const
                 .context = record_checks_of(settings).context};
     if (const auto interval_ms = parse_number<std::int64_t>(text(table_interval_key)))
         table.interval = std::chrono::milliseconds(*interval_ms);
+    if (const auto state = parse_mirror_state(text(mirror_keys::state)); state && is_copy(*state))
+        table.schema_wait = mirrored_schema_wait;
+    if (const auto wait_ms = parse_number<std::int64_t>(text(table_schema_wait_key)))
+        table.schema_wait = std::chrono::milliseconds(*wait_ms);
     return table;
 }
 

@@ -57,6 +57,14 @@ TEST_F(AlteredTableTest, LostOffsetsPause) {
     EXPECT_TRUE(pause().contains("moldau.offsets"));
 }
 
+TEST_F(AlteredTableTest, CopyWithRowsAndWithoutOffsetsPauses) {
+    edit([](boost::json::object& table) {
+        table["properties"].as_object().erase("moldau.offsets");
+        table["snapshots"].at(0).as_object()["summary"].as_object().erase("engine-name");
+    });
+    EXPECT_TRUE(pause().contains("moldau.offsets"));
+}
+
 TEST_F(AlteredTableTest, OtherFormatVersionPauses) {
     std::string text = catalog->load("t").value().metadata;
     text.replace(text.find("\"format-version\":2"), 18, "\"format-version\":3");

@@ -64,7 +64,8 @@ Result<> add_record(TableWriter& writer, const Columns& columns, std::int64_t of
         values.push_back({Values(offset % 3, Value{name})});
         values.push_back({Values{{std::string("half")}, {static_cast<double>(offset) / 2}}});
     }
-    return writer.add_row(record, columns, std::move(values), false);
+    MOLDAU_CHECK(writer.add_row(record, columns, std::move(values), false));
+    return {};
 }
 
 /// Returns the outcome and the table's next offset.

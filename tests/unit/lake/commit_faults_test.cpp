@@ -14,7 +14,9 @@ class FaultyCatalog final : public Catalog {
     std::string name() const override { return "faulty"; }
     Result<LoadedTable> load(const std::string& table) override {
         if (loses_load()) return fail(Errc::io, "no response");
-        return world_.catalog->load(table);
+        Result<LoadedTable> loaded = world_.catalog->load(table);
+        if (loaded && next_files) loaded->files = std::exchange(next_files, nullptr);
+        return loaded;
     }
     Result<LoadedTable> create(const std::string& table, const std::string& request) override {
         return world_.catalog->create(table, request);
@@ -41,6 +43,7 @@ class FaultyCatalog final : public Catalog {
 
     std::function<Fault()> next_fault = [] { return Fault::none; };
     std::function<bool()> loses_load = [] { return false; };
+    std::shared_ptr<Files> next_files;  ///< for one load
     std::vector<std::string> delayed;
 
  private:
@@ -61,6 +64,28 @@ TEST_F(CommitFaultTest, LostResponseCountsAsCommitted) {
     EXPECT_EQ(writer->commit(fill(*writer, 3).value()).value().outcome, Outcome::committed);
     EXPECT_EQ(expect_exact(), 3);
     EXPECT_EQ(metadata().snapshots.size(), 1U);
+}
+
+TEST_F(CommitFaultTest, FailedManifestIsUploadedWithTheKeyOfTheNextLoad) {
+    class ExpiringFiles final : public Files {
+     public:
+        explicit ExpiringFiles(Files& files) : files_(files) {}
+        Result<> put(const std::string& location, ByteView content) override {
+            return location.ends_with(".avro") ? fail(Errc::denied, "the key has expired")
+                                               : files_.put(location, content);
+        }
+        Result<Bytes> get(const std::string& location) override { return files_.get(location); }
+        Result<> remove(const std::string& location) override { return files_.remove(location); }
+
+     private:
+        Files& files_;
+    };
+    faulty.next_files = std::make_shared<ExpiringFiles>(*files);
+    writer = open(faulty).value();
+    const Progress next = fill(*writer, 3).value();
+    EXPECT_EQ(writer->commit(next).error().code, Errc::denied);
+    EXPECT_EQ(writer->commit(next).value().outcome, Outcome::committed);
+    EXPECT_EQ(expect_exact(), 3);
 }
 
 TEST_F(CommitFaultTest, OvertakenWriterLearnsTheOffsets) {

@@ -8,7 +8,7 @@ using parquet::Int128;
 using parquet::Kind;
 
 TEST_F(WriterTest, ProgressReturnsAndUnchangedProgressSendsNothing) {
-    const Progress next{{{0, Offset(5)}, {12, Offset(1LL << 60)}}, 2, 3, "a \"gap\""};
+    const Progress next{{{0, Offset(5)}, {12, Offset(1LL << 60)}}, 2, 3, "a \"gap\"", {}, 4, 1};
     EXPECT_EQ(open().value()->commit(next).value().outcome, Outcome::committed);
     EXPECT_EQ(metadata().snapshots.size(), 1U);
     const auto writer = open().value();
@@ -21,7 +21,7 @@ TEST_F(WriterTest, ProgressReturnsAndUnchangedProgressSendsNothing) {
 TEST_F(WriterTest, RowsOfAllKindsShareOneFile) {
     const auto writer = open().value();
     const auto older = writer->add_columns({{"a", 0, Kind::int32}}).value();
-    const auto newer = writer->add_columns({{"b", 0, Kind::int32}, {"A", 0, Kind::int64}}).value();
+    const auto newer = writer->add_columns({{"b", 0, Kind::int32}, {"a", 0, Kind::int64}}).value();
     const Header headers[] = {{"\xff\xe2\x82", std::nullopt}};
     ASSERT_TRUE(writer->add_row({0, Offset(0), now, {}, bytes_of("one")}, *older, {{Int128{7}}}, false));
     ASSERT_TRUE(writer->add_row({0, Offset(1), now, {}, bytes_of("two")}, *newer, {{}, {Int128{1} << 40}}, true));
@@ -65,13 +65,36 @@ TEST_F(WriterTest, MissingOrOverflowingTimestampHasNullPartition) {
     EXPECT_EQ(rows, (decltype(rows){{std::nullopt, 2}, {-1, 1}, {1, 1}}));
 }
 
-TEST_F(WriterTest, TimestampsOverYearsKeepAtMostHundredFilesOpen) {
+TEST_F(WriterTest, ScatteredTimestampsGiveOneFileForEachDayUntilTheRoundIsFull) {
     const auto writer = open().value();
-    for (std::int64_t day = 0; day < 750; ++day)
+    std::int64_t offset = 0;
+    for (; offset < 1500; ++offset)
+        ASSERT_TRUE(writer->add_tombstone({0, Offset(offset), Timestamp(offset % 500 * day_ms)}));
+    ASSERT_TRUE(writer->commit({{{0, Offset(offset)}}}));
+    EXPECT_EQ(entries().size(), 500U);
+    for (; !writer->is_full() && offset < 9000; ++offset)
+        ASSERT_TRUE(writer->add_tombstone({0, Offset(offset), Timestamp(offset * day_ms)}));
+    EXPECT_EQ(offset, 1500 + 4000);
+}
+
+TEST_F(WriterTest, SchemasOfOpenFilesCountAsTheirMemory) {
+    const auto writer = open().value();
+    parquet::Field wide{std::string(4000, 'n'), 0, Kind::structure};
+    for (int i = 0; i < 900; ++i) wide.children.push_back({fmt::format("f{}", i)});
+    ASSERT_TRUE(writer->add_columns({wide}));
+    for (std::int64_t day = 0; day < 40; ++day)
         ASSERT_TRUE(writer->add_tombstone({0, Offset(day), Timestamp(day * day_ms)}));
-    EXPECT_EQ(count_files("/lake/space/t/data"), 700U);
-    ASSERT_TRUE(writer->commit({{{0, Offset(750)}}}));
-    EXPECT_EQ(expect_exact(), 750);
+    EXPECT_GT(writer->written_bytes(), 0U);
+}
+
+TEST_F(WriterTest, FailedUploadOfTheFirstRowEndsOnlyTheRound) {
+    const auto writer = open().value();
+    std::vector<std::uint64_t> words(4 << 20);
+    std::ranges::generate(words, std::ref(dice));
+    const ByteView large(reinterpret_cast<const std::uint8_t*>(words.data()), 32 << 20);
+    disk.fail_write = true;
+    ASSERT_FALSE(writer->add_bad_row({0, Offset(0), now, large, large}, "x"));
+    EXPECT_EQ(writer->commit(writer->progress()).value().outcome, Outcome::expired);
 }
 
 TEST_F(WriterTest, FullFileIsUploadedBeforeTheCommit) {

@@ -61,7 +61,9 @@ class Script {
         if (content.is_null()) return writer_->add_tombstone(record);
         if (const auto* reason = std::get_if<std::string>(&content.content))
             return writer_->add_bad_row(record, *reason);
-        return writer_->add_row(record, *schemas_.at(schema), std::move(std::get<Values>(content.content)), false);
+        MOLDAU_CHECK(
+            writer_->add_row(record, *schemas_.at(schema), std::move(std::get<Values>(content.content)), false));
+        return {};
     }
 
     Result<> commit() {

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,8 @@ struct TableReport {
     std::string uuid{};                        ///< of the table that has the offsets
     std::map<std::int32_t, Offset> offsets{};  ///< the table has the records before them
     std::int64_t bad_records = 0;
+    std::int64_t last_bad_records = 0;  ///< those since the last row with values
+    std::int64_t inexact_records = 0;
     std::string last_bad_record{};  ///< its reason, without anything of its content
     std::int64_t skipped_offsets = 0;
     std::string last_gap{};
@@ -62,9 +65,13 @@ struct TableStatus {
 /// Returns the table of `topic`, or those of all topics whose settings the user may see. Requires: the session's
 /// metadata has these topics.
 runtime::Task<Outcome<std::vector<TableStatus>>> fetch_tables(Session& session, std::optional<std::string> topic = {});
+/// The same for those of `topics` that have one. `finds_hidden`: where the user may not see the settings, the last
+/// report counts, even if the table is off now.
+runtime::Task<Outcome<std::vector<TableStatus>>> fetch_tables_of(Session& session, std::set<std::string> topics,
+                                                                 bool finds_hidden);
 
 std::vector<Problem> find_table_problems(const std::vector<TableStatus>& tables);
-/// Returns one for each table that lacks deleted records, or whose state is unknown.
+/// Returns one for each table that lacks deleted records or values, or whose state is unknown.
 std::vector<Problem> find_table_notices(const std::vector<TableStatus>& tables);
 /// Writes an object.
 Json& write_table_status(Json& json, const TableStatus& status);

@@ -62,10 +62,11 @@ function readers(signal, name) {
 }
 
 /** @param {TopicTable} table */
-function tableStats({ table, state, lag, bad_records: badRecords, skipped_offsets: skipped }) {
+function tableStats({ table, state, lag, bad_records: badRecords, inexact_records: inexact, skipped_offsets: skipped }) {
   const tone = state === 'running' ? 'good' : state === 'starting' ? 'info' : 'warn';
   return stats(['Iceberg table', table], ['Table state', badge(state.charAt(0).toUpperCase() + state.slice(1), tone)],
-    ['Table lag', count(lag)], ['Bad records', count(badRecords)], ['Skipped offsets', count(skipped)]);
+    ['Table lag', count(lag)], ['Bad records', count(badRecords)], ['Inexact records', count(inexact)],
+    ['Skipped offsets', count(skipped)]);
 }
 
 /** @type {Tab} */
