@@ -88,6 +88,7 @@ struct TopicDelete {
     std::vector<std::string> names;
     bool if_exists = false;
     bool internal = false;
+    bool accepts_loss = false;  ///< of the records that the topics' tables lack
 };
 
 struct ConfigDescribe {
@@ -385,6 +386,7 @@ struct MigrateStatus {
 
 struct TableCommand {
     std::optional<std::string> topic{};  ///< to describe; `nullopt` lists all
+    bool flushes = false;                ///< before it describes
 };
 
 struct RuleCommand {

@@ -36,6 +36,7 @@ moldau_module(client
     admin/single_partition.cpp
     admin/stuck_moves.cpp
     admin/survey.cpp
+    admin/table_flush.cpp
     admin/table_losses.cpp
     admin/tables.cpp
     admin/tail_records.cpp

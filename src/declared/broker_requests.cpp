@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <moldau/client/admin/acls.h>
+#include <moldau/client/admin/table_flush.h>
 #include <moldau/client/admin/table_losses.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/config/rule_keys.h>
@@ -230,6 +231,11 @@ class ChangeSender {
     }
 
     Task<Outcome<>> delete_topics() {
+        if (const Outcome<> flushed = co_await client::flush_before_deletion(session_, changes_.deleted_topics);
+            !flushed) {
+            refuse("", flushed.error());
+            co_return Outcome<>();
+        }
         const auto one_record = [](const std::string&) { return std::size_t{1}; };
         for (const auto batch : request_batches(changes_.deleted_topics, one_record)) {
             MOLDAU_CO_TRY(results, co_await client::delete_topics(session_, {batch.begin(), batch.end()}));

@@ -72,6 +72,7 @@ quota list
 topic create copied -c moldau.table.mode=text
 table list
 table describe copied
+table flush copied
 rule set narrow --prefix t --partitions ..100
 rule list
 rule check

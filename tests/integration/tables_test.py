@@ -15,6 +15,7 @@ from integration import processes
 
 # isort: split
 import console_api
+import hung_share
 import iceberg_tables as tables
 import secured
 import wire
@@ -104,12 +105,73 @@ class RowsTest(NodeTest):
         self.assertEqual(tables.columns(self.lake, "t"), dict.fromkeys("abc", "int"))
         self.assertEqual(tables.row_count(self.lake, "t"), 8)
 
-    def test_type_that_cannot_be_widened_pauses_the_table_at_its_record(self):
+    def test_type_that_does_not_fit_gets_a_second_column_that_it_keeps_after_a_restart(self):
+        number = self.registry.register("t-value", avro_record("r", "a"))
+        text = json.dumps({"type": "record", "name": "r", "fields": [{"name": "a", "type": "double"}]})
+        records = framed(number, b"\2"), framed(self.registry.register("t-value", text), bytes(8))
+        tables.create(self.site, "t", "schema")
+        for rows in (2, 4):
+            self.produce("t", *records)
+            self.assertEqual(tables.catch_up(self.site, "t")["bad_records"], 0)
+            self.assertEqual(tables.row_count(self.lake, "t"), rows)
+            self.assertEqual(tables.columns(self.lake, "t"), {"a": "int", "a_double": "double"})
+            self.node.stop()
+            self.node.start()
+            tables.catch_up(self.site, "t")
+
+    def test_bad_and_inexact_rows_are_counted_and_shown_by_health(self):
+        time_type = {"type": "long", "logicalType": "timestamp-millis"}
+        text = json.dumps({"type": "record", "name": "r", "fields": [{"name": "until", "type": time_type}]})
+        infinity = framed(self.registry.register("t-value", text), b"\xfe" + b"\xff" * 8 + b"\1")
+        tables.create(self.site, "t", "schema")
+        self.produce("t", *[framed(self.registry.register("secret-value", avro_record("r", "a")), b"\2")] * 10)
+        self.assertNotRegex(tables.catch_up(self.site, "t")["last_bad_record"], "secret|[0-9]")
+        health = self.site.attempt("cluster", "health", "-o", "json")
+        self.assertEqual([each["kind"] for each in json.loads(health.stdout)["problems"]], ["table-bad-records"])
+        self.produce("t", infinity)
+        tables.wait_for(self.site, "t", bad_records=10, inexact_records=1)
+        notices = self.site.json("cluster", "health")["notices"]
+        self.assertEqual([each["kind"] for each in notices], ["table-incomplete-rows"])
+        processes.wait_until(lambda: integration.metric(self.port, 'moldau_table_inexact_records{topic="t"}'), "metric")
+
+    def test_late_schema_is_waited_for_and_a_missing_one_only_for_the_set_time(self):
+        next_id = self.registry.register("other-value", avro_record("r", "x")) + 1
+        tables.create(self.site, "t", "schema", "moldau.table.schema.wait.ms=3600000")
+        self.produce("t", framed(next_id, b"\2"))
+        self.assertIn("waits for its schema", tables.wait_for(self.site, "t", state="failing")["reason"])
+        self.assertEqual(self.registry.register("t-value", avro_record("r", "a")), next_id)
+        self.assertEqual(tables.catch_up(self.site, "t")["bad_records"], 0)
+        self.site.run("topic", "alter", "t", "--add", "moldau.table.schema.wait.ms=500")
+        self.produce("t", *(framed(9000 + number) for number in range(200)))
+        self.assertEqual(tables.catch_up(self.site, "t")["bad_records"], 200)
+
+    def test_flush_and_deletion_do_not_wait_for_the_interval(self):
+        declared = self.lake.with_name("topics.yaml")
+        declared.write_text("topics: []")
+        commands = {
+            "flushed": ("table", "flush", "flushed"),
+            "deleted": ("topic", "delete", "deleted"),
+            "pruned": ("apply", "-f", declared, "--prune", "--execute"),
+        }
+        for topic, command in commands.items():
+            settings = ("-c", "moldau.table.mode=text", "-c", "moldau.table.interval.ms=3600000")
+            self.site.run("topic", "create", topic, "--partitions", 2, *settings)
+            tables.catch_up(self.site, topic)
+            self.site.write(topic, range(7))
+            self.site.run(*command)
+            self.assertEqual(tables.row_count(self.lake, topic), 7)
+            self.assertNotIn("moldau.table.flush", self.site.run("export"))
+        self.assertEqual(self.site.json("table", "list"), [])
+
+    def test_schema_beyond_a_limit_pauses_the_table_at_its_record(self):
         self.registry.call("PUT", "/config", {"compatibility": "NONE"})
         number = self.registry.register("t-value", avro_record("r", "a"))
-        text = json.dumps({"type": "record", "name": "r", "fields": [{"name": "a", "type": "string"}]})
+        # Each of its columns has a path of 22 kB.
+        deep = json.loads(avro_record("leaves", *(f"f{each}" for each in range(950))))
+        for level in range(22):
+            deep = {"type": "record", "name": f"r{level}", "fields": [{"name": "n" * 1000, "type": deep}]}
         tables.create(self.site, "t", "schema")
-        self.produce("t", framed(number, b"\2"), framed(self.registry.register("t-value", text), b"\2x"))
+        self.produce("t", framed(number, b"\2"), framed(self.registry.register("t-value", json.dumps(deep)), bytes(950)))
         status = tables.wait_for(self.site, "t", state="paused", lag=1)
         self.assertEqual(tables.row_count(self.lake, "t"), 1)
         health = self.site.attempt("cluster", "health", "-o", "json")
@@ -154,6 +216,17 @@ class NeighbourTest(NodeTest):
         self.assertIn("10000 headers", tables.wait_for(self.site, "t", bad_records=1)["last_bad_record"])
 
 
+class HangingNeighbourTest(NodeTest):
+    def test_table_whose_storage_hangs_does_not_block_another(self):
+        for topic in ("hangs", "good"):
+            tables.create(self.site, topic, "text")
+            tables.catch_up(self.site, topic)
+        with hung_share.hang(self.lake / "moldau/hangs"):
+            processes.wait_until(lambda: hung_share.waiting_threads(self.node.server.process.pid), "a call that hangs")
+            self.site.write("good", range(3))
+            tables.catch_up(self.site, "good")
+
+
 class HoldTest(NodeTest):
     def write_segments(self, topic, count=10):
         for number in range(count):
@@ -182,6 +255,17 @@ class HoldTest(NodeTest):
         self.assertEqual(tables.catch_up(self.site, "t")["skipped_offsets"], 0)
         self.assertEqual(tables.row_count(self.lake, "t"), 10)
         processes.wait_until(lambda: not self.site.read("t"), "the retention after the commit")
+
+    def test_deletion_needs_a_flag_while_the_table_cannot_take_its_records(self):
+        tables.create(self.site, "t", "text")
+        self.lose_the_directory("t")
+        self.site.write("t", range(10))
+        self.assertRegex(self.site.rejects("topic", "delete", "t"), "lacks up to 10 records.*mount it.*--accept-loss")
+        console = console_api.Console(console_api.url_of(self.node.server))
+        with self.assertRaisesRegex(console_api.RejectedError, "lacks up to 10 records"):
+            console.post("topic/delete", name="t")
+        self.assertEqual(len(self.site.read("t")), 10)
+        self.site.run("topic", "delete", "t", "--accept-loss")
 
     def test_trim_is_reported_as_a_gap(self):
         tables.create(self.site, "t", "text")
@@ -307,11 +391,14 @@ class RightsTest(NodeTest):
         self.addCleanup(self.provider.close)
         return secured.RIGHTS_BY_GROUP | self.provider.broker_settings()
 
-    def test_mode_needs_read_on_the_topic(self):
-        admin, alice = (
+    def log_in(self):
+        return (
             Site(self.node.address, "--command-config", self.provider.client_file(user, groups=groups))
             for user, groups in (("root", ["admins"]), ("alice", []))
         )
+
+    def test_mode_needs_read_on_the_topic(self):
+        admin, alice = self.log_in()
         rights = ("--operation", "Create", "--operation", "AlterConfigs", "--operation", "Describe")
         admin.run("acl", "grant", "User:alice", *rights, "--topic", "t")
         self.assertIn("need Read", alice.rejects("topic", "create", "t", "-c", "moldau.table.mode=text"))
@@ -324,7 +411,31 @@ class RightsTest(NodeTest):
         alice.run(*change, f"moldau.table.mode=text,{tables.OFTEN}")
         tables.catch_up(admin, "t")
         self.assertEqual(tables.row_count(self.lake, "t"), 3)
-        self.assertRegex(alice.rejects(*change, "moldau.table.mode=off"), "cannot be checked.*moldau-table-t")
+        self.assertEqual(tables.wait_for(alice, "t")["state"], "running")
+
+    def test_user_who_may_not_see_the_settings_deletes_no_records_that_the_table_lacks(self):
+        admin, alice = self.log_in()
+        admin.run("topic", "create", "t", "-c", "moldau.table.mode=text", "-c", "moldau.table.interval.ms=3600000")
+        admin.run("topic", "create", "plain")
+        tables.catch_up(admin, "t")
+        admin.write("t", range(3))
+        admin.run("acl", "grant", "User:alice", "--operation", "Delete", "--topic", "*")
+        self.assertIn("lacks up to 3 records", alice.rejects("topic", "delete", "t"))
+        admin.run("table", "flush", "t")
+        alice.run("topic", "delete", "t", "plain")
+
+    def test_reader_of_all_groups_cannot_steer_a_table(self):
+        admin, alice = self.log_in()
+        tables.create(admin, "t", "text")
+        admin.write("t", range(3))
+        tables.catch_up(admin, "t")
+        admin.run("acl", "grant", "User:alice", "--operation", "All", "--topic", "t")
+        admin.run("acl", "grant", "User:alice", "--operation", "All", "--group", "*")
+        reset = ("group", "reset-offsets", "moldau-table-t", "--topic", "t", "--to-latest", "--execute")
+        for command in (reset, ("group", "delete", "moldau-table-t"), ("consume", "t", "--group", "moldau-table-t", "-e")):
+            self.assertRegex(alice.rejects(*command), "(?i)authoriz|not allowed|denied|may not")
+        alice.run("consume", "t", "--group", "own", "-e")
+        admin.run(*reset)
 
 
 class SetupTest(unittest.TestCase):

@@ -5,7 +5,7 @@
 namespace moldau::cli {
 
 void define_tables(CLI::App& root, Plan& plan) {
-    CLI::App& group = *root.add_subcommand("table", "Show the Apache Iceberg tables of topics");
+    CLI::App& group = *root.add_subcommand("table", "Show and flush the Apache Iceberg tables of topics");
     group.require_subcommand(1);
 
     CLI::App& list = *group.add_subcommand("list", "List the tables with their writers, states and lags");
@@ -21,6 +21,12 @@ void define_tables(CLI::App& root, Plan& plan) {
     add_connect_options(describe, plan);
     describe.footer("Examples:\n  moldau table describe orders");
     describe.callback([topic, &plan] { plan.command = TableCommand{*topic}; });
+
+    CLI::App& flush = *group.add_subcommand("flush", "Let a topic's table commit its records now, and wait for that");
+    flush.add_option("TOPIC", *topic, "The table's topic")->required()->option_text(" ");
+    add_connect_options(flush, plan);
+    flush.footer("It needs AlterConfigs on the topic.\n\nExamples:\n  moldau table flush orders");
+    flush.callback([topic, &plan] { plan.command = TableCommand{*topic, true}; });
 }
 
 }  // namespace moldau::cli

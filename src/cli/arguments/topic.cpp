@@ -115,6 +115,7 @@ void define_delete(CLI::App& topic, Plan& plan) {
     command.add_flag("--internal", asked->internal,
                      "Topics that the cluster keeps for itself, too: with __consumer_offsets all groups forget where "
                      "they are");
+    command.add_flag("--accept-loss", asked->accepts_loss, "Do not wait until a topic's table has all its records");
     add_connect_options(command, plan);
     command.footer(
         "Patterns leave out topics that the cluster keeps for itself, unless --internal is given. 'moldau topic list' "

@@ -1,7 +1,7 @@
 // `moldau table`.
 
 #include <moldau/base/utc.h>
-#include <moldau/client/admin/tables.h>
+#include <moldau/client/admin/table_flush.h>
 #include <moldau/client/single_partition.h>
 
 #include "commands.h"
@@ -47,6 +47,7 @@ std::string table_description(const client::TableStatus& status) {
     add("Lag", lag_text(status));
     add("Bad records", fmt::to_string(report.bad_records));
     add("Last bad one", report.last_bad_record);
+    if (report.inexact_records > 0) add("Inexact", fmt::to_string(report.inexact_records));
     if (report.skipped_offsets > 0)
         add("Skipped", fmt::format("{} deleted offsets; the last gap: {}", report.skipped_offsets, report.last_gap));
     Table partitions({{"PARTITION", Align::right}, {"NEXT OFFSET", Align::right}, {"LAG", Align::right}});
@@ -56,7 +57,7 @@ std::string table_description(const client::TableStatus& status) {
     return partitions.empty() ? text : text + "\n" + partitions.text();
 }
 
-runtime::Task<Outcome<>> describe_table(const Context& context, std::string topic) {
+runtime::Task<Outcome<>> describe_table(const Context& context, std::string topic, bool flushes) {
     CLI_CO_CHECK(co_await client::find_partition_indexes(context.session, topic, std::nullopt));
     CLI_CO_TRY(tables, co_await client::fetch_tables(context.session, topic));
     if (tables.empty())
@@ -64,6 +65,10 @@ runtime::Task<Outcome<>> describe_table(const Context& context, std::string topi
                          fmt::format("topic '{0}' has no table, or you may not see its settings; 'moldau topic alter "
                                      "{0} --add moldau.table.mode=schema' gives it one",
                                      topic));
+    if (flushes) {
+        CLI_CO_CHECK(co_await client::flush_tables(context.session, std::move(tables), client::table_flush_timeout));
+        co_return co_await describe_table(context, topic, false);
+    }
     Json json;
     context.print(context.json() ? write_table_status(json, tables.front()).take() + "\n"
                                  : table_description(tables.front()));
@@ -86,7 +91,8 @@ runtime::Task<Outcome<>> list_all_tables(const Context& context) {
 }  // namespace
 
 CommandTask table_command(const Context& context, const TableCommand& asked) {
-    const Outcome<> done = co_await (asked.topic ? describe_table(context, *asked.topic) : list_all_tables(context));
+    const Outcome<> done =
+        co_await (asked.topic ? describe_table(context, *asked.topic, asked.flushes) : list_all_tables(context));
     co_return done ? ExitCode::ok : context.report(done.error());
 }
 

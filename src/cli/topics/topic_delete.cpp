@@ -1,4 +1,5 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/table_flush.h>
 #include <moldau/client/admin/topics.h>
 
 #include "../commands.h"
@@ -35,6 +36,9 @@ CommandTask topic_delete(const Context& context, const TopicDelete& asked) {
     if (!asked.internal)
         if (const Outcome<> may_go = co_await check_that_none_is_internal(context.session, *names); !may_go)
             co_return context.report(may_go.error());
+    if (!asked.accepts_loss)
+        if (const Outcome<> flushed = co_await client::flush_before_deletion(context.session, *names); !flushed)
+            co_return context.report(flushed.error());
     const auto results = co_await delete_topics(context.session, *names);
     if (!results) co_return context.report(results.error());
 

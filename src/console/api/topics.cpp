@@ -3,6 +3,7 @@
 #include <moldau/client/admin/delete_records.h>
 #include <moldau/client/admin/remote_logs.h>
 #include <moldau/client/admin/replication.h>
+#include <moldau/client/admin/table_flush.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/client/offsets.h>
 
@@ -195,6 +196,7 @@ Reply empty_topic(Call& call) {
 Reply delete_topic(Call& call) {
     const std::string name = call.input.text("name");
     MOLDAU_CO_CHECK(co_await fetch_user_topic(call, name));
+    MOLDAU_CO_CHECK(co_await client::flush_before_deletion(call.session, std::vector{name}, topic_request_timeout));
     MOLDAU_CO_TRY(results, co_await client::delete_topics(call.session, std::vector{name}, topic_request_timeout));
     for (const client::TopicResult& result : results)
         if (!result.is_done()) co_return std::unexpected(result.failure());

@@ -457,6 +457,9 @@ TEST_F(InternalTopic, IsListedAndDescribedUnlessItIsExcluded) {
 
 TEST_F(InternalTopic, IsDeletedOnlyWhenThatIsMeant) {
     using protocol::DeleteTopicsRequest;
+    using protocol::DescribeConfigsRequest;
+    cluster.answer<DescribeConfigsRequest>(
+        [](const DescribeConfigsRequest&, const Asked&) { return protocol::DescribeConfigsResponse(); });
     cluster.answer<DeleteTopicsRequest>([](const DeleteTopicsRequest& request, const Asked&) {
         protocol::DeleteTopicsResponse response;
         for (const auto& topic : request.topics) response.responses.emplace_back().name = topic.name->owned();

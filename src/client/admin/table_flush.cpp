@@ -1,0 +1,87 @@
+#include <algorithm>
+#include <set>
+
+#include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/table_flush.h>
+
+namespace moldau::client {
+
+using runtime::Task;
+
+namespace {
+
+constexpr std::chrono::milliseconds flush_poll_interval{200};
+
+bool has_lacking_records(const TableReport& report, const TableStatus& before) {
+    return std::ranges::all_of(before.lacking, [&report](const auto& each) {
+        const auto next = report.offsets.find(each.first);
+        return each.second.count() == 0 || (next != report.offsets.end() && next->second >= each.second.end);
+    });
+}
+
+std::unexpected<Failure> not_flushed(const TableStatus& status, std::string_view reason) {
+    const std::string count = status.lag() ? fmt::format("lacks up to {}", *status.lag()) : "may lack";
+    return failed(FailureKind::other,
+                  fmt::format("the table of topic '{}' {} records: {}", status.table.topic, count, visible(reason)));
+}
+
+Task<Outcome<>> set_flush_request(Session& session, std::string topic, bool is_wanted) {
+    KeyValues add;
+    std::vector<std::string> remove;
+    const std::string key(metadata::table_flush_key);
+    if (is_wanted) {
+        add.emplace_back(key, fmt::to_string(session.shard().clock().wall_time().value()));
+    } else {
+        remove.push_back(key);
+    }
+    co_return co_await change_configs(session, {ConfigEntity::Kind::topic, std::move(topic)}, add, remove, false);
+}
+
+Task<Outcome<>> await_flush(Session& session, TableStatus before, runtime::TimePoint deadline) {
+    GroupClient groups(session, [](const std::string&) {});
+    while (true) {
+        CLI_CO_TRY(report, co_await fetch_table_report(groups, before.table));
+        if (has_lacking_records(report, before)) co_return Outcome<>();
+        if (report.time != before.report.time && !report.reason.empty()) co_return not_flushed(before, report.reason);
+        if (session.shard().now() >= deadline)
+            co_return not_flushed(before, "it has not caught up in time, or waits for an open transaction");
+        co_await runtime::sleep_until(session.shard(), session.shard().now() + flush_poll_interval);
+    }
+}
+
+}  // namespace
+
+Task<Outcome<>> flush_tables(Session& session, std::vector<TableStatus> tables, runtime::Duration timeout) {
+    const runtime::TimePoint deadline = session.shard().now() + timeout;
+    std::erase_if(tables, [](const TableStatus& each) { return each.lag() == 0; });
+    for (const TableStatus& status : tables) {
+        if (status.report.state == table_state::unknown) co_return not_flushed(status, status.report.reason);
+        if (!status.lag()) co_return not_flushed(status, "a partition does not respond");
+    }
+    Outcome<> outcome;
+    std::size_t asked = 0;
+    for (; asked < tables.size(); ++asked) {
+        const Outcome<> requested = co_await set_flush_request(session, tables[asked].table.topic, true);
+        if (requested) continue;
+        outcome = not_flushed(tables[asked], "it cannot be flushed: " + requested.error().message);
+        break;
+    }
+    for (std::size_t i = 0; i < asked; ++i) {
+        if (outcome) outcome = co_await await_flush(session, tables[i], deadline);
+        // A request that stays has no further effect.
+        static_cast<void>(co_await set_flush_request(session, tables[i].table.topic, false));
+    }
+    co_return outcome;
+}
+
+Task<Outcome<>> flush_before_deletion(Session& session, std::vector<std::string> topics, runtime::Duration timeout) {
+    if (topics.empty()) co_return Outcome<>();
+    CLI_CO_CHECK(co_await session.refresh(topics));
+    CLI_CO_TRY(tables, co_await fetch_tables_of(session, std::set<std::string>(topics.begin(), topics.end()), true));
+    Outcome<> flushed = co_await flush_tables(session, std::move(tables), timeout);
+    if (!flushed)
+        flushed.error().message += ". No topic was deleted; 'moldau topic delete --accept-loss' deletes without them";
+    co_return flushed;
+}
+
+}  // namespace moldau::client
