@@ -385,8 +385,9 @@ struct MigrateStatus {
 };
 
 struct TableCommand {
+    enum class Action : std::uint8_t { none, flush, resume };
     std::optional<std::string> topic{};  ///< to describe; `nullopt` lists all
-    bool flushes = false;                ///< before it describes
+    Action action = Action::none;        ///< before it describes
 };
 
 struct RuleCommand {

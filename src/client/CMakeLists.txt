@@ -36,8 +36,8 @@ moldau_module(client
     admin/single_partition.cpp
     admin/stuck_moves.cpp
     admin/survey.cpp
-    admin/table_flush.cpp
     admin/table_losses.cpp
+    admin/table_requests.cpp
     admin/tables.cpp
     admin/tail_records.cpp
     admin/throttle.cpp

@@ -11,7 +11,7 @@ constexpr ValidValues subject_name_strategies = one_of(
     "io.confluent.kafka.serializers.subject.RecordNameStrategy, "
     "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy");
 
-const std::array<ConfigDef, 59> topic_config_table{{
+const std::array<ConfigDef, 60> topic_config_table{{
     {"cleanup.policy", list, "delete", elements("compact, delete"), medium, cluster_wide, works,
      "Treatment of old segments: delete, compact or both."},
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
@@ -102,6 +102,8 @@ const std::array<ConfigDef, 59> topic_config_table{{
      "Copies the records into an Apache Iceberg table: with the columns of their schema, or with one for the value."},
     {"moldau.table.name", string, nullptr, non_empty, low, cluster_wide, works,
      "The name of the topic's table; by default the topic's in lower case, with '_' for '.' and '-'."},
+    {"moldau.table.resume", string, nullptr, non_empty, low, cluster_wide, works,
+     "The name of a table that the topic may take over from one that is gone. Set by 'moldau table resume'.", internal},
     {"moldau.table.schema.wait.ms", long_integer, nullptr, between(0, 86400000), low, cluster_wide, works,
      "Time for which the table waits for a record's missing schema. None: ten minutes for a mirrored topic, else 0."},
     {"preallocate", boolean, "false", any, medium, cluster_wide, ignored,

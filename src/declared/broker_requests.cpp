@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include <moldau/client/admin/acls.h>
-#include <moldau/client/admin/table_flush.h>
 #include <moldau/client/admin/table_losses.h>
+#include <moldau/client/admin/table_requests.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/config/rule_keys.h>
 #include <moldau/declared/broker_requests.h>

@@ -10,6 +10,7 @@ moldau_module(lake
     rest/settings.cpp
     rest/table_files.cpp
     writer/data_files.cpp
+    writer/hand_over.cpp
     writer/progress.cpp
     writer/rows.cpp
     writer/table.cpp

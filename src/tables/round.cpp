@@ -4,6 +4,7 @@
 #include <moldau/base/log.h>
 #include <moldau/client/offsets.h>
 #include <moldau/client/single_partition.h>
+#include <moldau/lake/hand_over.h>
 
 namespace moldau::tables {
 
@@ -80,6 +81,8 @@ class Round {
             work_ = std::move(order_.pending);
             if (Result<> committed = co_await commit(); !committed) co_return committed;
         }
+        if (table_.resumes)
+            if (Result<> taken = co_await take_over(); !taken) co_return taken;
         if (Result<> opened = co_await on_worker([this] { return open_table(); }); !opened) co_return opened;
         // The report has the offsets as loaded, not as committed: a faulty catalog may accept two commits and keep the
         // other one.
@@ -97,6 +100,21 @@ class Round {
         // The rows before a failure are committed too.
         const Result<> committed = rounds_.is_stopped_ ? Result<>() : co_await commit();
         co_return copied ? committed : copied;
+    }
+
+    /// The first copy then checks that the log has the table's last batches.
+    Task<Result<>> take_over() {
+        client::Session& session = client_.session;
+        if (const auto known = co_await session.refresh(std::nullopt); !known) co_return cluster_error(known.error());
+        lake::NewOwner owner{table_.topic_id.to_string(), {}};
+        for (const auto& [name, topic] : session.cluster().topics) owner.existing_topics.insert(topic.id.to_string());
+        const auto indexes = co_await client::find_partition_indexes(session, table_.topic, std::nullopt);
+        if (!indexes) co_return cluster_error(indexes.error());
+        client::Outage outage(shard_);
+        auto ends = co_await client::list_offsets(session, table_.topic, *indexes, client::latest_offset, true, outage);
+        if (!ends) co_return cluster_error(ends.error());
+        owner.ends = std::move(*ends);
+        co_return co_await on_worker([&] { return lake::hand_over(*rounds_.options_.catalog, table_.name, owner); });
     }
 
     /// Retention has gone on for the table of the last report, so no other one may take its place unnoticed.

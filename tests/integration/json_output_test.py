@@ -73,6 +73,7 @@ topic create copied -c moldau.table.mode=text
 table list
 table describe copied
 table flush copied
+table resume copied
 rule set narrow --prefix t --partitions ..100
 rule list
 rule check

@@ -196,6 +196,26 @@ class RowsTest(NodeTest):
         tables.catch_up(self.site, "t")
         self.assertEqual([tables.row_count(self.lake, name) for name in ("t", "t2")], [5, 9])
 
+    def test_resume_continues_a_table_only_if_its_topic_is_gone_and_the_new_one_has_its_records(self):
+        def create(topic, batches):
+            tables.create(self.site, topic, "text", "moldau.table.name=t", "retention.ms=-1")
+            for number in range(batches):
+                self.produce(topic, b"%d" % number)
+
+        create("t", 3)
+        tables.catch_up(self.site, "t")
+        create("restored", 2)
+        self.assertIn("table resume", tables.wait_for(self.site, "restored", state="paused")["reason"])
+        self.assertIn("still exists", self.site.rejects("table", "resume", "restored"))
+        self.site.run("topic", "delete", "t")
+        self.assertIn("up to offset 3", self.site.rejects("table", "resume", "restored"))
+        self.produce("restored", b"2")
+        self.produce("restored", b"3")
+        self.site.run("table", "resume", "restored")
+        tables.catch_up(self.site, "restored")
+        self.assertEqual(tables.row_count(self.lake, "t"), 4)
+        self.assertNotIn("moldau.table.resume", self.site.run("export"))
+
 
 class NeighbourTest(NodeTest):
     def test_costly_records_delay_neither_another_table_nor_the_stop(self):
@@ -434,6 +454,7 @@ class RightsTest(NodeTest):
         reset = ("group", "reset-offsets", "moldau-table-t", "--topic", "t", "--to-latest", "--execute")
         for command in (reset, ("group", "delete", "moldau-table-t"), ("consume", "t", "--group", "moldau-table-t", "-e")):
             self.assertRegex(alice.rejects(*command), "(?i)authoriz|not allowed|denied|may not")
+        self.assertIn("Alter on the cluster", alice.rejects("topic", "alter", "t", "--add", "moldau.table.resume=t"))
         alice.run("consume", "t", "--group", "own", "-e")
         admin.run(*reset)
 

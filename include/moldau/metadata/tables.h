@@ -17,6 +17,7 @@ inline constexpr std::string_view table_mode_key = "moldau.table.mode";
 inline constexpr std::string_view table_name_key = "moldau.table.name";
 inline constexpr std::string_view table_interval_key = "moldau.table.interval.ms";
 inline constexpr std::string_view table_flush_key = "moldau.table.flush";
+inline constexpr std::string_view table_resume_key = "moldau.table.resume";
 inline constexpr std::string_view table_schema_wait_key = "moldau.table.schema.wait.ms";
 
 // Nodes announce these features in their registrations. They are never finalised.
@@ -40,6 +41,7 @@ struct Table {
     SubjectStrategy strategy = SubjectStrategy::topic;
     std::string context{};  ///< of the schemas
     std::chrono::milliseconds schema_wait{0};
+    bool resumes = false;  ///< it may take the table over from a topic that is gone
 
     bool operator==(const Table&) const = default;
 };

@@ -5,7 +5,7 @@
 namespace moldau::cli {
 
 void define_tables(CLI::App& root, Plan& plan) {
-    CLI::App& group = *root.add_subcommand("table", "Show and flush the Apache Iceberg tables of topics");
+    CLI::App& group = *root.add_subcommand("table", "Show, flush and resume the Apache Iceberg tables of topics");
     group.require_subcommand(1);
 
     CLI::App& list = *group.add_subcommand("list", "List the tables with their writers, states and lags");
@@ -26,7 +26,16 @@ void define_tables(CLI::App& root, Plan& plan) {
     flush.add_option("TOPIC", *topic, "The table's topic")->required()->option_text(" ");
     add_connect_options(flush, plan);
     flush.footer("It needs AlterConfigs on the topic.\n\nExamples:\n  moldau table flush orders");
-    flush.callback([topic, &plan] { plan.command = TableCommand{*topic, true}; });
+    flush.callback([topic, &plan] { plan.command = TableCommand{*topic, TableCommand::Action::flush}; });
+
+    CLI::App& resume = *group.add_subcommand("resume", "Let a restored topic continue the table of its original");
+    resume.add_option("TOPIC", *topic, "The restored topic")->required()->option_text(" ");
+    add_connect_options(resume, plan);
+    resume.footer(
+        "It needs Alter on the cluster. It fails if the original still exists here, or if the topic lacks records "
+        "that\n"
+        "the table has.\n\nExamples:\n  moldau table resume orders");
+    resume.callback([topic, &plan] { plan.command = TableCommand{*topic, TableCommand::Action::resume}; });
 }
 
 }  // namespace moldau::cli

@@ -1,7 +1,7 @@
 // `moldau table`.
 
 #include <moldau/base/utc.h>
-#include <moldau/client/admin/table_flush.h>
+#include <moldau/client/admin/table_requests.h>
 #include <moldau/client/single_partition.h>
 
 #include "commands.h"
@@ -57,7 +57,7 @@ std::string table_description(const client::TableStatus& status) {
     return partitions.empty() ? text : text + "\n" + partitions.text();
 }
 
-runtime::Task<Outcome<>> describe_table(const Context& context, std::string topic, bool flushes) {
+runtime::Task<Outcome<>> describe_table(const Context& context, std::string topic, TableCommand::Action action) {
     CLI_CO_CHECK(co_await client::find_partition_indexes(context.session, topic, std::nullopt));
     CLI_CO_TRY(tables, co_await client::fetch_tables(context.session, topic));
     if (tables.empty())
@@ -65,10 +65,11 @@ runtime::Task<Outcome<>> describe_table(const Context& context, std::string topi
                          fmt::format("topic '{0}' has no table, or you may not see its settings; 'moldau topic alter "
                                      "{0} --add moldau.table.mode=schema' gives it one",
                                      topic));
-    if (flushes) {
-        CLI_CO_CHECK(co_await client::flush_tables(context.session, std::move(tables), client::table_flush_timeout));
-        co_return co_await describe_table(context, topic, false);
-    }
+    using enum TableCommand::Action;
+    if (action == flush)
+        CLI_CO_CHECK(co_await client::flush_tables(context.session, tables, client::table_flush_timeout));
+    if (action == resume) CLI_CO_CHECK(co_await client::resume_table(context.session, tables.front()));
+    if (action != none) co_return co_await describe_table(context, topic, none);
     Json json;
     context.print(context.json() ? write_table_status(json, tables.front()).take() + "\n"
                                  : table_description(tables.front()));
@@ -92,7 +93,7 @@ runtime::Task<Outcome<>> list_all_tables(const Context& context) {
 
 CommandTask table_command(const Context& context, const TableCommand& asked) {
     const Outcome<> done =
-        co_await (asked.topic ? describe_table(context, *asked.topic, asked.flushes) : list_all_tables(context));
+        co_await (asked.topic ? describe_table(context, *asked.topic, asked.action) : list_all_tables(context));
     co_return done ? ExitCode::ok : context.report(done.error());
 }
 

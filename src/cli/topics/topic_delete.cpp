@@ -1,5 +1,5 @@
 #include <moldau/base/json.h>
-#include <moldau/client/admin/table_flush.h>
+#include <moldau/client/admin/table_requests.h>
 #include <moldau/client/admin/topics.h>
 
 #include "../commands.h"

@@ -3,7 +3,7 @@
 #include <moldau/client/admin/delete_records.h>
 #include <moldau/client/admin/remote_logs.h>
 #include <moldau/client/admin/replication.h>
-#include <moldau/client/admin/table_flush.h>
+#include <moldau/client/admin/table_requests.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/client/offsets.h>
 

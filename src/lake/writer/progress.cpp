@@ -60,17 +60,15 @@ bool may_have_rows(const iceberg::TableMetadata& table) {
 Result<> check_topic(const iceberg::TableMetadata& table, std::string_view topic_id) {
     const auto owner = table.properties.find(topic_id_property);
     if (owner == table.properties.end())
-        return fail(Errc::unsupported, fmt::format("the table has no property {}; set moldau.table.name to another "
-                                                   "name, or set the property to {} to append to this table",
-                                                   topic_id_property, topic_id));
+        return fail(Errc::unsupported,
+                    "the table belongs to no topic; set moldau.table.name to another name, or run 'moldau table "
+                    "resume' to append to it");
     if (owner->second != topic_id)
-        return fail(
-            Errc::unsupported,
-            fmt::format("the table belongs to the topic with the id {:?}, not {:?}: another topic, or an earlier "
-                        "one of this name; set moldau.table.name to another name. Only if that topic is gone "
-                        "and this one was restored from its backup, set the table's property moldau.topic.id to the "
-                        "new id instead",
-                        owner->second, topic_id));
+        return fail(Errc::unsupported,
+                    fmt::format("the table belongs to the topic with the id {:?}: another topic, or an earlier one of "
+                                "this name; set moldau.table.name to another name. If that topic is gone and this one "
+                                "was restored from its backup, run 'moldau table resume' instead",
+                                owner->second));
     return {};
 }
 

@@ -75,6 +75,7 @@ std::optional<Table> table_of(const std::string& topic, const TopicId& id, const
         table.schema_wait = mirrored_schema_wait;
     if (const auto wait_ms = parse_number<std::int64_t>(text(table_schema_wait_key)))
         table.schema_wait = std::chrono::milliseconds(*wait_ms);
+    table.resumes = text(table_resume_key) == table.name;
     return table;
 }
 

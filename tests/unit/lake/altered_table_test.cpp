@@ -43,7 +43,7 @@ TEST_F(AlteredTableTest, TableOfAnotherTopicPauses) {
     set_property("moldau.topic.id", "earlier");
     EXPECT_TRUE(pause().contains("moldau.table.name"));
     edit([](boost::json::object& table) { table["properties"].as_object().erase("moldau.topic.id"); });
-    EXPECT_TRUE(pause().contains("set the property to id"));
+    EXPECT_TRUE(pause().contains("moldau table resume"));
     set_property("moldau.topic.id", "id");
     EXPECT_EQ(expect_exact(), 3);
 }

@@ -1,5 +1,5 @@
 #pragma once
-// Lets tables commit their topics' records at once. On the session's shard.
+// Asks the writers of tables to act at once, by settings that exist only until they have. On the session's shard.
 
 #include <chrono>
 #include <string>
@@ -14,6 +14,10 @@ inline constexpr std::chrono::seconds table_flush_timeout{90};
 /// Returns once the tables have the records that `tables` lists as lacking. Needs AlterConfigs on the topics whose
 /// tables lack any. Fails as soon as a writer reports that it cannot go on.
 runtime::Task<Outcome<>> flush_tables(Session& session, std::vector<TableStatus> tables, runtime::Duration timeout);
+
+/// Lets a paused table continue with this topic, if its former one is gone and the offsets fit. Needs Alter on the
+/// cluster.
+runtime::Task<Outcome<>> resume_table(Session& session, TableStatus status);
 
 /// Flushes the tables of those topics that have one.
 runtime::Task<Outcome<>> flush_before_deletion(Session& session, std::vector<std::string> topics,

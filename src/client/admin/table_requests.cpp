@@ -2,7 +2,7 @@
 #include <set>
 
 #include <moldau/client/admin/configs.h>
-#include <moldau/client/admin/table_flush.h>
+#include <moldau/client/admin/table_requests.h>
 
 namespace moldau::client {
 
@@ -25,16 +25,32 @@ std::unexpected<Failure> not_flushed(const TableStatus& status, std::string_view
                   fmt::format("the table of topic '{}' {} records: {}", status.table.topic, count, visible(reason)));
 }
 
-Task<Outcome<>> set_flush_request(Session& session, std::string topic, bool is_wanted) {
-    KeyValues add;
-    std::vector<std::string> remove;
-    const std::string key(metadata::table_flush_key);
-    if (is_wanted) {
-        add.emplace_back(key, fmt::to_string(session.shard().clock().wall_time().value()));
-    } else {
-        remove.push_back(key);
+Task<Outcome<>> set_request(Session& session, std::string topic, std::string_view key, std::string value) {
+    const KeyValues add{{std::string(key), std::move(value)}};
+    co_return co_await change_configs(session, {ConfigEntity::Kind::topic, std::move(topic)}, add, {}, false);
+}
+
+/// A failure does not count, because a request that stays has no further effect.
+Task<void> remove_request(Session& session, std::string topic, std::string_view key) {
+    const std::vector<std::string> remove{std::string(key)};
+    static_cast<void>(
+        co_await change_configs(session, {ConfigEntity::Kind::topic, std::move(topic)}, {}, remove, false));
+}
+
+Task<Outcome<>> await_resumption(Session& session, TableStatus before) {
+    const runtime::TimePoint deadline = session.shard().now() + table_flush_timeout;
+    GroupClient groups(session, [](const std::string&) {});
+    TableReport last = before.report;
+    // A round that began before the request still advises this command.
+    while ((last.time == before.report.time || last.reason.contains("moldau table resume")) &&
+           session.shard().now() < deadline) {
+        co_await runtime::sleep_until(session.shard(), session.shard().now() + flush_poll_interval);
+        CLI_CO_TRY(report, co_await fetch_table_report(groups, before.table));
+        last = std::move(report);
     }
-    co_return co_await change_configs(session, {ConfigEntity::Kind::topic, std::move(topic)}, add, remove, false);
+    if (last.state == table_state::running) co_return Outcome<>();
+    co_return failed(FailureKind::other, fmt::format("the table of topic '{}' is {}: {}", before.table.topic,
+                                                     visible(last.state), visible(last.reason)));
 }
 
 Task<Outcome<>> await_flush(Session& session, TableStatus before, runtime::TimePoint deadline) {
@@ -61,17 +77,25 @@ Task<Outcome<>> flush_tables(Session& session, std::vector<TableStatus> tables, 
     Outcome<> outcome;
     std::size_t asked = 0;
     for (; asked < tables.size(); ++asked) {
-        const Outcome<> requested = co_await set_flush_request(session, tables[asked].table.topic, true);
+        const Outcome<> requested = co_await set_request(session, tables[asked].table.topic, metadata::table_flush_key,
+                                                         fmt::to_string(session.shard().clock().wall_time().value()));
         if (requested) continue;
         outcome = not_flushed(tables[asked], "it cannot be flushed: " + requested.error().message);
         break;
     }
     for (std::size_t i = 0; i < asked; ++i) {
         if (outcome) outcome = co_await await_flush(session, tables[i], deadline);
-        // A request that stays has no further effect.
-        static_cast<void>(co_await set_flush_request(session, tables[i].table.topic, false));
+        co_await remove_request(session, tables[i].table.topic, metadata::table_flush_key);
     }
     co_return outcome;
+}
+
+Task<Outcome<>> resume_table(Session& session, TableStatus status) {
+    if (status.report.state == table_state::running) co_return Outcome<>();
+    CLI_CO_CHECK(co_await set_request(session, status.table.topic, metadata::table_resume_key, status.table.name));
+    const Outcome<> resumed = co_await await_resumption(session, status);
+    co_await remove_request(session, status.table.topic, metadata::table_resume_key);
+    co_return resumed;
 }
 
 Task<Outcome<>> flush_before_deletion(Session& session, std::vector<std::string> topics, runtime::Duration timeout) {

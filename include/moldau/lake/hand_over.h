@@ -1,0 +1,24 @@
+#pragma once
+// Lets a table continue with another topic, as after a restore. Waits for the catalog.
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include <moldau/base/ids.h>
+#include <moldau/lake/catalog.h>
+
+namespace moldau::lake {
+
+struct NewOwner {
+    std::string topic_id;
+    std::map<std::int32_t, Offset> ends;      ///< of its partitions
+    std::set<std::string> existing_topics{};  ///< the ids of all topics in its cluster
+};
+
+/// Changes nothing if the table is missing or has that owner. Errc::unsupported if its topic still exists, if it has
+/// rows without offsets, or if it has records beyond the ends.
+Result<> hand_over(Catalog& catalog, const std::string& table, const NewOwner& owner);
+
+}  // namespace moldau::lake
