@@ -8,7 +8,7 @@ BEGIN, END = (f"<!-- {which} of the table written by ./dev bench -->\n" for whic
 KAFKA, MOLDAU, RATIO, KAFKA_RANGE, MOLDAU_RANGE, KAFKA_CPU, MOLDAU_CPU = 1, 3, 4, 6, 7, 8, 9
 # Table, the rows of the rate and of its CPU, and label. Keep the worst rate among them.
 ROWS = (
-    ("keyed", "300 partitions: 1,000 in flight", "300 partitions: CPU", "3 nodes, Java's default producer, 300 partitions"),
+    ("keyed", "300 partitions: 1,000 in flight", "300 partitions: CPU", "3 nodes, Java's producer, random keys"),
     ("production", "small batches with TLS: rate", "small batches with TLS: CPU", "60 producers, 1 KiB batches, TLS"),
     ("production", "commits: rate", "commits: CPU", "100 clients commit offsets"),
     ("production", "lz4: rate", "lz4: CPU", "50 producers, 16 KiB batches, lz4"),
@@ -39,7 +39,8 @@ def format_row(results, section, row, cpu_row, label):
     lows, highs = zip(*(numbers_in(cells[column]) or [0, 0] for column in (KAFKA_RANGE, MOLDAU_RANGE)), strict=True)
     overlap = "\N{DAGGER}" if 0 < max(lows) <= min(highs) else ""
     verdict = ", **worse**" if numbers_in(cells[RATIO])[0] < 1 else ""
-    return f"| {label} | {cells[KAFKA]} | {cells[MOLDAU]} | {cells[RATIO]}{overlap}{verdict} | {cpu:.2f}{chart.TIMES} |\n"
+    rate = f"{cells[RATIO]}{overlap}{verdict}"
+    return f"| {label} | {cells[KAFKA]} | {cells[MOLDAU]} | {rate} | {cpu:.2f}{chart.TIMES} |\n"
 
 
 def update(readme, results):

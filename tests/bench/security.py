@@ -91,7 +91,9 @@ def take_turns(brokers: dict[str, Any], rounds: int, once: Callable[[Any], Any])
     return {name: [result[name] for result in results[1:]] for name in brokers}
 
 
-def measure_logins(table: Table, brokers: dict[str, Any], authority: secured.Authority, rounds: int, scale: int) -> None:
+def measure_logins(
+    table: Table, brokers: dict[str, Any], authority: secured.Authority, rounds: int, scale: int
+) -> None:
     results = take_turns(
         brokers, rounds, lambda contestant: logins(contestant.broker, authority, max(LOGINS // scale, 10))
     )

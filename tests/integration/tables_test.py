@@ -170,8 +170,9 @@ class RowsTest(NodeTest):
         deep = json.loads(avro_record("leaves", *(f"f{each}" for each in range(950))))
         for level in range(22):
             deep = {"type": "record", "name": f"r{level}", "fields": [{"name": "n" * 1000, "type": deep}]}
+        too_deep = self.registry.register("t-value", json.dumps(deep))
         tables.create(self.site, "t", "schema")
-        self.produce("t", framed(number, b"\2"), framed(self.registry.register("t-value", json.dumps(deep)), bytes(950)))
+        self.produce("t", framed(number, b"\2"), framed(too_deep, bytes(950)))
         status = tables.wait_for(self.site, "t", state="paused", lag=1)
         self.assertEqual(tables.row_count(self.lake, "t"), 1)
         health = self.site.attempt("cluster", "health", "-o", "json")
@@ -452,7 +453,8 @@ class RightsTest(NodeTest):
         admin.run("acl", "grant", "User:alice", "--operation", "All", "--topic", "t")
         admin.run("acl", "grant", "User:alice", "--operation", "All", "--group", "*")
         reset = ("group", "reset-offsets", "moldau-table-t", "--topic", "t", "--to-latest", "--execute")
-        for command in (reset, ("group", "delete", "moldau-table-t"), ("consume", "t", "--group", "moldau-table-t", "-e")):
+        join = ("consume", "t", "--group", "moldau-table-t", "-e")
+        for command in (reset, join, ("group", "delete", "moldau-table-t")):
             self.assertRegex(alice.rejects(*command), "(?i)authoriz|not allowed|denied|may not")
         self.assertIn("Alter on the cluster", alice.rejects("topic", "alter", "t", "--add", "moldau.table.resume=t"))
         alice.run("consume", "t", "--group", "own", "-e")
