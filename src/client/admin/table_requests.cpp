@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::chrono::milliseconds flush_poll_interval{200};
 
-bool has_lacking_records(const TableReport& report, const TableStatus& before) {
+bool has_caught_up(const TableReport& report, const TableStatus& before) {
     return std::ranges::all_of(before.lacking, [&report](const auto& each) {
         const auto next = report.offsets.find(each.first);
         return each.second.count() == 0 || (next != report.offsets.end() && next->second >= each.second.end);
@@ -57,7 +57,7 @@ Task<Outcome<>> await_flush(Session& session, TableStatus before, runtime::TimeP
     GroupClient groups(session, [](const std::string&) {});
     while (true) {
         CLI_CO_TRY(report, co_await fetch_table_report(groups, before.table));
-        if (has_lacking_records(report, before)) co_return Outcome<>();
+        if (has_caught_up(report, before)) co_return Outcome<>();
         if (report.time != before.report.time && !report.reason.empty()) co_return not_flushed(before, report.reason);
         if (session.shard().now() >= deadline)
             co_return not_flushed(before, "it has not caught up in time, or waits for an open transaction");
