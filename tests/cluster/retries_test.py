@@ -12,7 +12,7 @@ import moldau_broker
 import processes
 import wire
 
-PRODUCER, OUT_OF_ORDER_SEQUENCE_NUMBER = 7, 45
+PRODUCER, OUT_OF_ORDER_SEQUENCE_NUMBER, PRODUCER_FENCED = 7, 45, 90
 
 
 def keyed_batch(sequence, value=b"value", timestamp=0, more=()):
@@ -72,10 +72,10 @@ def compact_until(node, first_count):
 
 
 class RetriesTest(unittest.TestCase):
-    def assert_out_of_order(self, node, batch):
+    def assert_refused(self, node, batch, code=OUT_OF_ORDER_SEQUENCE_NUMBER):
         with wire.Connection(node.port) as connection, self.assertRaises(wire.Refused) as refusal:
             connection.produce(rig.TOPIC, batch)
-        self.assertEqual(refusal.exception.code, OUT_OF_ORDER_SEQUENCE_NUMBER)
+        self.assertEqual(refusal.exception.code, code)
 
     def test_new_batches_reach_the_new_leader_before_the_retries(self):
         """Java's producer does so while its requests to the old leader are open."""
@@ -89,7 +89,7 @@ class RetriesTest(unittest.TestCase):
             self.assertEqual(send(new, [1, 2, 3, 4, 10]), [1, 2, 3, 4, 10])
             # franz-go begins at 0 again after it has purged a topic.
             for sequence in (1, 9):
-                self.assert_out_of_order(new, keyed_batch(sequence, b"other"))
+                self.assert_refused(new, keyed_batch(sequence, b"other"))
 
     def test_compaction_leaves_one_empty_batch_and_forgets_no_retry(self):
         """kafka-go 0.4.51 panics at two empty batches in a row."""
@@ -102,7 +102,7 @@ class RetriesTest(unittest.TestCase):
             node.start()
             self.assertEqual(send(cluster.wait_for_leader(rig.TOPIC), range(5)), [0, 1, 2, 3, 4])
             for sequence in (0, 4):
-                self.assert_out_of_order(node, keyed_batch(sequence, b"other"))
+                self.assert_refused(node, keyed_batch(sequence, b"other"))
 
     def test_new_records_are_refused_even_if_they_differ_only_where_compaction_has_removed_one(self):
         with rig.Cluster(1, overrides={"log.cleaner.backoff.ms": 50}) as cluster:
@@ -110,24 +110,41 @@ class RetriesTest(unittest.TestCase):
             with wire.Connection(node.port) as connection:
                 connection.produce(rig.TOPIC, keyed_batch(0, more=[b"kept"]))
                 compact_until(node, first_count=1)
-                self.assertEqual(connection.produce(rig.TOPIC, keyed_batch(0, timestamp=1, more=[b"kept"])), 0)
-            self.assert_out_of_order(node, keyed_batch(0, more=[b"other"]))
-            self.assert_out_of_order(node, keyed_batch(0, b"other", more=[b"kept"]))
+                self.assertEqual(connection.produce(rig.TOPIC, keyed_batch(0, more=[b"kept"])), 0)
+            self.assert_refused(node, keyed_batch(0, more=[b"other"]))
+            self.assert_refused(node, keyed_batch(0, b"other", more=[b"kept"]))
 
-    def test_without_a_checksum_the_records_and_timestamps_that_compaction_has_left_decide(self):
+    def test_without_a_checksum_a_first_batch_that_may_be_a_retry_ends_its_producer(self):
         """The node reads the compacted log, as a new replica would."""
-        with rig.Cluster(1, overrides={"log.cleaner.backoff.ms": 50}) as cluster:
-            node = create_compacted_topic(cluster)
-            with wire.Connection(node.port) as connection:
-                connection.produce(rig.TOPIC, keyed_batch(0, more=[b"kept"]))
-            compact_until(node, first_count=1)
-            node.kill()
-            for snapshot in node.data.glob(f"{rig.TOPIC}-0/*.snapshot"):
-                snapshot.unlink()
-            node.start()
-            self.assertEqual(send(cluster.wait_for_leader(rig.TOPIC), [0], more=[b"kept"]), [0])
-            self.assert_out_of_order(node, keyed_batch(0, more=[b"other"]))
-            self.assert_out_of_order(node, keyed_batch(0, b"other", timestamp=1, more=[b"kept"]))
+        for timestamps in ("CreateTime", "LogAppendTime"):
+            settings = {"log.cleaner.backoff.ms": 50, "log.message.timestamp.type": timestamps}
+            with self.subTest(timestamps), rig.Cluster(1, overrides=settings) as cluster:
+                node = create_compacted_topic(cluster)
+                send(node, [0], more=[b"kept"])
+                compact_until(node, first_count=1)
+                node.kill()
+                for snapshot in node.data.glob(f"{rig.TOPIC}-0/*.snapshot"):
+                    snapshot.unlink()
+                node.start()
+                send(cluster.wait_for_leader(rig.TOPIC), [2])
+                self.assert_refused(node, keyed_batch(0, more=[b"other"]))
+                for value in (b"value", b"other"):
+                    self.assert_refused(node, keyed_batch(0, value, more=[b"kept"]), PRODUCER_FENCED)
+
+    def test_first_batch_is_new_if_only_its_timestamp_differs_and_a_later_one_is_a_retry(self):
+        """franz-go begins at 0 again after a purge. sarama stamps a retry again."""
+        for timestamps in ("CreateTime", "LogAppendTime"):
+            settings = {"log.message.timestamp.type": timestamps}
+            with self.subTest(timestamps), rig.Cluster(1, overrides=settings) as cluster:
+                cluster.create_topic(rig.TOPIC, 1)
+                node = cluster.wait_for_leader(rig.TOPIC)
+                send(node, range(2))
+                for start in (0, 2):
+                    trim_before(cluster, start)
+                    self.assert_refused(node, keyed_batch(0, timestamp=1))
+                    self.assertEqual(send(node, [0]), [0])
+                    with wire.Connection(node.port) as connection:
+                        self.assertEqual(connection.produce(rig.TOPIC, keyed_batch(1, timestamp=1)), 1)
 
     def test_new_records_with_the_sequences_of_deleted_ones_are_not_taken_for_a_retry(self):
         with rig.Cluster(1) as cluster:
@@ -136,7 +153,7 @@ class RetriesTest(unittest.TestCase):
             send(node, range(2))
             trim_before(cluster, 2)
             self.assertEqual(send(node, range(2)), [0, 1])
-            self.assert_out_of_order(node, keyed_batch(0, b"other"))
+            self.assert_refused(node, keyed_batch(0, b"other"))
 
     def test_deleted_records_are_known_without_their_timestamps_after_a_restart_and_an_election(self):
         with rig.Cluster(overrides={"log.message.timestamp.type": "LogAppendTime"}) as cluster:
@@ -150,7 +167,7 @@ class RetriesTest(unittest.TestCase):
             leader = cluster.wait_for_leader(rig.TOPIC)
             self.assertEqual(send(leader, range(3)), [0, 1, 2])
             for sequence in range(3):
-                self.assert_out_of_order(leader, keyed_batch(sequence, b"other"))
+                self.assert_refused(leader, keyed_batch(sequence, b"other"))
 
 
 if __name__ == "__main__":

@@ -16,6 +16,9 @@ RecordsChecksum records_checksum(const BatchView& batch);
 /// Whether `batch` has the records that `checksum` was taken from. Its header may differ.
 bool has_checksum(const BatchView& batch, RecordsChecksum checksum);
 
+/// Whether `batch` has the header that `checksum` was taken from, once `max_timestamp` is in it.
+bool has_header(const BatchView& batch, RecordsChecksum checksum, Timestamp max_timestamp);
+
 /// Whether each record of `stored` has the key, value and headers of the record at its place in `sent`. Timestamps
 /// count only if compaction has removed other records, because some clients stamp each retry. Batches whose bytes
 /// differ count as different if they are damaged or hold more than 32 MiB.

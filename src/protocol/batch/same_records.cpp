@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <moldau/base/crc32c.h>
@@ -43,6 +44,13 @@ bool has_checksum(const BatchView& batch, RecordsChecksum checksum) {
     if (checksum == RecordsChecksum::unknown) return false;
     const auto header_crc = static_cast<std::uint32_t>(std::to_underlying(checksum) >> crc_bits);
     return join(header_crc, crc32c(batch.records(), header_crc)) == checksum;
+}
+
+bool has_header(const BatchView& batch, RecordsChecksum checksum, Timestamp max_timestamp) {
+    std::array<ByteView::value_type, batch_layout::header_bytes> header{};
+    std::ranges::copy(batch.bytes().first(header.size()), header.begin());
+    store_big_endian(header.data() + batch_layout::max_timestamp, max_timestamp.value());
+    return crc32c(ByteView(header).subspan(batch_layout::attributes)) == std::to_underlying(checksum) >> crc_bits;
 }
 
 bool has_records_of(const BatchView& sent, const BatchView& stored, Decompressor& decompressor) {

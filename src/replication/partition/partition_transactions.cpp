@@ -55,23 +55,45 @@ Bytes read_batch(storage::Log& log, Offset offset) {
     return protocol::parse_batch(stored).status == protocol::BatchStatus::whole ? stored : Bytes();
 }
 
-/// Whether `batch`, which has the sequences of a stored one, also has its records.
-bool is_retry(const storage::ProducerCheck& check, const BatchView& batch, storage::Log& log,
-              protocol::Decompressor& decompressor) {
-    const storage::ProducerBatch& original = check.original;
-    if (protocol::has_checksum(batch, original.checksum)) return true;
+/// How a batch relates to the stored one whose sequences it has.
+enum class Likeness : std::uint8_t { retry, other_records, unknown };
+
+Likeness retry_if(bool is_retry) {
+    return is_retry ? Likeness::retry : Likeness::other_records;
+}
+
+/// Decides by what is left of a batch that this replica has never seen whole.
+Likeness compare_remains(const BatchView& batch, const storage::ProducerBatch& original) {
+    // After a refusal the producer aborts its transaction, which is right in either case.
+    if (batch.is_transactional()) return Likeness::other_records;
+    if (batch.base_sequence() != 0) return Likeness::retry;
+    // `original.timestamp` is the largest one that compaction has left.
+    const bool has_other_times =
+        batch.timestamp_type() == protocol::TimestampType::create_time &&
+        (original.timestamp < batch.base_timestamp() || original.timestamp > batch.max_timestamp());
+    return has_other_times ? Likeness::other_records : Likeness::unknown;
+}
+
+// Clients that reuse sequences begin at 0, and a heartbeat differs from its predecessor only in its timestamp. In later
+// batches timestamps do not count, because sarama stamps a retry again.
+Likeness compare_with(const storage::ProducerBatch& original, const BatchView& batch, storage::Log& log,
+                      protocol::Decompressor& decompressor) {
+    const bool is_first = batch.base_sequence() == 0;
+    if (protocol::has_checksum(batch, original.checksum) &&
+        (!is_first || protocol::has_header(batch, original.checksum, original.timestamp)))
+        return Likeness::retry;
     // A client may have stamped or compressed the same records again.
     const Bytes bytes = original.last_offset < log.log_start() ? Bytes() : read_batch(log, original.last_offset);
     const BatchView stored = protocol::parse_batch(bytes).batch;
     const std::int32_t kept = !bytes.empty() && stored.last_offset() == original.last_offset ? stored.count() : 0;
-    if (kept == batch.count()) return protocol::has_records_of(batch, stored, decompressor);
-    if (original.checksum != protocol::RecordsChecksum::unknown) return false;
-    // This replica has never seen the whole batch. A refused retry would be stored again, so what is left decides.
-    // Clients that reuse sequences begin at 0.
-    const bool has_client_times = batch.timestamp_type() == protocol::TimestampType::create_time;
-    if (!has_client_times && batch.base_sequence() == 0) return false;
-    if (kept > 0) return protocol::has_records_of(batch, stored, decompressor);
-    return has_client_times ? batch.max_timestamp() == original.timestamp : !check.is_earlier;
+    if (kept > 0 && !protocol::has_records_of(batch, stored, decompressor)) return Likeness::other_records;
+    if (kept == batch.count() && !is_first) return Likeness::retry;
+    if (kept == batch.count() && !stored.has_delete_horizon())
+        return retry_if(batch.base_timestamp() == stored.base_timestamp());
+    if (original.checksum != protocol::RecordsChecksum::unknown) return Likeness::other_records;
+    if (kept == batch.count() && batch.timestamp_type() == protocol::TimestampType::create_time)
+        return retry_if(batch.max_timestamp() == original.timestamp);
+    return compare_remains(batch, original);
 }
 
 }  // namespace
@@ -99,7 +121,8 @@ storage::ProducerCheck Partition::check_producer(const BatchView& batch, const A
     const bool is_verified = batch.is_transactional() && config_.verifies_transactions;
     const bool compares = check.is_earlier || is_verified || !batch.is_transactional();
     if (check.verdict == ProducerVerdict::duplicate && compares &&
-        ((is_verified && reuses_sequences(*known, batch)) || !is_retry(check, batch, *log_, tools_.decompressor)))
+        ((is_verified && reuses_sequences(*known, batch)) ||
+         compare_with(check.original, batch, *log_, tools_.decompressor) != Likeness::retry))
         return {ProducerVerdict::out_of_order_sequence};
     if (!batch.is_transactional()) return check;
     if (is_final(check.verdict) || is_in_transaction(known, batch)) return check;
@@ -160,6 +183,14 @@ AppendOutcome Partition::refuse_producer(ProducerVerdict verdict, const BatchVie
     };
     switch (verdict) {
         case ProducerVerdict::out_of_order_sequence:
+            // Success could lose the records. On the usual code, and on most others, clients would send them again.
+            if (const auto check = log_->producers().check(batch, ProducerOrigin::client);
+                check.verdict == ProducerVerdict::duplicate &&
+                compare_with(check.original, batch, *log_, tools_.decompressor) == Likeness::unknown)
+                return refused(ErrorCode::producer_fenced,
+                               fmt::format("producer {} has sent its sequence 0 before, and too little is left of that "
+                                           "batch to tell whether this one repeats it; create a new producer",
+                                           batch.producer_id()));
             // On this code librdkafka aborts and takes a new epoch. The usual one would end the producer.
             if (config_.verifies_transactions && batch.is_transactional() && known != nullptr &&
                 known->epoch == batch.producer_epoch() &&

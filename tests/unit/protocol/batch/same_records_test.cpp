@@ -45,6 +45,20 @@ TEST(SameRecords, TheChecksumFollowsTheRecordsAndIgnoresTheHeader) {
     }
 }
 
+TEST(SameRecords, TheHeaderCountsWithoutTheTimeOfTheAppend) {
+    const auto appended = [](std::int64_t client_ms, std::int64_t broker_ms) {
+        BatchBuilder builder({});
+        builder.append({.timestamp = Timestamp(client_ms), .value = bytes_of("v")});
+        Compressor compressor;
+        Bytes batch = builder.finish(compressor);
+        set_max_timestamp(batch, TimestampType::log_append_time, Timestamp(broker_ms));
+        return batch;
+    };
+    const RecordsChecksum checksum = records_checksum(BatchView(appended(1, 9000)));
+    EXPECT_TRUE(has_header(BatchView(appended(1, 9500)), checksum, Timestamp(9000)));
+    EXPECT_FALSE(has_header(BatchView(appended(2, 9500)), checksum, Timestamp(9000)));
+}
+
 TEST(SameRecords, ACompactedBatchHasNoChecksum) {
     Bytes batch = batch_ending_with({.value = bytes_of("v")}, Codec::none);
     store_big_endian(batch.data() + batch_layout::count, std::int32_t{1});
