@@ -197,13 +197,13 @@ Result<LoadedTable> RestCatalog::create(const std::string& table, const std::str
         properties->get_object().erase("history.expire.max-snapshot-age-ms");
     const std::string body = boost::json::serialize(*parsed);
     MOLDAU_TRY(known, configuration());
-    const RestCall call = table_call(known->tables, body);
-    MOLDAU_TRY(reply, send(call));
-    if (reply.status == 404) {
-        MOLDAU_CHECK(create_namespace(*known));
-        MOLDAU_TRY(second_reply, send(call));
-        reply = std::move(second_reply);
-    }
+    // The namespace comes first, because a table in a missing one makes that name unusable in SeaweedFS. It may exist
+    // although we have no right to create it.
+    const Result<> name_space = create_namespace(*known);
+    if (!name_space && name_space.error().code != Errc::denied && name_space.error().code != Errc::invalid)
+        return std::unexpected(name_space.error());
+    MOLDAU_TRY(reply, send(table_call(known->tables, body)));
+    if (reply.status == 404) MOLDAU_CHECK(name_space);
     if (!reply.is_success()) return std::unexpected(rejection(reply, "create the table", table));
     return table_in(reply, *known);
 }

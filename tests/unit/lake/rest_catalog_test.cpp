@@ -45,22 +45,25 @@ TEST_F(RestCatalogTest, CreateAddsLocationAndMissingNamespaces) {
     set("namespace", "a.b");
     set("location", "s3://bucket/base/");
     respond(200, plain_config);
-    reject(404, "NoSuchNamespaceException");
     reject(403, "ForbiddenException");
     reject(409, "AlreadyExistsException");
     respond(200, plain_table);
     ASSERT_TRUE(catalog().create("t", R"({"name":"t"})"));
-    EXPECT_EQ(requests[2].line, "POST http://127.0.0.1:1/api/v1/namespaces");
-    EXPECT_EQ(requests[2].body, R"({"namespace":["a"],"properties":{}})");
-    EXPECT_EQ(requests[3].body, R"({"namespace":["a","b"],"properties":{}})");
-    EXPECT_EQ(requests[4].body, R"({"name":"t","location":"s3://bucket/base/a/b/t"})");
+    EXPECT_EQ(requests[1].line, "POST http://127.0.0.1:1/api/v1/namespaces");
+    EXPECT_EQ(requests[1].body, R"({"namespace":["a"],"properties":{}})");
+    EXPECT_EQ(requests[2].body, R"({"namespace":["a","b"],"properties":{}})");
+    EXPECT_EQ(requests[3].body, R"({"name":"t","location":"s3://bucket/base/a/b/t"})");
 }
 
 TEST_F(RestCatalogTest, NamespaceWithoutRightIsNamed) {
     respond(200, plain_config);
-    reject(404, "NoSuchNamespaceException");
     reject(403, "ForbiddenException");
+    reject(404, "NoSuchNamespaceException");
     EXPECT_TRUE(fails(catalog().create("t", "{}"), Errc::denied, "create the namespace moldau (status 403"));
+    respond(200, plain_config);
+    reject(403, "ForbiddenException");
+    respond(200, plain_table);
+    EXPECT_TRUE(catalog().create("t", "{}"));
 }
 
 TEST_F(RestCatalogTest, RejectedCommitHasCodeAndRemedy) {
@@ -187,6 +190,7 @@ TEST_F(RestCatalogTest, SettingsGiveThePrefixAndTurnOffTheRequestForKeys) {
 TEST_F(RestCatalogTest, AmazonsTableBucketsGetNoPropertyThatStopsTheirExpiry) {
     set("catalog.warehouse", "123:s3tablescatalog/bucket");
     respond(200, plain_config);
+    reject(409, "AlreadyExistsException");
     respond(200, plain_table);
     ASSERT_TRUE(catalog().create("t", R"({"properties":{"history.expire.max-snapshot-age-ms":"1","other":"2"}})"));
     EXPECT_TRUE(requests.back().body.contains(R"("properties":{"other":"2"})")) << requests.back().body;
