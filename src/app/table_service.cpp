@@ -53,6 +53,8 @@ Result<std::unique_ptr<TableService>> TableService::open(BrokerOptions& options,
     service->surroundings_ = {host.wall_time, unpredictable_number};
     service->thread_count_ =
         static_cast<unsigned>(metadata::parse_integer(config.broker_value("moldau.tables.threads").value_or("1")));
+    service->surroundings_.memory =
+        std::make_shared<lake::MemoryBudget>(service->thread_count_ * lake::MemoryBudget::bytes_per_round);
     std::string place(metadata::table_place_prefix);
     if (settings.directory.empty()) {
         MOLDAU_TRY(catalog, lake::open_rest_catalog(settings, disk, host));
@@ -69,7 +71,8 @@ Result<std::unique_ptr<TableService>> TableService::open(BrokerOptions& options,
                         marker.error().message));
         return service;
     }
-    node.further_features = {std::string(metadata::tables_feature), place + "." + settings.name_space};
+    node.further_features = {std::string(metadata::tables_feature), std::string(metadata::table_options_feature),
+                             place + "." + settings.name_space};
     options.notes.push_back(fmt::format("tables go to {}", service->catalog_->name()));
     return service;
 }

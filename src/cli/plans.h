@@ -388,6 +388,7 @@ struct TableCommand {
     enum class Action : std::uint8_t { none, flush, resume };
     std::optional<std::string> topic{};  ///< to describe; `nullopt` lists all
     Action action = Action::none;        ///< before it describes
+    std::string offsets{};               ///< to resume at
 };
 
 struct RuleCommand {

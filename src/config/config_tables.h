@@ -20,7 +20,7 @@ extern const std::array<ConfigDef, 21> lake_config_table;
 extern const std::array<ConfigDef, 124> log_config_table;
 extern const std::array<ConfigDef, 104> security_config_table;
 extern const std::array<ConfigDef, 96> server_config_table;
-extern const std::array<ConfigDef, 60> topic_config_table;
+extern const std::array<ConfigDef, 65> topic_config_table;
 extern const std::array<ConfigDef, 27> group_config_table;
 extern const std::array<ConfigDef, 3> client_metrics_config_table;
 extern const std::array<BrokerKey, 33> topic_broker_keys;

@@ -11,7 +11,7 @@ constexpr ValidValues subject_name_strategies = one_of(
     "io.confluent.kafka.serializers.subject.RecordNameStrategy, "
     "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy");
 
-const std::array<ConfigDef, 60> topic_config_table{{
+const std::array<ConfigDef, 65> topic_config_table{{
     {"cleanup.policy", list, "delete", elements("compact, delete"), medium, cluster_wide, works,
      "Treatment of old segments: delete, compact or both."},
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
@@ -98,12 +98,22 @@ const std::array<ConfigDef, 60> topic_config_table{{
      "A new value lets the topic's table commit at once. Set by 'moldau table flush'.", internal},
     {"moldau.table.interval.ms", long_integer, "300000", between(100, 86400000), medium, cluster_wide, works,
      "Time between two commits to the topic's table."},
+    {"moldau.table.key.mode", string, "bytes", one_of("bytes, schema, text"), low, cluster_wide, works,
+     "With schema or text, the table's column _kafka_decoded_key has the decoded key."},
+    {"moldau.table.lower.case.names", boolean, "false", any, low, cluster_wide, works,
+     "Whether the table's new columns get names in lower case."},
     {"moldau.table.mode", string, "off", one_of("off, schema, text, bytes"), medium, cluster_wide, works,
      "Copies the records into an Apache Iceberg table: with the columns of their schema, or with one for the value."},
     {"moldau.table.name", string, nullptr, non_empty, low, cluster_wide, works,
      "The name of the topic's table; by default the topic's in lower case, with '_' for '.' and '-'."},
+    {"moldau.table.partitioning", string, nullptr, non_empty, low, cluster_wide, works,
+     "The table's partitioning: none, hour, day, month, or as in day(created_at). None: as the catalog has it."},
+    {"moldau.table.properties", string, nullptr, any, low, cluster_wide, works,
+     "Iceberg properties of the table, as NAME=VALUE with commas between them."},
     {"moldau.table.resume", string, nullptr, non_empty, low, cluster_wide, works,
      "The name of a table that the topic may take over from one that is gone. Set by 'moldau table resume'.", internal},
+    {"moldau.table.schema.latest", boolean, "false", any, low, cluster_wide, works,
+     "Whether the table reads records without a schema id by the newest schema of the topic's subject."},
     {"moldau.table.schema.wait.ms", long_integer, nullptr, between(0, 86400000), low, cluster_wide, works,
      "Time for which the table waits for a record's missing schema. None: ten minutes for a mirrored topic, else 0."},
     {"preallocate", boolean, "false", any, medium, cluster_wide, ignored,

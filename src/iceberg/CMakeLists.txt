@@ -11,6 +11,7 @@ moldau_module(iceberg
     metadata_updates.cpp
     partitioning.cpp
     requests.cpp
+    root_types.cpp
     row_mapping.cpp
     schema.cpp
     schema_json.cpp

@@ -13,7 +13,6 @@
 namespace moldau::iceberg {
 namespace {
 
-constexpr std::int32_t no_partition_id = 999;
 constexpr std::int64_t default_earlier_files = 100;
 
 std::unexpected<Error> bad_request(std::string_view problem) {
@@ -48,6 +47,10 @@ Result<> check_requirement(const TableMetadata& table, const JsonValue& requirem
         holds = id_member(requirement, "current-schema-id") == table.schema.id;
     } else if (type == "assert-last-assigned-field-id") {
         holds = id_member(requirement, "last-assigned-field-id") == table.last_column_id;
+    } else if (type == "assert-default-spec-id") {
+        holds = id_member(requirement, "default-spec-id") == table.spec.id;
+    } else if (type == "assert-last-assigned-partition-id") {
+        holds = id_member(requirement, "last-assigned-partition-id") == table.last_partition_id;
     } else if (type == "assert-ref-snapshot-id") {
         const auto reference = table.references.find(string_member(requirement, "ref").value_or(""));
         const std::optional<std::int64_t> expected = integer_member(requirement, "snapshot-id");
@@ -72,6 +75,11 @@ class MetadataEditor {
         if (action == "set-current-schema") {
             const std::int64_t id = integer_member(update, "schema-id").value_or(-1);
             at("current-schema-id") = id == -1 ? added_schema_id_ : id;
+        } else if (action == "add-spec") {
+            add_spec(member(update, "spec"));
+        } else if (action == "set-default-spec") {
+            const std::int64_t id = integer_member(update, "spec-id").value_or(-1);
+            at("default-spec-id") = id == -1 ? added_spec_id_ : id;
         } else if (action == "set-properties") {
             for (const auto& [name, value] : object_member(update, "updates")) object_at("properties")[name] = value;
         } else if (action == "remove-snapshots") {
@@ -115,6 +123,18 @@ class MetadataEditor {
         array_at("schemas").emplace_back(schema).get_object()["schema-id"] = added_schema_id_;
         at("last-column-id") = std::max(*id_member(json_, "last-column-id"), highest_id(parsed->columns));
         return {};
+    }
+
+    void add_spec(const JsonValue& spec) {
+        for (const JsonValue& other : array_at("partition-specs"))
+            added_spec_id_ = std::max(added_spec_id_, std::int64_t{1} + id_member(other, "spec-id").value_or(0));
+        boost::json::object& added = array_at("partition-specs").emplace_back(nullptr).emplace_object();
+        added["spec-id"] = added_spec_id_;
+        added["fields"] = member(spec, "fields");
+        std::int32_t last_id = before_.last_partition_id;
+        for (const JsonValue& field : elements_of(spec, "fields"))
+            last_id = std::max(last_id, id_member(field, "field-id").value_or(0));
+        at("last-partition-id") = last_id;
     }
 
     Result<> add_snapshot(const JsonValue& snapshot) {
@@ -170,6 +190,7 @@ class MetadataEditor {
     const TableMetadata& before_;
     Timestamp now_;
     std::int64_t added_schema_id_ = -1;
+    std::int64_t added_spec_id_ = -1;
     std::set<std::int64_t> removed_;
 };
 

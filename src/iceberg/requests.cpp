@@ -117,6 +117,26 @@ std::string schema_request(const TableMetadata& table, const SchemaUnion& united
     return end_commit(json);
 }
 
+std::string spec_request(const TableMetadata& table, const PartitionSpec& spec) {
+    Json json = begin_commit(table);
+    require_number(json, "assert-default-spec-id", "default-spec-id", table.spec.id);
+    require_number(json, "assert-last-assigned-partition-id", "last-assigned-partition-id", table.last_partition_id);
+    begin_updates(json);
+    const bool is_new = std::ranges::count(table.specs, spec) == 0;
+    if (is_new) {
+        json.begin_object().field("action", "add-spec").key("spec").begin_object().field("spec-id", spec.id);
+        json.key("fields").json(to_json(spec)).end_object().end_object();
+    }
+    json.begin_object().field("action", "set-default-spec").field("spec-id", is_new ? -1 : spec.id).end_object();
+    return end_commit(json);
+}
+
+std::string properties_request(const TableMetadata& table, const Properties& properties) {
+    Json json = begin_commit(table);
+    update_properties(begin_updates(json), properties);
+    return end_commit(json);
+}
+
 Snapshot next_snapshot(const TableMetadata& table, SnapshotId id, Timestamp now) {
     const Snapshot* parent = table.current_snapshot();
     // Catalogs reject a history whose times go backwards.

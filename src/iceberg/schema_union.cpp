@@ -9,6 +9,7 @@
 
 #include "column_notes.h"
 #include "column_types.h"
+#include "root_types.h"
 
 namespace moldau::iceberg {
 namespace {
@@ -67,23 +68,59 @@ std::string suffix_of(const Field& field) {
     return "_" + type.substr(0, type.find('('));
 }
 
-/// Returns the number of children that have a column of their name in `column`.
-std::size_t count_shared_children(const Column& column, const Field& field) {
-    std::set<std::string> names;
-    for (const Column& child : column.children) names.insert(lower_case(child.name));
-    return std::ranges::count_if(field.children,
-                                 [&](const Field& each) { return names.contains(lower_case(each.name)); });
-}
-
 class Uniter {
  public:
-    explicit Uniter(const TableMetadata& table) : notes_(table), last_id_(table.last_column_id) {
+    Uniter(const TableMetadata& table, bool has_lower_case_names)
+        : notes_(table), last_id_(table.last_column_id), has_lower_case_names_(has_lower_case_names) {
         for (const PartitionField& field : table.spec.fields) paths_.insert(lower_case(field.name));
         reserve_paths(table.schema.columns, "");
     }
 
     std::int32_t last_id() const { return last_id_; }
     const ColumnNotes& notes() const { return notes_; }
+
+    /// An Avro record keeps its columns when it becomes a branch of a union at the top level, and the reverse.
+    void unite_root(SchemaUnion& united, const std::string& record_type) {
+        std::vector<Column>& columns = united.schema.columns;
+        std::vector<Field>& fields = united.fields;
+        if (!record_type.empty()) {
+            Field record{std::string(whole_value),
+                         0,
+                         Kind::structure,
+                         0,
+                         0,
+                         std::move(fields),
+                         {.type = record_type, .is_named = true}};
+            united.is_wrapped = !place_record_at_root(columns, notes_, record);
+            fields = united.is_wrapped ? std::vector{std::move(record)} : std::move(record.children);
+        } else if (fields.size() == 1 && fields[0].name == whole_value) {
+            return unite_whole_value(columns, fields[0]);
+        }
+        unite_structure(columns, fields, "");
+    }
+
+ private:
+    using Positions = std::vector<std::size_t>;
+
+    void unite_whole_value(std::vector<Column>& columns, Field& value) {
+        const std::span<Field> branches = value.source.is_union ? std::span(value.children) : std::span(&value, 1);
+        const std::vector<bool> at_root = place_branches_at_root(columns, notes_, branches);
+        if (std::ranges::count(at_root, true) == 0) return unite_structure(columns, std::span(&value, 1), "");
+        Field others{value.name, 0, value.kind, 0, 0, {}, value.source};
+        for (std::size_t i = 0; i < branches.size(); ++i) {
+            if (!at_root[i]) others.children.push_back(std::move(branches[i]));
+            if (!at_root[i]) continue;
+            avoid_reserved_names(branches[i].children);
+            unite_structure(columns, branches[i].children, "");
+            // Like a union without a column, it has its children at its own level.
+            branches[i].source.is_union = true;
+        }
+        if (others.children.empty()) return;
+        unite_structure(columns, std::span(&others, 1), "");
+        auto next = others.children.begin();
+        for (std::size_t i = 0; i < branches.size(); ++i)
+            if (!at_root[i]) branches[i] = std::move(*next++);
+    }
 
     /// `prefix` is empty or ends with a dot.
     void unite_structure(std::vector<Column>& columns, std::span<Field> fields, const std::string& prefix) {
@@ -95,9 +132,6 @@ class Uniter {
             fields[i].source.is_union ? unite_union(place, fields[i]) : unite_single(place, fields[i]);
         }
     }
-
- private:
-    using Positions = std::vector<std::size_t>;
 
     /// The columns of one field among their siblings.
     struct Place {
@@ -158,7 +192,8 @@ class Uniter {
         if (std::ranges::any_of(column.children, &Column::is_required)) return false;
         if (field.kind == Kind::structure) {
             if (notes_.of(path).is_union) return field.source.is_union;
-            return !field.source.is_union || (notes_.is_unnoted(column) && count_shared_children(column, field) > 0);
+            return !field.source.is_union ||
+                   (notes_.is_unnoted(column) && count_shared_children(column.children, field) > 0);
         }
         if (field.kind == Kind::map) {
             // Iceberg does not let the keys of a map change.
@@ -194,9 +229,16 @@ class Uniter {
         });
     }
 
+    /// An earlier release noted no unions. It may also have put the record's fields beside the branches.
+    bool is_unnoted_union(const Column& column, const Field& field) const {
+        return field.source.is_named && notes_.is_unnoted(column) && has_branch_of(column, field) &&
+               count_shared_children(column.children, field) == 0;
+    }
+
     void unite_single(Place& place, Field& field) {
         for (const std::size_t position : place.positions)
-            if (!field.source.type.empty() && notes_.of(place.path_of(position)).is_union &&
+            if (!field.source.type.empty() &&
+                (notes_.of(place.path_of(position)).is_union || is_unnoted_union(place.columns[position], field)) &&
                 std::ranges::none_of(place.columns[position].children, &Column::is_required))
                 return unite_as_branch(place.columns[position], field, place.path_of(position));
         std::optional<std::size_t> position = find_with_type(place, field);
@@ -233,7 +275,7 @@ class Uniter {
         // Only the children tell which type an unnoted column has had. After a tie no branch gets it.
         return find_fitting(place, branch, [&](const Column& column, const ColumnNote& note) {
             const auto likeness = [&column](const Field& each) {
-                return std::pair(count_shared_children(column, each), -std::ssize(each.children));
+                return std::pair(count_shared_children(column.children, each), -std::ssize(each.children));
             };
             const auto is_rival = [&](const Field& other) {
                 return &other != &branch && other.kind == branch.kind && likeness(other) >= likeness(branch);
@@ -250,7 +292,7 @@ class Uniter {
         if (field.source.is_named && std::ranges::count(note.types, field.source.type) == 0)
             note.types.push_back(field.source.type);
         // An earlier release may have put a record's fields beside the branches.
-        if (field.source.is_union && count_shared_children(column, field) == column.children.size())
+        if (field.source.is_union && count_shared_children(column.children, field) == column.children.size())
             note.is_union = true;
         notes_.set(path, std::move(note));
         unite_column(place.columns[position], field, path);
@@ -267,7 +309,8 @@ class Uniter {
     }
 
     /// Adds a column for the field `spelling`, named `stem` or with a number after that.
-    void add_beside(Place& place, Field& field, const std::string& stem, const std::string& spelling) {
+    void add_beside(Place& place, Field& field, std::string stem, const std::string& spelling) {
+        if (has_lower_case_names_) stem = lower_case(stem);
         std::string name = stem;
         for (int number = 2; paths_.contains(lower_case(place.prefix + name)); ++number)
             name = fmt::format("{}_{}", stem, number);
@@ -305,12 +348,13 @@ class Uniter {
 
     ColumnNotes notes_;
     std::int32_t last_id_;
+    bool has_lower_case_names_;
     std::set<std::string> paths_;  ///< folded; catalogs reject a schema in which two are equal
 };
 
 }  // namespace
 
-Result<SchemaUnion> unite(const TableMetadata& table, std::vector<Field> fields) {
+Result<SchemaUnion> unite(const TableMetadata& table, std::vector<Field> fields, const UnionOptions& options) {
     if (!clear_ids(fields, 0))
         return fail(Errc::unsupported, fmt::format("the records' schema is nested more than {} levels deep; set "
                                                    "moldau.table.mode=bytes, and moldau.table.name to a new table",
@@ -324,8 +368,8 @@ Result<SchemaUnion> unite(const TableMetadata& table, std::vector<Field> fields)
                                                        "it optional (ALTER COLUMN ... DROP NOT NULL)",
                                                        column.name));
     SchemaUnion united{table.schema, 0, std::move(fields)};
-    Uniter uniter(table);
-    uniter.unite_structure(united.schema.columns, united.fields, "");
+    Uniter uniter(table, options.has_lower_case_names);
+    uniter.unite_root(united, options.record_type);
     united.properties = uniter.notes().changes(uniter.last_id());
     united.last_column_id = uniter.last_id();
     if (const std::size_t count = count_leaves(united.schema.columns); count > max_columns)

@@ -33,7 +33,9 @@ const JsonValue* find_chosen(const JsonValue& table, std::string_view list, std:
 }
 
 Result<PartitionSpec> parse_spec(const JsonValue& json) {
-    PartitionSpec spec{*id_member(json, "spec-id"), {}};
+    const std::optional<std::int32_t> spec_id = id_member(json, "spec-id");
+    if (!spec_id) return malformed("spec-id");
+    PartitionSpec spec{*spec_id, {}};
     for (const JsonValue& field : elements_of(json, "fields")) {
         const auto name = string_member(field, "name");
         const auto transform = string_member(field, "transform");
@@ -137,6 +139,9 @@ Result<TableMetadata> read_metadata(const JsonValue& json) {
     if (spec_json == nullptr) return malformed("default-spec-id");
     MOLDAU_TRY(spec, parse_spec(*spec_json));
     table.spec = std::move(spec);
+    for (const JsonValue& element : elements_of(json, "partition-specs"))
+        if (auto other = parse_spec(element)) table.specs.push_back(std::move(*other));
+    table.last_partition_id = id_member(json, "last-partition-id").value_or(no_partition_id);
 
     for (const auto& [name, value] : object_member(json, "properties"))
         if (value.is_string()) table.properties[std::string(name)] = std::string_view(value.get_string());

@@ -8,6 +8,7 @@ moldau_module(metadata
     config/mirrors.cpp
     config/setting_warnings.cpp
     config/single_node.cpp
+    config/table_options.cpp
     config/tables.cpp
     config/topic_rules.cpp
     directories.cpp

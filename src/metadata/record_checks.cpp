@@ -17,6 +17,10 @@ std::string_view trimmed_setting(const ConfigMap& settings, std::string_view key
     return value != nullptr ? trimmed(*value) : std::string_view();
 }
 
+SubjectStrategy key_strategy_of(const ConfigMap& settings) {
+    return strategy_of(settings, "confluent.key.subject.name.strategy");
+}
+
 SubjectStrategy value_strategy_of(const ConfigMap& settings) {
     return strategy_of(settings, "confluent.value.subject.name.strategy");
 }
@@ -27,8 +31,7 @@ RecordChecks record_checks_of(const ConfigMap& settings) {
         return text(key).starts_with('t') || text(key).starts_with('T');
     };
     RecordChecks checks;
-    if (is_true("confluent.key.schema.validation"))
-        checks.key = strategy_of(settings, "confluent.key.subject.name.strategy");
+    if (is_true("confluent.key.schema.validation")) checks.key = key_strategy_of(settings);
     if (is_true("confluent.value.schema.validation")) checks.value = value_strategy_of(settings);
     checks.checks_contents = is_true("moldau.schema.content.validation");
     std::string_view context = text("confluent.schema.validation.context.name");

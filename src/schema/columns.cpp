@@ -95,11 +95,7 @@ Result<> ColumnFactory::check(const Column& root) const {
 }
 
 std::vector<parquet::Field> table_fields(std::span<const Column> columns) {
-    // Spark cannot read a table whose columns have the names of Iceberg's metadata columns.
-    return parquet_fields(
-        columns, {"_file", "_pos", "_deleted", "_spec_id", "_partition", "_row_id", "_last_updated_sequence_number",
-                  "_change_type", "_change_ordinal", "_commit_snapshot_id", "_kafka_partition", "_kafka_offset",
-                  "_kafka_timestamp", "_kafka_key", "_kafka_headers", "_kafka_raw", "_kafka_error"});
+    return parquet_fields(columns, {std::begin(parquet::reserved_names), std::end(parquet::reserved_names)});
 }
 
 }  // namespace moldau::schema

@@ -2,7 +2,6 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/utf8.h>
-#include <moldau/validation/subjects.h>
 
 namespace moldau::tables {
 namespace {
@@ -11,8 +10,6 @@ namespace {
 constexpr std::size_t max_record_bytes = 32 << 20;
 constexpr std::int32_t max_headers = 10'000;
 constexpr std::size_t max_ids_in_lookup = 10'000;
-// A layout holds about four copies of its fields.
-constexpr std::size_t max_layouts_bytes = 8 << 20;
 // It names no schema and no subject, because they may be another team's.
 constexpr std::string_view foreign_schema =
     "the value's schema is not in the topic's subject; see its confluent.value.subject.name.strategy";
@@ -34,13 +31,6 @@ lake::BatchMark mark_before(ByteView records, Offset end) {
     protocol::BatchIterator batches(records);
     for (protocol::BatchView batch; batches.next(batch) && batch.base_offset() < end;) mark = mark_of(batch);
     return mark;
-}
-
-Error column_error(Error error, std::string_view remedy) {
-    if (error.code == Errc::unsupported) error.message += fmt::format(". {}", remedy);
-    // Otherwise the catalog's error would make a bad row.
-    if (error.code == Errc::corrupt || error.code == Errc::not_found) error.code = Errc::io;
-    return error;
 }
 
 }  // namespace
@@ -85,20 +75,20 @@ Result<std::set<schema::SchemaId>> Converter::add(const client::FetchedPartition
     MOLDAU_CHECK(check_continuity(fetched));
     Offset& next = progress_.offsets.at(fetched.index);
     const Offset first = next;
-    const bool has_schemas = table_.mode == "schema";
     std::set<schema::SchemaId> unknown;
     Result<> added;
     const auto take = [&](Offset offset, Timestamp timestamp, const protocol::RecordView& view) {
         is_out_of_time_ = !has_time_() || writer_.is_full();
         if (is_out_of_time_) return false;
-        std::optional<schema::Framed> framed;
-        if (has_schemas && view.value)
-            framed = schema::read_prefix(*view.value, validation::find_id_header(view, false));
-        if (framed && (!unknown.empty() || !listing.schemas.contains(framed->id)) && find_layout(*framed) == nullptr)
-            unknown.insert(framed->id);
+        const Frames frames{keys_.frame(view), values_.frame(view)};
+        const bool needs_lookup = !unknown.empty() || (frames.key && keys_.needs_lookup(*frames.key, listing)) ||
+                                  (frames.value && values_.needs_lookup(*frames.value, listing));
+        // The next listing replaces this one, so it must have both ids.
+        if (needs_lookup && frames.key) unknown.insert(frames.key->id);
+        if (needs_lookup && frames.value) unknown.insert(frames.value->id);
         // The walk goes on, so that one look-up covers many ids.
         if (!unknown.empty()) return unknown.size() < max_ids_in_lookup;
-        added = add_record({fetched.index, offset, timestamp}, view, framed, listing);
+        added = add_record({fetched.index, offset, timestamp}, view, frames, listing);
         if (added) next = offset + 1;
         return added.has_value();
     };
@@ -112,8 +102,8 @@ Result<std::set<schema::SchemaId>> Converter::add(const client::FetchedPartition
     return unknown;
 }
 
-Result<> Converter::add_record(lake::Record record, const protocol::RecordView& view,
-                               const std::optional<schema::Framed>& framed, const registry::Listing& listing) {
+Result<> Converter::add_record(lake::Record record, const protocol::RecordView& view, const Frames& frames,
+                               const registry::Listing& listing) {
     const std::size_t size =
         view.key.value_or(ByteView()).size() + view.value.value_or(ByteView()).size() + view.header_bytes.size();
     if (size > max_record_bytes)
@@ -127,54 +117,55 @@ Result<> Converter::add_record(lake::Record record, const protocol::RecordView& 
     protocol::HeaderIterator headers = view.headers();
     for (protocol::HeaderView header; headers.next(header);) headers_.push_back({header.key, header.value});
     record.headers = headers_;
-    return framed ? add_framed(record, *framed, listing) : add_unframed(record);
+    MOLDAU_CHECK(decode_key(record, frames.key, listing));
+    return frames.value ? add_framed(record, *frames.value, listing) : add_unframed(record);
 }
 
-Converter::Layout* Converter::find_layout(const schema::Framed& framed) {
-    const auto accepted = accepted_.find(framed.id);
-    if (accepted == accepted_.end()) return nullptr;
-    const auto layout = accepted->second.layouts.find(accepted->second.schema->message_of(framed));
-    return layout != accepted->second.layouts.end() ? &layout->second : nullptr;
+Result<> Converter::wait_for_schema(const lake::Record& record) const {
+    const auto waited = waited_for_.find(record.partition);
+    if (table_.schema_wait.count() == 0 || (waited != waited_for_.end() && record.offset < waited->second)) return {};
+    return fail(
+        Errc::would_block,
+        fmt::format("offset {} of partition {} waits for its schema to appear in the topic's subject. After "
+                    "{}={} it becomes a bad row",
+                    record.offset, record.partition, metadata::table_schema_wait_key, table_.schema_wait.count()));
 }
 
-Result<Converter::Layout*> Converter::make_layout(const schema::Framed& framed, const registry::ListedSchema& listed) {
-    const std::string id = schema::id_text(framed.id);
-    const std::string subject =
-        listed.schema || table_.strategy == metadata::SubjectStrategy::topic
-            ? validation::subject_of(table_.strategy, table_.topic, false, listed.schema.get(), framed)
-            : "";
-    if (!listed.subjects.contains(subject) && !listed.former_subjects.contains(subject))
-        return fail(Errc::not_found, std::string(foreign_schema));
-    if (!listed.schema) return fail(Errc::corrupt, fmt::format("the broker cannot parse schema {}", id));
-    auto reader = schema::make_row_reader(listed.schema, framed);
-    if (!reader && reader.error().code != Errc::unsupported) return fail(Errc::corrupt, reader.error().message);
-    constexpr std::string_view remedy = "Another moldau.table.name with moldau.table.mode=bytes takes all records";
-    if (!reader) return std::unexpected(column_error(std::move(reader).error().within("schema " + id), remedy));
-    auto columns = writer_.add_columns((*reader)->columns());
-    if (!columns) return std::unexpected(column_error(std::move(columns).error().within("schema " + id), remedy));
-    if (layouts_bytes_ > max_layouts_bytes) {
-        accepted_.clear();
-        layouts_bytes_ = 0;
+// A key that does not decode stays in _kafka_key, and the row keeps its values.
+Result<> Converter::decode_key(lake::Record& record, const std::optional<schema::Framed>& framed,
+                               const registry::Listing& listing) {
+    is_key_exact_ = !record.key || table_.options.key_mode == "bytes";
+    if (is_key_exact_) return {};
+    record.decoded_key = &key_;
+    if (table_.options.key_mode == "text") {
+        if (!is_utf8(text_of(*record.key))) return {};
+        if (!key_column_) {
+            MOLDAU_TRY(column, writer_.add_key_column({"", 0, parquet::Kind::string}));
+            key_column_ = std::move(column);
+        }
+        key_ = {std::string(text_of(*record.key))};
+        record.key_column = key_column_.get();
+        is_key_exact_ = true;
+        return {};
     }
-    layouts_bytes_ += parquet::memory_bytes((*reader)->columns());
-    Accepted& accepted = accepted_[framed.id];
-    accepted.schema = listed.schema;
-    return &(accepted.layouts[listed.schema->message_of(framed)] = {std::move(*reader), std::move(*columns)});
+    if (!framed) return table_.options.uses_latest_schema ? wait_for_schema(record) : Result<>();
+    const Result<Decoder::Layout*> layout = keys_.layout_of(*framed, listing);
+    if (!layout && layout.error().code == Errc::not_found) return wait_for_schema(record);
+    if (!layout) return layout.error().code == Errc::corrupt ? Result<>() : std::unexpected(layout.error());
+    Result<schema::Row> row = (*layout)->reader->read(*framed);
+    if (!row) return {};
+    key_ = (*layout)->has_fields ? parquet::Value{std::move(row->values)} : std::move(row->values.front());
+    record.key_column = (*layout)->columns.get();
+    is_key_exact_ = row->is_exact;
+    return {};
 }
 
 Result<> Converter::add_framed(const lake::Record& record, const schema::Framed& framed,
                                const registry::Listing& listing) {
-    Result<Layout*> layout = find_layout(framed);
-    if (*layout == nullptr) layout = make_layout(framed, listing.schemas.at(framed.id));
+    Result<Decoder::Layout*> layout = values_.layout_of(framed, listing);
     if (!layout && layout.error().code == Errc::not_found) {
-        const auto waited = waited_for_.find(record.partition);
-        if (table_.schema_wait.count() == 0 || (waited != waited_for_.end() && record.offset < waited->second))
-            return add_bad(record, foreign_schema, "its id is " + schema::id_text(framed.id));
-        return fail(
-            Errc::would_block,
-            fmt::format("offset {} of partition {} waits for its schema to appear in the topic's subject. After "
-                        "{}={} it becomes a bad row",
-                        record.offset, record.partition, metadata::table_schema_wait_key, table_.schema_wait.count()));
+        MOLDAU_CHECK(wait_for_schema(record));
+        return add_bad(record, foreign_schema, layout.error().message);
     }
     if (!layout && layout.error().code == Errc::corrupt) return add_bad(record, layout.error().message);
     if (!layout) return std::unexpected(std::move(layout).error());
@@ -185,8 +176,17 @@ Result<> Converter::add_framed(const lake::Record& record, const schema::Framed&
 }
 
 Result<> Converter::add_unframed(const lake::Record& record) {
-    if (!record.value) return writer_.add_tombstone(record);
-    if (table_.mode == "schema") return add_bad(record, "the value has no schema id");
+    if (!record.value) {
+        MOLDAU_CHECK(writer_.add_tombstone(record));
+        if (!is_key_exact_) ++progress_.inexact_records;
+        return {};
+    }
+    if (table_.mode == "schema") {
+        if (!table_.options.uses_latest_schema)
+            return add_bad(record, "the value has no schema id; see moldau.table.schema.latest");
+        MOLDAU_CHECK(wait_for_schema(record));
+        return add_bad(record, "the value has no schema id, and the topic's subject has no schema");
+    }
     const bool is_text = table_.mode == "text";
     if (!value_column_) {
         auto columns = writer_.add_columns({{"value", 0, is_text ? parquet::Kind::string : parquet::Kind::binary}});
@@ -201,7 +201,7 @@ Result<> Converter::add_unframed(const lake::Record& record) {
 }
 
 Result<> Converter::add_values(const lake::Record& record, const lake::Columns& columns, schema::Row row) {
-    MOLDAU_TRY(is_inexact, writer_.add_row(record, columns, std::move(row.values), !row.is_exact));
+    MOLDAU_TRY(is_inexact, writer_.add_row(record, columns, std::move(row.values), !row.is_exact || !is_key_exact_));
     if (is_inexact) ++progress_.inexact_records;
     progress_.last_bad_records = 0;
     return {};

@@ -10,10 +10,8 @@
 #include <vector>
 
 #include <moldau/client/consumer.h>
-#include <moldau/lake/table_writer.h>
-#include <moldau/metadata/tables.h>
-#include <moldau/registry/directory.h>
-#include <moldau/schema/rows.h>
+
+#include "decoder.h"
 
 namespace moldau::tables {
 
@@ -31,12 +29,14 @@ class Converter {
     /// records once `has_time` has returned false, or the writer is full. Records before the offsets in `waited_for`
     /// no longer wait for their schemas.
     Converter(const metadata::Table& table, lake::TableWriter& writer, lake::Progress& progress,
-              const Offsets& waited_for, std::function<bool()> has_time)
+              const Offsets& waited_for, const NewestSchemas& newest, std::function<bool()> has_time)
         : table_(table),
           writer_(writer),
           progress_(progress),
           waited_for_(waited_for),
-          has_time_(std::move(has_time)) {}
+          has_time_(std::move(has_time)),
+          keys_(table, writer, true, newest.key),
+          values_(table, writer, false, newest.value) {}
 
     /// Returns whether an error was that of divergence_of().
     bool has_diverged() const { return has_diverged_; }
@@ -51,23 +51,19 @@ class Converter {
     Result<std::set<schema::SchemaId>> add(const client::FetchedPartition& fetched, const registry::Listing& listing);
 
  private:
-    /// Of one schema, or of one Protobuf message.
-    struct Layout {
-        std::unique_ptr<schema::RowReader> reader;
-        std::shared_ptr<const lake::Columns> columns;
-    };
-    /// A schema of the topic's subject.
-    struct Accepted {
-        schema::SchemaPtr schema;
-        std::map<std::string, Layout> layouts;  ///< by message
+    struct Frames {
+        std::optional<schema::Framed> key;
+        std::optional<schema::Framed> value;
     };
 
     Result<> check_continuity(const client::FetchedPartition& fetched);
-    Layout* find_layout(const schema::Framed& framed);
-    /// Errc::corrupt gives the reason for a bad row. Errc::not_found if the topic's subject lacks the schema.
-    Result<Layout*> make_layout(const schema::Framed& framed, const registry::ListedSchema& listed);
-    Result<> add_record(lake::Record record, const protocol::RecordView& view,
-                        const std::optional<schema::Framed>& framed, const registry::Listing& listing);
+    /// Fails with Errc::would_block unless the record has waited long enough.
+    Result<> wait_for_schema(const lake::Record& record) const;
+    Result<> add_record(lake::Record record, const protocol::RecordView& view, const Frames& frames,
+                        const registry::Listing& listing);
+    /// Sets the record's decoded key, and `is_key_exact_`.
+    Result<> decode_key(lake::Record& record, const std::optional<schema::Framed>& framed,
+                        const registry::Listing& listing);
     Result<> add_framed(const lake::Record& record, const schema::Framed& framed, const registry::Listing& listing);
     Result<> add_unframed(const lake::Record& record);
     Result<> add_values(const lake::Record& record, const lake::Columns& columns, schema::Row row);
@@ -83,9 +79,12 @@ class Converter {
     std::string last_bad_record_;
     std::vector<lake::Header> headers_;
     client::RecordsReader records_;
-    std::map<schema::SchemaId, Accepted> accepted_;
-    std::size_t layouts_bytes_ = 0;  ///< of one copy of their fields
-    std::shared_ptr<const lake::Columns> value_column_;
+    Decoder keys_;
+    Decoder values_;
+    std::shared_ptr<const lake::Columns> value_column_;  ///< of the modes text and bytes
+    std::shared_ptr<const lake::Columns> key_column_;    ///< of the mode text
+    parquet::Value key_;                                 ///< of the current record
+    bool is_key_exact_ = true;                           ///< likewise
 };
 
 }  // namespace moldau::tables

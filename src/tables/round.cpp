@@ -26,6 +26,11 @@ std::unexpected<Error> cluster_error(const client::Failure& failure) {
     return fail(Errc::io, failure.message);
 }
 
+lake::TableShape shape_of(const metadata::TableOptions& options) {
+    return {options.key_mode != "bytes", options.has_lower_case_names, options.partition_transform,
+            options.partition_column, options.properties};
+}
+
 bool needs_operator(const Error& error) {
     return error.code == Errc::unsupported || error.code == Errc::invalid || error.code == Errc::denied;
 }
@@ -47,6 +52,7 @@ class Round {
         const auto former = co_await client::fetch_table_report(groups, table_);
         if (former) {
             report = *former;
+            report.has_tried_resuming = table_.resumes;
             // The evidence of a divergence may be deleted later, so the pause lasts.
             if (!report.has_diverged) set_state(co_await advance());
             // Partition 0 holds the report.
@@ -95,6 +101,10 @@ class Round {
         report.inexact_records = work_.progress.inexact_records;
         report.skipped_offsets = work_.progress.skipped_offsets;
         report.last_gap = work_.progress.last_gap;
+        // Until its first row a table has no columns of records.
+        report.lacks_partition_column =
+            work_.writer->lacks_partition_column() &&
+            std::ranges::any_of(report.offsets, [](const auto& each) { return each.second > Offset(0); });
         if (order_.only_reports) co_return Result<>();
         const Result<> copied = co_await copy();
         // The rows before a failure are committed too.
@@ -114,6 +124,7 @@ class Round {
         auto ends = co_await client::list_offsets(session, table_.topic, *indexes, client::latest_offset, true, outage);
         if (!ends) co_return cluster_error(ends.error());
         owner.ends = std::move(*ends);
+        owner.offsets = table_.resumed_offsets;
         co_return co_await on_worker([&] { return lake::hand_over(*rounds_.options_.catalog, table_.name, owner); });
     }
 
@@ -126,7 +137,7 @@ class Round {
         lake::Surroundings surroundings = options.surroundings;
         surroundings.is_stopped = [&is_stopped = rounds_.is_stopped_] { return is_stopped.load(); };
         auto opened = lake::TableWriter::open(*options.catalog, table_.name, table_.topic_id.to_string(),
-                                              std::move(surroundings), must_exist);
+                                              std::move(surroundings), must_exist, shape_of(table_.options));
         if (must_exist && (opened ? (*opened)->uuid() != former.uuid : opened.error().code == Errc::not_found))
             return fail(Errc::unsupported,
                         fmt::format("{} no longer has the table that was at {}. Bring it back, or correct the settings "
@@ -200,8 +211,25 @@ class Round {
         co_return read;
     }
 
+    /// The round's ends are fixed by now, so none of its records has a later schema.
+    Task<Result<NewestSchemas>> find_newest_schemas() {
+        NewestSchemas newest;
+        for (const bool is_key : {false, true}) {
+            if (!table_.options.uses_latest_schema || (is_key ? table_.options.key_mode : table_.mode) != "schema")
+                continue;
+            if (rounds_.is_stopped_) co_return fail(Errc::closed, "the broker stops");
+            const std::string subject = table_.topic + (is_key ? "-key" : "-value");
+            auto found = co_await rounds_.schemas().find_newest(table_.context, subject);
+            if (!found) co_return fail(Errc::io, "the schemas cannot be read: " + found.error().message);
+            (is_key ? newest.key : newest.value) = std::move(*found);
+        }
+        co_return newest;
+    }
+
     Task<Result<>> read_all() {
-        Converter converter(table_, *work_.writer, work_.progress, order_.schema_wait.waited_for,
+        const Result<NewestSchemas> newest = co_await find_newest_schemas();
+        if (!newest) co_return std::unexpected(newest.error());
+        Converter converter(table_, *work_.writer, work_.progress, order_.schema_wait.waited_for, *newest,
                             [this] { return has_time(); });
         std::string notice = "no records arrive; see 'moldau cluster health'";
         consumer_->on_notice([&notice](const std::string& line) { notice = line; });
@@ -248,7 +276,9 @@ class Round {
         const lake::Progress before = work_.writer->progress();
         const Result<lake::Commit> done = co_await on_worker([this] { return work_.writer->commit(work_.progress); });
         if (!done) {
-            order_.pending = std::move(work_);
+            // Each table of a catalog that is down would hold its metadata. Without it the files are uploaded again.
+            const lake::MemoryBudget& memory = *rounds_.options_.surroundings.memory;
+            if (memory.used_bytes() < memory.limit_bytes() / 2) order_.pending = std::move(work_);
             co_return std::unexpected(done.error());
         }
         if (done->upkeep_failure)

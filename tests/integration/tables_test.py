@@ -442,6 +442,7 @@ class RightsTest(NodeTest):
         admin.write("t", range(3))
         admin.run("acl", "grant", "User:alice", "--operation", "Delete", "--topic", "*")
         self.assertIn("lacks up to 3 records", alice.rejects("topic", "delete", "t"))
+        tables.wait_for(alice, "t", state="running", mode="text", lag=3)
         admin.run("table", "flush", "t")
         alice.run("topic", "delete", "t", "plain")
 

@@ -29,10 +29,14 @@ def catch_up(site, topic, **options):
     return wait_for(site, topic, state="running", lag=0, **options)
 
 
-def metadata(directory, table):
-    """Returns the newest metadata of a table in a directory."""
+def metadata_file(directory, table):
+    """Returns the newest one of a table in a directory."""
     folder = directory / "moldau" / table / "metadata"
-    return json.loads((folder / f"v{(folder / 'version-hint.text').read_text().strip()}.metadata.json").read_text())
+    return folder / f"v{(folder / 'version-hint.text').read_text().strip()}.metadata.json"
+
+
+def metadata(directory, table):
+    return json.loads(metadata_file(directory, table).read_text())
 
 
 def row_count(directory, table):

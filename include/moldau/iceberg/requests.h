@@ -16,6 +16,10 @@ std::string create_request(std::string_view name, const Schema& schema, const Pa
 
 std::string schema_request(const TableMetadata& table, const SchemaUnion& united);
 
+/// Requires: `spec` is from spec_for() of `table`.
+std::string spec_request(const TableMetadata& table, const PartitionSpec& spec);
+std::string properties_request(const TableMetadata& table, const Properties& properties);
+
 struct AddedData {
     std::int64_t files = 0;
     std::int64_t rows = 0;

@@ -2,6 +2,7 @@
 // Adds the fields of a record's schema to a table's schema. Columns are only added or widened. Pure.
 
 #include <cstddef>
+#include <string>
 #include <vector>
 
 #include <moldau/iceberg/table_metadata.h>
@@ -19,10 +20,18 @@ struct SchemaUnion {
     /// at its place. The branches of a union without a column may have columns at its place.
     std::vector<parquet::Field> fields;
     Properties properties{};  ///< to set. It has the notes on columns that have changed
+    /// The record has its columns in `value`. `fields` is that one field, and the given ones are its children.
+    bool is_wrapped = false;
+};
+
+struct UnionOptions {
+    std::string record_type{};          ///< the name of the Avro record whose fields are given, if they are
+    bool has_lower_case_names = false;  ///< of new columns
 };
 
 /// A field keeps its column, and a type that does not fit gets another one beside it (docs/formats/tables.md). Only a
 /// field without a name gets none. Errc::unsupported, with a remedy, if a limit is passed or a column is required.
-Result<SchemaUnion> unite(const TableMetadata& table, std::vector<parquet::Field> fields);
+Result<SchemaUnion> unite(const TableMetadata& table, std::vector<parquet::Field> fields,
+                          const UnionOptions& options = {});
 
 }  // namespace moldau::iceberg

@@ -20,6 +20,9 @@ using Properties = std::map<std::string, std::string, std::less<>>;
 /// The member engine-name of our snapshots' summaries.
 inline constexpr std::string_view engine_name = "moldau";
 
+/// The ids of partition fields begin after it.
+inline constexpr std::int32_t no_partition_id = 999;
+
 struct PartitionField {
     std::string name;
     std::string transform;
@@ -60,8 +63,10 @@ struct TableMetadata {
     Timestamp updated_at;
     std::int32_t last_column_id = 0;
     std::int64_t next_schema_id = 0;
-    Schema schema;       ///< the current one
-    PartitionSpec spec;  ///< the default one
+    Schema schema;                     ///< the current one
+    PartitionSpec spec;                ///< the default one
+    std::vector<PartitionSpec> specs;  ///< all that are well-formed
+    std::int32_t last_partition_id = 0;
     Properties properties;
     std::size_t schemas_bytes = 0;  ///< of the JSON of all its schemas and properties
     std::map<SnapshotId, Snapshot> snapshots;

@@ -13,12 +13,13 @@ namespace moldau::lake {
 
 struct NewOwner {
     std::string topic_id;
-    std::map<std::int32_t, Offset> ends;      ///< of its partitions
-    std::set<std::string> existing_topics{};  ///< the ids of all topics in its cluster
+    std::map<std::int32_t, Offset> ends;       ///< of its partitions
+    std::set<std::string> existing_topics{};   ///< the ids of all topics in its cluster
+    std::map<std::int32_t, Offset> offsets{};  ///< for a table that has rows and no offsets
 };
 
-/// Changes nothing if the table is missing or has that owner. Errc::unsupported if its topic still exists, if it has
-/// rows without offsets, or if it has records beyond the ends.
+/// Changes nothing if the table is missing or has that owner and offsets. Errc::unsupported if its topic still exists,
+/// if it has rows and nobody has its offsets, or if it has records beyond the ends.
 Result<> hand_over(Catalog& catalog, const std::string& table, const NewOwner& owner);
 
 }  // namespace moldau::lake

@@ -46,6 +46,12 @@ struct Header {
     std::optional<ByteView> value;
 };
 
+/// How the values of one schema map to the table's columns.
+struct Columns;
+
+/// The column of decoded keys.
+inline constexpr std::string_view decoded_key_name = "_kafka_decoded_key";
+
 struct Record {
     std::int32_t partition = 0;
     Offset offset;
@@ -53,10 +59,18 @@ struct Record {
     std::optional<ByteView> key{};
     std::optional<ByteView> value{};
     std::span<const Header> headers{};
+    const Columns* key_column = nullptr;    ///< from add_key_column(); null if the key is not decoded
+    parquet::Value* decoded_key = nullptr;  ///< the row takes it
 };
 
-/// How the values of one schema map to the table's columns.
-struct Columns;
+/// The choices of the topic's settings.
+struct TableShape {
+    bool has_key_column = false;
+    bool has_lower_case_names = false;
+    std::string partition_transform{};  ///< none, hour, day or month; empty leaves the partitioning as it is
+    std::string partition_column{};
+    std::map<std::string, std::string, std::less<>> properties{};
+};
 
 struct Commit {
     enum class Outcome : std::uint8_t {
@@ -75,7 +89,8 @@ class TableWriter {
  public:
     /// Loads the table, or creates it unless it `must_exist`: then Errc::not_found. `catalog` must outlive the writer.
     static Result<std::unique_ptr<TableWriter>> open(Catalog& catalog, std::string table, std::string topic_id,
-                                                     Surroundings surroundings, bool must_exist = false);
+                                                     Surroundings surroundings, bool must_exist = false,
+                                                     TableShape shape = {});
     virtual ~TableWriter() = default;
 
     /// Returns it as last loaded from the catalog or confirmed by it. Rows must begin at the offsets that it has after
@@ -84,10 +99,15 @@ class TableWriter {
 
     virtual const std::string& location() const = 0;
     virtual const std::string& uuid() const = 0;
+    /// Returns whether the table has no timestamp by which its shape could partition it.
+    virtual bool lacks_partition_column() const = 0;
 
     /// Commits a new schema if `fields` need one. Their ids are ignored. The result stays valid for this writer. After
-    /// an error the earlier rows can still be committed.
-    virtual Result<std::shared_ptr<const Columns>> add_columns(const std::vector<parquet::Field>& fields) = 0;
+    /// an error the earlier rows can still be committed. `record_type`: as in iceberg::UnionOptions.
+    virtual Result<std::shared_ptr<const Columns>> add_columns(const std::vector<parquet::Field>& fields,
+                                                               const std::string& record_type = {}) = 0;
+    /// The same for a key. The field's name is ignored.
+    virtual Result<std::shared_ptr<const Columns>> add_key_column(parquet::Field field) = 0;
 
     /// These three may upload full files. After an error all rows are dropped, and commit() returns Outcome::expired.
     /// `values` are those of the fields that `columns` was made for; the last may be missing. The record's value is

@@ -24,7 +24,8 @@ std::string_view trimmed_setting(const ConfigMap& settings, std::string_view key
 
 /// `settings`: the topic's own.
 RecordChecks record_checks_of(const ConfigMap& settings);
-/// Returns the strategy for values, also if they are not checked.
+/// These return the strategy also if the keys or values are not checked.
+SubjectStrategy key_strategy_of(const ConfigMap& settings);
 SubjectStrategy value_strategy_of(const ConfigMap& settings);
 
 }  // namespace moldau::metadata

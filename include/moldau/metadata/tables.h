@@ -2,6 +2,7 @@
 // Topics with an Apache Iceberg table: their settings, and the broker that writes each (ADR 0024). Pure.
 
 #include <chrono>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,6 +20,11 @@ inline constexpr std::string_view table_interval_key = "moldau.table.interval.ms
 inline constexpr std::string_view table_flush_key = "moldau.table.flush";
 inline constexpr std::string_view table_resume_key = "moldau.table.resume";
 inline constexpr std::string_view table_schema_wait_key = "moldau.table.schema.wait.ms";
+inline constexpr std::string_view table_latest_schema_key = "moldau.table.schema.latest";
+inline constexpr std::string_view table_key_mode_key = "moldau.table.key.mode";
+inline constexpr std::string_view table_partitioning_key = "moldau.table.partitioning";
+inline constexpr std::string_view table_properties_key = "moldau.table.properties";
+inline constexpr std::string_view table_lower_case_key = "moldau.table.lower.case.names";
 
 // Nodes announce these features in their registrations. They are never finalised.
 
@@ -26,11 +32,25 @@ inline constexpr std::string_view table_schema_wait_key = "moldau.table.schema.w
 inline constexpr std::string_view table_hold_feature = "moldau.tables.hold";
 /// The broker has a catalog.
 inline constexpr std::string_view tables_feature = "moldau.tables";
+/// The broker's tables follow TableOptions.
+inline constexpr std::string_view table_options_feature = "moldau.tables.options";
 /// The place of its tables follows this prefix: the marker of its directory, if it has one, and the namespace.
 inline constexpr std::string_view table_place_prefix = "moldau.tables.in.";
 
 /// The group with a table's offsets and state has this prefix and the topic's name.
 inline constexpr std::string_view table_group_prefix = "moldau-table-";
+
+/// The settings that are off by default.
+struct TableOptions {
+    bool uses_latest_schema = false;    ///< for keys and values without an id
+    std::string key_mode = "bytes";     ///< like Table::mode
+    std::string partition_transform{};  ///< "none", "hour", "day" or "month"; empty leaves it to the catalog
+    std::string partition_column{};
+    std::map<std::string, std::string, std::less<>> properties{};
+    bool has_lower_case_names = false;
+
+    bool operator==(const TableOptions&) const = default;
+};
 
 struct Table {
     std::string topic;
@@ -41,13 +61,18 @@ struct Table {
     SubjectStrategy strategy = SubjectStrategy::topic;
     std::string context{};  ///< of the schemas
     std::chrono::milliseconds schema_wait{0};
-    bool resumes = false;  ///< it may take the table over from a topic that is gone
+    bool resumes = false;                              ///< it may take the table over from a topic that is gone
+    std::map<std::int32_t, Offset> resumed_offsets{};  ///< for such a table if it has rows without offsets
+    SubjectStrategy key_strategy = SubjectStrategy::topic;
+    TableOptions options{};
 
     bool operator==(const Table&) const = default;
 };
 
 /// Returns `nullopt` if the topic has no table. `settings`: its own.
 std::optional<Table> table_of(const std::string& topic, const TopicId& id, const ConfigMap& settings);
+/// Reads offsets as in "0:42,1:7". The value of table_resume_key is the table's name, and may have a space and these.
+std::optional<std::map<std::int32_t, Offset>> parse_table_offsets(std::string_view text);
 /// Returns them by their topics' names.
 std::vector<Table> list_tables(const Image& image);
 

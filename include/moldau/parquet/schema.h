@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -45,6 +46,26 @@ struct Field {
     std::vector<Field> children{};
     Source source{};
 };
+
+/// No field of a record gets one of these names at the top level. Spark cannot read a table whose columns have the
+/// names of Iceberg's metadata columns.
+inline constexpr std::string_view reserved_names[] = {"_file",
+                                                      "_pos",
+                                                      "_deleted",
+                                                      "_spec_id",
+                                                      "_partition",
+                                                      "_row_id",
+                                                      "_last_updated_sequence_number",
+                                                      "_change_type",
+                                                      "_change_ordinal",
+                                                      "_commit_snapshot_id",
+                                                      "_kafka_partition",
+                                                      "_kafka_offset",
+                                                      "_kafka_timestamp",
+                                                      "_kafka_key",
+                                                      "_kafka_headers",
+                                                      "_kafka_raw",
+                                                      "_kafka_error"};
 
 /// Returns an estimate for one copy of the fields.
 std::size_t memory_bytes(std::span<const Field> fields);

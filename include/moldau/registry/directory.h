@@ -23,6 +23,11 @@ struct Listing {
     std::map<schema::SchemaId, ListedSchema> schemas{};
 };
 
+struct NewestSchema {
+    schema::SchemaId id;
+    schema::SchemaPtr schema;  ///< null if it cannot be parsed
+};
+
 class Directory {
  public:
     virtual ~Directory() = default;
@@ -31,6 +36,9 @@ class Directory {
     /// responds from memory, also while _schemas is not available. Errors: would_block.
     virtual runtime::Task<Result<Listing>> find(std::string context, std::set<schema::SchemaId> ids,
                                                 bool needs_proof) = 0;
+    /// Returns the subject's last version that is not deleted, with proof. Errors: would_block.
+    virtual runtime::Task<Result<std::optional<NewestSchema>>> find_newest(std::string context,
+                                                                           std::string subject) = 0;
     /// Changes whenever the registry does, within about a second. On any thread.
     virtual std::uint64_t revision() const = 0;
     /// Fails the calls in progress and all later ones.

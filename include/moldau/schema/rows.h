@@ -30,6 +30,9 @@ class RowReader {
 
     /// Returns at least one column. All ids are 0. The names of siblings differ without regard to case.
     virtual const std::vector<parquet::Field>& columns() const = 0;
+    /// Describes the record, message or object whose fields the columns are. `nullopt` if the only column holds the
+    /// whole value.
+    virtual std::optional<parquet::Source> root() const = 0;
     /// Errc::invalid names the field, as Schema::decode() does.
     virtual Result<Row> read(const Framed& record) = 0;
 };

@@ -1,5 +1,7 @@
 // The commands for the tables of topics.
 
+#include <moldau/metadata/tables.h>
+
 #include "arguments/definitions.h"
 
 namespace moldau::cli {
@@ -30,12 +32,19 @@ void define_tables(CLI::App& root, Plan& plan) {
 
     CLI::App& resume = *group.add_subcommand("resume", "Let a restored topic continue the table of its original");
     resume.add_option("TOPIC", *topic, "The restored topic")->required()->option_text(" ");
+    const auto offsets = std::make_shared<std::string>();
+    resume.add_option("--offsets", *offsets, "For a copy of a table, which has none: each partition's next offset")
+        ->option_text("0:42,1:7")
+        ->check([](const std::string& text) {
+            return metadata::parse_table_offsets(text) ? "" : "name each partition once, as in 0:42,1:7";
+        });
     add_connect_options(resume, plan);
     resume.footer(
-        "It needs Alter on the cluster. It fails if the original still exists here, or if the topic lacks records "
-        "that\n"
-        "the table has.\n\nExamples:\n  moldau table resume orders");
-    resume.callback([topic, &plan] { plan.command = TableCommand{*topic, TableCommand::Action::resume}; });
+        "It needs Alter on the cluster. It fails if the original still exists here, or if the topic lacks\n"
+        "records that the table has. A partition that --offsets omits begins at its oldest record.\n\n"
+        "Examples:\n  moldau table resume orders");
+    resume.callback(
+        [topic, offsets, &plan] { plan.command = TableCommand{*topic, TableCommand::Action::resume, *offsets}; });
 }
 
 }  // namespace moldau::cli

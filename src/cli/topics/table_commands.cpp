@@ -44,6 +44,8 @@ std::string table_description(const client::TableStatus& status) {
     add("Mode", fmt::format("{}, every {} ms", status.table.mode, status.table.interval.count()));
     add("State", report.reason.empty() ? report.state : report.state + ": " + report.reason);
     if (report.writer != no_node) add("Writer", fmt::format("broker {}, as of {}", report.writer, utc(report.time)));
+    if (report.lacks_partition_column)
+        add("Partitions", "as before; no timestamp has the name in moldau.table.partitioning");
     add("Lag", lag_text(status));
     add("Bad records", fmt::to_string(report.bad_records));
     add("Last bad one", report.last_bad_record);
@@ -57,19 +59,20 @@ std::string table_description(const client::TableStatus& status) {
     return partitions.empty() ? text : text + "\n" + partitions.text();
 }
 
-runtime::Task<Outcome<>> describe_table(const Context& context, std::string topic, TableCommand::Action action) {
+runtime::Task<Outcome<>> describe_table(const Context& context, std::string topic, TableCommand asked) {
     CLI_CO_CHECK(co_await client::find_partition_indexes(context.session, topic, std::nullopt));
-    CLI_CO_TRY(tables, co_await client::fetch_tables(context.session, topic));
+    const std::set<std::string> wanted{topic};
+    CLI_CO_TRY(tables, co_await client::fetch_tables_of(context.session, wanted, true));
     if (tables.empty())
-        co_return failed(FailureKind::not_found,
-                         fmt::format("topic '{0}' has no table, or you may not see its settings; 'moldau topic alter "
-                                     "{0} --add moldau.table.mode=schema' gives it one",
-                                     topic));
+        co_return failed(FailureKind::not_found, fmt::format("topic '{0}' has no table; 'moldau topic alter {0} --add "
+                                                             "moldau.table.mode=schema' gives it one",
+                                                             topic));
     using enum TableCommand::Action;
-    if (action == flush)
+    if (asked.action == flush)
         CLI_CO_CHECK(co_await client::flush_tables(context.session, tables, client::table_flush_timeout));
-    if (action == resume) CLI_CO_CHECK(co_await client::resume_table(context.session, tables.front()));
-    if (action != none) co_return co_await describe_table(context, topic, none);
+    if (asked.action == resume)
+        CLI_CO_CHECK(co_await client::resume_table(context.session, tables.front(), asked.offsets));
+    if (asked.action != none) co_return co_await describe_table(context, topic, {});
     Json json;
     context.print(context.json() ? write_table_status(json, tables.front()).take() + "\n"
                                  : table_description(tables.front()));
@@ -93,7 +96,7 @@ runtime::Task<Outcome<>> list_all_tables(const Context& context) {
 
 CommandTask table_command(const Context& context, const TableCommand& asked) {
     const Outcome<> done =
-        co_await (asked.topic ? describe_table(context, *asked.topic, asked.action) : list_all_tables(context));
+        co_await (asked.topic ? describe_table(context, *asked.topic, asked) : list_all_tables(context));
     co_return done ? ExitCode::ok : context.report(done.error());
 }
 

@@ -41,9 +41,7 @@ Task<Outcome<>> await_resumption(Session& session, TableStatus before) {
     const runtime::TimePoint deadline = session.shard().now() + table_flush_timeout;
     GroupClient groups(session, [](const std::string&) {});
     TableReport last = before.report;
-    // A round that began before the request still advises this command.
-    while ((last.time == before.report.time || last.reason.contains("moldau table resume")) &&
-           session.shard().now() < deadline) {
+    while ((last.time == before.report.time || !last.has_tried_resuming) && session.shard().now() < deadline) {
         co_await runtime::sleep_until(session.shard(), session.shard().now() + flush_poll_interval);
         CLI_CO_TRY(report, co_await fetch_table_report(groups, before.table));
         last = std::move(report);
@@ -90,9 +88,10 @@ Task<Outcome<>> flush_tables(Session& session, std::vector<TableStatus> tables, 
     co_return outcome;
 }
 
-Task<Outcome<>> resume_table(Session& session, TableStatus status) {
+Task<Outcome<>> resume_table(Session& session, TableStatus status, std::string offsets) {
     if (status.report.state == table_state::running) co_return Outcome<>();
-    CLI_CO_CHECK(co_await set_request(session, status.table.topic, metadata::table_resume_key, status.table.name));
+    const std::string request = offsets.empty() ? status.table.name : status.table.name + " " + offsets;
+    CLI_CO_CHECK(co_await set_request(session, status.table.topic, metadata::table_resume_key, request));
     const Outcome<> resumed = co_await await_resumption(session, status);
     co_await remove_request(session, status.table.topic, metadata::table_resume_key);
     co_return resumed;

@@ -40,8 +40,10 @@ std::string report_line(std::string_view key, std::string text) {
     return fmt::format("{}={}\n", key, text);
 }
 
-std::string encode_report(const TableReport& report) {
-    return fmt::format("writer={}\ntime={}\nstate={}\nbad={}\nlast.bad={}\ninexact={}\nskipped={}\ndiverged={:d}\n",
+std::string encode_report(const metadata::Table& table, const TableReport& report) {
+    return fmt::format("mode={}\ninterval={}\nunpartitioned={:d}\nresumed={:d}\n", table.mode, table.interval.count(),
+                       report.lacks_partition_column, report.has_tried_resuming) +
+           fmt::format("writer={}\ntime={}\nstate={}\nbad={}\nlast.bad={}\ninexact={}\nskipped={}\ndiverged={:d}\n",
                        report.writer, report.time.value(), report.state, report.bad_records, report.last_bad_records,
                        report.inexact_records, report.skipped_offsets, report.has_diverged) +
            report_line("location", report.location) + report_line("gap", report.last_gap) +
@@ -49,12 +51,20 @@ std::string encode_report(const TableReport& report) {
            report_line("reason", report.reason);
 }
 
-void decode_report(std::string_view text, TableReport& report) {
+/// Calls `take` with the key of each line, its value, and that as a number.
+void read_report_lines(std::string_view text, auto take) {
     for (const auto part : std::views::split(text, '\n')) {
         const std::string_view line(part);
         const std::string_view key = line.substr(0, line.find('='));
         const std::string_view value = line.substr(std::min(line.size(), key.size() + 1));
-        const std::int64_t number = parse_number<std::int64_t>(value).value_or(0);
+        take(key, value, parse_number<std::int64_t>(value).value_or(0));
+    }
+}
+
+void decode_report(std::string_view text, TableReport& report) {
+    read_report_lines(text, [&report](std::string_view key, std::string_view value, std::int64_t number) {
+        if (key == "unpartitioned") report.lacks_partition_column = number != 0;
+        if (key == "resumed") report.has_tried_resuming = number != 0;
         if (key == "writer") report.writer = NodeId(static_cast<std::int32_t>(number));
         if (key == "time") report.time = Timestamp(std::max<std::int64_t>(number, 0));
         if (key == "state") report.state = value;
@@ -68,7 +78,7 @@ void decode_report(std::string_view text, TableReport& report) {
         if (key == "error") report.last_bad_record = value;
         if (key == "gap") report.last_gap = value;
         if (key == "reason") report.reason = value;
-    }
+    });
 }
 
 /// Adds the table that the topic's group names, for a user who may not see the topic's settings.
@@ -77,11 +87,19 @@ Task<void> add_reported_table(Session& session, std::string topic, std::vector<m
     metadata::Table table{.topic = topic, .topic_id = info != nullptr ? info->id : TopicId(), .name = "", .mode = ""};
     GroupClient groups(session, [](const std::string&) {});
     OffsetMetadata texts;
-    if (!co_await groups.committed(group_of(table), &texts)) co_return;
+    if (const auto offsets = co_await groups.committed(group_of(table), &texts); !offsets) {
+        // The topic may have a table, whose state is then unknown.
+        if (offsets.error().code != FailureKind::denied) tables.push_back(std::move(table));
+        co_return;
+    }
     const std::string text = texts[{topic, 0}];
     const std::string start = fmt::format("{} ", table.topic_id);
     if (!text.starts_with(start)) co_return;
     table.name = text.substr(start.size(), text.find('\n') - start.size());
+    read_report_lines(text, [&table](std::string_view key, std::string_view value, std::int64_t number) {
+        if (key == "mode") table.mode = value;
+        if (key == "interval") table.interval = std::chrono::milliseconds(number);
+    });
     tables.push_back(std::move(table));
 }
 
@@ -167,7 +185,7 @@ Task<Outcome<>> store_table_report(GroupClient& groups, metadata::Table table, T
     OffsetMetadata texts;
     for (const auto& [index, offset] : report.offsets) {
         offsets[{table.topic, index}] = offset;
-        texts[{table.topic, index}] = tag_of(table) + (index == 0 ? encode_report(report) : "");
+        texts[{table.topic, index}] = tag_of(table) + (index == 0 ? encode_report(table, report) : "");
     }
     CLI_CO_TRY(errors, co_await groups.commit(group_of(table), {}, std::move(offsets), std::move(texts)));
     for (const auto& [name, error] : errors)
@@ -258,6 +276,13 @@ std::vector<Problem> find_table_notices(const std::vector<TableStatus>& tables) 
                                         report.bad_records, report.inexact_records),
                  .remedy = "Select the rows with a _kafka_raw or a _kafka_error. Removing the table's properties "
                            "moldau.bad.records and moldau.inexact.records with an engine ends this note."});
+        if (report.lacks_partition_column)
+            notices.push_back(
+                {.kind = "table-partitioning",
+                 .message = fmt::format("The table of topic '{}' keeps its former partitioning, because it has no "
+                                        "top-level timestamp with the name in moldau.table.partitioning.",
+                                        table.topic),
+                 .remedy = "Correct the name, or wait for a record that has the field."});
         if (report.skipped_offsets > 0)
             notices.push_back(
                 {.kind = "table-gap",
@@ -288,7 +313,8 @@ Json& write_table_status(Json& json, const TableStatus& status) {
         .field("last_bad_record", report.last_bad_record)
         .field("inexact_records", report.inexact_records)
         .field("skipped_offsets", report.skipped_offsets)
-        .field("last_gap", report.last_gap);
+        .field("last_gap", report.last_gap)
+        .field("lacks_partition_column", report.lacks_partition_column);
     json.key("partitions").begin_array();
     for (const auto& [index, offset] : report.offsets) {
         const auto lacking = status.lacking.find(index);

@@ -31,7 +31,16 @@ Result<> DataFiles::add(std::span<const parquet::Value> row) {
     }
     open_bytes_ += file.measured_bytes + file.estimated_bytes;
     // Finishing a file copies it, so it counts twice.
-    return open_bytes_ + file.measured_bytes >= max_open_bytes ? close_files() : Result<>();
+    const std::size_t own_bytes = open_bytes_ + file.measured_bytes;
+    share_.resize(own_bytes);
+    return must_close(own_bytes) ? close_files() : Result<>();
+}
+
+// Rounds whose uploads hang may hold the whole budget. The others then write smaller files, but no tiny ones.
+bool DataFiles::must_close(std::size_t own_bytes) const {
+    const MemoryBudget& budget = *table_.memory();
+    const std::size_t most_bytes = std::min(budget.limit_bytes(), MemoryBudget::bytes_per_round);
+    return own_bytes >= (budget.used_bytes() >= budget.limit_bytes() ? most_bytes / 8 : most_bytes);
 }
 
 void DataFiles::adopt_fields() {
@@ -54,6 +63,7 @@ Result<> DataFiles::close_files() {
     for (; uploaded && !open_.empty(); open_.erase(open_.begin()))
         uploaded = upload_file(open_.begin()->first, open_.begin()->second.writer);
     open_bytes_ = 0;
+    share_.resize(0);
     if (uploaded) return {};
     // The log still has the rows. Keeping them for each table while the storage is down would take too much memory.
     has_lost_rows_ = true;

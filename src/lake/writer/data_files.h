@@ -13,12 +13,12 @@ namespace moldau::lake {
 
 class DataFiles {
  public:
-    static constexpr std::size_t max_open_bytes = 128 << 20;
     /// Of a round. It covers ten years of days, so that a backfill with scattered times gives one file for each.
     static constexpr std::size_t max_files = 4000;
 
     /// The files get the table's fields of the moment.
-    explicit DataFiles(const Table& table) : table_(table), snapshot_id_(table.new_snapshot_id()) {}
+    explicit DataFiles(const Table& table)
+        : table_(table), snapshot_id_(table.new_snapshot_id()), share_(table.memory()) {}
 
     /// Takes a value for each of the table's fields.
     Result<> add(std::span<const parquet::Value> row);
@@ -48,6 +48,7 @@ class DataFiles {
     };
 
     void adopt_fields();
+    bool must_close(std::size_t own_bytes) const;
     iceberg::Partition partition_of(std::span<const parquet::Value> row) const;
     Result<> upload_file(iceberg::Partition partition, parquet::FileWriter& writer);
     Result<> upload_manifest();
@@ -58,6 +59,7 @@ class DataFiles {
     std::size_t partition_source_ = 0;  ///< a position in `fields_`
     std::map<iceberg::Partition, OpenFile> open_;
     std::size_t open_bytes_ = 0;
+    MemoryBudget::Share share_;
     std::optional<iceberg::ManifestWriter> open_manifest_;
     std::optional<iceberg::WrittenManifest> unsent_manifest_;
     std::vector<iceberg::ManifestFile> manifests_;

@@ -102,8 +102,9 @@ Result<Progress> read_progress(const iceberg::TableMetadata& table, std::string_
     auto offsets = parse_offsets(text_or(offsets_property, "{}"));
     if (!offsets || (offsets->empty() && may_have_rows(table)))
         return fail(Errc::unsupported,
-                    fmt::format("the table's property {} is missing or malformed; set it to each "
-                                "partition's highest _kafka_offset plus 1, as in {{\"0\":42,\"1\":7}}",
+                    fmt::format("the table has rows, but its property {} is missing or malformed. Query each "
+                                "_kafka_partition's highest _kafka_offset, add 1, and run as in 'moldau table resume "
+                                "TOPIC --offsets 0:42,1:7'",
                                 offsets_property));
     auto batches = parse_batches(text_or(batches_property, ""), *offsets);
     return Progress{std::move(*offsets),

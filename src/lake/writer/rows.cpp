@@ -75,6 +75,7 @@ std::span<const Value> RowBuilder::finish(const Record& record, bool keeps_raw, 
                       keeps_raw ? binary_value(record.value) : Value{},
                       error ? text_value(*error) : Value{}};
     place(kafka_columns_, values);
+    if (record.key_column != nullptr) place(*record.key_column, std::span(record.decoded_key, 1));
     return row_;
 }
 

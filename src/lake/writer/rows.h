@@ -8,14 +8,17 @@
 namespace moldau::lake {
 
 struct Columns {
-    /// `with_ids` is a result of Table::add_columns().
-    explicit Columns(std::vector<parquet::Field> with_ids) : fields_(std::move(with_ids)) {}
+    /// `united` is a result of Table::add_columns().
+    explicit Columns(iceberg::SchemaUnion united) : fields_(std::move(united.fields)), is_wrapped_(united.is_wrapped) {}
+
+    bool is_wrapped() const { return is_wrapped_; }
 
     /// Requires: `table_fields` are those of the same Table.
     const iceberg::RowMapping& mapping_to(const Table::Fields& table_fields) const;
 
  private:
     std::vector<parquet::Field> fields_;
+    bool is_wrapped_;
     // The table may gain columns later, and rows of all schemas share its files.
     mutable Table::Fields mapped_to_;
     mutable iceberg::RowMapping mapping_;

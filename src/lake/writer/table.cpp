@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/iceberg/partitioning.h>
 #include <moldau/iceberg/requests.h>
 
 #include "progress.h"
@@ -12,7 +13,6 @@ namespace moldau::lake {
 namespace {
 
 constexpr std::size_t timestamp_position = 2;
-constexpr std::int32_t first_partition_field_id = 1000;
 // A table keeps all its former schemas, and each round parses them.
 constexpr std::size_t max_schemas_bytes = 32 << 20;
 
@@ -23,8 +23,8 @@ Result<std::string> new_table_request(const std::string& name, const std::string
     properties[topic_id_property] = topic_id;
     properties["history.expire.max-snapshot-age-ms"] = "86400000";
     properties["write.metadata.delete-after-commit.enabled"] = "true";
-    return iceberg::create_request(name, united.schema,
-                                   {0, {{time.name + "_day", "day", time.id, first_partition_field_id}}}, properties);
+    return iceberg::create_request(
+        name, united.schema, {0, {{time.name + "_day", "day", time.id, iceberg::no_partition_id + 1}}}, properties);
 }
 
 }  // namespace
@@ -96,7 +96,8 @@ Result<> Table::adopt(std::string_view metadata) {
         MOLDAU_CHECK(iceberg::unite(table, {}));  // fails for columns that no row could satisfy
         fields = std::make_shared<const std::vector<parquet::Field>>(iceberg::writable_fields(table.schema.columns));
     }
-    if (fields_ != nullptr && (table.spec != metadata_.spec || !iceberg::extends(*fields, *fields_)))
+    if (fields_ != nullptr &&
+        ((table.spec != metadata_.spec && !accepts_other_spec_) || !iceberg::extends(*fields, *fields_)))
         is_altered_ = true;
     if (!is_altered_) {
         transform_ = transform;
@@ -108,20 +109,56 @@ Result<> Table::adopt(std::string_view metadata) {
     metadata_ = std::move(table);
     progress_ = std::move(progress);
     is_stale_ = false;
+    count_memory();
     return {};
 }
 
-Result<std::vector<parquet::Field>> Table::add_columns(const std::vector<parquet::Field>& fields) {
+void Table::count_memory() {
+    constexpr std::size_t entry_bytes = 300;
+    // The schema, our fields, and those of the last record.
+    std::size_t bytes = 3 * parquet::memory_bytes(*fields_) + entry_bytes * metadata_.snapshots.size();
+    for (const auto& [name, value] : metadata_.properties) bytes += entry_bytes + name.size() + value.size();
+    share_.resize(bytes);
+}
+
+std::optional<std::string> Table::request_for(const TableShape& shape) const {
+    if (!std::ranges::includes(metadata_.properties, shape.properties))
+        return iceberg::properties_request(metadata_, shape.properties);
+    if (shape.partition_transform.empty()) return std::nullopt;
+    const auto spec = iceberg::spec_for(metadata_, shape.partition_transform, shape.partition_column);
+    if (!spec || *spec == metadata_.spec) return std::nullopt;
+    return iceberg::spec_request(metadata_, *spec);
+}
+
+Result<> Table::apply_shape(const TableShape& shape) {
+    // The properties and the partitioning have a commit each.
+    for (int commits = 0; !is_altered_; ++commits) {
+        const std::optional<std::string> request = request_for(shape);
+        if (!request) break;
+        if (commits == 2)
+            return fail(Errc::io, fmt::format("{} does not keep the partitioning or the properties; remove "
+                                              "moldau.table.partitioning or moldau.table.properties",
+                                              catalog_.name()));
+        accepts_other_spec_ = true;
+        const Result<> committed = commit(*request);
+        accepts_other_spec_ = false;
+        MOLDAU_CHECK(committed);
+    }
+    return {};
+}
+
+Result<iceberg::SchemaUnion> Table::add_columns(const std::vector<parquet::Field>& fields,
+                                                const iceberg::UnionOptions& options) {
     Result<> committed;
     for (int attempt = 0;; ++attempt) {
         MOLDAU_CHECK(refresh());
         if (is_altered_) return fail(Errc::exists, "the table was altered during the round; the next one follows it");
         // After a commit this finds the ids that the catalog has assigned.
-        MOLDAU_TRY(united, iceberg::unite(metadata_, fields));
+        MOLDAU_TRY(united, iceberg::unite(metadata_, fields, options));
         if (united.schema.columns == metadata_.schema.columns && united.properties.empty()) {
             // A catalog that accepts both of two racing commits may lose the schema, and assign its ids again.
             if (attempt > 0) is_stale_ = true;
-            return std::move(united.fields);
+            return std::move(united);
         }
         if (attempt == max_commit_attempts) break;
         const std::string request = iceberg::schema_request(metadata_, united);
@@ -141,6 +178,7 @@ void Table::forget_history() {
     is_stale_ = true;
     metadata_.references.clear();
     metadata_.snapshots.clear();
+    count_memory();
 }
 
 iceberg::SnapshotId Table::new_snapshot_id() const {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <moldau/iceberg/manifest.h>
+#include <moldau/iceberg/schema_union.h>
 #include <moldau/lake/table_writer.h>
 
 namespace moldau::lake {
@@ -31,8 +32,11 @@ class Table {
     Result<> refresh();
     /// After an error the table is stale.
     Result<> commit(const std::string& request);
-    /// Commits a new schema if needed. Returns `fields` with the ids of their columns, or 0 without a column.
-    Result<std::vector<parquet::Field>> add_columns(const std::vector<parquet::Field>& fields);
+    /// Commits a new schema if needed.
+    Result<iceberg::SchemaUnion> add_columns(const std::vector<parquet::Field>& fields,
+                                             const iceberg::UnionOptions& options = {});
+    /// Commits its partitioning and properties if the table has others. Requires: no rows wait for a commit.
+    Result<> apply_shape(const TableShape& shape);
     /// Makes it stale, and frees the memory of its history.
     void forget_history();
 
@@ -45,6 +49,7 @@ class Table {
     const Fields& fields() const { return fields_; }
     Files& files() const { return *files_; }
     Timestamp now() const { return surroundings_.now(); }
+    const std::shared_ptr<MemoryBudget>& memory() const { return surroundings_.memory; }
     bool is_abandoned() const { return surroundings_.is_stopped && surroundings_.is_stopped(); }
 
     iceberg::SnapshotId new_snapshot_id() const;
@@ -61,6 +66,8 @@ class Table {
  private:
     Result<> adopt(LoadedTable loaded);
     Result<> adopt(std::string_view metadata);
+    std::optional<std::string> request_for(const TableShape& shape) const;
+    void count_memory();
     std::string new_file_name() const;
     std::string folder(std::string_view property, std::string_view fallback) const;
 
@@ -76,6 +83,8 @@ class Table {
     Fields fields_;  ///< null until the first load
     bool is_stale_ = true;
     bool is_altered_ = false;
+    bool accepts_other_spec_ = false;
+    MemoryBudget::Share share_{surroundings_.memory};
 };
 
 }  // namespace moldau::lake

@@ -2,6 +2,7 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/text.h>
+#include <moldau/iceberg/partitioning.h>
 #include <moldau/lake/table_writer.h>
 
 #include "data_files.h"
@@ -17,8 +18,9 @@ constexpr std::int64_t max_file_age_ms = 3'600'000;
 
 class RoundWriter final : public TableWriter {
  public:
-    RoundWriter(Table table, std::vector<parquet::Field> kafka_columns)
+    RoundWriter(Table table, TableShape shape, iceberg::SchemaUnion kafka_columns)
         : table_(std::move(table)),
+          shape_(std::move(shape)),
           rows_(table_, Columns(std::move(kafka_columns))),
           files_(std::in_place, table_),
           start_(table_.progress()) {}
@@ -26,13 +28,19 @@ class RoundWriter final : public TableWriter {
     const Progress& progress() const override { return table_.progress(); }
     const std::string& location() const override { return table_.metadata().location; }
     const std::string& uuid() const override { return table_.metadata().uuid; }
+    bool lacks_partition_column() const override {
+        return !shape_.partition_transform.empty() &&
+               !iceberg::spec_for(table_.metadata(), shape_.partition_transform, shape_.partition_column);
+    }
     std::uint64_t written_bytes() const override {
         return static_cast<std::uint64_t>(committed_bytes_ + files_->uploaded().size_bytes);
     }
 
-    Result<std::shared_ptr<const Columns>> add_columns(const std::vector<parquet::Field>& fields) override {
+    Result<std::shared_ptr<const Columns>> add_columns(const std::vector<parquet::Field>& fields,
+                                                       const std::string& record_type) override {
         std::vector<parquet::Field> allowed = fields;
-        const std::vector<parquet::Field> reserved = kafka_fields();
+        std::vector<parquet::Field> reserved = kafka_fields();
+        if (shape_.has_key_column) reserved.push_back({std::string(decoded_key_name)});
         const auto is_reserved = [&reserved](const std::string& name) {
             return std::ranges::find(reserved, lower_case(name), &parquet::Field::name) != reserved.end();
         };
@@ -41,13 +49,27 @@ class RoundWriter final : public TableWriter {
             // A field without a name gets no column.
             if (is_reserved(field.name)) field.name.clear();
         }
-        MOLDAU_TRY(with_ids, table_.add_columns(allowed));
-        return std::make_shared<const Columns>(std::move(with_ids));
+        MOLDAU_TRY(united, table_.add_columns(allowed, {record_type, shape_.has_lower_case_names}));
+        // The column to partition by may be new. After the first row that waits for the next round.
+        if (!files_->has_rows()) MOLDAU_CHECK(table_.apply_shape(shape_));
+        return std::make_shared<const Columns>(std::move(united));
+    }
+
+    Result<std::shared_ptr<const Columns>> add_key_column(parquet::Field field) override {
+        field.name = decoded_key_name;
+        field.source.name.reset();
+        MOLDAU_TRY(united, table_.add_columns({std::move(field)}, {{}, shape_.has_lower_case_names}));
+        return std::make_shared<const Columns>(std::move(united));
     }
 
     Result<bool> add_row(const Record& record, const Columns& columns, std::vector<parquet::Value> values,
                          bool keeps_raw) override {
         rows_.begin();
+        if (columns.is_wrapped()) {
+            parquet::Value whole{std::move(values)};
+            values.clear();
+            values.push_back(std::move(whole));
+        }
         const bool is_inexact = !rows_.place(columns, values) || keeps_raw;
         MOLDAU_CHECK(finish_row(record, is_inexact, std::nullopt));
         return is_inexact;
@@ -159,6 +181,7 @@ class RoundWriter final : public TableWriter {
     }
 
     Table table_;
+    const TableShape shape_;
     RowBuilder rows_;
     std::optional<DataFiles> files_;           ///< never empty
     Progress start_;                           ///< at which the rows begin
@@ -171,11 +194,12 @@ class RoundWriter final : public TableWriter {
 }  // namespace
 
 Result<std::unique_ptr<TableWriter>> TableWriter::open(Catalog& catalog, std::string table, std::string topic_id,
-                                                       Surroundings surroundings, bool must_exist) {
+                                                       Surroundings surroundings, bool must_exist, TableShape shape) {
     Table loaded(catalog, std::move(table), std::move(topic_id), std::move(surroundings));
     MOLDAU_CHECK(loaded.load_or_create(must_exist));
     MOLDAU_TRY(kafka_columns, loaded.add_columns(kafka_fields()));
-    return std::make_unique<RoundWriter>(std::move(loaded), std::move(kafka_columns));
+    MOLDAU_CHECK(loaded.apply_shape(shape));
+    return std::make_unique<RoundWriter>(std::move(loaded), std::move(shape), std::move(kafka_columns));
 }
 
 }  // namespace moldau::lake

@@ -1,14 +1,18 @@
 #include <algorithm>
+#include <ranges>
 #include <tuple>
 
 #include <fmt/format.h>
 
 #include <moldau/base/bytes.h>
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/tables.h>
 #include <moldau/metadata/topic_name.h>
+
+#include "table_options.h"
 
 namespace moldau::metadata {
 namespace {
@@ -57,7 +61,37 @@ Result<> check_new_table(const Image& image, const std::string& topic) {
     return check_table_catalogs(image);
 }
 
+Result<> check_options(const Image& image, const Table& table) {
+    const bool has_record_subjects =
+        (table.mode == "schema" && table.strategy != SubjectStrategy::topic) ||
+        (table.options.key_mode == "schema" && table.key_strategy != SubjectStrategy::topic);
+    if (table.options.uses_latest_schema && has_record_subjects)
+        return fail(Errc::invalid, fmt::format("{} needs the TopicNameStrategy, because a record without a schema id "
+                                               "names no subject",
+                                               table_latest_schema_key));
+    for (const auto& [id, broker] : image.brokers)
+        if (table.options != TableOptions() && announces(broker.features, tables_feature) &&
+            !announces(broker.features, table_options_feature))
+            return fail(Errc::unsupported, fmt::format("broker {} runs an older Moldau, which would ignore these "
+                                                       "settings of the table. Upgrade or unregister it first",
+                                                       id));
+    return {};
+}
+
 }  // namespace
+
+std::optional<std::map<std::int32_t, Offset>> parse_table_offsets(std::string_view text) {
+    std::map<std::int32_t, Offset> offsets;
+    for (const auto part : std::views::split(text, ',')) {
+        const std::string_view entry(part);
+        const std::size_t colon = entry.find(':');
+        if (colon == std::string_view::npos) return std::nullopt;
+        const std::int32_t partition = parse_number<std::int32_t>(trimmed(entry.substr(0, colon))).value_or(-1);
+        const std::int64_t offset = parse_number<std::int64_t>(trimmed(entry.substr(colon + 1))).value_or(-1);
+        if (partition < 0 || offset < 0 || !offsets.emplace(partition, Offset(offset)).second) return std::nullopt;
+    }
+    return offsets;
+}
 
 std::optional<Table> table_of(const std::string& topic, const TopicId& id, const ConfigMap& settings) {
     const auto text = [&settings](std::string_view key) { return trimmed_setting(settings, key); };
@@ -75,7 +109,13 @@ std::optional<Table> table_of(const std::string& topic, const TopicId& id, const
         table.schema_wait = mirrored_schema_wait;
     if (const auto wait_ms = parse_number<std::int64_t>(text(table_schema_wait_key)))
         table.schema_wait = std::chrono::milliseconds(*wait_ms);
-    table.resumes = text(table_resume_key) == table.name;
+    const std::string_view request = text(table_resume_key);
+    table.resumes = request.substr(0, request.find(' ')) == table.name;
+    if (table.resumes)
+        table.resumed_offsets =
+            parse_table_offsets(trimmed(request.substr(table.name.size()))).value_or(table.resumed_offsets);
+    table.key_strategy = key_strategy_of(settings);
+    table.options = parse_table_options(settings).value_or(TableOptions());
     return table;
 }
 
@@ -122,13 +162,16 @@ Result<> check_table_catalogs(const Image& image) {
 
 Result<> check_table_change(const Image& before, const Image& after, const std::string& topic) {
     const ConfigResource resource{ResourceType::topic, topic};
+    MOLDAU_CHECK(parse_table_options(after.configs_of(resource)));
     const std::optional<Table> table = table_of(topic, {}, after.configs_of(resource));
     if (!table) return {};
     constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
     if (table->name.size() > max_table_name_bytes || table->name.find_first_not_of(allowed) != std::string::npos)
         return fail(Errc::invalid, fmt::format("{}: '{:.300}' must consist of at most {} letters, digits and '_'",
                                                table_name_key, table->name, max_table_name_bytes));
-    if (table_of(topic, {}, before.configs_of(resource))) return {};
+    const std::optional<Table> former = table_of(topic, {}, before.configs_of(resource));
+    if (former != table) MOLDAU_CHECK(check_options(after, *table));
+    if (former) return {};
     Result<> allowed_now = check_new_table(after, topic);
     if (allowed_now) return {};
     return std::unexpected(std::move(allowed_now).error().within(table_mode_key));

@@ -1,3 +1,5 @@
+#include <ranges>
+
 #include <moldau/registry/directory.h>
 
 #include "core/subject.h"
@@ -23,6 +25,16 @@ class TopicDirectory final : public Directory {
         Listing listing{.revision = replica_.revision()};
         for (const schema::SchemaId& id : ids) listing.schemas[id] = describe(find_entry(context, id));
         co_return listing;
+    }
+
+    runtime::Task<Result<std::optional<NewestSchema>>> find_newest(std::string context, std::string subject) override {
+        if (const Result<Listing> proof = co_await find(context, {}, true); !proof)
+            co_return std::unexpected(proof.error());
+        const Versions& versions = replica_.store().versions(join_subject({context, subject}));
+        for (const Version& version : versions | std::views::values | std::views::reverse)
+            if (!version.is_deleted)
+                co_return NewestSchema{version.id, replica_.schemas().parse(version.stored).value_or(nullptr)};
+        co_return std::nullopt;
     }
 
     std::uint64_t revision() const override { return replica_.revision(); }

@@ -15,6 +15,11 @@ class PlannedReader final : public RowReader {
 
     const std::vector<parquet::Field>& columns() const override { return columns_; }
 
+    std::optional<parquet::Source> root() const override {
+        if (!plan_.has_fields) return std::nullopt;
+        return parquet::Source{.type = std::string(plan_.root.type), .is_named = plan_.root.is_named};
+    }
+
     Result<Row> read(const Framed& record) override {
         Findings findings;
         RowBuilder builder(plan_.root, record.data.size(), findings);

@@ -44,7 +44,10 @@ class SimLake::FaultyFiles final : public lake::Files {
     FaultyFiles(SimLake& lake, std::shared_ptr<lake::Files> files) : lake_(lake), files_(std::move(files)) {}
 
     Result<> put(const std::string& location, ByteView content) override {
-        return lake_.fails() ? lake_outage() : files_->put(location, content);
+        if (!lake_.fails()) return files_->put(location, content);
+        lake_.simulation_.count("failed uploads of tables");
+        if (lake_.random_.coin()) static_cast<void>(files_->put(location, content));
+        return lake_outage();
     }
     Result<Bytes> get(const std::string& location) override {
         return lake_.fails() ? lake_outage() : files_->get(location);
@@ -63,7 +66,13 @@ class SimLake::Access final : public LakeAccess {
     Access(SimLake& lake, Incarnation process) : lake_(lake), process_(process) {}
 
     std::string name() const override { return "simulated catalog"; }
-    lake::Surroundings surroundings() override { return lake_.surroundings(); }
+    /// With a small budget each record is a large one: files are uploaded within a round, also for its first record.
+    lake::Surroundings surroundings() override {
+        lake::Surroundings made = lake_.surroundings();
+        if (lake_.random_.coin())
+            made.memory = std::make_shared<lake::MemoryBudget>(1U << lake_.random_.between(10, 20));
+        return made;
+    }
 
     void post(runtime::Work& work) override {
         const Duration delay = lake_.random_.duration(std::chrono::milliseconds(1), lake_.longest_delay_);

@@ -22,6 +22,9 @@ client::NewTopic draw_table_topic(std::string name, SimRandom& random) {
     };
     set("moldau.table.mode", "bytes");
     set("moldau.table.interval.ms", random.between(100, 4'000));
+    if (random.chance(300)) set("moldau.table.partitioning", random.coin() ? "none" : "hour");
+    if (random.chance(300)) set("moldau.table.properties", "history.expire.max-snapshot-age-ms=2000");
+    if (random.chance(300)) set("moldau.table.key.mode", "text");
     set("internal.segment.bytes", random.between(1'000, 4'000));
     if (random.chance(300)) {
         set("cleanup.policy", "compact");

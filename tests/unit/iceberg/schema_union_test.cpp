@@ -206,5 +206,23 @@ TEST_F(UnionTest, ValuesFollowReorderedColumns) {
     }
 }
 
+TEST_F(UnionTest, RecordOfAnEarlierReleaseKeepsItsColumnsAsABranchAtTheTopLevel) {
+    add_without_notes({{"id"}, {"_file_2"}});
+    const Field other = record("Other", "Other", {{"text"}});
+    const std::vector<Field> branches =
+        add({choice("value", {other, record("R", "R", {{"id"}, {"_file"}})})})[0].children;
+    EXPECT_EQ(branches[1].children[0].id, 1);
+    EXPECT_EQ(branches[1].children[1].id, 2);
+    ASSERT_EQ(table.schema.columns.size(), 3U);
+    EXPECT_EQ(table.schema.columns[2].children.at(0).id, branches[0].id);
+}
+
+TEST_F(UnionTest, BranchOfAnEarlierReleaseKeepsItsColumnsAsTheWholeRecord) {
+    add_without_notes({choice("value", {record("R", "R", {{"id"}}), record("Other", "Other", {{"text"}})})});
+    const SchemaUnion united = unite(table, {{"id"}}, {"R"}).value();
+    EXPECT_TRUE(united.is_wrapped);
+    EXPECT_EQ(united.fields.at(0).children.at(0).id, table.schema.columns[0].children[0].children[0].id);
+}
+
 }  // namespace
 }  // namespace moldau::iceberg

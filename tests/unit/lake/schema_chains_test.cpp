@@ -1,6 +1,7 @@
 // Chains of arbitrary schemas, with records of all versions mixed. A registry with the compatibility NONE accepts each.
 
 #include <random>
+#include <ranges>
 
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
@@ -50,6 +51,17 @@ class ChainWriter {
             fields.push_back(types.size() == 1 ? choice.children[0] : choice);
         }
         return fields;
+    }
+
+    /// In Avro a record may also be a branch of a union at the top level.
+    Shape draw_root() {
+        if (format_ != Format::avro) return {"", "R", draw_fields()};
+        std::vector<std::string> types{"RX", "RY", "RZ"};
+        std::ranges::shuffle(types, dice_);
+        Shape choice{"", "union"};
+        for (const std::string& type : types | std::views::take(1 + dice_() % 2))
+            choice.children.push_back({"", type, draw_fields()});
+        return dice_() % 2 == 0 ? choice : choice.children[0];
     }
 
     std::string schema_text(const Shape& root) const {
@@ -147,21 +159,23 @@ void find_values(const parquet::Field& column, const parquet::Value& value,
 
 /// Evolves the table for the record, and adds the columns in which its values land.
 void place_record(iceberg::TableMetadata& table, const schema::SchemaPtr& version, const std::string& json,
-                  std::map<std::size_t, std::int32_t>& found) {
+                  bool has_lower_case_names, std::map<std::size_t, std::int32_t>& found) {
     const Result<std::string> encoded = version->encode(1, json, "");
     ASSERT_TRUE(encoded) << encoded.error().message;
     const schema::Framed framed{1, bytes_of(*encoded).subspan(5)};
     const auto reader = schema::make_row_reader(version, framed).value();
-    const Result<iceberg::SchemaUnion> united = iceberg::unite(table, reader->columns());
+    const iceberg::UnionOptions options{reader->root().value_or(parquet::Source()).type, has_lower_case_names};
+    const Result<iceberg::SchemaUnion> united = iceberg::unite(table, reader->columns(), options);
     ASSERT_TRUE(united) << united.error().message;
     table.schema = united->schema;
     table.last_column_id = united->last_column_id;
     for (const auto& [name, value] : united->properties) table.properties[name] = value;
-    const iceberg::SchemaUnion again = iceberg::unite(table, reader->columns()).value();
+    const iceberg::SchemaUnion again = iceberg::unite(table, reader->columns(), options).value();
     ASSERT_TRUE(again.schema.columns == table.schema.columns && again.properties.empty());
 
     const std::vector<parquet::Field> columns = iceberg::writable_fields(table.schema.columns);
     std::vector<parquet::Value> values = reader->read(framed).value().values;
+    if (again.is_wrapped) values = std::vector{parquet::Value{values}};
     std::vector<parquet::Value> row(columns.size());
     ASSERT_TRUE(iceberg::RowMapping(again.fields, columns).place(values, row));
     parquet::FileWriter(columns).add_row(row);
@@ -176,12 +190,12 @@ void check_chain(Format format, std::uint64_t seed) {
     iceberg::TableMetadata table;
     std::map<std::size_t, std::int32_t> found;
     while (known.size() < versions && !testing::Test::HasFatalFailure()) {
-        const Shape root{"", "R", chain.draw_fields()};
+        const Shape root = chain.draw_root();
         const Result<schema::SchemaPtr> parsed = schema::parse(format, chain.schema_text(root), {});
         ASSERT_TRUE(parsed) << parsed.error().message << chain.schema_text(root);
         known.emplace_back(root, *parsed);
         for (const std::size_t index : {known.size() - 1, dice() % known.size(), dice() % known.size()})
-            place_record(table, known[index].second, chain.draw_value(known[index].first, {}), found);
+            place_record(table, known[index].second, chain.draw_value(known[index].first, {}), dice() % 4 == 0, found);
     }
     ASSERT_EQ(found.size(), chain.origins().size());
     std::map<std::string, std::int32_t> column_of_field;

@@ -107,6 +107,47 @@ TEST_F(WriterTest, FullFileIsUploadedBeforeTheCommit) {
     EXPECT_GT(writer->written_bytes(), 16U << 20);
 }
 
+TEST_F(WriterTest, RoundsShareOneBudgetAndReturnIt) {
+    surroundings.memory = std::make_shared<MemoryBudget>(64 << 20);
+    std::vector<std::uint64_t> words(1 << 17);
+    const auto add_mebibytes = [&](TableWriter& writer, std::int64_t count) {
+        for (std::int64_t offset = 0; offset < count; ++offset) {
+            std::ranges::generate(words, std::ref(dice));
+            const ByteView mebibyte(reinterpret_cast<const std::uint8_t*>(words.data()), 1 << 20);
+            ASSERT_TRUE(writer.add_bad_row({0, Offset(offset), now, {}, mebibyte}, "x"));
+        }
+    };
+    std::vector<std::unique_ptr<TableWriter>> writers;
+    for (int round = 0; round < 4; ++round) {
+        add_mebibytes(*writers.emplace_back(open().value()), 20);
+        EXPECT_LT(surroundings.memory->used_bytes(), (64U + 3 * 8) << 20);
+    }
+    EXPECT_EQ(writers.front()->written_bytes(), 0U);
+    EXPECT_GT(writers.back()->written_bytes(), 0U);
+    writers.clear();
+    EXPECT_EQ(surroundings.memory->used_bytes(), 0U);
+}
+
+TEST_F(WriterTest, PartitioningFollowsTheShapeOnceItsColumnExistsAndReusesFormerSpecs) {
+    const auto open_by = [this](const char* transform, const char* column) {
+        return TableWriter::open(*catalog, "t", "id", surroundings, false,
+                                 {.partition_transform = transform, .partition_column = column})
+            .value();
+    };
+    const auto writer = open_by("month", "created");
+    EXPECT_TRUE(writer->lacks_partition_column());
+    ASSERT_TRUE(writer->add_columns({{"Created", 0, Kind::utc_timestamp}, {"created_month"}}));
+    EXPECT_FALSE(writer->lacks_partition_column());
+    EXPECT_EQ(writer->commit(fill(*writer, 2).value()).value().outcome, Outcome::committed);
+    EXPECT_EQ(manifests().at(0).spec_id, 1);
+    EXPECT_EQ(metadata().spec.fields.at(0).name, "Created_month_");
+    open_by("none", "");
+    EXPECT_TRUE(metadata().spec.fields.empty());
+    open_by("day", "_kafka_timestamp");
+    EXPECT_EQ(metadata().spec.id, 0);
+    EXPECT_EQ(metadata().specs.size(), 3U);
+}
+
 TEST_F(WriterTest, FailedUploadDropsTheRows) {
     const auto writer = open().value();
     const Progress next = fill(*writer, 3).value();

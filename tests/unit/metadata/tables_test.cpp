@@ -42,6 +42,23 @@ TEST_F(TablesTest, NameComesFromTheTopicUnlessItIsSet) {
     EXPECT_FALSE(table_of("Shop.orders-EU", {}, settings));
 }
 
+TEST_F(TablesTest, OptionsAreCheckedAndNeedBrokersThatFollowThem) {
+    const auto reason = [this](const char* key, const char* value) {
+        return rejection("t", {{"moldau.table.mode", "schema"}, {key, value}});
+    };
+    add_broker(1, {table_hold_feature, tables_feature});
+    EXPECT_TRUE(reason("moldau.table.key.mode", "text").contains("older Moldau"));
+    add_broker(1, {table_hold_feature, tables_feature, table_options_feature});
+    for (const char* text : {"none", "Hour", "days( created_at )"})
+        EXPECT_EQ(reason("moldau.table.partitioning", text), "");
+    for (const char* text : {"week", "day(", "day()", "none(a)", "bucket(4, id)"})
+        EXPECT_NE(reason("moldau.table.partitioning", text), "") << text;
+    EXPECT_EQ(reason("moldau.table.properties", "comment=a b, write.delete.mode=merge-on-read"), "");
+    for (const char* text : {"write.data.path=/etc", "moldau.offsets={}", "gc.enabled=false", "comment",
+                             "write.metadata.previous-versions-max=9999999", "history.expire.max-snapshot-age-ms=1d"})
+        EXPECT_NE(reason("moldau.table.properties", text), "") << text;
+}
+
 TEST_F(TablesTest, ModeNeedsACatalogAndNodesThatHoldRecords) {
     add_broker(1, {table_hold_feature});
     EXPECT_TRUE(rejection("t", text_mode).contains("no broker has a catalog"));

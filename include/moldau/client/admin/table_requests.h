@@ -16,8 +16,8 @@ inline constexpr std::chrono::seconds table_flush_timeout{90};
 runtime::Task<Outcome<>> flush_tables(Session& session, std::vector<TableStatus> tables, runtime::Duration timeout);
 
 /// Lets a paused table continue with this topic, if its former one is gone and the offsets fit. Needs Alter on the
-/// cluster.
-runtime::Task<Outcome<>> resume_table(Session& session, TableStatus status);
+/// cluster. `offsets`: as parse_table_offsets() reads them, for a table that has lost its own; else empty.
+runtime::Task<Outcome<>> resume_table(Session& session, TableStatus status, std::string offsets);
 
 /// Flushes the tables of those topics that have one.
 runtime::Task<Outcome<>> flush_before_deletion(Session& session, std::vector<std::string> topics,

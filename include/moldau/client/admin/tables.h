@@ -38,7 +38,9 @@ struct TableReport {
     std::string last_bad_record{};  ///< its reason, without anything of its content
     std::int64_t skipped_offsets = 0;
     std::string last_gap{};
-    bool has_diverged = false;  ///< the topic has lost records of the table; the offsets are then 0
+    bool has_diverged = false;            ///< the topic has lost records of the table; the offsets are then 0
+    bool lacks_partition_column = false;  ///< moldau.table.partitioning is not in force
+    bool has_tried_resuming = false;      ///< in the round of this report
 };
 
 /// Leaves out the offsets that no writer of this table has stored.

@@ -1,0 +1,82 @@
+#include "decoder.h"
+
+#include <moldau/validation/subjects.h>
+
+namespace moldau::tables {
+namespace {
+
+// A layout holds about four copies of its fields.
+constexpr std::size_t max_layouts_bytes = 8 << 20;
+constexpr std::string_view first_message{"\0", 1};
+
+Error column_error(Error error, const std::string& id, bool is_key) {
+    error = std::move(error).within("schema " + id);
+    if (error.code == Errc::unsupported)
+        error.message += is_key ? ". Without moldau.table.key.mode the keys stay bytes"
+                                : ". Another moldau.table.name with moldau.table.mode=bytes takes all records";
+    // Otherwise the catalog's error would make a bad row.
+    if (error.code == Errc::corrupt || error.code == Errc::not_found) error.code = Errc::io;
+    return error;
+}
+
+}  // namespace
+
+std::optional<schema::Framed> Decoder::frame(const protocol::RecordView& record) const {
+    const std::optional<ByteView>& bytes = is_key_ ? record.key : record.value;
+    if (!has_schemas_ || !bytes) return std::nullopt;
+    std::optional<schema::Framed> framed = schema::read_prefix(*bytes, validation::find_id_header(record, is_key_));
+    if (!newest_) return framed;
+    // Plain Avro can begin like a prefix; JSON and Protobuf cannot.
+    const bool is_avro = newest_->schema && newest_->schema->format() == schema::Format::avro;
+    if (framed && (framed->header_rest || !is_avro)) return framed;
+    return schema::Framed{newest_->id, *bytes, bytes_of(first_message)};
+}
+
+bool Decoder::needs_lookup(const schema::Framed& framed, const registry::Listing& listing) {
+    return !listing.schemas.contains(framed.id) && find_layout(framed) == nullptr;
+}
+
+Decoder::Layout* Decoder::find_layout(const schema::Framed& framed) {
+    const auto accepted = accepted_.find(framed.id);
+    if (accepted == accepted_.end()) return nullptr;
+    const auto layout = accepted->second.layouts.find(accepted->second.schema->message_of(framed));
+    return layout != accepted->second.layouts.end() ? &layout->second : nullptr;
+}
+
+Result<std::shared_ptr<const lake::Columns>> Decoder::add_columns(const schema::RowReader& reader) {
+    const std::optional<parquet::Source> root = reader.root();
+    if (!is_key_) return writer_.add_columns(reader.columns(), root ? root->type : "");
+    if (!root) return writer_.add_key_column(reader.columns().front());
+    return writer_.add_key_column({"", 0, parquet::Kind::structure, 0, 0, reader.columns(), *root});
+}
+
+Result<Decoder::Layout*> Decoder::layout_of(const schema::Framed& framed, const registry::Listing& listing) {
+    if (Layout* known = find_layout(framed)) return known;
+    const registry::ListedSchema& listed = listing.schemas.at(framed.id);
+    const std::string id = schema::id_text(framed.id);
+    const metadata::SubjectStrategy strategy = is_key_ ? table_.key_strategy : table_.strategy;
+    const std::string subject =
+        listed.schema || strategy == metadata::SubjectStrategy::topic
+            ? validation::subject_of(strategy, table_.topic, is_key_, listed.schema.get(), framed)
+            : "";
+    if (!listed.subjects.contains(subject) && !listed.former_subjects.contains(subject))
+        return fail(Errc::not_found, "its id is " + id);
+    if (!listed.schema) return fail(Errc::corrupt, fmt::format("the broker cannot parse schema {}", id));
+    auto reader = schema::make_row_reader(listed.schema, framed);
+    if (!reader && reader.error().code != Errc::unsupported) return fail(Errc::corrupt, reader.error().message);
+    if (!reader) return std::unexpected(column_error(std::move(reader).error(), id, is_key_));
+    auto columns = add_columns(**reader);
+    if (!columns) return std::unexpected(column_error(std::move(columns).error(), id, is_key_));
+    if (layouts_bytes_ > max_layouts_bytes) {
+        accepted_.clear();
+        layouts_bytes_ = 0;
+    }
+    layouts_bytes_ += parquet::memory_bytes((*reader)->columns());
+    Accepted& accepted = accepted_[framed.id];
+    accepted.schema = listed.schema;
+    const bool has_fields = (*reader)->root().has_value();
+    return &(
+        accepted.layouts[listed.schema->message_of(framed)] = {std::move(*reader), std::move(*columns), has_fields});
+}
+
+}  // namespace moldau::tables

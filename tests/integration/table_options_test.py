@@ -1,0 +1,121 @@
+#!/usr/bin/env python3
+"""The settings of a table that are off by default, and the rarer ways to continue a table."""
+
+import json
+import unittest
+
+import tables_test
+
+# isort: split
+import iceberg_tables as tables
+import wire
+from schema_registry import avro_record, framed
+
+LATEST, DECODED_KEY = "moldau.table.schema.latest=true", "_kafka_decoded_key"
+CREATED = {"name": "createdAt", "type": {"type": "long", "logicalType": "timestamp-millis"}}
+
+
+def current(content, kind, id_name, choice):
+    (found,) = (each for each in content[kind] if each[id_name] == content[choice])
+    return found["fields"]
+
+
+class OptionsTest(tables_test.NodeTest):
+    def produce_keyed(self, topic, *pairs):
+        keys, values = zip(*pairs, strict=True)
+        with wire.Connection(self.node.port) as connection:
+            connection.produce(topic, wire.record_batch(values, keys=keys))
+
+    def key_type(self, table):
+        fields = current(tables.metadata(self.lake, table), "schemas", "schema-id", "current-schema-id")
+        return {each["name"]: each["type"] for each in fields}[DECODED_KEY]
+
+    def partitioning(self):
+        fields = current(tables.metadata(self.lake, "t"), "partition-specs", "spec-id", "default-spec-id")
+        return [each["name"] for each in fields]
+
+    def test_records_without_an_id_are_read_by_the_newest_schema(self):
+        samples = {
+            # This Avro record begins like a prefix.
+            "avro": ("AVRO", avro_record("r", *"abcde"), bytes(5), dict.fromkeys("abcde", "int")),
+            "json": ("JSON", '{"properties":{"a":{"type":"integer"}}}', b'{"a":1}', {"a": "long"}),
+            "proto": ("PROTOBUF", 'syntax="proto3"; message M { int32 a = 1; }', b"\x08\x01", {"a": "int"}),
+        }
+        for topic, (kind, text, record, columns) in samples.items():
+            self.registry.register(f"{topic}-value", text, schemaType=kind)
+            tables.create(self.site, topic, "schema", LATEST)
+            self.produce(topic, record, b"\xff")
+            self.assertEqual(tables.catch_up(self.site, topic)["bad_records"], 1, topic)
+            self.assertEqual(tables.columns(self.lake, topic), columns)
+        self.registry.register("avro-value", avro_record("r", *"abcdef"))
+        self.produce("avro", bytes(6))
+        self.assertEqual(tables.catch_up(self.site, "avro")["bad_records"], 1)
+        self.assertIn("f", tables.columns(self.lake, "avro"))
+        strategy = "confluent.value.subject.name.strategy=io.confluent.kafka.serializers.subject.RecordNameStrategy"
+        self.assertIn("TopicNameStrategy", self.site.rejects("topic", "alter", "avro", "--add", strategy))
+
+    def test_key_that_does_not_decode_makes_its_row_only_inexact(self):
+        key = self.registry.register("t-key", avro_record("k", "id"))
+        value = framed(self.registry.register("t-value", avro_record("r", "a")), b"\2")
+        tables.create(self.site, "t", "schema", "moldau.table.key.mode=schema")
+        good = [(framed(key, b"\2"), value), (framed(key, b"\4"), None), (None, value)]
+        self.produce_keyed("t", *good, (b"text", value), (value, value), (framed(key), None))
+        status = tables.catch_up(self.site, "t")
+        self.assertEqual((status["bad_records"], status["inexact_records"]), (0, 3))
+        self.assertEqual([each["name"] for each in self.key_type("t")["fields"]], ["id"])
+        tables.create(self.site, "u", "bytes", "moldau.table.key.mode=text")
+        self.produce_keyed("u", (b"text", b"v"), (b"\xff", b"v"))
+        self.assertEqual(tables.catch_up(self.site, "u")["inexact_records"], 1)
+        self.assertEqual(self.key_type("u"), "string")
+
+    def test_partitioning_properties_and_names_follow_the_settings(self):
+        text = json.dumps({"type": "record", "name": "r", "fields": [CREATED]})
+        record = framed(self.registry.register("t-value", text), b"\2")
+        settings = ("lower.case.names=true", "partitioning=month(createdAt)", "properties=comment=Orders")
+        tables.create(self.site, "t", "schema", *(f"moldau.table.{each}" for each in settings))
+        self.produce("t", record)
+        self.assertFalse(tables.catch_up(self.site, "t")["lacks_partition_column"])
+        self.assertEqual(tables.columns(self.lake, "t"), {"createdat": "timestamptz"})
+        self.assertEqual(self.partitioning(), ["createdat_month"])
+        self.assertEqual(tables.metadata(self.lake, "t")["properties"]["comment"], "Orders")
+        self.site.run("topic", "alter", "t", "--add", "moldau.table.partitioning=day(craeted)")
+        tables.wait_for(self.site, "t", state="running", lacks_partition_column=True)
+        notices = self.site.json("cluster", "health")["notices"]
+        self.assertEqual([each["kind"] for each in notices], ["table-partitioning"])
+        self.site.run("topic", "alter", "t", "--add", "moldau.table.partitioning=none,moldau.table.lower.case.names=false")
+        self.produce("t", record)
+        tables.wait_for(self.site, "t", lag=0, lacks_partition_column=False)
+        self.assertEqual((self.partitioning(), list(tables.columns(self.lake, "t"))), ([], ["createdat"]))
+        moved = "moldau.table.properties=write.data.path=/tmp"
+        self.assertIn("only be set in the catalog", self.site.rejects("topic", "alter", "t", "--add", moved))
+
+    def test_record_keeps_its_columns_in_a_union_at_the_top_level(self):
+        order, refund = json.loads(avro_record("Order", "id")), json.loads(avro_record("Refund", "sum"))
+        versions = ((order, b"\2"), (["null", order], b"\2\2"), (["null", order, refund], b"\2\2"))
+        tables.create(self.site, "t", "schema")
+        self.produce("t", *(framed(self.registry.register("t-value", json.dumps(s)), data) for s, data in versions))
+        status = tables.catch_up(self.site, "t")
+        self.assertEqual((status["bad_records"], status["inexact_records"]), (0, 0))
+        columns = tables.columns(self.lake, "t")
+        self.assertEqual((columns["id"], [each["name"] for each in columns["value"]["fields"]]), ("int", ["Refund"]))
+
+    def test_copy_of_a_table_resumes_only_at_offsets_that_the_topic_has(self):
+        tables.create(self.site, "t", "text")
+        self.site.write("t", range(3))
+        tables.catch_up(self.site, "t")
+        self.node.stop()
+        content = tables.metadata(self.lake, "t") | {"properties": {}}
+        tables.metadata_file(self.lake, "t").write_text(json.dumps(content))
+        self.node.start()
+        self.site.write("t", range(2))
+        tables.wait_for(self.site, "t", state="paused")
+        self.assertIn("--offsets", self.site.rejects("table", "resume", "t"))
+        self.assertIn("up to offset 6", self.site.rejects("table", "resume", "t", "--offsets", "0:6"))
+        self.assertEqual(self.site.attempt("table", "resume", "t", "--offsets", "3").returncode, 2)
+        self.site.run("table", "resume", "t", "--offsets", "0:3")
+        tables.catch_up(self.site, "t")
+        self.assertEqual(tables.row_count(self.lake, "t"), 5)
+
+
+if __name__ == "__main__":
+    unittest.main()
