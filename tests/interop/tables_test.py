@@ -7,6 +7,7 @@ pyiceberg, DuckDB and Spark must each find every committed offset once. A soak r
 import json
 import pathlib
 import random
+import struct
 import sys
 import tempfile
 import time
@@ -19,12 +20,14 @@ import client_packages
 import iceberg_catalog
 import iceberg_readers
 import iceberg_tables as tables
+import last_release
 import moldau_broker
 import processes
 import soak
+import wire
 from cluster import Cluster
 from mirrors import Site
-from schema_registry import Registry
+from schema_registry import Registry, framed
 
 KILLS, BYTES = (20, 2_000_000_000) if soak.IS_SOAK else (4, 50_000_000)
 PARTITIONS, RETENTION_S, INTERVAL_S = 6, 3, 1
@@ -165,6 +168,40 @@ class DirectoryTest(unittest.TestCase):
         engines = self.enterContext(iceberg_readers.Engines(directory))
         rows = engines.rows("duckdb", iceberg_readers.Table("t", directory=directory / "lake"), columns=["value"])
         self.assertEqual(rows, [{"value": "a"}, {"value": "ü"}])
+
+    def test_table_of_the_last_release_goes_on_and_three_engines_read_it(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        *ports, registry_port = processes.free_ports(3)
+        registry, lake = Registry(registry_port), directory / "lake"
+        settings = {"moldau.registry.listener": registry.address, "moldau.tables.directory": lake}
+
+        def order(name, kind):
+            return {"type": "record", "name": "Order", "fields": [{"name": name, "type": kind}]}
+
+        steps = (
+            (last_release.binary(), (), order("userId", "int"), b"\2"),
+            (None, (), order("userId", "double"), struct.pack("<d", 2.5)),
+            (None, ("partitioning=none", "lower.case.names=true"), ["null", order("userId", "int")], b"\2\6"),
+        )
+        for number, (program, changes, schema, data) in enumerate(steps):
+            with moldau_broker.MoldauBroker(directory, ports, settings, executable=program) as node:
+                site = Site(node.address)
+                if number == 0:
+                    registry.call("PUT", "/config", {"compatibility": "NONE"})
+                    tables.create(site, "t", "schema")
+                for change in changes:
+                    site.run("topic", "alter", "t", "--add", f"moldau.table.{change}")
+                tables.catch_up(site, "t")
+                record = framed(registry.register("t-value", json.dumps(schema)), data)
+                with wire.Connection(node.port) as connection:
+                    connection.produce("t", wire.record_batch([record]))
+                tables.catch_up(site, "t")
+                node.stop()
+        engines = self.enterContext(iceberg_readers.Engines(directory))
+        query = "SELECT userId AS a, userId_double AS b FROM t ORDER BY _kafka_offset"
+        for engine in iceberg_readers.ENGINES:
+            rows = engines.query(engine, iceberg_readers.Table("t", directory=lake), query)
+            self.assertEqual([(row["a"], row["b"]) for row in rows], [(1, None), (None, 2.5), (3, None)], engine)
 
 
 if __name__ == "__main__":

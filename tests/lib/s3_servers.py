@@ -49,18 +49,28 @@ def rclone(directory):
     return _serve("rclone", command, port, directory)
 
 
-def seaweedfs(directory):
-    """Yields the URL. The first write creates the bucket."""
+def seaweedfs(directory, catalog_port=0):
+    """Yields the URL. The first write creates the bucket. With a port it also serves its own Iceberg catalog."""
     names = [f"{part}.port{kind}" for part in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
     ports = dict(zip(names, processes.free_ports(len(names)), strict=True))
     user = {"name": "a", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}
     users, data = directory / "users.json", directory / "weed"
     users.write_text(json.dumps({"identities": [user]}))
+    (directory / "master").write_text(f"127.0.0.1:{ports['master.port']}.{ports['master.port.grpc']}")
     data.mkdir()
     command = [containers.conda_programs("seaweedfs") / "weed", "server", "-ip=127.0.0.1", "-ip.bind=127.0.0.1"]
-    command += [f"-dir={data}", "-s3", f"-s3.config={users}", "-master.telemetry=false", "-s3.port.iceberg=0"]
-    command += ["-master.volumeSizeLimitMB=256", *(f"-{name}={port}" for name, port in ports.items())]
+    command += [f"-dir={data}", "-s3", f"-s3.config={users}", "-master.telemetry=false"]
+    command += ["-master.volumeSizeLimitMB=256", f"-s3.port.iceberg={catalog_port}"]
+    command += [f"-{name}={port}" for name, port in ports.items()]
     return _serve("seaweedfs", command, ports["s3.port"], directory)
+
+
+def create_table_bucket(directory, name):
+    """Creates one in the SeaweedFS that runs in `directory`."""
+    command = [containers.conda_programs("seaweedfs") / "weed", "shell", f"-master={(directory / 'master').read_text()}"]
+    line = f"s3tables.bucket -create -name {name} -account 000000000000\n"
+    done = subprocess.run(command, input=line, text=True, capture_output=True, check=True, timeout=processes.DEADLINE_S)
+    assert "ARN" in done.stdout, done
 
 
 def _run_rclone(url, directory, words, folder=""):
