@@ -31,8 +31,10 @@ void keep_branch(const TableMetadata& table, SnapshotId head, std::int64_t min_s
 }  // namespace
 
 bool is_own_file(std::string_view location) {
-    return location.substr(location.rfind('/') + 1).starts_with(fmt::format("{}-", engine_name)) &&
-           (location.ends_with("-manifest.avro") || location.ends_with("-list.avro"));
+    const std::string_view name = location.substr(location.rfind('/') + 1);
+    if (name.contains(own_uuid_prefix)) return true;
+    return name.starts_with(fmt::format("{}-", engine_name)) &&
+           (name.ends_with("-manifest.avro") || name.ends_with("-list.avro"));
 }
 
 std::vector<std::size_t> plan_merge(const TableMetadata& table, std::span<const ManifestFile> manifests) {

@@ -14,6 +14,9 @@ inline constexpr std::int64_t max_snapshots = 3000;
 inline constexpr std::size_t manifests_per_merge = 100;
 inline constexpr std::int64_t small_manifest_bytes = 512 << 10;
 
+/// Begins the UUID in the names of our manifests and lists, unless they are in a directory of tables.
+inline constexpr std::string_view own_uuid_prefix = "6d6f6c64-";
+
 /// Returns whether the location is that of a manifest or a list that we wrote.
 bool is_own_file(std::string_view location);
 

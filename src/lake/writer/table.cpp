@@ -6,6 +6,7 @@
 
 #include <moldau/iceberg/partitioning.h>
 #include <moldau/iceberg/requests.h>
+#include <moldau/iceberg/upkeep.h>
 
 #include "progress.h"
 
@@ -201,9 +202,14 @@ std::string Table::new_data_location() const {
 }
 
 std::string Table::new_metadata_location(std::string_view kind) const {
-    // A directory of tables lists this folder at each commit. SeaweedFS's catalog rejects a subfolder.
-    const std::string_view subfolder = metadata_.location.starts_with('/') ? "moldau/" : "";
-    return fmt::format("{}/{}{}-{}.avro", folder("write.metadata.path", "metadata"), subfolder, new_file_name(), kind);
+    const std::string parent = folder("write.metadata.path", "metadata");
+    // A directory of tables lists that folder at each commit.
+    if (metadata_.location.starts_with('/')) return fmt::format("{}/moldau/{}-{}.avro", parent, new_file_name(), kind);
+    // SeaweedFS's catalog allows only the names that Iceberg's own writer gives.
+    const std::string digits = new_file_name().substr(iceberg::engine_name.size() + 1);
+    const std::string uuid = fmt::format("{}{}-{}-{}-{}", iceberg::own_uuid_prefix, digits.substr(0, 4),
+                                         digits.substr(4, 4), digits.substr(8, 4), digits.substr(12, 12));
+    return parent + "/" + (kind == "list" ? "snap-0-1-" + uuid : uuid + "-m0") + ".avro";
 }
 
 Result<std::vector<iceberg::ManifestFile>> Table::read_manifests() const {
