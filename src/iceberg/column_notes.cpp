@@ -19,6 +19,7 @@ ColumnNote parse_note(std::string_view text) {
     if (!json) return note;
     if (const auto field = string_member(*json, "field")) note.field = *field;
     note.is_union = member(*json, "union") == JsonValue(true);
+    note.is_json = member(*json, "json") == JsonValue(true);
     for (const JsonValue& type : elements_of(*json, "types"))
         if (type.is_string()) note.types.emplace_back(type.get_string());
     return note;
@@ -29,6 +30,7 @@ std::string note_text(const ColumnNote& note) {
     json.begin_object();
     if (note.field) json.field("field", *note.field);
     if (note.is_union) json.field("union", true);
+    if (note.is_json) json.field("json", true);
     if (!note.types.empty()) {
         json.key("types").begin_array();
         for (const std::string& type : note.types) json.value(type);

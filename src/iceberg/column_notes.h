@@ -16,6 +16,7 @@ struct ColumnNote {
     std::optional<std::string> field{};  ///< `nullopt`: the one with the column's name
     bool is_union = false;
     std::vector<std::string> types{};  ///< the named Avro types whose values it holds
+    bool is_json = false;              ///< its strings are JSON text
 
     friend bool operator==(const ColumnNote&, const ColumnNote&) = default;
 };

@@ -39,7 +39,8 @@ bool is_in_value(std::span<const Column> columns, const ColumnNotes& notes, cons
 std::size_t count_unnoted_columns(std::span<const Column> columns, const ColumnNotes& notes, const Field& record) {
     std::vector<Column> unnoted;
     for (const Column& column : columns)
-        if (notes.is_unnoted(column)) unnoted.push_back({column.name});
+        if (notes.is_unnoted(column) && (column.name != whole_value || column.children.empty()))
+            unnoted.push_back({column.name});
     return count_shared_children(unnoted, record);
 }
 

@@ -8,6 +8,19 @@ namespace moldau::iceberg {
 using parquet::Field;
 using parquet::Value;
 
+namespace {
+
+// As many as a record may have values.
+constexpr std::size_t max_added_nulls = 1'000'000;
+
+std::size_t count_columns(const Field& field) {
+    std::size_t count = 1;
+    for (const Field& child : field.children) count += count_columns(child);
+    return count;
+}
+
+}  // namespace
+
 RowMapping::RowMapping(std::span<const Field> fields, std::span<const Field> columns)
     : targets_(targets_of(fields, columns)) {}
 
@@ -28,6 +41,8 @@ RowMapping::Target RowMapping::target_of(const Field& field, std::span<const Fie
     if (column == nullptr) return target;
     target.is_structure = field.kind == parquet::Kind::structure;
     target.width = column->children.size();
+    // A field that became a branch, or whose children became columns beside each other, can have more.
+    target.other_columns = count_columns(*column) - std::min(count_columns(*column), count_columns(field));
     target.children = targets_of(field.children, column->children);
     for (std::size_t i = 0; i < target.children.size(); ++i) {
         const Target& child = target.children[i];
@@ -43,7 +58,29 @@ std::vector<RowMapping::Target> RowMapping::targets_of(std::span<const Field> fi
 }
 
 bool RowMapping::place(std::span<Value> values, std::span<Value> row) const {
-    return place(targets_, values, row);
+    bool is_complete = true;
+    std::size_t nulls = 0;
+    for (std::size_t i = 0; i < values.size() && i < targets_.size(); ++i) {
+        const std::size_t added = count_added_nulls(targets_[i], values[i]);
+        if (nulls + added <= max_added_nulls) {
+            nulls += added;
+        } else {
+            values[i] = {};
+            is_complete = false;
+        }
+    }
+    return place(targets_, values, row) && is_complete;
+}
+
+// Each item of a list has an entry in each column below the list.
+std::size_t RowMapping::count_added_nulls(const Target& target, const Value& value) {
+    if (target.children.empty() || value.is_null() || (target.other_columns == 0 && !target.is_spread)) return 0;
+    const auto& parts = std::get<std::vector<Value>>(value.content);
+    const bool has_items = !target.is_structure && !target.is_spread;
+    std::size_t nulls = has_items ? parts.size() / target.children.size() * target.other_columns : 0;
+    for (std::size_t i = 0; i < parts.size(); ++i)
+        nulls += count_added_nulls(target.children[i % target.children.size()], parts[i]);
+    return nulls;
 }
 
 bool RowMapping::place(std::span<const Target> targets, std::span<Value> values, std::span<Value> row) {

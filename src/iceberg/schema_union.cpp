@@ -64,7 +64,7 @@ const std::string& spelling_of(const Field& field) {
 
 /// Returns the end of the name of a field's further column.
 std::string suffix_of(const Field& field) {
-    const std::string type = type_of(field);
+    const std::string type = field.source.is_json ? "json" : type_of(field);
     return "_" + type.substr(0, type.find('('));
 }
 
@@ -73,6 +73,8 @@ class Uniter {
     Uniter(const TableMetadata& table, bool has_lower_case_names)
         : notes_(table), last_id_(table.last_column_id), has_lower_case_names_(has_lower_case_names) {
         for (const PartitionField& field : table.spec.fields) paths_.insert(lower_case(field.name));
+        for (const PartitionSpec& spec : table.specs)
+            for (const PartitionField& field : spec.fields) paths_.insert(lower_case(field.name));
         reserve_paths(table.schema.columns, "");
     }
 
@@ -190,6 +192,7 @@ class Uniter {
         const std::optional<Field> held = shallow_field(column);
         if (!held || !(holds_type(*held, field) || holds_type(field, *held))) return false;
         if (std::ranges::any_of(column.children, &Column::is_required)) return false;
+        if (!notes_.is_unnoted(column) && notes_.of(path).is_json != field.source.is_json) return false;
         if (field.kind == Kind::structure) {
             if (notes_.of(path).is_union) return field.source.is_union;
             return !field.source.is_union ||
@@ -340,6 +343,7 @@ class Uniter {
         }
         // This also replaces the note of a dropped column with that name.
         note.is_union = field.source.is_union;
+        note.is_json = field.source.is_json;
         notes_.set(path, std::move(note));
         field.id = column.id;
         columns.push_back(std::move(column));

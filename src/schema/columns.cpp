@@ -37,7 +37,8 @@ std::vector<parquet::Field> parquet_fields(std::span<const Column> columns, Name
                           .precision = column.precision,
                           .scale = column.scale,
                           .children = parquet_fields(column.children, {}),
-                          .source = {std::nullopt, std::string(column.type), column.is_named, column.is_union}});
+                          .source = {std::nullopt, std::string(column.type), column.is_named, column.is_union,
+                                     column.conversion == Conversion::json}});
     make_names_unique(fields, std::move(taken));
     for (std::size_t i = 0; i < fields.size(); ++i)
         if (fields[i].name != columns[i].name) fields[i].source.name = columns[i].name;

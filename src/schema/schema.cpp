@@ -51,6 +51,12 @@ std::string_view format_name(Format format) {
     return entry_of(format).name;
 }
 
+std::size_t total_text_bytes(const Schema& schema) {
+    std::size_t bytes = schema.text().size();
+    for (const Reference* reference : all_references(schema.references())) bytes += reference->schema->text().size();
+    return bytes;
+}
+
 std::optional<Format> parse_format(std::string_view name) {
     for (const Format format : {Format::avro, Format::protobuf, Format::json})
         if (upper_case(name) == format_name(format)) return format;

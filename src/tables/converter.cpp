@@ -53,29 +53,33 @@ std::unexpected<Error> divergence_of(std::int32_t partition, Offset table_end) {
 }
 
 // A log that was truncated and has grown again has another batch there.
-Result<> Converter::check_continuity(const client::FetchedPartition& fetched) {
-    skip_deleted(progress_, fetched.index, fetched.from);
-    const Offset next = progress_.offsets.at(fetched.index);
-    const auto last = progress_.batches.find(fetched.index);
-    if (last == progress_.batches.end()) return {};
+bool shows_divergence(const lake::Progress& progress, const client::FetchedPartition& fetched) {
+    const Offset next = progress.offsets.at(fetched.index);
+    const auto last = progress.batches.find(fetched.index);
+    if (last == progress.batches.end()) return false;
     protocol::BatchIterator batches(fetched.records);
     for (protocol::BatchView batch; batches.next(batch);) {
         if (batch.next_offset() < next) continue;
         const lake::BatchMark found = mark_of(batch);
-        if (batch.base_offset() < next ? may_be_same(found, last->second) : found.epoch >= last->second.epoch) break;
-        has_diverged_ = true;
-        return divergence_of(fetched.index, next);
+        return batch.base_offset() < next ? !may_be_same(found, last->second) : found.epoch < last->second.epoch;
     }
-    return {};
+    return false;
 }
 
-Result<std::set<schema::SchemaId>> Converter::add(const client::FetchedPartition& fetched,
-                                                  const registry::Listing& listing) {
+Result<> Converter::check_continuity(const client::FetchedPartition& fetched) {
+    skip_deleted(progress_, fetched.index, fetched.from);
+    if (!shows_divergence(progress_, fetched)) return {};
+    has_diverged_ = true;
+    return divergence_of(fetched.index, progress_.offsets.at(fetched.index));
+}
+
+Result<std::vector<schema::SchemaId>> Converter::add(const client::FetchedPartition& fetched,
+                                                     const registry::Listing& listing) {
     if (is_out_of_time_) return {};
     MOLDAU_CHECK(check_continuity(fetched));
     Offset& next = progress_.offsets.at(fetched.index);
     const Offset first = next;
-    std::set<schema::SchemaId> unknown;
+    std::vector<schema::SchemaId> unknown;
     Result<> added;
     const auto take = [&](Offset offset, Timestamp timestamp, const protocol::RecordView& view) {
         is_out_of_time_ = !has_time_() || writer_.is_full();
@@ -84,8 +88,8 @@ Result<std::set<schema::SchemaId>> Converter::add(const client::FetchedPartition
         const bool needs_lookup = !unknown.empty() || (frames.key && keys_.needs_lookup(*frames.key, listing)) ||
                                   (frames.value && values_.needs_lookup(*frames.value, listing));
         // The next listing replaces this one, so it must have both ids.
-        if (needs_lookup && frames.key) unknown.insert(frames.key->id);
-        if (needs_lookup && frames.value) unknown.insert(frames.value->id);
+        if (needs_lookup && frames.key) unknown.push_back(frames.key->id);
+        if (needs_lookup && frames.value) unknown.push_back(frames.value->id);
         // The walk goes on, so that one look-up covers many ids.
         if (!unknown.empty()) return unknown.size() < max_ids_in_lookup;
         added = add_record({fetched.index, offset, timestamp}, view, frames, listing);
@@ -132,13 +136,18 @@ Result<> Converter::wait_for_schema(const lake::Record& record) const {
 }
 
 // A key that does not decode stays in _kafka_key, and the row keeps its values.
+Result<> Converter::skip_key(std::string_view reason) {
+    last_bad_record_ = fmt::format("the key {}, so _kafka_decoded_key is null", reason);
+    return {};
+}
+
 Result<> Converter::decode_key(lake::Record& record, const std::optional<schema::Framed>& framed,
                                const registry::Listing& listing) {
     is_key_exact_ = !record.key || table_.options.key_mode == "bytes";
     if (is_key_exact_) return {};
     record.decoded_key = &key_;
     if (table_.options.key_mode == "text") {
-        if (!is_utf8(text_of(*record.key))) return {};
+        if (!is_utf8(text_of(*record.key))) return skip_key("is not UTF-8");
         if (!key_column_) {
             MOLDAU_TRY(column, writer_.add_key_column({"", 0, parquet::Kind::string}));
             key_column_ = std::move(column);
@@ -148,12 +157,20 @@ Result<> Converter::decode_key(lake::Record& record, const std::optional<schema:
         is_key_exact_ = true;
         return {};
     }
-    if (!framed) return table_.options.uses_latest_schema ? wait_for_schema(record) : Result<>();
+    if (!framed) {
+        if (!table_.options.uses_latest_schema) return skip_key("has no schema id");
+        MOLDAU_CHECK(wait_for_schema(record));
+        return skip_key("has no schema id, and the topic's subject for keys has no schema");
+    }
     const Result<Decoder::Layout*> layout = keys_.layout_of(*framed, listing);
-    if (!layout && layout.error().code == Errc::not_found) return wait_for_schema(record);
-    if (!layout) return layout.error().code == Errc::corrupt ? Result<>() : std::unexpected(layout.error());
+    if (!layout && layout.error().code == Errc::not_found) {
+        MOLDAU_CHECK(wait_for_schema(record));
+        return skip_key("has a schema that is not in the topic's subject for keys");
+    }
+    if (!layout && layout.error().code != Errc::corrupt) return std::unexpected(layout.error());
+    if (!layout) return skip_key("has a schema that cannot be read");
     Result<schema::Row> row = (*layout)->reader->read(*framed);
-    if (!row) return {};
+    if (!row) return skip_key(fmt::format("does not fit schema {}", schema::id_text(framed->id)));
     key_ = (*layout)->has_fields ? parquet::Value{std::move(row->values)} : std::move(row->values.front());
     record.key_column = (*layout)->columns.get();
     is_key_exact_ = row->is_exact;

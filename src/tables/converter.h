@@ -5,7 +5,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -22,6 +21,9 @@ void skip_deleted(lake::Progress& progress, std::int32_t partition, Offset start
 
 /// Returns the error that pauses a table which has other records of a partition than the topic has now.
 std::unexpected<Error> divergence_of(std::int32_t partition, Offset table_end);
+
+/// Returns whether the records, which were fetched from before the table's end, show that the log has other ones there.
+bool shows_divergence(const lake::Progress& progress, const client::FetchedPartition& fetched);
 
 class Converter {
  public:
@@ -45,10 +47,11 @@ class Converter {
     const std::string& last_bad_record() const { return last_bad_record_; }
 
     /// Adds the records from the progress on, up to the first one whose schema must be looked up. Returns the ids for
-    /// `listing` in the next call, or none if no record needs them. `listing` must be more recent than the records.
-    /// After an error, too, the progress covers exactly the rows that were added. Errc::would_block if a record waits
-    /// for its schema.
-    Result<std::set<schema::SchemaId>> add(const client::FetchedPartition& fetched, const registry::Listing& listing);
+    /// `listing` in the next call, that record's first, or none if no record needs them. `listing` must be more recent
+    /// than the records. After an error, too, the progress covers exactly the rows that were added. Errc::would_block
+    /// if a record waits for its schema.
+    Result<std::vector<schema::SchemaId>> add(const client::FetchedPartition& fetched,
+                                              const registry::Listing& listing);
 
  private:
     struct Frames {
@@ -64,6 +67,7 @@ class Converter {
     /// Sets the record's decoded key, and `is_key_exact_`.
     Result<> decode_key(lake::Record& record, const std::optional<schema::Framed>& framed,
                         const registry::Listing& listing);
+    Result<> skip_key(std::string_view reason);
     Result<> add_framed(const lake::Record& record, const schema::Framed& framed, const registry::Listing& listing);
     Result<> add_unframed(const lake::Record& record);
     Result<> add_values(const lake::Record& record, const lake::Columns& columns, schema::Row row);

@@ -1,11 +1,13 @@
 #include "decoder.h"
 
+#include <algorithm>
+
 #include <moldau/validation/subjects.h>
 
 namespace moldau::tables {
 namespace {
 
-// A layout holds about four copies of its fields.
+// A layout holds about four copies of its fields, and its schema twenty times its text.
 constexpr std::size_t max_layouts_bytes = 8 << 20;
 constexpr std::string_view first_message{"\0", 1};
 
@@ -25,11 +27,25 @@ std::optional<schema::Framed> Decoder::frame(const protocol::RecordView& record)
     const std::optional<ByteView>& bytes = is_key_ ? record.key : record.value;
     if (!has_schemas_ || !bytes) return std::nullopt;
     std::optional<schema::Framed> framed = schema::read_prefix(*bytes, validation::find_id_header(record, is_key_));
-    if (!newest_) return framed;
-    // Plain Avro can begin like a prefix; JSON and Protobuf cannot.
-    const bool is_avro = newest_->schema && newest_->schema->format() == schema::Format::avro;
-    if (framed && (framed->header_rest || !is_avro)) return framed;
-    return schema::Framed{newest_->id, *bytes, bytes_of(first_message)};
+    if (newest_.empty() || (framed && framed->header_rest)) return framed;
+    const auto& [id, schema] = newest_.front();
+    if (schema && schema->format() == schema::Format::avro) return frame_avro(*bytes, framed);
+    return framed ? framed : schema::Framed{id, *bytes, bytes_of(first_message)};
+}
+
+// Unlike JSON and Protobuf, plain Avro can begin like a prefix, and only the version that wrote it can read it.
+schema::Framed Decoder::frame_avro(ByteView bytes, const std::optional<schema::Framed>& prefixed) const {
+    if (prefixed) {
+        const auto named = std::ranges::find(newest_, prefixed->id, &registry::VersionOfSubject::id);
+        if (named != newest_.end() && (!named->schema || named->schema->check(*prefixed))) return *prefixed;
+    }
+    const auto plain = [bytes](const schema::SchemaId& id) {
+        return schema::Framed{id, bytes, bytes_of(first_message)};
+    };
+    if (prefixed || newest_.size() > 1)
+        for (const auto& [id, schema] : newest_)
+            if (schema && schema->check(plain(id))) return plain(id);
+    return prefixed.value_or(plain(newest_.front().id));
 }
 
 bool Decoder::needs_lookup(const schema::Framed& framed, const registry::Listing& listing) {
@@ -71,7 +87,7 @@ Result<Decoder::Layout*> Decoder::layout_of(const schema::Framed& framed, const 
         accepted_.clear();
         layouts_bytes_ = 0;
     }
-    layouts_bytes_ += parquet::memory_bytes((*reader)->columns());
+    layouts_bytes_ += parquet::memory_bytes((*reader)->columns()) + 4 * schema::total_text_bytes(*listed.schema);
     Accepted& accepted = accepted_[framed.id];
     accepted.schema = listed.schema;
     const bool has_fields = (*reader)->root().has_value();

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <moldau/lake/table_writer.h>
 #include <moldau/metadata/tables.h>
@@ -14,10 +15,10 @@
 
 namespace moldau::tables {
 
-/// Those of the topic's subjects, for records without a schema id. `nullopt` if there is none, or none is wanted.
+/// The versions of the topic's subjects, newest first, for records without a schema id. Empty if none is wanted.
 struct NewestSchemas {
-    std::optional<registry::NewestSchema> key{};
-    std::optional<registry::NewestSchema> value{};
+    std::vector<registry::VersionOfSubject> key{};
+    std::vector<registry::VersionOfSubject> value{};
 };
 
 class Decoder {
@@ -31,7 +32,7 @@ class Decoder {
 
     /// The references must outlive it.
     Decoder(const metadata::Table& table, lake::TableWriter& writer, bool is_key,
-            std::optional<registry::NewestSchema> newest)
+            std::vector<registry::VersionOfSubject> newest)
         : table_(table), writer_(writer), is_key_(is_key), newest_(std::move(newest)) {}
 
     /// Returns `nullopt` if the key or value is null, is not read by schemas, or has none.
@@ -49,16 +50,17 @@ class Decoder {
         std::map<std::string, Layout> layouts;  ///< by message
     };
 
+    schema::Framed frame_avro(ByteView bytes, const std::optional<schema::Framed>& prefixed) const;
     Layout* find_layout(const schema::Framed& framed);
     Result<std::shared_ptr<const lake::Columns>> add_columns(const schema::RowReader& reader);
 
     const metadata::Table& table_;
     lake::TableWriter& writer_;
     const bool is_key_;
-    const std::optional<registry::NewestSchema> newest_;
+    const std::vector<registry::VersionOfSubject> newest_;
     const bool has_schemas_ = (is_key_ ? table_.options.key_mode : table_.mode) == "schema";
     std::map<schema::SchemaId, Accepted> accepted_;
-    std::size_t layouts_bytes_ = 0;  ///< of one copy of their fields
+    std::size_t layouts_bytes_ = 0;  ///< of one copy of their fields, and of their schemas' texts
 };
 
 }  // namespace moldau::tables

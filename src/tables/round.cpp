@@ -112,7 +112,6 @@ class Round {
         co_return copied ? committed : copied;
     }
 
-    /// The first copy then checks that the log has the table's last batches.
     Task<Result<>> take_over() {
         client::Session& session = client_.session;
         if (const auto known = co_await session.refresh(std::nullopt); !known) co_return cluster_error(known.error());
@@ -125,7 +124,52 @@ class Round {
         if (!ends) co_return cluster_error(ends.error());
         owner.ends = std::move(*ends);
         owner.offsets = table_.resumed_offsets;
-        co_return co_await on_worker([&] { return lake::hand_over(*rounds_.options_.catalog, table_.name, owner); });
+        lake::Catalog& catalog = *rounds_.options_.catalog;
+        const auto progress = co_await on_worker([&] { return lake::check_hand_over(catalog, table_.name, owner); });
+        if (!progress) co_return std::unexpected(progress.error());
+        if (Result<> same = co_await compare_last_batches(*progress); !same) co_return same;
+        co_return co_await on_worker([&] { return lake::hand_over(catalog, table_.name, owner); });
+    }
+
+    /// A topic with other records must not get the table.
+    Task<Result<>> compare_last_batches(const lake::Progress& progress) {
+        client::Outage outage(shard_);
+        std::vector<std::int32_t> indexes;
+        for (const auto& [index, mark] : progress.batches) indexes.push_back(index);
+        if (indexes.empty()) co_return Result<>();
+        const auto starts = co_await client::list_offsets(client_.session, table_.topic, indexes,
+                                                          client::earliest_offset, false, outage);
+        if (!starts) co_return cluster_error(starts.error());
+        Offsets positions;
+        Offsets ends;
+        for (const auto& [index, start] : *starts)
+            if (const Offset next = progress.offsets.at(index); next > start) {
+                positions[index] = next - 1;
+                ends[index] = next;
+            }
+        if (positions.empty()) co_return Result<>();
+        const auto session = client_.session.another();
+        if (const auto known = co_await session->refresh(std::vector{table_.topic}); !known)
+            co_return cluster_error(known.error());
+        client::Consumer consumer(*session, {.topic = table_.topic, .max_bytes = max_fetch_bytes}, positions, ends);
+        consumer_ = &consumer;
+        Result<> same;
+        const auto timer = shard_.timers().add(shard_.now() + longest_silence, [&] {
+            same = fail(Errc::timed_out, "the topic's last records cannot be read");
+            consumer.stop();
+        });
+        while (same && !positions.empty()) {
+            const auto fetched = co_await consumer.next();
+            if (!fetched) same = cluster_error(fetched.error());
+            if (!same || !*fetched) break;
+            for (const client::FetchedPartition& partition : (*fetched)->partitions)
+                if (positions.erase(partition.index) > 0 && shows_divergence(progress, partition))
+                    same = divergence_of(partition.index, progress.offsets.at(partition.index));
+        }
+        shard_.timers().cancel(timer);
+        consumer_ = nullptr;
+        co_await consumer.finish();
+        co_return rounds_.is_stopped_ ? fail(Errc::closed, "the broker stops") : same;
     }
 
     /// Retention has gone on for the table of the last report, so no other one may take its place unnoticed.
@@ -219,7 +263,7 @@ class Round {
                 continue;
             if (rounds_.is_stopped_) co_return fail(Errc::closed, "the broker stops");
             const std::string subject = table_.topic + (is_key ? "-key" : "-value");
-            auto found = co_await rounds_.schemas().find_newest(table_.context, subject);
+            auto found = co_await rounds_.schemas().find_versions(table_.context, subject);
             if (!found) co_return fail(Errc::io, "the schemas cannot be read: " + found.error().message);
             (is_key ? newest.key : newest.value) = std::move(*found);
         }
@@ -256,7 +300,7 @@ class Round {
     Task<Result<>> convert(Converter& converter, const client::Fetched& fetched) {
         registry::Listing listing;
         for (std::span<const client::FetchedPartition> rest = fetched.partitions; !rest.empty();) {
-            const auto unknown = co_await on_worker([&]() -> Result<std::set<schema::SchemaId>> {
+            const auto unknown = co_await on_worker([&]() -> Result<std::vector<schema::SchemaId>> {
                 for (; !rest.empty(); rest = rest.subspan(1))
                     if (auto ids = converter.add(rest.front(), listing); !ids || !ids->empty()) return ids;
                 return {};
@@ -265,7 +309,7 @@ class Round {
             if (unknown->empty()) break;
             if (rounds_.is_stopped_) co_return fail(Errc::closed, "the broker stops");
             // A schema that was just registered must not make a bad row, so the look-up needs proof.
-            auto found = co_await rounds_.schemas().find(table_.context, *unknown, true);
+            auto found = co_await rounds_.schemas().find_first(table_.context, *unknown);
             if (!found) co_return fail(Errc::io, "the schemas cannot be read: " + found.error().message);
             listing = std::move(*found);
         }

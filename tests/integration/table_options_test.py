@@ -2,6 +2,7 @@
 """The settings of a table that are off by default, and the rarer ways to continue a table."""
 
 import json
+import shutil
 import unittest
 
 import tables_test
@@ -48,7 +49,8 @@ class OptionsTest(tables_test.NodeTest):
             self.assertEqual(tables.catch_up(self.site, topic)["bad_records"], 1, topic)
             self.assertEqual(tables.columns(self.lake, topic), columns)
         self.registry.register("avro-value", avro_record("r", *"abcdef"))
-        self.produce("avro", bytes(6))
+        older = self.registry.register("avro-value", avro_record("r", *"abcde"))
+        self.produce("avro", bytes(6), bytes(5), framed(older, bytes(5)))
         self.assertEqual(tables.catch_up(self.site, "avro")["bad_records"], 1)
         self.assertIn("f", tables.columns(self.lake, "avro"))
         strategy = "confluent.value.subject.name.strategy=io.confluent.kafka.serializers.subject.RecordNameStrategy"
@@ -62,6 +64,7 @@ class OptionsTest(tables_test.NodeTest):
         self.produce_keyed("t", *good, (b"text", value), (value, value), (framed(key), None))
         status = tables.catch_up(self.site, "t")
         self.assertEqual((status["bad_records"], status["inexact_records"]), (0, 3))
+        self.assertIn("the key does not fit schema", status["last_bad_record"])
         self.assertEqual([each["name"] for each in self.key_type("t")["fields"]], ["id"])
         tables.create(self.site, "u", "bytes", "moldau.table.key.mode=text")
         self.produce_keyed("u", (b"text", b"v"), (b"\xff", b"v"))
@@ -82,10 +85,12 @@ class OptionsTest(tables_test.NodeTest):
         tables.wait_for(self.site, "t", state="running", lacks_partition_column=True)
         notices = self.site.json("cluster", "health")["notices"]
         self.assertEqual([each["kind"] for each in notices], ["table-partitioning"])
-        self.site.run("topic", "alter", "t", "--add", "moldau.table.partitioning=none,moldau.table.lower.case.names=false")
+        plain = "moldau.table.partitioning=none,moldau.table.lower.case.names=false"
+        self.site.run("topic", "alter", "t", "--add", plain)
         self.produce("t", record)
         tables.wait_for(self.site, "t", lag=0, lacks_partition_column=False)
         self.assertEqual((self.partitioning(), list(tables.columns(self.lake, "t"))), ([], ["createdat"]))
+        self.site.rejects("topic", "alter", "t", "--add", "moldau.table.partitioning=[day(a),month(b)]")
         moved = "moldau.table.properties=write.data.path=/tmp"
         self.assertIn("only be set in the catalog", self.site.rejects("topic", "alter", "t", "--add", moved))
 
@@ -111,10 +116,58 @@ class OptionsTest(tables_test.NodeTest):
         tables.wait_for(self.site, "t", state="paused")
         self.assertIn("--offsets", self.site.rejects("table", "resume", "t"))
         self.assertIn("up to offset 6", self.site.rejects("table", "resume", "t", "--offsets", "0:6"))
+        self.assertIn("has 3 rows", self.site.rejects("table", "resume", "t", "--offsets", "0:2"))
         self.assertEqual(self.site.attempt("table", "resume", "t", "--offsets", "3").returncode, 2)
         self.site.run("table", "resume", "t", "--offsets", "0:3")
         tables.catch_up(self.site, "t")
         self.assertEqual(tables.row_count(self.lake, "t"), 5)
+        self.assertIn("no effect", self.site.rejects("table", "resume", "t", "--offsets", "0:4"))
+
+    def test_topic_with_other_records_does_not_get_the_table(self):
+        def create(topic, timestamp):
+            tables.create(self.site, topic, "text", "moldau.table.name=t", "retention.ms=-1")
+            with wire.Connection(self.node.port) as connection:
+                connection.produce(topic, wire.record_batch([b"v"], timestamp))
+
+        create("t", 1)
+        tables.catch_up(self.site, "t")
+        self.site.run("topic", "delete", "t")
+        for topic, timestamp in (("other", 2), ("restored", 1)):
+            create(topic, timestamp)
+            tables.wait_for(self.site, topic, state="paused")
+        self.assertIn("no longer has the records", self.site.rejects("table", "resume", "other"))
+        self.site.run("table", "resume", "restored")
+
+    def test_topic_whose_table_is_gone_is_not_deleted_unasked(self):
+        tables.create(self.site, "t", "text")
+        self.site.write("t", range(3))
+        tables.catch_up(self.site, "t")
+        shutil.rmtree(tables.metadata_file(self.lake, "t").parents[1])
+        self.site.run("topic", "alter", "t", "--add", "moldau.table.properties=comment=again")
+        tables.wait_for(self.site, "t", state="paused")
+        self.assertIn("no longer has the table", self.site.rejects("topic", "delete", "t"))
+
+    def test_json_text_and_strings_share_no_column(self):
+        tables.create(self.site, "t", "schema")
+        for kind in ("string", ["string", "integer"]):
+            text = json.dumps({"properties": {"sku": {"type": kind}}})
+            self.produce("t", framed(self.registry.register("t-value", text, schemaType="JSON"), b'{"sku":"A-1"}'))
+        tables.catch_up(self.site, "t")
+        self.assertEqual(tables.columns(self.lake, "t"), {"sku": "string", "sku_json": "string"})
+
+    def test_long_list_of_an_older_schema_does_not_grow_with_the_table(self):
+        def register(count):
+            fields = [{"name": f"f{number}", "type": "int", "default": 0} for number in range(count)]
+            items = {"type": "array", "items": {"type": "record", "name": "item", "fields": fields[::-1]}}
+            text = json.dumps({"type": "record", "name": "r", "fields": [{"name": "list", "type": items}]})
+            return self.registry.register("t-value", text)
+
+        narrow, wide = register(1), register(900)
+        lists = [framed(narrow, wire.varint(count) + bytes(count + 1)) for count in (40_000, 100)]
+        tables.create(self.site, "t", "schema")
+        self.produce("t", framed(wide, b"\0"), *lists)
+        status = tables.catch_up(self.site, "t")
+        self.assertEqual((status["bad_records"], status["inexact_records"]), (0, 1))
 
 
 if __name__ == "__main__":

@@ -67,7 +67,8 @@ def seaweedfs(directory, catalog_port=0):
 
 def create_table_bucket(directory, name):
     """Creates one in the SeaweedFS that runs in `directory`."""
-    command = [containers.conda_programs("seaweedfs") / "weed", "shell", f"-master={(directory / 'master').read_text()}"]
+    master = (directory / "master").read_text()
+    command = [containers.conda_programs("seaweedfs") / "weed", "shell", f"-master={master}"]
     line = f"s3tables.bucket -create -name {name} -account 000000000000\n"
     done = subprocess.run(command, input=line, text=True, capture_output=True, check=True, timeout=processes.DEADLINE_S)
     assert "ARN" in done.stdout, done

@@ -8,6 +8,7 @@
 
 #include <moldau/base/ids.h>
 #include <moldau/lake/catalog.h>
+#include <moldau/lake/table_writer.h>
 
 namespace moldau::lake {
 
@@ -21,5 +22,7 @@ struct NewOwner {
 /// Changes nothing if the table is missing or has that owner and offsets. Errc::unsupported if its topic still exists,
 /// if it has rows and nobody has its offsets, or if it has records beyond the ends.
 Result<> hand_over(Catalog& catalog, const std::string& table, const NewOwner& owner);
+/// Fails like hand_over(), but changes nothing. Returns the progress with which the owner would go on.
+Result<Progress> check_hand_over(Catalog& catalog, const std::string& table, const NewOwner& owner);
 
 }  // namespace moldau::lake

@@ -34,6 +34,7 @@ struct Source {
     std::string type{};                 ///< in Avro, the name under which a union lists this type
     bool is_named = false;              ///< `type` is the name of a record, enum or fixed
     bool is_union = false;              ///< the children are branches, of which a value has one
+    bool is_json = false;               ///< a string with the JSON of any value
 };
 
 /// Every field may be null, except the key of a map.

@@ -6,6 +6,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include <moldau/registry/registry.h>
 #include <moldau/schema/schema.h>
@@ -23,9 +24,9 @@ struct Listing {
     std::map<schema::SchemaId, ListedSchema> schemas{};
 };
 
-struct NewestSchema {
+struct VersionOfSubject {
     schema::SchemaId id;
-    schema::SchemaPtr schema;  ///< null if it cannot be parsed
+    schema::SchemaPtr schema;  ///< null if it cannot be parsed, or the newer ones have used the memory
 };
 
 class Directory {
@@ -36,9 +37,11 @@ class Directory {
     /// responds from memory, also while _schemas is not available. Errors: would_block.
     virtual runtime::Task<Result<Listing>> find(std::string context, std::set<schema::SchemaId> ids,
                                                 bool needs_proof) = 0;
-    /// Returns the subject's last version that is not deleted, with proof. Errors: would_block.
-    virtual runtime::Task<Result<std::optional<NewestSchema>>> find_newest(std::string context,
-                                                                           std::string subject) = 0;
+    /// Like find() with proof, but lists only as many of the first ids as a bounded memory holds; at least two.
+    virtual runtime::Task<Result<Listing>> find_first(std::string context, std::vector<schema::SchemaId> ids) = 0;
+    /// Returns the subject's versions that are not deleted, newest first, with proof. Errors: would_block.
+    virtual runtime::Task<Result<std::vector<VersionOfSubject>>> find_versions(std::string context,
+                                                                               std::string subject) = 0;
     /// Changes whenever the registry does, within about a second. On any thread.
     virtual std::uint64_t revision() const = 0;
     /// Fails the calls in progress and all later ones.

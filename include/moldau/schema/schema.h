@@ -107,4 +107,7 @@ class Schema {
     std::string text_;
 };
 
+/// Returns the size of its text and that of all schemas that it references. Its memory grows with that.
+std::size_t total_text_bytes(const Schema& schema);
+
 }  // namespace moldau::schema

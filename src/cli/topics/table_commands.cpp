@@ -70,6 +70,11 @@ runtime::Task<Outcome<>> describe_table(const Context& context, std::string topi
     using enum TableCommand::Action;
     if (asked.action == flush)
         CLI_CO_CHECK(co_await client::flush_tables(context.session, tables, client::table_flush_timeout));
+    if (asked.action == resume && tables.front().report.state == client::table_state::running)
+        context.note(
+            "moldau: the topic already writes the table '{}'. To continue another one, set moldau.table.name to "
+            "its name first",
+            tables.front().table.name);
     if (asked.action == resume)
         CLI_CO_CHECK(co_await client::resume_table(context.session, tables.front(), asked.offsets));
     if (asked.action != none) co_return co_await describe_table(context, topic, {});

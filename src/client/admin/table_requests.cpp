@@ -20,7 +20,7 @@ bool has_caught_up(const TableReport& report, const TableStatus& before) {
 }
 
 std::unexpected<Failure> not_flushed(const TableStatus& status, std::string_view reason) {
-    const std::string count = status.lag() ? fmt::format("lacks up to {}", *status.lag()) : "may lack";
+    const std::string count = status.lag() > 0 ? fmt::format("lacks up to {}", *status.lag()) : "may lack";
     return failed(FailureKind::other,
                   fmt::format("the table of topic '{}' {} records: {}", status.table.topic, count, visible(reason)));
 }
@@ -67,6 +67,10 @@ Task<Outcome<>> await_flush(Session& session, TableStatus before, runtime::TimeP
 
 Task<Outcome<>> flush_tables(Session& session, std::vector<TableStatus> tables, runtime::Duration timeout) {
     const runtime::TimePoint deadline = session.shard().now() + timeout;
+    // The lag of a paused table is that of its last good report. The table may be gone by now.
+    for (const TableStatus& status : tables)
+        if (status.report.state == table_state::paused && status.lag() == 0 && !status.report.uuid.empty())
+            co_return not_flushed(status, status.report.reason);
     std::erase_if(tables, [](const TableStatus& each) { return each.lag() == 0; });
     for (const TableStatus& status : tables) {
         if (status.report.state == table_state::unknown) co_return not_flushed(status, status.report.reason);
@@ -89,7 +93,10 @@ Task<Outcome<>> flush_tables(Session& session, std::vector<TableStatus> tables, 
 }
 
 Task<Outcome<>> resume_table(Session& session, TableStatus status, std::string offsets) {
-    if (status.report.state == table_state::running) co_return Outcome<>();
+    if (status.report.state == table_state::running && offsets.empty()) co_return Outcome<>();
+    if (status.report.state == table_state::running)
+        co_return failed(FailureKind::other,
+                         "the table is running and has offsets of its own, so --offsets has no effect");
     const std::string request = offsets.empty() ? status.table.name : status.table.name + " " + offsets;
     CLI_CO_CHECK(co_await set_request(session, status.table.topic, metadata::table_resume_key, request));
     const Outcome<> resumed = co_await await_resumption(session, status);

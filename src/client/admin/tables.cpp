@@ -274,7 +274,8 @@ std::vector<Problem> find_table_notices(const std::vector<TableStatus>& tables) 
                 {.kind = "table-incomplete-rows",
                  .message = fmt::format("The table of topic '{}' has {} bad and {} inexact rows.", table.topic,
                                         report.bad_records, report.inexact_records),
-                 .remedy = "Select the rows with a _kafka_raw or a _kafka_error. Removing the table's properties "
+                 .remedy = "See 'moldau table describe', and select the rows with a _kafka_raw or a _kafka_error. "
+                           "Removing the table's properties "
                            "moldau.bad.records and moldau.inexact.records with an engine ends this note."});
         if (report.lacks_partition_column)
             notices.push_back(
@@ -282,7 +283,7 @@ std::vector<Problem> find_table_notices(const std::vector<TableStatus>& tables) 
                  .message = fmt::format("The table of topic '{}' keeps its former partitioning, because it has no "
                                         "top-level timestamp with the name in moldau.table.partitioning.",
                                         table.topic),
-                 .remedy = "Correct the name, or wait for a record that has the field."});
+                 .remedy = "Name a column of the type timestamp or timestamptz, or wait for a record that has it."});
         if (report.skipped_offsets > 0)
             notices.push_back(
                 {.kind = "table-gap",

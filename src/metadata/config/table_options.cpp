@@ -6,6 +6,7 @@
 
 #include <moldau/base/number.h>
 #include <moldau/base/text.h>
+#include <moldau/base/utf8.h>
 
 namespace moldau::metadata {
 namespace {
@@ -21,7 +22,8 @@ Result<> parse_partitioning(std::string_view text, TableOptions& options) {
     const std::string_view column =
         has_column ? trimmed(text.substr(opening + 1, text.size() - opening - 2)) : "_kafka_timestamp";
     const bool is_time = transform == "hour" || transform == "day" || transform == "month";
-    if (has_column ? !is_time || !text.ends_with(')') || column.empty() : !is_time && transform != "none")
+    if (has_column ? !is_time || !text.ends_with(')') || column.empty() || column.find_first_of("(),'\"") != column.npos
+                   : !is_time && transform != "none")
         return fail(Errc::invalid, fmt::format("{}: '{:.300}' must be none, hour, day or month, or one of the last "
                                                "three with a top-level timestamp column, as in day(created_at)",
                                                table_partitioning_key, text));
@@ -45,6 +47,7 @@ Result<> parse_properties(std::string_view text, TableOptions& options) {
         const auto reject = [entry](std::string_view reason) {
             return fail(Errc::invalid, fmt::format("{}: '{:.300}' {}", table_properties_key, entry, reason));
         };
+        if (!is_utf8(entry)) return fail(Errc::invalid, fmt::format("{} must be UTF-8", table_properties_key));
         const std::size_t equals = entry.find('=');
         if (equals == std::string_view::npos) return reject("must be NAME=VALUE; commas separate the properties");
         const std::string_view name = trimmed(entry.substr(0, equals));

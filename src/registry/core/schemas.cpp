@@ -8,7 +8,7 @@ namespace moldau::registry {
 namespace {
 
 constexpr std::size_t max_cached_schemas = 500;
-constexpr std::size_t max_cached_text_bytes = 4 << 20;
+constexpr std::size_t max_cached_text_bytes = 8 << 20;
 
 }  // namespace
 
@@ -40,7 +40,7 @@ Outcome<schema::SchemaPtr> Schemas::parse_within(const StoredPtr& stored, Walk& 
                        fmt::format("Invalid schema: it references more than {} schemas.", schema::max_references));
     MOLDAU_TRY(parsed, parse_within(stored->definition, stored->context, schema::Origin::registry, walk));
     if (cache_.size() >= max_cached_schemas || cached_text_bytes_ >= max_cached_text_bytes) clear();
-    cached_text_bytes_ += stored->definition.text.size();
+    cached_text_bytes_ += schema::total_text_bytes(*parsed);
     return cache_[stored] = slot->second = std::move(parsed);
 }
 

@@ -9,6 +9,10 @@
 namespace moldau::registry {
 namespace {
 
+// A parsed schema takes up to twenty times its text.
+constexpr std::size_t max_listed_text_bytes = 1 << 20;
+constexpr std::size_t max_parsed_versions = 20;
+
 class TopicDirectory final : public Directory {
  public:
     TopicDirectory(runtime::Shard& shard, runtime::Transport& transport, Brokers brokers)
@@ -27,14 +31,34 @@ class TopicDirectory final : public Directory {
         co_return listing;
     }
 
-    runtime::Task<Result<std::optional<NewestSchema>>> find_newest(std::string context, std::string subject) override {
+    runtime::Task<Result<Listing>> find_first(std::string context, std::vector<schema::SchemaId> ids) override {
+        Result<Listing> listing = co_await find(context, {}, true);
+        if (!listing) co_return listing;
+        std::size_t text_bytes = 0;
+        for (const schema::SchemaId& id : ids) {
+            if (listing->schemas.contains(id)) continue;
+            if (listing->schemas.size() >= 2 && text_bytes > max_listed_text_bytes) break;
+            const ListedSchema& listed = listing->schemas[id] = describe(find_entry(context, id));
+            if (listed.schema) text_bytes += schema::total_text_bytes(*listed.schema);
+        }
+        co_return listing;
+    }
+
+    runtime::Task<Result<std::vector<VersionOfSubject>>> find_versions(std::string context,
+                                                                       std::string subject) override {
         if (const Result<Listing> proof = co_await find(context, {}, true); !proof)
             co_return std::unexpected(proof.error());
         const Versions& versions = replica_.store().versions(join_subject({context, subject}));
-        for (const Version& version : versions | std::views::values | std::views::reverse)
-            if (!version.is_deleted)
-                co_return NewestSchema{version.id, replica_.schemas().parse(version.stored).value_or(nullptr)};
-        co_return std::nullopt;
+        std::vector<VersionOfSubject> found;
+        std::size_t text_bytes = 0;
+        for (const Version& version : versions | std::views::values | std::views::reverse) {
+            if (version.is_deleted) continue;
+            const bool has_room = found.size() < max_parsed_versions && text_bytes <= max_listed_text_bytes;
+            found.push_back(
+                {version.id, has_room ? replica_.schemas().parse(version.stored).value_or(nullptr) : nullptr});
+            if (found.back().schema) text_bytes += schema::total_text_bytes(*found.back().schema);
+        }
+        co_return found;
     }
 
     std::uint64_t revision() const override { return replica_.revision(); }
