@@ -2,6 +2,7 @@ moldau_module(registry
   SOURCES
     core/contracts.cpp
     core/definition.cpp
+    core/merge.cpp
     core/records.cpp
     core/schemas.cpp
     core/settings.cpp

@@ -6,6 +6,7 @@
 #include <moldau/base/json_reader.h>
 
 #include "definition.h"
+#include "subject.h"
 
 namespace moldau::registry {
 namespace {
@@ -27,6 +28,11 @@ std::optional<Key> Key::parse(std::string_view text) {
             .version = number_of(fields, "version").value_or(0)};
     if (key.type == KeyType::schema && (key.subject.empty() || key.version < 1)) return std::nullopt;
     return key;
+}
+
+Record highest_id_record(std::string_view context, std::int32_t id) {
+    return {Key{KeyType::noop, join_subject({context, highest_id_subject})}.text(),
+            Json().begin_object().field("id", id).end_object().take()};
 }
 
 std::string Key::text() const {

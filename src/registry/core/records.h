@@ -6,13 +6,11 @@
 #include <string>
 #include <string_view>
 
+#include <moldau/registry/merge.h>
+
 namespace moldau::registry {
 
-struct Record {
-    std::string key;
-    std::optional<std::string> value;  ///< `nullopt`: a tombstone
-    bool operator==(const Record&) const = default;
-};
+using Record = TopicRecord;
 
 enum class KeyType : std::uint8_t { schema, config, mode, delete_subject, clear_subject, noop };
 
@@ -29,5 +27,6 @@ struct Key {
 
 /// The subject, in each context, of the NOOP record whose value holds the highest id.
 inline constexpr std::string_view highest_id_subject = "moldau.highest.id";
+Record highest_id_record(std::string_view context, std::int32_t id);
 
 }  // namespace moldau::registry

@@ -26,13 +26,8 @@ Outcome<> check_unreferenced(const Store& store, const VersionKey& key, std::str
     return {};
 }
 
-Record highest_id_record(std::string_view context, SchemaId id) {
-    return {Key{KeyType::noop, join_subject({context, highest_id_subject})}.text(),
-            Json().begin_object().field("id", id).end_object().take()};
-}
-
 /// Compaction removes the records of permanently deleted versions. Without this record their ids would be given again.
-Record highest_id_record(const Store& store, std::string_view subject) {
+Record record_of_highest_id(const Store& store, std::string_view subject) {
     const std::string_view context = split_subject(subject).context;
     return highest_id_record(context, store.highest_id(context));
 }
@@ -99,7 +94,7 @@ Outcome<Change> delete_version(const Store& store, const VersionKey& key, bool i
                   .summary = fmt::format("{}deleted version {} of '{}'", is_permanent ? "permanently " : "",
                                          found.key.version, key.subject)};
     if (is_permanent) {
-        change.records.push_back(highest_id_record(store, key.subject));
+        change.records.push_back(record_of_highest_id(store, key.subject));
         store.add_tombstones({KeyType::schema, key.subject, found.key.version}, change.records);
         return change;
     }
@@ -129,7 +124,7 @@ Outcome<Change> delete_subject(const Store& store, const std::string& subject, b
     Change change{.response = numbers.end_array().take(),
                   .summary = fmt::format("{}deleted subject '{}'", is_permanent ? "permanently " : "", subject)};
     if (is_permanent) {
-        change.records.push_back(highest_id_record(store, subject));
+        change.records.push_back(record_of_highest_id(store, subject));
         for (const Found& found : all)
             store.add_tombstones({KeyType::schema, subject, found.key.version}, change.records);
         for (const KeyType type : {KeyType::config, KeyType::mode})
