@@ -180,8 +180,18 @@ Result<Response> S3Store::send(const Call& call, const BodyDigests& body, Attemp
 }
 
 Result<> S3Store::put(const std::string& key, const Content& content) {
+    return put_with(key, content, object_headers());
+}
+
+Result<> S3Store::put_short_lived(const std::string& key, const Content& content) {
+    Headers headers = object_headers();
+    headers.erase("x-amz-storage-class");
+    return put_with(key, content, headers);
+}
+
+Result<> S3Store::put_with(const std::string& key, const Content& content, const Headers& headers) {
     MOLDAU_TRY(digests, digests_of(content));
-    Call call{{.method = "PUT", .url = "", .headers = object_headers(), .body = &content}, "s3:PutObject", key};
+    Call call{{.method = "PUT", .url = "", .headers = headers, .body = &content}, "s3:PutObject", key};
     // Some servers check only this digest.
     if (!digests.md5_base64.empty()) call.request.headers["content-md5"] = digests.md5_base64;
     return with_retries([&](Attempt& attempt) -> Result<> {

@@ -18,6 +18,7 @@ class S3Store final : public Store {
 
     std::string name() const override;
     Result<> put(const std::string& key, const Content& content) override;
+    Result<> put_short_lived(const std::string& key, const Content& content) override;
     Result<Bytes> get(const std::string& key, ByteRange range) override;
     Result<> copy(const std::string& from, const std::string& to) override;
     Result<> remove(const std::string& key) override;
@@ -42,6 +43,7 @@ class S3Store final : public Store {
     bool pause(runtime::Duration time) const;
     /// Returns the headers that each new object gets. A copy inherits neither its class nor its encryption.
     Headers object_headers() const;
+    Result<> put_with(const std::string& key, const Content& content, const Headers& headers);
     /// Calls `run` until it succeeds, fails for good or has failed several times.
     Result<> with_retries(const std::function<Result<>(Attempt&)>& run) const;
     /// Returns a successful response, or one for a range after the object's end.

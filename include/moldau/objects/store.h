@@ -38,6 +38,8 @@ class Store {
 
     /// Writes the whole object durably, or nothing.
     virtual Result<> put(const std::string& key, const Content& content) = 0;
+    /// The same for an object that may be removed within a day. Colder storage classes charge for at least a month.
+    virtual Result<> put_short_lived(const std::string& key, const Content& content) { return put(key, content); }
     /// Returns fewer bytes only where the object ends. Requires: the range is not empty.
     virtual Result<Bytes> get(const std::string& key, ByteRange range) = 0;
     virtual Result<> copy(const std::string& from, const std::string& to) = 0;
