@@ -4,6 +4,7 @@
 
 #include <moldau/backup/store.h>
 #include <moldau/base/crc32c.h>
+#include <moldau/storage/stored_batch.h>
 
 namespace moldau::backup {
 
@@ -100,6 +101,50 @@ Result<OwnObjects> list_own_objects(const Store& store, TopicId owner) {
         if (const auto name = parse_pack_name(key, owner)) objects.packs[*name] = size_bytes;
     }));
     return objects;
+}
+
+std::string find_expired(const Backup& backup, const PackSizes& packs, const StoredSegments& segments) {
+    std::map<std::pair<TopicId, std::int32_t>, Offset> starts;
+    for (const auto& [name, objects] : segments) {
+        if (!objects.size_of(ObjectKind::manifest)) continue;
+        Offset& start = starts.try_emplace({name.topic_id, name.partition.value()}, name.start).first->second;
+        start = std::min(start, name.start);
+    }
+    const auto is_missing = [&packs](const Extent& extent) {
+        const auto pack = packs.find(extent.pack);
+        return pack == packs.end() || pack->second < extent.position + extent.size_bytes;
+    };
+    for (const auto& [name, topic] : backup.topics) {
+        for (const auto& [index, partition] : topic.partitions) {
+            const auto start = starts.find({topic.id, index});
+            const bool lacks_segments =
+                partition.copied_end > partition.start && (start == starts.end() || start->second > partition.start);
+            if (lacks_segments || std::ranges::any_of(partition.extents, is_missing))
+                return fmt::format("{}-{}", name, index);
+        }
+    }
+    return "";
+}
+
+Result<Bytes> read_batches(const Store& store, const Manifest& segment, std::uint64_t position) {
+    constexpr std::size_t piece_bytes = 4 << 20;
+    const std::string key = store.key_of(segment.segment, ObjectKind::log);
+    MOLDAU_TRY(bytes, store.objects->get(key, {position, piece_bytes}));
+    if (const protocol::ParsedBatch first = protocol::parse_batch(bytes);
+        first.status != protocol::BatchStatus::corrupt && first.size_bytes > bytes.size() &&
+        position + first.size_bytes <= segment.log_bytes) {
+        MOLDAU_TRY(larger, store.objects->get(key, {position, first.size_bytes}));
+        bytes = std::move(larger);
+    }
+    ByteView rest = bytes;
+    for (protocol::ParsedBatch parsed = protocol::parse_batch(rest);
+         parsed.status == protocol::BatchStatus::whole && storage::StoredBatch(parsed.batch.bytes()).crc_ok();
+         parsed = protocol::parse_batch(rest))
+        rest = rest.subspan(parsed.size_bytes);
+    if (rest.size() == bytes.size())
+        return fail(Errc::corrupt, fmt::format("the object '{}' is damaged at position {}", key, position));
+    bytes.resize(bytes.size() - rest.size());
+    return bytes;
 }
 
 Result<Bytes> read_extent(const Store& store, TopicId owner, const Extent& extent) {

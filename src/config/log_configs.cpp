@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 124> log_config_table{{
+const std::array<ConfigDef, 125> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -153,6 +153,8 @@ const std::array<ConfigDef, 124> log_config_table{{
      "Whether the backups in remote storage also hold the records that no remote segment has."},
     {"moldau.remote.cache.bytes", long_integer, "268435456", at_least(1048576), medium, read_only, works,
      "Memory for records that are read from remote storage. It is used only while they are read."},
+    {"moldau.remote.clone", boolean, nullptr, any, low, cluster_wide, works,
+     "A clone sets it to true, and then leaves remote storage alone. With false it takes the original's place."},
     {"moldau.remote.delete.delay.ms", long_integer, "86400000", at_least(0), medium, cluster_wide, works,
      "How long the objects of deleted records stay in remote storage, so that they can be restored."},
     {"moldau.remote.instance.role", boolean, "false", any, low, read_only, works,

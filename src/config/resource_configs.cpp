@@ -11,7 +11,7 @@ constexpr ValidValues subject_name_strategies = one_of(
     "io.confluent.kafka.serializers.subject.RecordNameStrategy, "
     "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy");
 
-const std::array<ConfigDef, 65> topic_config_table{{
+const std::array<ConfigDef, 66> topic_config_table{{
     {"cleanup.policy", list, "delete", elements("compact, delete"), medium, cluster_wide, works,
      "Treatment of old segments: delete, compact or both."},
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
@@ -84,6 +84,8 @@ const std::array<ConfigDef, 65> topic_config_table{{
      "The mirror that the topic belongs to. Set by 'moldau mirror'.", internal},
     {"moldau.mirror.resets.groups", boolean, nullptr, any, low, cluster_wide, works,
      "Present until the groups of an attached topic have the source's offsets. Set by the mirror.", internal},
+    {"moldau.mirror.source.backup", string, nullptr, non_empty, low, cluster_wide, works,
+     "The backup that the topic was restored from. Set by 'moldau remote restore'.", internal},
     {"moldau.mirror.source.epoch", integer, nullptr, between(0, 1 << 30), low, cluster_wide, works,
      "The highest leader epoch of the source topic. Set by the mirror.", internal},
     {"moldau.mirror.source.id", string, nullptr, non_empty, low, cluster_wide, works,

@@ -41,7 +41,7 @@ bool is_transient_setting(std::string_view name) {
     const bool is_throttle =
         name.ends_with(".replication.throttled.rate") || name.ends_with(".replication.throttled.replicas");
     return (is_throttle && !metadata::is_rule_key(name)) || name == metadata::drained_brokers_key ||
-           name == "moldau.balance.paused";
+           name == "moldau.balance.paused" || name == "moldau.remote.clone";
 }
 
 }  // namespace moldau::declared

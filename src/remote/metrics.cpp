@@ -70,6 +70,9 @@ std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic,
            static_cast<std::uint64_t>(backup_failing_for / std::chrono::seconds(1)));
     single("moldau_remote_backup_lagging_partitions", gauge,
            "Partitions whose newest records this broker's last backup lacks.", backup.lagging_partitions);
+    single("moldau_remote_backup_omitted_entries", gauge,
+           "Groups and schemas that are too large for this broker's last backup.",
+           static_cast<std::uint64_t>(backup.left_out_count));
     single("moldau_remote_backup_size_bytes", gauge, "Size of the packs with the records of this broker's last backup.",
            backup.pack_bytes);
 

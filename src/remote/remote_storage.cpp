@@ -119,6 +119,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
                                           store_check_->on_loading();
                                           on_catalogue();
                                       }});
+        bucket_.leave_to_other_cluster(is_clone());
         store_check_.emplace(first_, node_, *feed_, bucket_, read_settings().task_interval);
         sweeper_.emplace(first_, *feed_, read_settings().task_interval);
         remover_.emplace(first_, *feed_, *store_check_, bucket_, read_settings().task_interval,
@@ -228,6 +229,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
     std::string setting(std::string_view key) const {
         return node_.config(*node_.view(first_).image).broker_value(key).value_or("");
     }
+    bool is_clone() const { return metadata::parse_boolean(setting(metadata::clone_key)); }
     std::int64_t number(std::string_view key) const { return metadata::parse_integer(setting(key)); }
 
     TierSettings read_settings() const {
@@ -263,6 +265,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
             if (backups_ && before.image->configs != applied_.image->configs) backups_->on_topics_changed();
             bucket_.traffic().uploads.set_rate(number("remote.log.manager.copy.max.bytes.per.second"));
             bucket_.traffic().downloads.set_rate(number("remote.log.manager.fetch.max.bytes.per.second"));
+            bucket_.leave_to_other_cluster(is_clone());
             remover_->set_delay(number(delete_delay_key));
             recorded_topics_ = feed_->recorded_topics().size();
             const auto [replicas, has_tiered] = co_await list_replicas();

@@ -61,7 +61,7 @@ class RestoreTest(RestoringTest):
         self.assertEqual(site.read("a"), RECORDS)
         self.assertEqual(self.old.read("b"), RECORDS)
         processes.wait_until(lambda: len(list(self.root.glob("moldau/*/backups"))) == 2, "backups of both clusters")
-        self.assertIn("--backup", self.old.rejects(*self.restore, "--topics", "a"))
+        self.assertIn("--backup", self.start()[1].rejects(*self.restore))
 
     def test_transaction_whose_end_was_not_copied_is_aborted(self):
         tiers.create(self.old, "t")

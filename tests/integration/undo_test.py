@@ -122,7 +122,7 @@ class UndoTest(RestoringTest):
         self.old_node.stop()
         self.old_node.start()
         self.old.write("t", MORE[50:100])
-        backups.wait_for_end(self.root, "t", len(RECORDS))
+        backups.wait_for(self.root, lambda each: backups.partition(each, "t").get("seen_end") == 1100)
         before = backups.now()
         self.old.run("topic", "trim", "t:0", "--before", 1075, "--execute")
         self.old.write("t", MORE[100:], *tiers.SMALL_BATCHES)
@@ -132,11 +132,11 @@ class UndoTest(RestoringTest):
         plan = self.old.json(*self.restore, "--topics", "t", "--as", "undone", "--execute")
         self.assertEqual([(each["start"], each["end"]) for each in plan["omissions"]], [(0, 1075)])
         undo = (*self.restore, "--topics", "t", "--at", before, "--execute", "--as")
-        self.assertIn("lacks offset 0", self.old.rejects(*undo, "undone"))
+        self.assertIn("was restored before", self.old.rejects(*undo, "undone"))
         self.old.run(*undo, "whole")
         self.old_node.kill()
         self.old_node.start()
-        self.assertEqual(self.old.read("whole"), RECORDS + MORE)
+        self.assertEqual(self.old.read("whole"), RECORDS + MORE[:100])
 
     def test_records_that_a_lowered_retention_has_deleted_return(self):
         self.fill("t")

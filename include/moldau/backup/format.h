@@ -4,12 +4,14 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <moldau/backup/names.h>
 #include <moldau/base/result.h>
+#include <moldau/registry/merge.h>
 #include <moldau/storage/leader_epoch_cache.h>
 
 namespace moldau::backup {
@@ -29,6 +31,13 @@ struct Extent {
     bool operator==(const Extent&) const = default;
 };
 
+/// Identifies a batch that compaction has not rewritten.
+struct LastBatch {
+    Offset end;
+    std::uint32_t crc = 0;
+    bool operator==(const LastBatch&) const = default;
+};
+
 /// The records that a backup promises for a partition: remote segments first, then extents.
 struct PartitionBackup {
     Offset start{0};
@@ -38,6 +47,8 @@ struct PartitionBackup {
     std::int32_t truncations = 0;                     ///< how often the log has lost records that were backed up
     bool is_lagging = false;                          ///< the extents lack committed records
     std::vector<storage::EpochStart> later_epochs{};  ///< of a tiered log, those that begin at `copied_end` or later
+    std::optional<Offset> seen_end{};                 ///< the high watermark, if the topic has no extents
+    std::optional<LastBatch> last_batch{};            ///< counts only while the extents end with it
 
     Offset end() const { return extents.empty() ? copied_end : extents.back().end; }
     bool operator==(const PartitionBackup&) const = default;
@@ -52,24 +63,32 @@ struct Deletion {
 
 using PackSizes = std::map<PackName, std::uint64_t>;
 
+/// The process that has written a backup, as its cluster's metadata had it. Copies of a cluster's disks share the
+/// owner, but not the later registrations.
+struct WriterStamp {
+    NodeId broker = no_node;
+    Uuid incarnation{};
+    Offset metadata_offset{0};
+    std::string address{};  ///< host:port
+    bool operator==(const WriterStamp&) const = default;
+};
+
 struct Backup {
     using Offsets = std::map<std::int32_t, Offset>;  ///< by partition
     struct Topic {
         TopicId id;
         bool holds_records = false;                            ///< moldau.remote.backup.records
         std::map<std::int32_t, PartitionBackup> partitions{};  ///< none if the store has no records of it
+        std::set<Uuid> foreign_segments{};  ///< in the store, and copied by another history of the cluster
         bool operator==(const Topic&) const = default;
     };
     struct Group {
         bool is_share = false;
-        std::map<std::string, Offsets> offsets{};  ///< by topic
+        std::map<std::string, Offsets> offsets{};                                ///< by topic
+        std::map<std::pair<std::string, std::int32_t>, std::string> metadata{};  ///< of the offsets; none is empty
         bool operator==(const Group&) const = default;
     };
-    struct SchemaRecord {
-        std::string key;
-        std::optional<std::string> value;
-        bool operator==(const SchemaRecord&) const = default;
-    };
+    using SchemaRecord = registry::TopicRecord;
 
     std::string cluster_id{};
     std::string declaration{};  ///< as `moldau export` writes it, without schemas
@@ -80,17 +99,27 @@ struct Backup {
     std::map<TopicId, Deletion> deletions{};
     std::vector<std::string> defects{};  ///< other reasons than lagging partitions why it is incomplete
     bool names_ends = true;              ///< false in version 1, which does not say where remote segments end
+    std::map<std::string, std::string> unfinished{};  ///< topics that are being restored, and from which backup
+    std::vector<std::string> left_out{};              ///< names the first entries that were too large
+    std::int64_t left_out_count = 0;
+    std::optional<WriterStamp> writer{};
+    Timestamp forked_at = no_timestamp;  ///< earlier backups are of another history, whose disks were replaced
 
     /// Returns "orders-0" and so on.
     std::vector<std::string> lagging_partitions() const;
-    bool is_complete() const { return defects.empty() && lagging_partitions().empty(); }
+    bool is_complete() const { return defects.empty() && unfinished.empty() && lagging_partitions().empty(); }
     /// Returns why it is incomplete, in one line.
     std::string describe_lack() const;
+    /// Returns an empty text if no entry was left out.
+    std::string describe_left_out() const;
     bool operator==(const Backup&) const = default;
 };
 
 /// Requires: `packs` has the pack of each extent.
 std::string write_backup(const Backup& backup);
+/// These return the share of one entry in that text.
+std::size_t written_bytes_of(const std::string& id, const Backup::Group& group);
+std::size_t written_bytes_of(const Backup::SchemaRecord& record);
 /// Errors: corrupt; unsupported for a later version.
 Result<Backup> parse_backup(std::string_view text);
 

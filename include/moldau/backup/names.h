@@ -12,6 +12,9 @@ namespace moldau::backup {
 
 inline constexpr std::string_view own_objects_folder = "moldau/";
 
+/// The setting in which a restored topic has the BackupName::text() of its backup.
+inline constexpr std::string_view origin_key = "moldau.mirror.source.backup";
+
 /// `owner`: the id of the cluster's `__remote_log_metadata`, because clusters may share their own ids.
 std::string owner_folder(TopicId owner);
 

@@ -35,6 +35,7 @@ struct Restoration {
         segments{};                 ///< in the order of their offsets; their epochs begin at `offsets.start`
     std::vector<Extent> extents{};  ///< follow the segments
     History history{};
+    std::optional<tiering::Manifest> tail{};  ///< instead of extents: the segment within which the offsets end
 
     Offset segments_end() const { return segments.empty() ? offsets.start : segments.back().end; }
     std::uint64_t size_bytes() const;
@@ -44,6 +45,12 @@ struct Restoration {
 /// Takes offsets without a gap. `stored`: the extents of `promised` whose packs exist.
 Restoration choose_records(std::span<const tiering::Manifest> segments, const History& history,
                            const PartitionBackup& promised, std::span<const Extent> stored, GapRule rule);
+
+/// Ends it at a batch boundary. Requires: its segments reach beyond `end`, which is after its start.
+void cut_at(Restoration& restoration, Offset end);
+
+/// Returns the intact runs of batches in the damaged bytes of an extent.
+std::vector<Extent> salvage(const Extent& extent, ByteView bytes);
 
 /// The offsets in the store that a restoration does not take, by their reasons.
 struct LeftOut {

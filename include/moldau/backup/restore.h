@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,13 +26,16 @@ struct TopicPattern {
 struct RestoreOptions {
     std::vector<TopicPattern> topics{};  ///< none: the whole cluster
     std::string new_name{};              ///< of the only topic
-    std::string backup{};                ///< an owner, perhaps with a time
+    std::string backup{};                ///< a cluster's id, or an owner, perhaps with a time
     std::optional<Timestamp> at{};
     std::map<std::string, std::string> settings{};  ///< replace those of the restored topics
     GapRule gap_rule = GapRule::stop_before_first;
     bool accepts_loss = false;
     runtime::Duration wait = std::chrono::minutes(10);  ///< for the replicas, in each step
+    bool checks_extents = false;                        ///< the plan reads them, and takes only their intact batches
 
+    /// Returns whether `_schemas` is among the topics by its name.
+    bool names_schemas() const;
     bool selects(const std::string& topic) const;
 };
 
@@ -45,16 +49,19 @@ struct RestoreContext {
 
 struct RestoredTopic {
     enum class Step : std::uint8_t {
-        create,  ///< the cluster lacks it
-        resume,  ///< an earlier run has begun with it
-        keep,    ///< it is restored already, or exists and has no records in the store
+        create,   ///< the cluster lacks it
+        resume,   ///< an earlier run has begun with it
+        restart,  ///< an earlier run has begun it with other records, and it has never been open
+        keep,     ///< it is restored already, or exists and has no records in the store
     };
     Step step = Step::create;
     std::string source;  ///< its name in the backup
     TopicId source_id;
     declared::TopicState state{};                      ///< with which it is created
     std::map<std::int32_t, Restoration> partitions{};  ///< those that do not begin empty at offset 0
+    TopicId former_id{};                               ///< of the topic that a restart deletes
 
+    bool is_new() const { return step == Step::create || step == Step::restart; }
     bool adopts() const { return step != Step::keep && !partitions.empty(); }
     bool has_records() const;
 };
@@ -67,6 +74,7 @@ struct Omission {
     std::optional<OffsetRange> offsets{};
     std::string reason;
     bool is_deleted = false;  ///< before the backup
+    bool is_damage = false;   ///< `reason` names an object that cannot be used
 };
 
 struct RestorePlan {
@@ -76,13 +84,28 @@ struct RestorePlan {
     std::map<std::string, RestoredTopic> topics{};  ///< by their new names
     StoredSegments stored{};                        ///< all in the store
     bool is_own_backup = false;                     ///< of the cluster that is restored into
+    Timestamp forked_at = no_timestamp;             ///< of its owner's newest backup
+    std::set<Uuid> foreign_segments{};              ///< likewise
+    std::vector<registry::MergedId> schemas{};
+    bool has_met_damage = false;  ///< of the execution; a plan with `checks_extents` names what is lost
     std::vector<Omission> omissions{};
     std::vector<std::string> losses{};    ///< promised, not restored and not accepted; the plan must not be executed
     std::vector<std::string> problems{};  ///< other parts that are not restored
     std::vector<std::string> notes{};     ///< accepted losses, and other surprises
+    std::vector<std::string> accepted_losses{};
 };
 
 runtime::Task<client::Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const RestoreOptions& options);
+
+struct Verification {
+    RestorePlan plan;
+    std::uint64_t checked_bytes = 0;
+    std::vector<std::string> findings{};  ///< none: the backup is complete, and its objects are intact
+};
+
+/// Reads all objects of one backup, without a cluster. It takes `topics`, `backup` and `at` of the options. Waits for
+/// the store.
+client::Outcome<Verification> verify_backup(const Store& store, RestoreOptions options, Timestamp now);
 
 /// In bytes of records. It may be read on any thread.
 struct RestoreProgress {

@@ -56,6 +56,13 @@ struct OwnObjects {
 /// Lists the backups and packs of one cluster.
 Result<OwnObjects> list_own_objects(const Store& store, TopicId owner);
 
+/// Returns the first partition whose records the store no longer has, judged by listings; an empty text if none.
+std::string find_expired(const Backup& backup, const PackSizes& packs, const StoredSegments& segments);
+
+/// Returns whole batches of a segment from `position` on: some megabytes, and at least one. Errors: corrupt if the
+/// first one is damaged.
+Result<Bytes> read_batches(const Store& store, const tiering::Manifest& segment, std::uint64_t position);
+
 /// Errors: corrupt if the bytes are not those that were written.
 Result<Bytes> read_extent(const Store& store, TopicId owner, const Extent& extent);
 

@@ -46,6 +46,7 @@ class BackupSeries {
                                                std::int64_t delay_ms) const;
 
     std::optional<Timestamp> newest() const;
+    bool contains(Timestamp time) const { return entries_.contains(time); }
 
  private:
     struct Span {

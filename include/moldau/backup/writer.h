@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include <moldau/backup/steady_clock.h>
 #include <moldau/backup/store.h>
 #include <moldau/backup/thinning.h>
 #include <moldau/client/session.h>
@@ -21,6 +22,15 @@ struct TopicRule {
     bool holds_records = false;      ///< moldau.remote.backup.records
     bool is_being_restored = false;
     std::int64_t delete_retention_ms = 0;
+    std::string origin{};  ///< of a restored topic: its backup
+};
+
+/// How the writer of a backup relates to this cluster.
+enum class Kinship : std::uint8_t {
+    own,
+    readdressed,  ///< it was this cluster, at another address
+    replaced,     ///< it had this address, but another history: the disks were put back from a copy
+    other,        ///< another history at another address: this cluster or that one is a clone
 };
 
 struct RoundOptions {
@@ -32,6 +42,13 @@ struct RoundOptions {
     std::function<bool()> is_still_writer;
     std::int64_t delete_delay_ms = 0;
     runtime::Duration time_for_packs{};  ///< no further pack begins afterwards
+    std::function<SteadyClock::Reading()> read_clock{};
+    std::function<WriterStamp()> own_stamp{};
+    /// Returns `nullopt` while this broker's metadata may be outdated.
+    std::function<std::optional<Kinship>(const WriterStamp&)> kinship_of{};
+    /// Returns false if this cluster has certainly not copied the segment.
+    std::function<bool(const tiering::SegmentName&)> may_be_own{};
+    bool replaces_others = false;  ///< the operator has declared any other writer gone
 };
 
 struct RoundReport {
@@ -41,6 +58,9 @@ struct RoundReport {
     std::size_t lagging_partitions = 0;
     std::uint64_t pack_bytes = 0;      ///< of the packs of the newest backup
     std::uint64_t uploaded_bytes = 0;  ///< of the backup itself
+    std::int64_t left_out_count = 0;
+    std::string omission{};  ///< names these entries
+    bool is_clone = false;   ///< `problem` names the original
 };
 
 class ClusterReader;
@@ -63,11 +83,21 @@ class Writer {
     runtime::Task<client::Outcome<>> try_round(const RoundOptions& options, RoundReport& report);
     runtime::Task<client::Outcome<Backup>> collect(const RoundOptions& options, RoundReport& report);
 
+    /// Takes the newest backup as the one to continue.
+    runtime::Task<client::Outcome<>> begin(const RoundOptions& options, RoundReport& report);
+    /// Fails if a backup of another history has appeared, and this cluster is the clone.
+    client::Outcome<> judge_other_writers(const RoundOptions& options, RoundReport& report);
+    runtime::Task<client::Outcome<>> find_foreign_segments(const RoundOptions& options, Backup& next,
+                                                           RoundReport& report);
+
     // These wait for the store.
     Result<> load_newest();
-    Result<> store_backup(Backup next, const std::optional<DeletedSegmentsByTopic>& deleted,
-                          const RoundOptions& options, Timestamp now, RoundReport& report);
-    Result<> put_and_read_back(const Backup& backup, const BackupName& name, RoundReport& report);
+    /// Renames this writer's backups whose times came from a clock that has been corrected since.
+    Result<> correct_names(Timestamp now, runtime::TimePoint steady_now);
+    Result<> read_series(std::int64_t delay_ms, Timestamp now);
+    Result<> store_backup(Backup next, const std::optional<DeletedSegmentsByTopic>& deleted, std::int64_t delay_ms,
+                          Timestamp now, RoundReport& report);
+    Result<> put_and_read_back(const std::string& text, const BackupName& name, RoundReport& report);
     Result<> remove_obsolete(std::int64_t delay_ms, Timestamp round_start, Timestamp now);
 
     client::Session& session_;
@@ -81,6 +111,11 @@ class Writer {
     std::optional<Timestamp> last_name_;   ///< if this writer has stored it
     PackSizes stored_packs_;               ///< by the last listing
     std::optional<Timestamp> busy_since_;  ///< the first of the rounds that have followed each other without a pause
+    std::map<Timestamp, runtime::TimePoint> trial_names_;  ///< of the backups written before the clock was trusted
+    std::vector<WriterStamp> other_writers_;               ///< of backups that have appeared in the last listing
+    bool is_newcomer_ = false;     ///< the backup that it began with was of another history or address
+    bool has_compared_ = false;    ///< the leaders have compared their logs with the loaded extents
+    bool lists_segments_ = false;  ///< the store may have segments of another history that no backup names
 };
 
 }  // namespace moldau::backup

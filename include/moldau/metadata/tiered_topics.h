@@ -15,6 +15,10 @@ inline constexpr std::string_view remote_storage_key = "remote.log.storage.syste
 /// A node with a store announces it in its registration. It is never finalised.
 inline constexpr std::string_view tiering_feature = "moldau.tiering";
 
+/// A setting of the cluster. `true`: another cluster writes backups under the same owner, so this one leaves the store
+/// alone. `false`: that cluster is gone, and this one takes its place.
+inline constexpr std::string_view clone_key = "moldau.remote.clone";
+
 /// `file`: a node's properties.
 bool has_remote_storage(const Properties& file);
 /// Returns true for a key that belongs to the store or to the topic of remote segments.

@@ -32,6 +32,12 @@ Result<const boost::json::array*> array_in(const boost::json::value& object, std
     return &found->get_array();
 }
 
+/// Returns no elements if the member is absent.
+std::span<const boost::json::value> elements_in(const boost::json::value& object, std::string_view name) {
+    const Result<const boost::json::array*> found = array_in(object, name);
+    return found ? std::span((*found)->data(), (*found)->size()) : std::span<const boost::json::value>();
+}
+
 /// The reverse of Json::bytes_field().
 Result<std::optional<std::string>> optional_bytes_in(const boost::json::value& object, std::string_view name) {
     if (const auto text = string_member(object, name)) return std::string(*text);
@@ -102,6 +108,9 @@ void write_partition(Json& json, std::int32_t index, const PartitionBackup& part
             json.begin_array().value(epoch.value()).value(start.value()).end_array();
         json.end_array();
     }
+    if (partition.seen_end) json.field("seen_end", partition.seen_end->value());
+    if (partition.last_batch)
+        json.field("last_end", partition.last_batch->end.value()).field("last_crc", partition.last_batch->crc);
     json.key("extents").begin_array();
     for (const Extent& each : partition.extents) {
         json.begin_array().value(each.start.value()).value(each.end.value()).value(each.last_epoch.value());
@@ -130,6 +139,10 @@ Result<PartitionBackup> read_partition(const boost::json::value& object, std::sp
                                      static_cast<std::uint64_t>(position), static_cast<std::uint64_t>(size_bytes),
                                      static_cast<std::uint32_t>(crc)});
     }
+    if (const auto seen_end = integer_member(object, "seen_end")) partition.seen_end = Offset(*seen_end);
+    if (const auto crc = integer_member(object, "last_crc"))
+        partition.last_batch = {Offset(integer_member(object, "last_end").value_or(0)),
+                                static_cast<std::uint32_t>(*crc)};
     if (!object.get_object().contains("later_epochs")) return partition;
     MOLDAU_TRY(epochs, rows_in<2>(object, "later_epochs"));
     for (const auto& [epoch, start] : epochs) {
@@ -165,6 +178,10 @@ Result<> read_backup_topics(const boost::json::value& root, Backup& backup) {
         MOLDAU_TRY(id, id_in(topic));
         MOLDAU_TRY(partitions, array_in(topic, "partitions"));
         Backup::Topic& entry = backup.topics[name] = {id, is_true_in(topic, "holds_records")};
+        for (const boost::json::value& segment : elements_in(topic, "foreign_segments")) {
+            MOLDAU_TRY(segment_id, id_in(segment));
+            entry.foreign_segments.insert(segment_id);
+        }
         for (const boost::json::value& each : *partitions) {
             MOLDAU_TRY(index, integer_in<std::int32_t>(each, "index"));
             MOLDAU_TRY(partition, read_partition(each, packs));
@@ -200,7 +217,13 @@ void write_topics(Json& json, const Backup& backup) {
     json.end_array().key("topics").begin_array();
     for (const auto& [name, topic] : backup.topics) {
         json.begin_object().field("name", name).field("id", topic.id.to_string());
-        json.field("holds_records", topic.holds_records).key("partitions").begin_array();
+        json.field("holds_records", topic.holds_records);
+        if (!topic.foreign_segments.empty()) {
+            json.key("foreign_segments").begin_array();
+            for (const Uuid& id : topic.foreign_segments) json.begin_object().field("id", id.to_string()).end_object();
+            json.end_array();
+        }
+        json.key("partitions").begin_array();
         for (const auto& [index, partition] : topic.partitions) write_partition(json, index, partition, indexes);
         json.end_array().end_object();
     }
@@ -223,6 +246,75 @@ Result<> read_backup_groups(const boost::json::value& root, Backup& backup) {
             MOLDAU_TRY(offsets, offsets_in(topic, "offsets"));
             backup.groups[id].offsets[name] = std::move(offsets);
         }
+        for (const boost::json::value& each : elements_in(group, "metadata")) {
+            MOLDAU_TRY(topic, bytes_in(each, "topic"));
+            MOLDAU_TRY(index, integer_in<std::int32_t>(each, "index"));
+            MOLDAU_TRY(text, bytes_in(each, "text"));
+            backup.groups[id].metadata[{std::move(topic), index}] = std::move(text);
+        }
+    }
+    return {};
+}
+
+void write_group(Json& json, const std::string& id, const Backup::Group& group) {
+    json.begin_object().bytes_field("id", bytes_of(id)).field("type", group.is_share ? "share" : "consumer");
+    json.key("topics").begin_array();
+    for (const auto& [name, offsets] : group.offsets) {
+        write_offsets(json.begin_object().bytes_field("name", bytes_of(name)).key("offsets"), offsets);
+        json.end_object();
+    }
+    if (!group.metadata.empty()) json.end_array().key("metadata").begin_array();
+    for (const auto& [partition, text] : group.metadata) {
+        json.begin_object().bytes_field("topic", bytes_of(partition.first)).field("index", partition.second);
+        json.bytes_field("text", bytes_of(text)).end_object();
+    }
+    json.end_array().end_object();
+}
+
+void write_schema(Json& json, const Backup::SchemaRecord& record) {
+    json.begin_object().bytes_field("key", bytes_of(record.key));
+    json.bytes_field("value", record.value ? std::optional(bytes_of(*record.value)) : std::nullopt).end_object();
+}
+
+/// Writes the members that a backup may lack.
+void write_circumstances(Json& json, const Backup& backup) {
+    if (const std::optional<WriterStamp>& writer = backup.writer) {
+        json.key("writer").begin_object().field("broker", writer->broker.value());
+        json.field("id", writer->incarnation.to_string()).field("metadata_offset", writer->metadata_offset.value());
+        json.bytes_field("address", bytes_of(writer->address)).end_object();
+    }
+    if (backup.forked_at != no_timestamp) json.field("forked_at", backup.forked_at.value());
+    if (!backup.unfinished.empty()) {
+        json.key("unfinished").begin_array();
+        for (const auto& [name, origin] : backup.unfinished)
+            json.begin_object().field("name", name).bytes_field("backup", bytes_of(origin)).end_object();
+        json.end_array();
+    }
+    if (backup.left_out_count == 0) return;
+    json.field("left_out_count", backup.left_out_count).key("left_out").begin_array();
+    for (const std::string& entry : backup.left_out)
+        json.begin_object().bytes_field("text", bytes_of(entry)).end_object();
+    json.end_array();
+}
+
+Result<> read_circumstances(const boost::json::value& root, Backup& backup) {
+    if (const boost::json::value* writer = find_member(root, "writer")) {
+        MOLDAU_TRY(broker, integer_in<std::int32_t>(*writer, "broker"));
+        MOLDAU_TRY(incarnation, id_in(*writer));
+        MOLDAU_TRY(offset, integer_in<std::int64_t>(*writer, "metadata_offset"));
+        MOLDAU_TRY(address, bytes_in(*writer, "address"));
+        backup.writer = {NodeId(broker), incarnation, Offset(offset), std::move(address)};
+    }
+    backup.forked_at = Timestamp(integer_member(root, "forked_at").value_or(no_timestamp.value()));
+    for (const boost::json::value& topic : elements_in(root, "unfinished")) {
+        MOLDAU_TRY(name, bytes_in(topic, "name"));
+        MOLDAU_TRY(origin, bytes_in(topic, "backup"));
+        backup.unfinished[name] = std::move(origin);
+    }
+    backup.left_out_count = integer_member(root, "left_out_count").value_or(0);
+    for (const boost::json::value& entry : elements_in(root, "left_out")) {
+        MOLDAU_TRY(text, bytes_in(entry, "text"));
+        backup.left_out.push_back(std::move(text));
     }
     return {};
 }
@@ -256,7 +348,29 @@ std::string Backup::describe_lack() const {
             fmt::format("it lacks the newest records of {}{}",
                         fmt::join(std::span(lagging).first(std::min(lagging.size(), max_named)), ", "),
                         lagging.size() > max_named ? fmt::format(" and {} more", lagging.size() - max_named) : ""));
+    if (!unfinished.empty()) {
+        const auto& [name, origin] = *unfinished.begin();
+        reasons.push_back(fmt::format("it lacks {} topics that were being restored, such as '{}'{}", unfinished.size(),
+                                      name, origin.empty() ? "" : " from the backup " + origin));
+    }
     return fmt::format("{}", fmt::join(reasons, "; "));
+}
+
+std::string Backup::describe_left_out() const {
+    if (left_out_count == 0) return "";
+    return fmt::format("it leaves out its {} largest entries, such as {}", left_out_count, fmt::join(left_out, ", "));
+}
+
+std::size_t written_bytes_of(const std::string& id, const Backup::Group& group) {
+    Json json;
+    write_group(json, id, group);
+    return json.text().size();
+}
+
+std::size_t written_bytes_of(const Backup::SchemaRecord& record) {
+    Json json;
+    write_schema(json, record);
+    return json.text().size();
 }
 
 std::string write_backup(const Backup& backup) {
@@ -268,21 +382,11 @@ std::string write_backup(const Backup& backup) {
     json.end_array().bytes_field("declaration", bytes_of(backup.declaration));
     write_topics(json, backup);
     json.key("groups").begin_array();
-    for (const auto& [id, group] : backup.groups) {
-        json.begin_object().bytes_field("id", bytes_of(id)).field("type", group.is_share ? "share" : "consumer");
-        json.key("topics").begin_array();
-        for (const auto& [name, offsets] : group.offsets) {
-            write_offsets(json.begin_object().bytes_field("name", bytes_of(name)).key("offsets"), offsets);
-            json.end_object();
-        }
-        json.end_array().end_object();
-    }
+    for (const auto& [id, group] : backup.groups) write_group(json, id, group);
     json.end_array().key("schemas").begin_array();
-    for (const auto& [key, value] : backup.schemas) {
-        json.begin_object().bytes_field("key", bytes_of(key));
-        json.bytes_field("value", value ? std::optional(bytes_of(*value)) : std::nullopt).end_object();
-    }
-    return json.end_array().end_object().take() + "\n";
+    for (const Backup::SchemaRecord& record : backup.schemas) write_schema(json, record);
+    write_circumstances(json.end_array(), backup);
+    return json.end_object().take() + "\n";
 }
 
 Result<Backup> parse_backup(std::string_view text) {
@@ -298,6 +402,7 @@ Result<Backup> parse_backup(std::string_view text) {
     if (version > 1) MOLDAU_CHECK(read_deletions_and_defects(*root, backup));
     MOLDAU_CHECK(read_backup_groups(*root, backup));
     MOLDAU_CHECK(read_backup_schemas(*root, backup));
+    MOLDAU_CHECK(read_circumstances(*root, backup));
     return backup;
 }
 

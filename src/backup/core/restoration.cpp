@@ -2,6 +2,9 @@
 #include <map>
 
 #include <moldau/backup/restoration.h>
+#include <moldau/base/assert.h>
+#include <moldau/base/crc32c.h>
+#include <moldau/storage/stored_batch.h>
 #include <moldau/tiering/chain.h>
 
 namespace moldau::backup {
@@ -112,7 +115,7 @@ std::uint64_t Restoration::size_bytes() const {
     std::uint64_t bytes = 0;
     for (const Manifest& each : segments) bytes += each.log_bytes;
     for (const Extent& each : extents) bytes += each.size_bytes;
-    return bytes;
+    return bytes + (tail ? tail->log_bytes : 0);
 }
 
 Timestamp Restoration::max_timestamp() const {
@@ -138,6 +141,53 @@ Restoration choose_records(std::span<const Manifest> segments, const History& hi
     });
     chosen.history = history;
     return std::move(chosen);
+}
+
+void cut_at(Restoration& restoration, Offset end) {
+    MOLDAU_ASSERT(restoration.offsets.start < end && end < restoration.segments_end());
+    std::vector<Manifest>& segments = restoration.segments;
+    const auto later = std::ranges::find_if(segments, [end](const Manifest& each) { return each.end > end; });
+    restoration.tail = *later;
+    segments.erase(later, segments.end());
+    if (restoration.segments_end() == end) restoration.tail.reset();
+    restoration.extents.clear();
+    restoration.offsets.end = end;
+}
+
+std::vector<Extent> salvage(const Extent& extent, ByteView bytes) {
+    std::vector<Extent> runs;
+    bool has_found_damage = bytes.size() < extent.size_bytes;
+    bool follows_damage = false;
+    Offset next = extent.start;
+    for (ByteView rest = bytes; !rest.empty();) {
+        const protocol::ParsedBatch parsed = protocol::parse_batch(rest);
+        const bool is_whole = parsed.status == protocol::BatchStatus::whole;
+        if (!is_whole || !storage::StoredBatch(parsed.batch.bytes()).crc_ok()) {
+            has_found_damage = follows_damage = true;
+            if (!is_whole) break;
+        } else if (const protocol::BatchView& batch = parsed.batch; batch.next_offset() > extent.start) {
+            // A batch's CRC does not cover its offset and epoch.
+            if (batch.next_offset() <= next || batch.next_offset() > extent.end ||
+                batch.partition_leader_epoch() > extent.last_epoch)
+                break;
+            if (follows_damage || runs.empty())
+                runs.push_back({.start = follows_damage ? std::max(next, batch.base_offset()) : extent.start,
+                                .end = next,
+                                .pack = extent.pack,
+                                .position = extent.position + (bytes.size() - rest.size())});
+            follows_damage = false;
+            Extent& run = runs.back();
+            next = run.end = batch.next_offset();
+            run.last_epoch = batch.partition_leader_epoch();
+            run.max_timestamp = std::max(run.max_timestamp, batch.max_timestamp());
+            run.size_bytes += batch.size_bytes();
+            run.crc = crc32c(batch.bytes(), run.crc);
+        }
+        rest = rest.subspan(parsed.size_bytes);
+    }
+    // Otherwise the damage is in an offset or epoch, of any batch.
+    if (!has_found_damage) runs.clear();
+    return runs;
 }
 
 LeftOut find_left_out(std::span<const Manifest> segments, const PartitionBackup& promised,

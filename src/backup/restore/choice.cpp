@@ -4,7 +4,10 @@
 #include <ranges>
 #include <set>
 
+#include <moldau/base/number.h>
 #include <moldau/base/utc.h>
+#include <moldau/client/schemas_topic.h>
+#include <moldau/declared/exported_state.h>
 #include <moldau/declared/state_writer.h>
 
 #include "restore/steps.h"
@@ -25,6 +28,16 @@ struct Candidate {
     Backup backup;
 };
 
+/// Returns the time of the backup that the topic was restored from; no_timestamp if there is none.
+Timestamp origin_time(const Backup& backup, const std::string& topic) {
+    const auto declared = declared::read_exported_state("its declaration", backup.declaration);
+    if (!declared || !declared->state.topics || !declared->state.topics->contains(topic)) return no_timestamp;
+    const declared::SettingStates& settings = declared->state.topics->at(topic).config;
+    const auto origin = settings.find(std::string(origin_key));
+    const std::string name = origin == settings.end() ? "" : origin->second.value.value_or("");
+    return Timestamp(parse_number<std::int64_t>(name.substr(name.find('/') + 1)).value_or(no_timestamp.value()));
+}
+
 class BackupChoice {
  public:
     BackupChoice(const Store& store, const RestoreOptions& options, const Target& target, RestorePlan& plan)
@@ -34,64 +47,129 @@ class BackupChoice {
     }
 
     Outcome<> choose() {
-        Result<std::vector<BackupName>> all = list_backups(store_);
+        const Result<std::vector<BackupName>> all = list_backups(store_);
         if (!all) return failed(FailureKind::other, all.error().message);
-        const bool has_own = std::ranges::count(*all, target_.owner, &BackupName::owner) > 0;
-        MOLDAU_TRY(names, keep_one_owner(std::move(*all)));
-        MOLDAU_TRY(newest, find_newest(names));
-        if (!newest) return take_segments_alone(names);
-        plan_.is_own_backup = newest->name.owner == target_.owner;
-        if (options_.backup.empty() && has_own && !plan_.is_own_backup && !goes_on(newest->backup)) return ambiguous();
-        if (!options_.at && options_.backup != newest->name.text()) MOLDAU_CHECK(check_earlier_topics(names, *newest));
-        check_later_records(*newest);
-        MOLDAU_CHECK(prefer_complete(names, std::move(*newest)));
-        list_later_records();
-        return {};
+        MOLDAU_TRY(owned, choose_owner(store_, options_, target_, *all,
+                                       [this](const std::vector<BackupName>& names) { return search(names); }));
+        seen_topics_.clear();
+        newest_ends_.clear();
+        plan_.notes.clear();
+        MOLDAU_CHECK(check_time(owned));
+        const std::vector<BackupName> names = allowed_of(owned);
+        MOLDAU_TRY(chosen, find_begun(names));
+        const bool is_begun = chosen.has_value();
+        if (!chosen) {
+            MOLDAU_TRY(newest, find_newest(names));
+            chosen = std::move(newest);
+        }
+        if (!chosen) return take_segments_alone(names);
+        plan_.is_own_backup = chosen->name.owner == target_.owner;
+        const bool is_free = !options_.at && !is_begun && !options_.backup.contains('/');
+        if (is_free) MOLDAU_CHECK(check_earlier_topics(names, *chosen));
+        check_later_records(*chosen);
+        MOLDAU_CHECK(prefer_complete(is_begun || target_.is_absent ? std::vector{chosen->name} : names, *chosen));
+        check_left_out();
+        return compare_with_newest(owned, is_free && options_.topics.empty());
     }
 
  private:
-    std::unexpected<client::Failure> ambiguous() const {
-        return failed(FailureKind::invalid,
-                      fmt::format("the store has backups of several clusters; choose one of 'moldau remote list "
-                                  "--backups' with --backup{}",
-                                  target_.owner == TopicId()
-                                      ? ""
-                                      : fmt::format(", by the part of its name before the slash. This cluster's own "
-                                                    "backups begin with {}; a lost cluster's do not",
-                                                    target_.owner)));
+    /// Returns those that the options allow, the newest first.
+    std::vector<BackupName> allowed_of(std::vector<BackupName> names) const {
+        std::erase_if(names, [this](const BackupName& each) {
+            return (options_.at && each.time > *options_.at) ||
+                   (options_.backup.contains('/') && options_.backup != each.text());
+        });
+        std::ranges::reverse(names);
+        return names;
     }
 
-    /// Returns the backups that the options allow, the newest first.
-    Outcome<std::vector<BackupName>> keep_one_owner(std::vector<BackupName> names) const {
-        const auto is_own = [this](const BackupName& each) { return each.owner == target_.owner; };
-        if (!options_.backup.empty()) {
-            std::erase_if(names, [this](const BackupName& each) {
-                return options_.backup != each.owner.to_string() && options_.backup != each.text();
-            });
-        } else if (options_.topics.empty() || !std::ranges::all_of(names, is_own)) {
-            std::erase_if(names, is_own);
-        }
-        if (names.empty() && (options_.topics.empty() || !options_.backup.empty()))
-            return failed(
-                FailureKind::not_found,
-                fmt::format("the {} has no backup {} with the prefix '{}'; see 'moldau remote list --backups'{}",
-                            store_.objects->name(), options_.backup.empty() ? "of another cluster" : options_.backup,
-                            store_.prefix, options_.backup.empty() ? ". --topics restores topics of this one" : ""));
-        if (names.empty()) return names;
-        if (names.front().owner != names.back().owner) return ambiguous();
-        if (options_.at && names.back().time > target_.now + max_step_back_ms)
+    Outcome<TopicSearch> search(const std::vector<BackupName>& owned) {
+        MOLDAU_TRY(newest, find_newest(allowed_of(owned)));
+        if (!newest) return TopicSearch();
+        return TopicSearch{true, has_missed_records(newest->backup), goes_on(*newest)};
+    }
+
+    Outcome<> check_time(const std::vector<BackupName>& names) {
+        if (!options_.at || names.empty()) return {};
+        if (names.back().time > target_.now + max_step_back_ms)
             add_loss(
                 plan_, options_.accepts_loss,
                 fmt::format(
                     "the newest backup is dated {}, so a clock is or was wrong, and --at may take too early a backup",
                     utc(names.back().time)),
                 "--backup takes one of 'moldau remote list --backups', and --accept-loss this one");
-        if (options_.at && names.front().time > *options_.at)
-            return failed(FailureKind::not_found,
-                          fmt::format("the oldest backup is from {}, after that time", utc(names.front().time)));
-        std::erase_if(names, [this](const BackupName& each) { return options_.at && each.time > *options_.at; });
-        std::ranges::reverse(names);
-        return names;
+        if (names.front().time <= *options_.at) return {};
+        return failed(FailureKind::not_found,
+                      fmt::format("the oldest backup is from {}, after that time", utc(names.front().time)));
+    }
+
+    /// Returns the backup of an unfinished run. Otherwise a cluster that goes on writing backups would let each
+    /// repetition begin again.
+    Outcome<std::optional<Candidate>> find_begun(const std::vector<BackupName>& names) {
+        std::set<std::string> origins;
+        for (const auto& [name, origin] : target_.origins)
+            if ((options_.new_name.empty() ? options_.selects(name) : name == options_.new_name) &&
+                target_.mirrors.topics.at(name).state == metadata::MirrorState::adopting)
+                origins.insert(origin);
+        if (options_.at || origins.size() != 1) return std::nullopt;
+        const auto name = std::ranges::find(names, *origins.begin(), &BackupName::text);
+        if (name == names.end() || names.size() == 1) return std::nullopt;
+        MOLDAU_TRY(begun, read(*name));
+        if (!begun || !has_topics(begun->backup) || !goes_on(*begun)) return std::nullopt;
+        if (name != names.begin())
+            plan_.notes.push_back(
+                fmt::format("it goes on with the backup that an earlier run has taken; --backup={} "
+                            "begins again with the newest",
+                            names.front().text()));
+        return begun;
+    }
+
+    void check_left_out() {
+        if (plan_.backup.left_out_count == 0) return;
+        (options_.topics.empty() ? plan_.problems : plan_.notes)
+            .push_back("the backup had reached its limit: " + plan_.backup.describe_left_out());
+    }
+
+    /// Names what only later backups have. `wants_all`: the user has asked for the cluster's last state.
+    Outcome<> compare_with_newest(const std::vector<BackupName>& owned, bool wants_all) {
+        std::optional<Candidate> later;
+        for (auto name = owned.rbegin(); !later && *name != plan_.name; ++name) {
+            Result<Backup> backup = read_backup(store_, *name);
+            if (!backup && !is_of_one_object(backup.error())) return failed(FailureKind::other, backup.error().message);
+            if (backup) later = {*name, std::move(*backup)};
+        }
+        const Backup& newest = later ? later->backup : plan_.backup;
+        plan_.forked_at = newest.forked_at;
+        for (const Backup* backup : {&newest, &std::as_const(plan_.backup)})
+            for (const auto& [name, topic] : backup->topics)
+                plan_.foreign_segments.insert(topic.foreign_segments.begin(), topic.foreign_segments.end());
+        if (later) {
+            const auto earlier_ends = std::exchange(newest_ends_, {});
+            note_ends(later->name, newest);
+            newest_ends_.insert(earlier_ends.begin(), earlier_ends.end());
+            list_later_topics(*later, wants_all);
+        }
+        list_later_records();
+        return {};
+    }
+
+    void list_later_topics(const Candidate& later, bool wants_all) {
+        for (const auto& [name, topic] : later.backup.topics) {
+            const auto earlier = plan_.backup.topics.find(name);
+            const auto present = target_.cluster.topics.find(name);
+            if (!options_.selects(name) || declared::is_cluster_topic(name) ||
+                (earlier != plan_.backup.topics.end() && earlier->second.id == topic.id) ||
+                (present != target_.cluster.topics.end() && present->second.id == topic.id))
+                continue;
+            const std::string remedy = fmt::format("--topics {} --backup={}{}", name, later.name.text(),
+                                                   earlier != plan_.backup.topics.end() ? " --as NEW_NAME" : "");
+            plan_.omissions.push_back({name, topic.id, std::nullopt, std::nullopt,
+                                       fmt::format("created after this backup; {} restores it", remedy)});
+            if (wants_all && present == target_.cluster.topics.end())
+                plan_.problems.push_back(
+                    fmt::format("topic '{}' is left out, because only later backups have it; afterwards {} restores it",
+                                name, remedy));
+        }
     }
 
     /// Returns `nullopt` for a backup that cannot be used.
@@ -125,8 +203,9 @@ class BackupChoice {
                 if (const auto later = newest_ends_.find({topic.id, index}); later != newest_ends_.end() &&
                                                                              later->second.second > chosen.name &&
                                                                              later->second.first > partition.end())
-                    visit(Omission{name, topic.id, index, OffsetRange{partition.end(), later->second.first},
-                                   fmt::format("only the later backup {} has them", later->second.second.text())});
+                    visit(Omission{
+                        name, topic.id, index, OffsetRange{partition.end(), later->second.first},
+                        fmt::format("written after this backup; --backup={} has them", later->second.second.text())});
     }
 
     /// Topics that were deleted at different times have different last backups.
@@ -144,25 +223,30 @@ class BackupChoice {
         plan_.backup = std::move(chosen.backup);
     }
 
-    /// The user may mean a deleted topic whose name a later one has taken.
+    /// The user may mean a deleted topic whose name a later one has taken, unless that one is its whole restoration.
     Outcome<> check_earlier_topics(const std::vector<BackupName>& names, const Candidate& chosen) {
+        std::map<std::string, std::set<TopicId>> deleted;
         for (const auto& [id, deletion] : chosen.backup.deletions) {
             const auto topic = chosen.backup.topics.find(deletion.topic);
-            if (options_.topics.empty() || !options_.selects(deletion.topic) || topic == chosen.backup.topics.end() ||
-                topic->second.id == id)
-                continue;
-            for (auto name = std::ranges::find(names, chosen.name) + 1; name != names.end(); ++name) {
+            if (!options_.topics.empty() && options_.selects(deletion.topic) && topic != chosen.backup.topics.end() &&
+                topic->second.id != id)
+                deleted[deletion.topic].insert(id);
+        }
+        for (auto& [topic, ids] : deleted) {
+            Timestamp restored_from = origin_time(chosen.backup, topic);
+            for (auto name = std::ranges::find(names, chosen.name) + 1; name != names.end() && !ids.empty(); ++name) {
                 MOLDAU_TRY(earlier, read(*name));
-                if (!earlier || !earlier->backup.topics.contains(deletion.topic) ||
-                    earlier->backup.topics.at(deletion.topic).id != id)
+                if (!earlier || !earlier->backup.topics.contains(topic) ||
+                    ids.erase(earlier->backup.topics.at(topic).id) == 0)
                     continue;
+                if (std::exchange(restored_from, origin_time(earlier->backup, topic)) == name->time) continue;
                 add_loss(
                     plan_, options_.accepts_loss,
                     fmt::format("topic '{}' was deleted after {} and created again, and this backup has the later one",
-                                deletion.topic, utc(name->time)),
+                                topic, utc(name->time)),
                     fmt::format("--backup={} takes the deleted topic, and --backup={} the later one", name->text(),
                                 chosen.name.text()));
-                return {};
+                break;
             }
         }
         return {};
@@ -170,6 +254,7 @@ class BackupChoice {
 
     bool has_topics(const Backup& backup) const {
         return std::ranges::all_of(options_.topics, [&backup](const TopicPattern& pattern) {
+            if (pattern.text == client::schemas_topic) return !backup.schemas.empty();
             return std::ranges::any_of(backup.topics | std::views::keys, [&pattern](const std::string& name) {
                 return !declared::is_cluster_topic(name) && pattern.matches(name);
             });
@@ -179,11 +264,12 @@ class BackupChoice {
     /// Returns whether it has records that the user may miss. After a deletion a client may have created the topic
     /// again, and later backups then have an empty one.
     bool has_missed_records(const Backup& backup) const {
-        return std::ranges::any_of(backup.topics, [this](const auto& each) {
+        return std::ranges::any_of(backup.topics, [&](const auto& each) {
             const auto& [name, topic] = each;
             const auto present = target_.cluster.topics.find(name);
             const bool is_present = present != target_.cluster.topics.end() && present->second.id == topic.id;
             if (!options_.selects(name) || (is_present && options_.new_name.empty())) return false;
+            if (name == client::schemas_topic) return options_.names_schemas() && !backup.schemas.empty();
             return segment_counts_.contains({name, topic.id}) ||
                    std::ranges::any_of(topic.partitions, [](const auto& of) { return !of.second.extents.empty(); });
         });
@@ -200,11 +286,11 @@ class BackupChoice {
         return without_records;
     }
 
-    /// A cluster that has backups of its own may well mean those, unless it goes on with a restore or repeats one.
-    bool goes_on(const Backup& backup) const {
+    /// Returns whether the target has an unfinished restore of these topics, or a finished one of them all.
+    bool goes_on(const Candidate& candidate) const {
         bool has_begun = false;
         bool lacks_topics = false;
-        for (const auto& [name, topic] : backup.topics) {
+        for (const auto& [name, topic] : candidate.backup.topics) {
             if (!options_.selects(name) || declared::is_cluster_topic(name)) continue;
             const std::string& new_name = options_.new_name.empty() ? name : options_.new_name;
             const auto begun = target_.mirrors.topics.find(new_name);
@@ -221,10 +307,12 @@ class BackupChoice {
         Backup selected{.defects = backup.defects};
         for (const auto& [name, topic] : backup.topics)
             if (options_.selects(name)) selected.topics.emplace(name, topic);
+        for (const auto& [name, origin] : backup.unfinished)
+            if (options_.selects(name)) selected.unfinished.emplace(name, origin);
         return selected.describe_lack();
     }
 
-    Outcome<> prefer_complete(const std::vector<BackupName>& names, Candidate chosen) {
+    Outcome<> prefer_complete(const std::vector<BackupName>& names, Candidate& chosen) {
         const std::string lack = lack_of(chosen.backup);
         std::optional<Candidate> complete;
         for (auto name = std::ranges::find(names, chosen.name) + 1; !lack.empty() && !complete && name != names.end();
@@ -234,7 +322,14 @@ class BackupChoice {
             if (candidate && lack_of(candidate->backup).empty()) complete = std::move(candidate);
         }
         const std::string incomplete = fmt::format("the backup of {} is incomplete: {}", utc(chosen.name.time), lack);
-        if (complete && (options_.at || chosen.name.time - complete->name.time <= max_step_back_ms)) {
+        // An earlier backup lacks the topics of an unfinished restore too.
+        const auto unfinished = std::ranges::find_if(chosen.backup.unfinished,
+                                                     [this](const auto& each) { return options_.selects(each.first); });
+        if (unfinished != chosen.backup.unfinished.end() && !unfinished->second.empty()) {
+            add_loss(plan_, options_.accepts_loss, incomplete,
+                     fmt::format("--backup={} has them, and --accept-loss goes on without them", unfinished->second));
+        } else if (complete && unfinished == chosen.backup.unfinished.end() &&
+                   (options_.at || chosen.name.time - complete->name.time <= max_step_back_ms)) {
             plan_.notes.push_back(fmt::format("{}. The newest complete one is used; --backup={} --accept-loss takes it",
                                               incomplete, chosen.name.text()));
             chosen = std::move(*complete);

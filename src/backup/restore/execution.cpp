@@ -58,8 +58,7 @@ Task<Waiting> try_to_promote(Session& session, const RestorePlan& plan) {
         {std::string(metadata::mirror_keys::state), std::string(name_of(MirrorState::promoted))}};
     std::vector<client::MirrorTopicChange> changes;
     for (const auto& [name, topic] : plan.topics) {
-        if (topic.step == RestoredTopic::Step::keep || (topic.step == RestoredTopic::Step::create && !topic.adopts()))
-            continue;
+        if (topic.step == RestoredTopic::Step::keep || (topic.is_new() && !topic.adopts())) continue;
         const auto present = overview.topics.find(name);
         if (present == overview.topics.end()) co_return fmt::format("topic '{}' is not known", name);
         if (present->second.state == MirrorState::adopting)
@@ -89,7 +88,7 @@ Task<Outcome<>> run_steps(const RestoreContext& context, const RestoreOptions& o
     MOLDAU_CO_CHECK(co_await restore_settings(context, std::move(settings), plan));
     MOLDAU_CO_CHECK(co_await create_restored_topics(context, plan));
     MOLDAU_CO_CHECK(co_await restore_settings(context, std::move(rules), plan));
-    MOLDAU_CO_CHECK(co_await restore_schemas(context, plan));
+    MOLDAU_CO_CHECK(co_await restore_schemas(context, options, plan));
     for (const auto& [name, topic] : plan.topics)
         for (const auto& [index, partition] : topic.partitions)
             progress.total_bytes += topic.adopts() ? partition.size_bytes() : 0;
@@ -98,6 +97,7 @@ Task<Outcome<>> run_steps(const RestoreContext& context, const RestoreOptions& o
     MOLDAU_CO_CHECK(co_await append_extents(context, options, plan, progress));
     MOLDAU_CO_CHECK(co_await wait_for([&] { return compare_logs(session, plan, Stage::all_records); }));
     MOLDAU_CO_CHECK(co_await restore_groups(context, options, plan));
+    MOLDAU_CO_CHECK(co_await check_schemas(context, options, plan));
     co_return co_await wait_for([&] { return try_to_promote(session, plan); });
 }
 

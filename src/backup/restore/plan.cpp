@@ -6,7 +6,7 @@
 
 #include <moldau/base/number.h>
 #include <moldau/client/admin/configs.h>
-#include <moldau/client/offsets.h>
+#include <moldau/client/schemas_topic.h>
 #include <moldau/config/config_def.h>
 #include <moldau/declared/exported_state.h>
 #include <moldau/metadata/mirrors.h>
@@ -60,7 +60,7 @@ Outcome<> select_topics(const RestoreOptions& options, std::size_t brokers, Rest
     return {};
 }
 
-void complete_settings(const RestoreOptions& options, RestoredTopic& topic) {
+void complete_settings(const RestoreOptions& options, const BackupName& backup, RestoredTopic& topic) {
     for (const auto& [key, value] : options.settings) topic.state.config[key] = {value};
     if (topic.partitions.empty()) return;
     LeaderEpoch newest(0);
@@ -74,81 +74,9 @@ void complete_settings(const RestoreOptions& options, RestoredTopic& topic) {
     for (const auto& [key, value] :
          {std::pair(metadata::mirror_keys::state, std::string(name_of(metadata::MirrorState::adopting))),
           {metadata::mirror_keys::source_id, topic.source_id.to_string()},
+          {origin_key, backup.text()},
           {metadata::mirror_keys::source_epoch, fmt::to_string(newest)}})
         topic.state.config[std::string(key)] = {value};
-}
-
-/// Names the backup too, because by itself --as takes the newest one with a topic of that name.
-std::string advice_beside(const RestoredTopic& topic, const RestorePlan& plan) {
-    return fmt::format("'--topics {} --as NEW_NAME{}' restores beside it", topic.source,
-                       plan.name.time == no_timestamp ? "" : " --backup=" + plan.name.text());
-}
-
-/// Advises a deletion only for a topic that has never had a record.
-Task<client::Failure> reject_existing(client::Session& session, const std::string& name, const RestoredTopic& topic,
-                                      const client::TopicInfo& present, const RestorePlan& plan) {
-    client::TopicPartitionSet partitions;
-    for (const auto& [index, partition] : present.partitions) partitions.insert({name, index});
-    bool is_unused = present.id != topic.source_id && std::ranges::none_of(present.partitions, [](const auto& each) {
-                         return each.second.leader == no_node;
-                     });
-    if (is_unused) {
-        client::Outage outage(session.shard());
-        const auto ends = co_await client::list_offsets(session, partitions, client::latest_offset, false, outage);
-        is_unused = ends && std::ranges::all_of(*ends, [](const auto& each) { return each.second == Offset(0); });
-    }
-    co_return client::Failure{
-        FailureKind::invalid,
-        fmt::format("topic '{}' exists already. {}{}", name, advice_beside(topic, plan),
-                    is_unused ? ". It has no records, and a client may have created it: stop the clients, and if this "
-                                "message still appears, you may also delete it"
-                              : "")};
-}
-
-/// An earlier run may have taken another backup.
-void compare_with_earlier_run(const std::string& name, const RestoredTopic& topic, const client::MirroredTopic& present,
-                              RestorePlan& plan) {
-    for (const auto& [index, wanted] : topic.partitions) {
-        const client::MirrorPartition* partition = present.find(index);
-        if (partition == nullptr || wanted.offsets.start == wanted.offsets.end) continue;
-        const bool lacks_start = partition->log_start > wanted.offsets.start;
-        if (!lacks_start && partition->own_start >= wanted.offsets.end) continue;
-        plan.problems.push_back(fmt::format(
-            "topic '{}' was restored before and stays as it is, but it lacks offset {} of partition {}. {}", name,
-            lacks_start ? wanted.offsets.start : partition->own_start, index, advice_beside(topic, plan)));
-        return;
-    }
-}
-
-/// The leaders' epochs must stay above those of the records, and an earlier run has chosen them for its own backup.
-bool fits_leader_epochs(const RestoredTopic& topic, const client::TopicInfo& present) {
-    const auto newest = topic.state.config.find(std::string(metadata::mirror_keys::source_epoch));
-    if (newest == topic.state.config.end()) return true;
-    const LeaderEpoch epoch(parse_number<std::int32_t>(newest->second.value.value_or("")).value_or(0));
-    return std::ranges::all_of(present.partitions, [epoch](const auto& each) {
-        return each.second.leader_epoch == no_leader_epoch || each.second.leader_epoch > epoch;
-    });
-}
-
-Task<Outcome<>> choose_steps(client::Session& session, const Target& target, RestorePlan& plan) {
-    for (auto& [name, topic] : plan.topics) {
-        const auto present = target.cluster.topics.find(name);
-        if (present == target.cluster.topics.end()) continue;
-        const auto begun = target.mirrors.topics.find(name);
-        const bool is_ours = begun != target.mirrors.topics.end() && begun->second.source_id == topic.source_id &&
-                             begun->second.mirror.empty();
-        const bool is_unfinished = is_ours && begun->second.state == metadata::MirrorState::adopting;
-        topic.step = is_unfinished ? Step::resume : Step::keep;
-        if (is_unfinished && !fits_leader_epochs(topic, present->second))
-            co_return failed(
-                FailureKind::invalid,
-                fmt::format("an earlier run has begun topic '{}' with another backup, which this one does not fit. {}",
-                            name, advice_beside(topic, plan)));
-        if (is_ours && !is_unfinished) compare_with_earlier_run(name, topic, begun->second, plan);
-        if (!is_ours && topic.has_records())
-            co_return std::unexpected(co_await reject_existing(session, name, topic, present->second, plan));
-    }
-    co_return Outcome<>();
 }
 
 Task<Outcome<>> fetch_defaults(client::Session& session, Target& target) {
@@ -202,11 +130,13 @@ void check_retention(const RestoreOptions& options, const std::string& name, con
     bool loses_all = limit_ms >= 0;
     for (const auto& [index, each] : topic.partitions) {
         if (each.offsets.start == each.offsets.end) continue;
-        const Timestamp first =
-            each.segments.empty() ? each.extents.front().max_timestamp : each.segments.front().max_timestamp;
+        const Timestamp first = !each.segments.empty() ? each.segments.front().max_timestamp
+                                : each.tail            ? each.tail->max_timestamp
+                                                       : each.extents.front().max_timestamp;
         loses_some = loses_some || (limit_ms >= 0 && first < now - limit_ms) ||
                      (limit_bytes >= 0 && std::cmp_greater(each.size_bytes(), limit_bytes));
-        loses_all = loses_all && each.max_timestamp() < now - limit_ms;
+        loses_all = loses_all && std::max(each.max_timestamp(), each.tail ? each.tail->max_timestamp : no_timestamp) <
+                                     now - limit_ms;
     }
     if (!loses_some) return;
     const std::string loss = fmt::format(
@@ -232,6 +162,10 @@ void add_topic_notes(const RestoreOptions& options, const Target& target, Restor
 
 }  // namespace
 
+bool RestoreOptions::names_schemas() const {
+    return std::ranges::count(topics, client::schemas_topic, &TopicPattern::text) > 0;
+}
+
 bool RestoreOptions::selects(const std::string& topic) const {
     return topics.empty() ||
            std::ranges::any_of(topics, [&topic](const TopicPattern& each) { return each.matches(topic); });
@@ -245,6 +179,7 @@ bool RestoredTopic::has_records() const {
 void add_loss(RestorePlan& plan, bool is_accepted, const std::string& loss, std::string_view remedy) {
     if (is_accepted) {
         plan.notes.push_back(loss);
+        plan.accepted_losses.push_back(loss);
     } else {
         plan.losses.push_back(fmt::format("{}; {}", loss, remedy));
     }
@@ -253,6 +188,16 @@ void add_loss(RestorePlan& plan, bool is_accepted, const std::string& loss, std:
 Task<Outcome<>> with_store(const RestoreContext& context, std::function<Result<>()> work) {
     const Result<> done = co_await runtime::run_blocking(context.disk, context.session.shard(), std::move(work));
     co_return done ? Outcome<>() : failed(FailureKind::other, done.error().message);
+}
+
+Outcome<> plan_from_store(const Store& store, const RestoreOptions& options, const Target& target, RestorePlan& plan) {
+    Result<StoredSegments> stored = list_segments(store);
+    if (!stored) return failed(FailureKind::other, stored.error().message);
+    plan.stored = std::move(*stored);
+    MOLDAU_CHECK(choose_backup(store, options, target, plan));
+    MOLDAU_CHECK(select_topics(options, target.is_absent ? INT16_MAX : target.cluster.brokers.size(), plan));
+    const Result<> found = find_records(store, options, plan);
+    return found ? Outcome<>() : failed(FailureKind::other, found.error().message);
 }
 
 Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const RestoreOptions& options) {
@@ -265,15 +210,10 @@ Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const Res
         target.owner = own->id;
     target.now = session.shard().clock().wall_time();
     MOLDAU_CO_CHECK(co_await fetch_defaults(session, target));
+    MOLDAU_CO_CHECK(co_await fetch_origins(session, target));
     RestorePlan plan;
-    Outcome<> chosen;
-    MOLDAU_CO_CHECK(co_await with_store(context, [&]() -> Result<> {
-        MOLDAU_TRY(stored, list_segments(context.store));
-        plan.stored = std::move(stored);
-        chosen = choose_backup(context.store, options, target, plan);
-        if (chosen) chosen = select_topics(options, target.cluster.brokers.size(), plan);
-        return chosen ? find_records(context.store, options, plan) : Result<>();
-    }));
+    const Outcome<> chosen = co_await runtime::run_blocking(
+        context.disk, session.shard(), [&] { return plan_from_store(context.store, options, target, plan); });
     MOLDAU_CO_CHECK(chosen);
     // An earlier run has copied segments to its new topics.
     std::erase_if(plan.omissions, [&](const Omission& omission) {
@@ -284,10 +224,11 @@ Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const Res
     });
     if (!options.topics.empty()) plan.settings = {};
     for (auto& [name, topic] : plan.topics) {
-        complete_settings(options, topic);
+        complete_settings(options, plan.name, topic);
         drop_compaction(options, name, topic, target, plan);
     }
     MOLDAU_CO_CHECK(co_await choose_steps(session, target, plan));
+    MOLDAU_CO_CHECK(co_await plan_schemas(session, options, plan));
     add_topic_notes(options, target, plan);
     co_return plan;
 }

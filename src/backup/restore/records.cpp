@@ -120,8 +120,28 @@ struct ExtentQueue {
     Offset log_start;
     Offset end;  ///< of the log
     std::span<const Extent> rest;
-    Bytes batches{};  ///< of the first extent
+    Bytes batches{};                 ///< of the first extent, or of the tail's next piece
+    const Manifest* tail = nullptr;  ///< until its last piece is read
+    std::uint64_t tail_position = 0;
+    Offset tail_end{};
+
+    bool is_done() const { return rest.empty() && tail == nullptr; }
 };
+
+/// Reads the next piece of the tail, and keeps the batches that are to be restored.
+Result<> read_tail(const Store& store, ExtentQueue& queue) {
+    MOLDAU_TRY(piece, read_batches(store, *queue.tail, queue.tail_position));
+    queue.tail_position += piece.size();
+    bool is_last = queue.tail_position >= queue.tail->log_bytes;
+    protocol::BatchIterator batches(piece);
+    for (protocol::BatchView batch; batches.next(batch);) {
+        is_last = is_last || batch.next_offset() >= queue.tail_end;
+        if (batch.next_offset() > queue.end && batch.base_offset() < queue.tail_end)
+            queue.batches.insert(queue.batches.end(), batch.bytes().begin(), batch.bytes().end());
+    }
+    if (is_last) queue.tail = nullptr;
+    return {};
+}
 
 Task<Waiting> try_to_append(Session& session, const ExtentQueue& queue, ByteView batches) {
     if (session.leader_of(queue.name.topic, queue.name.partition) == no_node)
@@ -190,6 +210,8 @@ Outcome<std::vector<ExtentQueue>> list_queues(const RestorePlan& plan, const cli
         for (const auto& [index, partition] : topic.partitions) {
             ExtentQueue queue{
                 {name, index}, present.id, partition.offsets.start, partition.segments_end(), partition.extents};
+            if (partition.tail) queue.tail = &*partition.tail;
+            queue.tail_end = partition.offsets.end;
             const client::MirrorPartition* log = present.find(index);
             while (log != nullptr && queue.rest.size() > 1 && queue.rest.front().end <= log->high_watermark) {
                 progress.done_bytes += queue.rest.front().size_bytes;
@@ -197,7 +219,7 @@ Outcome<std::vector<ExtentQueue>> list_queues(const RestorePlan& plan, const cli
             }
             // An earlier run may have taken older segments, which a gap separates from these.
             const bool begins_earlier = log == nullptr || log->log_start < partition.offsets.start;
-            if (!queue.rest.empty() || partition.segments.empty() || begins_earlier) queues.push_back(std::move(queue));
+            if (!queue.is_done() || partition.segments.empty() || begins_earlier) queues.push_back(std::move(queue));
         }
     }
     return queues;
@@ -251,7 +273,7 @@ Task<Outcome<>> copy_restored_segments(const RestoreContext& context, const Rest
     co_return co_await record_copies(session, copies, partitions, SegmentState::copy_finished);
 }
 
-Task<Outcome<>> append_extents(const RestoreContext& context, const RestoreOptions& options, const RestorePlan& plan,
+Task<Outcome<>> append_extents(const RestoreContext& context, const RestoreOptions& options, RestorePlan& plan,
                                RestoreProgress& progress) {
     MOLDAU_CO_TRY(overview, co_await client::fetch_mirrors(context.session));
     MOLDAU_CO_TRY(queues, list_queues(plan, overview, progress));
@@ -260,27 +282,28 @@ Task<Outcome<>> append_extents(const RestoreContext& context, const RestoreOptio
         for (std::uint64_t bytes = 0;
              count < std::min(queues.size(), max_extents_at_once) && bytes < max_extent_bytes_at_once; ++count)
             bytes += queues[count].rest.empty() ? 0 : queues[count].rest.front().size_bytes;
+        std::atomic<bool> has_met_damage = false;
         const auto read = [&](std::size_t index) -> Result<> {
+            if (queues[index].tail != nullptr) return read_tail(context.store, queues[index]);
             if (queues[index].rest.empty()) return {};
             Result<Bytes> batches = read_extent(context.store, plan.name.owner, queues[index].rest.front());
-            if (!batches && is_of_one_object(batches.error()))
-                batches.error().message +=
-                    ". Put it back from the bucket's versions, or move it out of the store and "
-                    "repeat the command, which then names the loss";
+            if (!batches && is_of_one_object(batches.error())) has_met_damage = true;
             if (!batches) return std::unexpected(batches.error());
             queues[index].batches = std::move(*batches);
             return {};
         };
-        MOLDAU_CO_CHECK(co_await with_store(context, [&] { return context.store.for_each(count, read); }));
+        const Outcome<> outcome_of_reading =
+            co_await with_store(context, [&] { return context.store.for_each(count, read); });
+        plan.has_met_damage = has_met_damage;
+        MOLDAU_CO_CHECK(outcome_of_reading);
         std::vector<Task<Outcome<>>> appends;
         for (ExtentQueue& queue : std::span(queues).first(count))
             appends.push_back(append_first_extent(context.session, options.wait, queue, progress));
         const std::vector<Outcome<>> outcomes = co_await runtime::all(context.session.shard(), std::move(appends));
         for (const Outcome<>& outcome : outcomes) MOLDAU_CO_CHECK(outcome);
         const auto sent_end = queues.begin() + static_cast<std::ptrdiff_t>(count);
-        queues.erase(
-            std::remove_if(queues.begin(), sent_end, [](const ExtentQueue& each) { return each.rest.empty(); }),
-            sent_end);
+        queues.erase(std::remove_if(queues.begin(), sent_end, [](const ExtentQueue& each) { return each.is_done(); }),
+                     sent_end);
     }
     co_return Outcome<>();
 }

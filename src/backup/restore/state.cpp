@@ -5,11 +5,11 @@
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/client/group_client.h>
-#include <moldau/client/latest_records.h>
 #include <moldau/client/offsets.h>
-#include <moldau/client/schemas_topic.h>
+#include <moldau/client/retry.h>
 #include <moldau/declared/broker_requests.h>
 #include <moldau/declared/present_state.h>
+#include <moldau/protocol/messages/metadata.h>
 
 #include "restore/steps.h"
 
@@ -17,7 +17,6 @@ namespace moldau::backup {
 
 using client::FailureKind;
 using client::GroupClient;
-using client::KeyedRecord;
 using client::Outage;
 using client::Outcome;
 using client::PartitionOffsets;
@@ -50,20 +49,6 @@ void keep_absent(std::optional<Section>& wanted, const std::optional<Section>& p
     if (wanted && present) std::erase_if(*wanted, [&](const auto& each) { return present->contains(each.first); });
 }
 
-/// The registry writes such records to find the end of its topic.
-bool is_noop(const std::string& key) {
-    return key.contains(R"("keytype":"NOOP")");
-}
-
-Task<Outcome<std::vector<KeyedRecord>>> read_present_schemas(Session& session, const std::string& topic) {
-    Outage outage(session.shard());
-    const std::vector<std::int32_t> first{0};
-    MOLDAU_CO_TRY(starts, co_await client::list_offsets(session, topic, first, client::earliest_offset, false, outage));
-    MOLDAU_CO_TRY(ends, co_await client::list_offsets(session, topic, first, client::latest_offset, false, outage));
-    const std::unique_ptr<Session> reading = session.another();
-    co_return co_await client::read_latest_records(*reading, topic, 0, starts.at(0), ends.at(0));
-}
-
 /// Returns where a group goes on. A partition without restored records begins again at 0.
 PartitionOffsets restored_offsets(const RestoreOptions& options, const RestorePlan& plan, const Backup::Group& group) {
     PartitionOffsets offsets;
@@ -82,6 +67,60 @@ PartitionOffsets restored_offsets(const RestoreOptions& options, const RestorePl
     return offsets;
 }
 
+/// Returns the texts of the offsets that have not moved. Applications keep state there that belongs to one offset.
+client::OffsetMetadata restored_metadata(const RestoreOptions& options, const Backup::Group& group,
+                                         const PartitionOffsets& offsets) {
+    client::OffsetMetadata texts;
+    for (const auto& [source, text] : group.metadata) {
+        const auto restored = offsets.find({options.new_name.empty() ? source.first : options.new_name, source.second});
+        const auto topic = group.offsets.find(source.first);
+        if (restored != offsets.end() && options.selects(source.first) && topic != group.offsets.end() &&
+            topic->second.contains(source.second) && topic->second.at(source.second) == restored->second)
+            texts[restored->first] = text;
+    }
+    return texts;
+}
+
+/// A broker that still has a former topic would take its logs and its groups' offsets for those of the new one.
+Task<Outcome<std::optional<client::WaitReason>>> check_replaced(Session& session, const RestorePlan& plan) {
+    protocol::MetadataRequest request;
+    request.allow_auto_topic_creation = false;
+    for (const auto& [name, topic] : plan.topics)
+        if (topic.step == RestoredTopic::Step::restart)
+            request.topics->emplace_back().name = protocol::Text::borrow(name);
+    if (request.topics->empty()) co_return std::nullopt;
+    MOLDAU_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
+    const auto brokers = session.cluster().brokers;
+    for (const auto& [id, broker] : brokers) {
+        MOLDAU_CO_TRY(answer, co_await session.call(request, {.node = id}));
+        for (const auto& topic : answer->topics)
+            if (topic.name && plan.topics.contains(topic.name->str()) &&
+                topic.topic_id == plan.topics.at(topic.name->str()).former_id)
+                co_return fmt::format("broker {} still has the former topic '{}'", id, *topic.name);
+    }
+    co_return std::nullopt;
+}
+
+Task<Outcome<>> delete_unfinished(Session& session, const RestorePlan& plan) {
+    const auto restarts = [](const auto& each) { return each.second.step == RestoredTopic::Step::restart; };
+    if (std::ranges::none_of(plan.topics, restarts)) co_return Outcome<>();
+    // Another run may have opened a topic since the plan.
+    MOLDAU_CO_TRY(overview, co_await client::fetch_mirrors(session));
+    std::vector<std::string> names;
+    for (const auto& [name, topic] : plan.topics) {
+        if (topic.step != RestoredTopic::Step::restart) continue;
+        if (overview.topics[name].id != topic.former_id ||
+            overview.topics[name].state != metadata::MirrorState::adopting)
+            co_return client::failed(FailureKind::other,
+                                     fmt::format("topic '{}' has changed meanwhile; repeat the command", name));
+        names.push_back(name);
+    }
+    MOLDAU_CO_TRY(results, co_await client::delete_topics(session, names));
+    for (const client::TopicResult& result : results)
+        if (!result.is_done()) co_return std::unexpected(result.failure());
+    co_return co_await client::retry_until(session, session.deadline(), [&] { return check_replaced(session, plan); });
+}
+
 /// Leaves out the topics that have other records than the backup's, so that no group is set to their beginning.
 Task<Outcome<>> drop_foreign_topics(Session& session, RestorePlan& plan) {
     client::TopicPartitionSet existing;
@@ -98,7 +137,8 @@ Task<Outcome<>> drop_foreign_topics(Session& session, RestorePlan& plan) {
     co_return Outcome<>();
 }
 
-Task<Outcome<>> restore_group(GroupClient& groups, const std::string& id, bool is_share, PartitionOffsets offsets) {
+Task<Outcome<>> restore_group(GroupClient& groups, const std::string& id, bool is_share, PartitionOffsets offsets,
+                              client::OffsetMetadata texts) {
     PartitionOffsets present;
     if (is_share) {
         Outcome<client::ShareOffsets> shared = co_await groups.share_offsets(id);
@@ -110,8 +150,8 @@ Task<Outcome<>> restore_group(GroupClient& groups, const std::string& id, bool i
     }
     std::erase_if(offsets, [&present](const auto& each) { return present.contains(each.first); });
     if (offsets.empty()) co_return Outcome<>();
-    MOLDAU_CO_TRY(errors,
-                  co_await (is_share ? groups.alter_share_offsets(id, offsets) : groups.commit(id, {}, offsets)));
+    MOLDAU_CO_TRY(
+        errors, co_await (is_share ? groups.alter_share_offsets(id, offsets) : groups.commit(id, {}, offsets, texts)));
     for (const auto& [name, error] : errors)
         if (error != protocol::ErrorCode::none) co_return std::unexpected(client::failure_of(error, to_text(name)));
     co_return Outcome<>();
@@ -157,11 +197,15 @@ Task<Outcome<>> restore_settings(const RestoreContext& context, declared::Cluste
 }
 
 Task<Outcome<>> create_restored_topics(const RestoreContext& context, RestorePlan& plan) {
+    MOLDAU_CO_CHECK(co_await delete_unfinished(context.session, plan));
     BrokerChanges changes;
     for (const auto& [name, topic] : plan.topics)
-        if (topic.step == RestoredTopic::Step::create) changes.new_topics.push_back({name, topic.state});
+        if (topic.is_new()) changes.new_topics.push_back({name, topic.state});
     // A topic that the brokers reject costs only itself.
     MOLDAU_CO_TRY(refusals, co_await declared::validate_changes(context.session, changes));
+    // The controller of an earlier release does not know that setting.
+    if (std::ranges::any_of(refusals, [](const client::Failure& each) { return each.message.contains(origin_key); }))
+        for (auto& [name, state] : changes.new_topics) state.config.erase(std::string(origin_key));
     if (refusals.empty()) co_return co_await execute_or_fail(context.session, changes);
     for (const declared::TopicChange& topic : changes.new_topics) {
         const std::size_t problems = plan.problems.size();
@@ -174,48 +218,14 @@ Task<Outcome<>> create_restored_topics(const RestoreContext& context, RestorePla
     co_return Outcome<>();
 }
 
-Task<Outcome<>> restore_schemas(const RestoreContext& context, RestorePlan& plan) {
-    Session& session = context.session;
-    const std::string topic(client::schemas_topic);
-    std::map<std::string_view, const std::optional<std::string>*> missing;
-    for (const auto& [key, value] : plan.backup.schemas)
-        if (!is_noop(key)) missing[key] = &value;
-    if (missing.empty()) co_return Outcome<>();
-    MOLDAU_CO_CHECK(co_await session.refresh(std::vector{topic}));
-    if (session.topic(topic)->partitions.empty()) {
-        MOLDAU_CO_CHECK(co_await client::create_schemas_topic(session));
-        co_await client::wait_until_known(session, std::vector{topic});
-    }
-    MOLDAU_CO_TRY(present, co_await read_present_schemas(session, topic));
-    bool has_others = false;
-    for (const KeyedRecord& record : present) {
-        const auto found = missing.find(record.key);
-        const bool is_same = found != missing.end() && *found->second == record.value;
-        if (is_same) missing.erase(found);
-        has_others = has_others || (!is_same && !is_noop(record.key));
-    }
-    // Its own registry has gone on since the backup.
-    if (has_others && plan.is_own_backup) co_return Outcome<>();
-    if (has_others && !missing.empty()) {
-        plan.problems.emplace_back(
-            "the schemas are left out, because this cluster has others, whose ids could collide");
-        co_return Outcome<>();
-    }
-    std::vector<RawRecord> records;
-    for (const auto& [key, value] : plan.backup.schemas)
-        if (missing.contains(key))
-            records.push_back({bytes_of(key), value ? std::optional(bytes_of(*value)) : std::nullopt});
-    const client::TopicPartition first{topic, 0};
-    co_return co_await write_in_order(session, first, std::move(records));
-}
-
 Task<Outcome<>> restore_groups(const RestoreContext& context, const RestoreOptions& options, RestorePlan& plan) {
     MOLDAU_CO_CHECK(co_await drop_foreign_topics(context.session, plan));
     GroupClient groups(context.session, context.notice);
     for (const auto& [id, group] : plan.backup.groups) {
         PartitionOffsets offsets = restored_offsets(options, plan, group);
         if (offsets.empty()) continue;
-        Outcome<> restored = co_await restore_group(groups, id, group.is_share, std::move(offsets));
+        client::OffsetMetadata texts = restored_metadata(options, group, offsets);
+        Outcome<> restored = co_await restore_group(groups, id, group.is_share, std::move(offsets), std::move(texts));
         if (restored) continue;
         if (options.accepts_loss || !options.new_name.empty()) {
             plan.notes.push_back(

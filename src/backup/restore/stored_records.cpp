@@ -22,7 +22,9 @@ struct PartitionSearch {
     PartitionBackup promised{};
     std::vector<Manifest> segments{};
     std::vector<Extent> stored{};
+    std::optional<Offset> end{};  ///< at which the restored records end, although the store has later ones
     Restoration chosen{};
+    std::vector<OffsetRange> later{};
     LeftOut left_out{};
     std::vector<std::string> unusable{};
 };
@@ -73,17 +75,64 @@ Result<std::optional<storage::LeaderEpochCache>> read_epochs(const Store& store,
     return std::nullopt;
 }
 
-Result<> search_partition(const Store& store, GapRule rule, PartitionSearch& search) {
+Result<> choose_among(const Store& store, std::span<const Manifest> segments, GapRule rule, PartitionSearch& search) {
+    const auto read = [&](const Manifest& segment) { return read_epochs(store, segment, search.unusable); };
+    MOLDAU_TRY(history, find_history(segments, search.promised, read));
+    search.chosen = choose_records(segments, history, search.promised, search.stored, rule);
+    search.left_out = find_left_out(segments, search.promised, search.stored, search.chosen);
+    return {};
+}
+
+/// Whole segments and extents come first. Otherwise the last records are taken out of a later segment.
+Result<> choose_until(const Store& store, Offset end, GapRule rule, PartitionSearch& search) {
+    std::vector<Manifest> whole;
+    std::vector<Manifest> begun;
+    for (const Manifest& each : search.segments) {
+        if (each.end <= end) whole.push_back(each);
+        if (each.segment.start < end) begun.push_back(each);
+        if (each.end > end) search.later.push_back({std::max(each.segment.start, end), each.end});
+    }
+    search.later = tiering::join_ranges(std::move(search.later));
+    MOLDAU_CHECK(choose_among(store, whole, rule, search));
+    if (search.chosen.offsets.end >= end || begun.size() == whole.size()) return {};
+    PartitionSearch further = search;
+    MOLDAU_CHECK(choose_among(store, begun, rule, further));
+    if (further.chosen.offsets.start >= end || further.chosen.segments_end() <= end) return {};
+    // With a gap, the records before it may be the better choice.
+    const bool has_gap = further.chosen.offsets.start > search.chosen.offsets.end;
+    if (has_gap && search.chosen.offsets.start < search.chosen.offsets.end && rule == GapRule::stop_before_first)
+        return {};
+    cut_at(further.chosen, end);
+    search = std::move(further);
+    return {};
+}
+
+/// Replaces each damaged extent by its intact batches.
+Result<> check_extents(const Store& store, TopicId owner, PartitionSearch& search) {
+    std::vector<Extent> intact;
+    for (const Extent& extent : search.stored) {
+        const Result<Bytes> read = read_extent(store, owner, extent);
+        if (!read && !is_of_one_object(read.error())) return std::unexpected(read.error());
+        if (read) intact.push_back(extent);
+        if (read || read.error().code == Errc::not_found) continue;
+        search.unusable.push_back(read.error().message);
+        MOLDAU_TRY(bytes,
+                   store.objects->get(store.prefix + extent.pack.key(owner), {extent.position, extent.size_bytes}));
+        std::ranges::copy(salvage(extent, bytes), std::back_inserter(intact));
+    }
+    search.stored = std::move(intact);
+    return {};
+}
+
+Result<> search_partition(const Store& store, const RestoreOptions& options, TopicId owner, PartitionSearch& search) {
+    if (options.checks_extents) MOLDAU_CHECK(check_extents(store, owner, search));
     for (Manifest& each : search.segments) {
         const Offset wanted_start = std::max(each.segment.start, search.promised.start);
         if (!each.epochs.empty() && each.epochs.front().start_offset > wanted_start)
             MOLDAU_CHECK(complete_epochs(store, each));
     }
-    const auto read = [&](const Manifest& segment) { return read_epochs(store, segment, search.unusable); };
-    MOLDAU_TRY(history, find_history(search.segments, search.promised, read));
-    search.chosen = choose_records(search.segments, history, search.promised, search.stored, rule);
-    search.left_out = find_left_out(search.segments, search.promised, search.stored, search.chosen);
-    return {};
+    return search.end ? choose_until(store, *search.end, options.gap_rule, search)
+                      : choose_among(store, search.segments, options.gap_rule, search);
 }
 
 /// Returns false if the backup has the topic without remote segments. Those in the store are then left over from a
@@ -105,9 +154,19 @@ class RecordSearch {
         MOLDAU_CHECK(add_promises());
         MOLDAU_CHECK(add_segments());
         std::vector<PartitionSearch*> all;
-        for (auto& [name, search] : searches_) all.push_back(&search);
-        MOLDAU_CHECK(store_.for_each(
-            all.size(), [&](std::size_t index) { return search_partition(store_, options_.gap_rule, *all[index]); }));
+        for (auto& [name, search] : searches_) {
+            drop_other_history(search);
+            if (options_.at) set_end(search);
+            all.push_back(&search);
+        }
+        for (const std::string& topic : endless_)
+            plan_.notes.push_back(
+                fmt::format("topic '{}' may return with records from after that time, because this "
+                            "backup does not say where it ended",
+                            topic));
+        MOLDAU_CHECK(store_.for_each(all.size(), [&](std::size_t index) {
+            return search_partition(store_, options_, plan_.name.owner, *all[index]);
+        }));
         for (PartitionSearch* search : all) {
             add_losses(*search);
             add_omissions(*search);
@@ -121,6 +180,40 @@ class RecordSearch {
  private:
     PartitionSearch& search_of(const std::string& topic, std::int32_t index) {
         return searches_.try_emplace({topic, index}, topic, index).first->second;
+    }
+
+    /// After a fork both histories use the same leader epochs, so only the newest backup tells their segments apart.
+    void drop_other_history(PartitionSearch& search) {
+        const auto is_foreign = [this](const Manifest& each) {
+            return plan_.foreign_segments.contains(each.segment.id);
+        };
+        const bool is_before_fork = plan_.name.time < plan_.forked_at;
+        Offset common_end = search.promised.copied_end;
+        for (const Manifest& each : search.segments)
+            if (is_foreign(each)) common_end = std::min(common_end, each.segment.start);
+        std::vector<OffsetRange> dropped;
+        std::erase_if(search.segments, [&](const Manifest& each) {
+            const bool is_other = is_before_fork ? !is_foreign(each) && each.end > common_end : is_foreign(each);
+            if (is_other) dropped.push_back({each.segment.start, each.end});
+            return is_other;
+        });
+        const RestoredTopic& topic = plan_.topics.at(search.topic);
+        for (const OffsetRange& range : tiering::join_ranges(std::move(dropped)))
+            plan_.omissions.push_back(
+                {topic.source, topic.source_id, search.index, range,
+                 fmt::format("of the cluster's history {} its disks were put back at {}; --at takes it",
+                             is_before_fork ? "after" : "before", utc(plan_.forked_at))});
+    }
+
+    void set_end(PartitionSearch& search) {
+        const std::string& name = plan_.topics.at(search.topic).source;
+        const Backup::Topic& source = plan_.backup.topics.at(name);
+        const bool is_later_partition = plan_.backup.names_ends && !source.partitions.contains(search.index);
+        if (source.holds_records || search.promised.seen_end || is_later_partition) {
+            search.end = std::max(search.promised.end(), search.promised.seen_end.value_or(Offset(0)));
+        } else if (!search.segments.empty()) {
+            endless_.insert(name);
+        }
     }
 
     Result<> add_promises() {
@@ -169,6 +262,9 @@ class RecordSearch {
     }
 
     void add_other_topic(const std::string& name, TopicId id) {
+        if (std::ranges::any_of(plan_.omissions,
+                                [id](const Omission& each) { return each.id == id && !each.partition; }))
+            return;
         const auto source = plan_.backup.topics.find(name);
         std::string reason = "this backup lacks the topic; --topics finds a backup that has it, or takes its segments";
         if (source != plan_.backup.topics.end())
@@ -234,7 +330,9 @@ class RecordSearch {
                                            &ranges == &search.left_out.deleted});
         };
         for (const std::string& reason : search.unusable)
-            plan_.omissions.push_back({topic.source, topic.source_id, search.index, std::nullopt, reason});
+            plan_.omissions.push_back({topic.source, topic.source_id, search.index, std::nullopt, reason, false, true});
+        add(search.later,
+            fmt::format("written after this backup; --backup={} without --at takes them too", plan_.name.text()));
         add(search.left_out.beyond_gaps, "a gap separates them from the restored offsets");
         add(search.left_out.other_history,
             "other records at these offsets, as after an unclean election; --at may take them");
@@ -246,6 +344,7 @@ class RecordSearch {
     RestorePlan& plan_;
     std::map<TopicId, std::string> by_source_;  ///< the new names of the topics whose segments are taken
     std::map<client::TopicPartition, PartitionSearch> searches_;
+    std::set<std::string> endless_;  ///< topics that --at cannot end
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <set>
 #include <span>
 
+#include <moldau/backup/size_limit.h>
 #include <moldau/client/admin/transaction_client.h>
 #include <moldau/client/group_client.h>
 #include <moldau/client/latest_records.h>
@@ -12,6 +13,7 @@
 #include <moldau/client/schemas_topic.h>
 #include <moldau/declared/present_state.h>
 #include <moldau/declared/state_writer.h>
+#include <moldau/metadata/tables.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/messages/create_partitions.h>
 #include <moldau/runtime/all.h>
@@ -47,12 +49,27 @@ Outcome<> check_coordinators(const client::ClusterInfo& cluster, std::string_vie
     return {};
 }
 
-Task<Outcome<client::PartitionOffsets>> fetch_group_offsets(client::GroupClient& groups, const std::string& id,
-                                                            bool is_share) {
-    if (!is_share) co_return co_await groups.committed(id);
-    Outcome<client::ShareOffsets> shared = co_await groups.share_offsets(id);
-    if (!shared && shared.error().code != client::FailureKind::not_found) co_return std::unexpected(shared.error());
-    co_return shared ? std::move(shared->starts) : client::PartitionOffsets();
+/// Returns `nullopt` for a group without offsets.
+Task<Outcome<std::optional<Backup::Group>>> fetch_group(client::GroupClient& groups, const std::string& id,
+                                                        bool is_share) {
+    client::PartitionOffsets offsets;
+    client::OffsetMetadata texts;
+    if (is_share) {
+        Outcome<client::ShareOffsets> shared = co_await groups.share_offsets(id);
+        if (!shared && shared.error().code != client::FailureKind::not_found) co_return std::unexpected(shared.error());
+        if (shared) offsets = std::move(shared->starts);
+    } else {
+        MOLDAU_CO_TRY(committed, co_await groups.committed(id, &texts));
+        offsets = std::move(committed);
+    }
+    if (offsets.empty()) co_return std::nullopt;
+    // A table's report changes in each of its rounds, and is about the topic's present id.
+    if (id.starts_with(metadata::table_group_prefix)) texts.clear();
+    Backup::Group group{is_share};
+    for (const auto& [name, offset] : offsets) group.offsets[name.topic][name.partition] = offset;
+    for (auto& [name, text] : texts)
+        if (!text.empty()) group.metadata[{name.topic, name.partition}] = std::move(text);
+    co_return group;
 }
 
 /// Leaves in `committing` the ids that have been in that state at each call.
@@ -86,7 +103,8 @@ Task<Outcome<client::ClusterInfo>> ClusterReader::read_topics(const RoundOptions
     client::ClusterInfo cluster = session_.cluster();
     for (const auto& [name, topic] : cluster.topics) {
         // An unfinished restore must find its source again, not itself.
-        if (options.rule_of(name).is_being_restored) {
+        if (const TopicRule rule = options.rule_of(name); rule.is_being_restored) {
+            backup.unfinished[name] = rule.origin;
             state.topics->erase(name);
         } else if (!metadata::is_broker_state(name) && !topic.partitions.empty()) {
             backup.topics[name] = {topic.id};
@@ -98,6 +116,7 @@ Task<Outcome<client::ClusterInfo>> ClusterReader::read_topics(const RoundOptions
                    "name that user in super.users");
         break;
     }
+    limit_group_settings(state, max_backup_bytes / 4, backup);
     backup.declaration = declared::write_state(state);
     co_return cluster;
 }
@@ -142,17 +161,16 @@ Task<Outcome<>> ClusterReader::fetch_groups(const Backup& last, Backup& backup) 
     for (std::span rest = all; !rest.empty() && (outcome || !outcome.error().retriable) && !is_closed_;) {
         const auto part = rest.first(std::min(rest.size(), backed_up_groups_at_once));
         rest = rest.subspan(part.size());
-        std::vector<Task<Outcome<client::PartitionOffsets>>> calls;
-        for (const auto& [id, shares] : part) calls.push_back(fetch_group_offsets(groups, id, shares));
+        std::vector<Task<Outcome<std::optional<Backup::Group>>>> calls;
+        for (const auto& [id, shares] : part) calls.push_back(fetch_group(groups, id, shares));
         const auto results = co_await runtime::all(session_.shard(), std::move(calls));
         for (std::size_t i = 0; i < part.size(); ++i) {
             if (!results[i]) {
                 outcome = std::unexpected(results[i].error());
                 continue;
             }
-            Backup::Group& group = backup.groups[part[i].first] = {part[i].second};
-            for (const auto& [name, offset] : *results[i]) group.offsets[name.topic][name.partition] = offset;
-            if (group.offsets.empty()) backup.groups.erase(part[i].first);
+            backup.groups.erase(part[i].first);
+            if (const std::optional<Backup::Group>& group = *results[i]) backup.groups[part[i].first] = *group;
         }
     }
     co_return outcome;

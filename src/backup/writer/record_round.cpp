@@ -21,7 +21,7 @@ constexpr runtime::Duration pack_timeout = std::chrono::minutes(2);
 
 RecordRound::RecordRound(client::Session& session, TopicId owner, const client::ClusterInfo& cluster,
                          const RoundOptions& options, const Backup& last, Backup& backup)
-    : session_(session), owner_(owner), backup_(backup) {
+    : session_(session), owner_(owner), backup_(backup), read_clock_(options.read_clock) {
     backup.packs = last.packs;
     if (!last.packs.empty()) last_pack_time_ = last.packs.rbegin()->first.time;
     for (auto& [name, topic] : backup.topics) {
@@ -33,6 +33,7 @@ RecordRound::RecordRound(client::Session& session, TopicId owner, const client::
                 "the records of topic {} are no longer backed up: on this broker moldau.remote.backup.records is false "
                 "for it",
                 name);
+        if (is_known) topic.foreign_segments = before->second.foreign_segments;
         if (declared::is_cluster_topic(name) || (!rule.holds_records && !rule.may_have_segments)) continue;
         if (is_known) topic.partitions = before->second.partitions;
         topic.holds_records = rule.holds_records;
@@ -40,6 +41,7 @@ RecordRound::RecordRound(client::Session& session, TopicId owner, const client::
             PartitionBackup& partition = topic.partitions[index];
             partition.is_lagging = rule.holds_records;
             if (!rule.holds_records) partition.extents.clear();
+            if (rule.holds_records) partition.seen_end.reset();
             by_leader_[info.leader].push_back({{name, index}, topic.id, rule, &partition});
         }
     }
@@ -71,6 +73,9 @@ Task<Outcome<client::Answer<protocol::BackUpRecordsResponse>>> RecordRound::ask(
         request.partitions.push_back({item->id, PartitionIndex(item->name.partition), item->partition->end(),
                                       extents.empty() ? no_leader_epoch : extents.back().last_epoch,
                                       item->rewrite.value_or(no_offset)});
+        const std::optional<LastBatch>& last = item->partition->last_batch;
+        if (compares_batches_ && !pack && last && !extents.empty() && last->end == extents.back().end)
+            request.partitions.back().last_crc = last->crc;
     }
     MOLDAU_CO_TRY(answer, co_await session_.call(request, options));
     if (answer->error_code != ErrorCode::none)
@@ -81,7 +86,8 @@ Task<Outcome<client::Answer<protocol::BackUpRecordsResponse>>> RecordRound::ask(
     co_return answer;
 }
 
-Task<void> RecordRound::survey() {
+Task<bool> RecordRound::survey(bool compares_batches) {
+    compares_batches_ = compares_batches;
     std::vector<Task<bool>> calls;
     for (auto& [leader, of_leader] : by_leader_) {
         Items items;
@@ -89,6 +95,9 @@ Task<void> RecordRound::survey() {
         calls.push_back(survey_at(leader, std::move(items)));
     }
     co_await runtime::all(session_.shard(), std::move(calls));
+    co_return std::ranges::all_of(by_leader_, [](const auto& each) {
+        return std::ranges::all_of(each.second, [](const Item& item) { return item.log.has_value(); });
+    });
 }
 
 Task<bool> RecordRound::survey_at(NodeId leader, Items items) {
@@ -117,6 +126,7 @@ Task<bool> RecordRound::survey_at(NodeId leader, Items items) {
                 "keep them for moldau.remote.delete.delay.ms",
                 item.name.topic, item.name.partition);
         follow_log(*item.partition, *item.log);
+        if (!item.rule.holds_records) item.partition->seen_end = state.high_watermark;
     }
     if (!answer && !answer.error().retriable) co_await list_starts(items);
     co_return true;
@@ -130,6 +140,7 @@ Task<void> RecordRound::list_starts(const Items& items) {
     if (!starts) co_return;
     for (Item* item : items) {
         PartitionBackup& partition = *item->partition;
+        partition.seen_end.reset();
         const Offset start = std::max(starts->at(item->name), Offset(0));
         const bool is_covered = partition.copied_end > start && item->rule.may_have_segments;
         follow_log(partition, {start, is_covered ? partition.copied_end : start,
@@ -139,7 +150,7 @@ Task<void> RecordRound::list_starts(const Items& items) {
 
 Task<void> RecordRound::write_packs(runtime::TimePoint deadline, Timestamp busy_since) {
     const std::map<PackName, double> overheads = find_overheads(backup_);
-    const Timestamp now = session_.shard().clock().wall_time();
+    const Timestamp now = read_clock_().earliest;
     std::vector<Task<bool>> calls;
     for (auto& [leader, of_leader] : by_leader_) {
         Items items;
@@ -160,7 +171,7 @@ Task<void> RecordRound::write_packs(runtime::TimePoint deadline, Timestamp busy_
 Task<bool> RecordRound::write_at(NodeId leader, Items items, runtime::TimePoint deadline, Timestamp busy_since) {
     runtime::Shard& shard = session_.shard();
     while (!items.empty()) {
-        last_pack_time_ = std::max(shard.clock().wall_time(), last_pack_time_ + 1);
+        last_pack_time_ = std::max(read_clock_().earliest, last_pack_time_ + 1);
         const PackName pack{last_pack_time_, static_cast<std::int32_t>(shard.random().below(INT32_MAX))};
         const auto answer = co_await ask(leader, items, pack);
         if (!answer) {
@@ -202,6 +213,10 @@ bool RecordRound::take_runs(Item& item, const State& state, PackName pack, Times
         const bool is_rewrite = item.rewrite == run.start;
         is_whole = is_whole && may_follow(partition, extent, run.has_holes, safe_since);
         if (is_whole) splice(partition, extent);
+        if (is_whole && extent.end == partition.end()) {
+            partition.last_batch.reset();
+            if (run.last_crc >= 0) partition.last_batch = {extent.end, static_cast<std::uint32_t>(run.last_crc)};
+        }
         if (is_rewrite) item.rewrite = is_whole ? unfinished_rewrite(partition) : std::nullopt;
     }
     // Only a rewrite of all earlier records removes the values whose tombstones may be gone.

@@ -19,8 +19,9 @@ class RecordRound {
                 const RoundOptions& options, const Backup& last, Backup& backup);
 
     bool holds_records() const;
-    /// Takes the starts of the logs and the ends of their remote segments.
-    runtime::Task<void> survey();
+    /// Takes the starts of the logs and the ends of their remote segments. With `compares_batches` the leaders also
+    /// check that they have the last batch of the extents. Returns whether all have responded.
+    runtime::Task<bool> survey(bool compares_batches);
     /// Lets the leaders write packs until they have reached their high watermarks. No pack begins after `deadline`.
     /// `busy_since`: the logs have been read without a pause since then.
     runtime::Task<void> write_packs(runtime::TimePoint deadline, Timestamp busy_since);
@@ -56,7 +57,9 @@ class RecordRound {
     const TopicId owner_;
     Backup& backup_;
     std::map<NodeId, std::vector<Item>> by_leader_;
+    const std::function<SteadyClock::Reading()> read_clock_;
     Timestamp last_pack_time_{0};
+    bool compares_batches_ = false;
     std::string problem_;
     bool has_more_ = false;
 };

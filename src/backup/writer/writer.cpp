@@ -2,7 +2,9 @@
 #include <set>
 
 #include <moldau/backup/extents.h>
+#include <moldau/backup/size_limit.h>
 #include <moldau/backup/writer.h>
+#include <moldau/base/log.h>
 #include <moldau/declared/exported_state.h>
 
 #include "writer/cluster_reader.h"
@@ -17,6 +19,23 @@ namespace {
 
 /// The next backup must not wait for a long list of them.
 constexpr std::size_t max_pack_removals_in_round = 256;
+/// A backup whose name is further from the time of its writing has come from a wrong clock.
+constexpr std::int64_t max_name_error_ms = 60'000;
+
+std::unexpected<client::Failure> found_original(const WriterStamp& writer, RoundReport& report) {
+    report.is_clone = true;
+    return client::failed(client::FailureKind::other,
+                          fmt::format("the cluster at {} writes backups under the same owner", writer.address));
+}
+
+/// The logs may have other records at the offsets of these extents.
+void forget_records(Backup& backup) {
+    backup.packs.clear();
+    for (auto& [name, topic] : backup.topics) {
+        topic.foreign_segments.clear();
+        for (auto& [index, partition] : topic.partitions) partition = {.truncations = partition.truncations + 1};
+    }
+}
 
 /// Drops the extents whose packs the store lacks, and the packs without extents. Returns whether a pack was lost.
 bool compare_packs(Backup& backup, const PackSizes& stored) {
@@ -70,36 +89,110 @@ Task<RoundReport> Writer::run_round(RoundOptions options) {
     }
     if (!report.has_more) busy_since_.reset();
     if (!last_) co_return report;
+    report.left_out_count = last_->left_out_count;
+    report.omission = last_->describe_left_out();
     report.lagging_partitions = last_->lagging_partitions().size();
     for (const auto& [name, size_bytes] : last_->packs) report.pack_bytes += size_bytes;
     co_return report;
 }
 
 Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& report) {
-    runtime::Clock& clock = session_.shard().clock();
-    const Timestamp round_start = clock.wall_time();
-    busy_since_ = busy_since_.value_or(round_start);
-    if (!last_) MOLDAU_CO_CHECK(co_await with_store(report, [this] { return load_newest(); }));
+    const SteadyClock::Reading began = options.read_clock();
+    const Timestamp round_start = began.earliest;
+    if (!last_) MOLDAU_CO_CHECK(co_await begin(options, report));
+    if (!trial_names_.empty()) {
+        const runtime::TimePoint steady_now = session_.shard().now();
+        const Timestamp now = options.read_clock().earliest;
+        MOLDAU_CO_CHECK(co_await with_store(report, [&] { return correct_names(now, steady_now); }));
+        if (began.is_trusted) trial_names_.clear();
+    }
+    busy_since_ = std::min(busy_since_.value_or(round_start), round_start);
     MOLDAU_CO_TRY(next, co_await collect(options, report));
+    if (lists_segments_) MOLDAU_CO_CHECK(co_await find_foreign_segments(options, next, report));
     if (!options.is_still_writer()) co_return Outcome<>();
     const std::optional<DeletedSegmentsByTopic> deleted = options.deleted_segments();
-    const Timestamp now = clock.wall_time();
-    MOLDAU_CO_CHECK(
-        co_await with_store(report, [&] { return store_backup(std::move(next), deleted, options, now, report); }));
-    if (!last_->is_complete())
+    const SteadyClock::Reading time = options.read_clock();
+    const runtime::TimePoint steady_now = session_.shard().now();
+    const Timestamp now = time.earliest;
+    const std::int64_t delay_ms = options.delete_delay_ms;
+    next.writer = options.own_stamp();
+    MOLDAU_CO_CHECK(co_await with_store(report, [&] { return read_series(delay_ms, now); }));
+    MOLDAU_CO_CHECK(judge_other_writers(options, report));
+    const Outcome<> stored =
+        co_await with_store(report, [&] { return store_backup(std::move(next), deleted, delay_ms, now, report); });
+    if (last_name_ && !time.is_trusted) trial_names_.try_emplace(*last_name_, steady_now);
+    // A restore in progress is no fault of the backups.
+    if (stored && (!last_->defects.empty() || !last_->lagging_partitions().empty()))
         report.problem = fmt::format("the newest backup is incomplete: {}{}", last_->describe_lack(),
                                      report.problem.empty() ? "" : " (" + report.problem + ")");
-    if (!options.is_still_writer()) co_return Outcome<>();
-    co_return co_await with_store(report, [&] { return remove_obsolete(options.delete_delay_ms, round_start, now); });
+    if (!options.is_still_writer() || !time.is_trusted) co_return stored;
+    // A full store takes no backup until something is removed.
+    const Outcome<> removed = co_await with_store(report, [&] { return remove_obsolete(delay_ms, round_start, now); });
+    co_return stored ? removed : stored;
+}
+
+Task<Outcome<>> Writer::begin(const RoundOptions& options, RoundReport& report) {
+    MOLDAU_CO_CHECK(co_await with_store(report, [this] { return load_newest(); }));
+    const std::optional<WriterStamp> writer = last_->writer;
+    const std::optional<Kinship> kinship = writer ? options.kinship_of(*writer) : Kinship::own;
+    if (!kinship || (kinship == Kinship::other && !options.replaces_others)) {
+        last_.reset();
+        if (kinship) co_return found_original(*writer, report);
+        co_return client::failed(client::FailureKind::other, "this broker does not reach the controller");
+    }
+    is_newcomer_ = kinship != Kinship::own;
+    if (kinship == Kinship::own || kinship == Kinship::readdressed) co_return Outcome<>();
+    log::warn(
+        "the newest backup is of another history of this cluster, as after its disks were put back from a copy. "
+        "All records are backed up again; earlier backups keep theirs for moldau.remote.delete.delay.ms");
+    forget_records(*last_);
+    last_->forked_at = series_.newest().value() + 1;
+    lists_segments_ = true;
+    co_return Outcome<>();
+}
+
+// Of two living histories, the one that has found the other's backup at its start is the clone.
+Outcome<> Writer::judge_other_writers(const RoundOptions& options, RoundReport& report) {
+    for (const WriterStamp& writer : std::exchange(other_writers_, {})) {
+        const std::optional<Kinship> kinship = options.kinship_of(writer);
+        if (kinship != Kinship::replaced && kinship != Kinship::other) continue;
+        if (is_newcomer_) return found_original(writer, report);
+        log::warn("a clone of this cluster at {} has written a backup; it stops once it sees the next one",
+                  writer.address);
+        lists_segments_ = true;
+    }
+    return {};
+}
+
+// A copy is recorded before its upload, so the listing comes first.
+Task<Outcome<>> Writer::find_foreign_segments(const RoundOptions& options, Backup& next, RoundReport& report) {
+    StoredSegments stored;
+    MOLDAU_CO_CHECK(co_await with_store(report, [&]() -> Result<> {
+        MOLDAU_TRY(listed, list_segments(store_));
+        stored = std::move(listed);
+        return {};
+    }));
+    if (!options.deleted_segments())
+        co_return client::failed(client::FailureKind::other, "the catalogue is not read yet");
+    bool has_changed = false;
+    for (const auto& [name, objects] : stored) {
+        const auto topic = next.topics.find(name.topic);
+        if (topic == next.topics.end() || topic->second.id != name.topic_id) continue;
+        std::set<Uuid>& foreign = topic->second.foreign_segments;
+        if (options.may_be_own(name) ? foreign.erase(name.id) > 0 : foreign.insert(name.id).second) has_changed = true;
+    }
+    // This broker's catalogue may lag, so the next round checks what this one has found.
+    lists_segments_ = has_changed;
+    co_return Outcome<>();
 }
 
 // The order makes the backup consistent. A record is deleted after its group has committed, and is committed before.
 // So the starts of the logs are read before the offsets of the groups, and their ends afterwards.
 Task<Outcome<Backup>> Writer::collect(const RoundOptions& options, RoundReport& report) {
-    Backup next{.cluster_id = cluster_id_};
+    Backup next{.cluster_id = cluster_id_, .forked_at = last_->forked_at};
     MOLDAU_CO_TRY(cluster, co_await reader_->read_topics(options, next));
     RecordRound records(session_, owner_, cluster, options, *last_, next);
-    co_await records.survey();
+    const bool has_surveyed_all = co_await records.survey(!has_compared_);
     co_await reader_->read_groups(cluster, *last_, next);
     if (records.holds_records()) {
         co_await reader_->await_commits(cluster, next);
@@ -108,6 +201,7 @@ Task<Outcome<Backup>> Writer::collect(const RoundOptions& options, RoundReport& 
     // Last, so that it has the schema of each record.
     co_await reader_->read_schemas(*last_, next);
     co_await reader_->drop_deleted_topics(*last_, next);
+    has_compared_ = has_compared_ || (has_surveyed_all && last_name_);
     report.has_more = records.has_more();
     report.problem = records.problem().empty() ? reader_->problem() : records.problem();
     co_return next;
@@ -115,6 +209,7 @@ Task<Outcome<Backup>> Writer::collect(const RoundOptions& options, RoundReport& 
 
 Result<> Writer::load_newest() {
     MOLDAU_TRY(listed, list_own_objects(store_, owner_));
+    series_.take_listing(listed.backups);
     for (auto time = listed.backups.rbegin(); time != listed.backups.rend() && !last_; ++time) {
         Result<Backup> backup = read_backup(store_, {owner_, *time});
         if (!backup && !is_of_one_object(backup.error())) return std::unexpected(backup.error());
@@ -125,42 +220,87 @@ Result<> Writer::load_newest() {
     return {};
 }
 
-Result<> Writer::store_backup(Backup next, const std::optional<DeletedSegmentsByTopic>& deleted,
-                              const RoundOptions& options, Timestamp now, RoundReport& report) {
+Result<> Writer::correct_names(Timestamp now, runtime::TimePoint steady_now) {
+    std::map<Timestamp, Timestamp> corrections;
+    for (const auto& [time, written_at] : trial_names_)
+        if (const Timestamp right = now - (steady_now - written_at) / std::chrono::milliseconds(1);
+            series_.contains(time) && std::abs(right - time) > max_name_error_ms)
+            corrections[time] = right;
+    if (corrections.empty()) return {};
+    MOLDAU_TRY(listed, list_own_objects(store_, owner_));
+    // The order of the backups must stay.
+    for (const Timestamp time : listed.backups)
+        if (!trial_names_.contains(time) && time >= corrections.begin()->second) return {};
+    for (const auto& [wrong, right] : corrections) {
+        const std::string key = store_.prefix + BackupName{owner_, wrong}.key();
+        const Result<> copied = store_.objects->copy(key, store_.prefix + BackupName{owner_, right}.key());
+        if (!copied && copied.error().code != Errc::not_found) return copied;
+        MOLDAU_CHECK(store_.objects->remove(key));
+        trial_names_.emplace(right, trial_names_.extract(wrong).mapped());
+    }
+    // The ages of packs decide on rewrites.
+    std::erase_if(listed.packs, [now](const auto& each) { return each.first.time > now + max_name_error_ms; });
+    compare_packs(*last_, listed.packs);
+    last_name_.reset();
+    return {};
+}
+
+Result<> Writer::read_series(std::int64_t delay_ms, Timestamp now) {
     MOLDAU_TRY(listed, list_own_objects(store_, owner_));
     stored_packs_ = listed.packs;
+    // Another writer has added it, which may be a clone.
+    if (!listed.backups.empty() && !series_.contains(*listed.backups.rbegin())) {
+        const Timestamp time = *listed.backups.rbegin();
+        const Result<Backup> newest = read_backup(store_, {owner_, time});
+        if (!newest && !is_of_one_object(newest.error())) return std::unexpected(newest.error());
+        if (newest && newest->writer) other_writers_.push_back(*newest->writer);
+        series_.add(time, newest ? &*newest : nullptr);
+    }
+    series_.take_listing(listed.backups);
+    while (const auto time = series_.next_to_read(now, delay_ms)) {
+        const Result<Backup> earlier = read_backup(store_, {owner_, *time});
+        if (!earlier && !is_of_one_object(earlier.error())) return std::unexpected(earlier.error());
+        series_.add(*time, earlier ? &*earlier : nullptr);
+    }
+    return {};
+}
+
+Result<> Writer::store_backup(Backup next, const std::optional<DeletedSegmentsByTopic>& deleted, std::int64_t delay_ms,
+                              Timestamp now, RoundReport& report) {
     if (!last_name_ || !last_->defects.empty() || next.declaration != last_->declaration) check_declaration(next);
     if (compare_packs(next, stored_packs_))
         report.problem =
             "the store lacks packs that brokers have written. They are written again; if this lasts, give "
             "all brokers the same bucket and prefix, or the same shared mount";
-    series_.take_listing(listed.backups);
-    while (const auto time = series_.next_to_read(now, options.delete_delay_ms)) {
-        const Result<Backup> earlier = read_backup(store_, {owner_, *time});
-        if (!earlier && !is_of_one_object(earlier.error())) return std::unexpected(earlier.error());
-        series_.add(*time, earlier ? &*earlier : nullptr);
+    next.deletions = series_.name_deletions(next, deleted, last_->deletions, now, delay_ms);
+    std::string text = write_backup(next);
+    if (text.size() > max_backup_bytes) {
+        leave_out_largest(next, text.size() - max_backup_bytes);
+        text = write_backup(next);
     }
-    next.deletions = series_.name_deletions(next, deleted, last_->deletions, now, options.delete_delay_ms);
+    // The stamp alone is no reason for another backup.
+    last_->writer = next.writer;
     if (last_name_ && last_name_ == series_.newest() && next == *last_) return {};
     last_ = std::move(next);
     last_name_.reset();
     // The clock of the former writer may be ahead.
     const BackupName name{owner_, std::max(now, series_.newest().value_or(no_timestamp) + 1)};
-    MOLDAU_CHECK(put_and_read_back(*last_, name, report));
+    MOLDAU_CHECK(put_and_read_back(text, name, report));
     series_.add(name.time, &*last_);
     last_name_ = name.time;
     return {};
 }
 
-Result<> Writer::put_and_read_back(const Backup& backup, const BackupName& name, RoundReport& report) {
+Result<> Writer::put_and_read_back(const std::string& text, const BackupName& name, RoundReport& report) {
     const std::string key = store_.prefix + name.key();
-    const std::string text = write_backup(backup);
     if (text.size() > max_backup_bytes)
-        return fail(Errc::invalid, fmt::format("it has more than {} MiB", max_backup_bytes >> 20));
-    MOLDAU_CHECK(store_.objects->put(key, objects::Content::of(bytes_of(text))));
+        return fail(Errc::invalid, fmt::format("its topics, settings and ACLs take more than {} MiB; tier the largest "
+                                               "topics, whose records then need no list",
+                                               max_backup_bytes >> 20));
+    MOLDAU_CHECK(store_.objects->put_short_lived(key, objects::Content::of(bytes_of(text))));
     report.uploaded_bytes += text.size();
     const Result<Backup> read = read_backup(store_, name);
-    if (read && *read == backup) return {};
+    if (read && *read == *last_) return {};
     if (!read && !is_of_one_object(read.error())) return std::unexpected(read.error());
     MOLDAU_CHECK(store_.objects->remove(key));
     return fail(Errc::corrupt, "the backup that was written cannot be read back: " +
@@ -175,8 +315,7 @@ Result<> Writer::remove_obsolete(std::int64_t delay_ms, Timestamp round_start, T
     std::size_t removed = 0;
     for (const auto& [pack, size_bytes] : stored_packs_) {
         if (!needed || pack.time >= round_start || removed == max_pack_removals_in_round) break;
-        if (needed->contains(pack)) continue;
-        MOLDAU_ASSERT(!last_->packs.contains(pack));
+        if (needed->contains(pack) || last_->packs.contains(pack)) continue;
         MOLDAU_CHECK(store_.objects->remove(store_.prefix + pack.key(owner_)));
         ++removed;
     }

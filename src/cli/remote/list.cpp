@@ -179,20 +179,33 @@ ExitCode report_unusable(Terminal& terminal, const RemoteStore& store, const Sto
 
 Result<std::string> backups_text(const RemoteStore& store, OutputFormat output) {
     MOLDAU_TRY(names, list_backups(store));
+    // These come after the backups, whose objects are older than they are.
+    MOLDAU_TRY(segments, list_segments(store));
+    std::map<TopicId, backup::PackSizes> packs;
+    for (const backup::BackupName& name : names) {
+        if (packs.contains(name.owner)) continue;
+        MOLDAU_TRY(objects, list_own_objects(store, name.owner));
+        packs[name.owner] = std::move(objects.packs);
+    }
     struct Row {
         std::string cluster_id{};
         std::size_t topics = 0;
         std::size_t groups = 0;
         std::vector<std::string> lagging{};
         std::string lack{};
+        std::string left_out{};
     };
     std::vector<Result<Row>> rows(names.size());
     MOLDAU_CHECK(store.for_each(names.size(), [&](std::size_t index) -> Result<> {
         const Result<backup::Backup> read = read_backup(store, names[index]);
         if (!read && !backup::is_of_one_object(read.error())) return std::unexpected(read.error());
         rows[index] = !read ? Result<Row>(std::unexpected(read.error()))
-                            : Row{read->cluster_id, read->topics.size(), read->groups.size(),
-                                  read->lagging_partitions(), read->describe_lack()};
+                            : Row{read->cluster_id,           read->topics.size(),   read->groups.size(),
+                                  read->lagging_partitions(), read->describe_lack(), read->describe_left_out()};
+        if (const std::string expired = read ? find_expired(*read, packs.at(names[index].owner), segments) : "";
+            !expired.empty())
+            rows[index]->lack += fmt::format("{}the store no longer has all its records, such as those of {}",
+                                             rows[index]->lack.empty() ? "" : "; ", expired);
         return {};
     }));
     Table table({{"BACKUP"}, {"TIME"}, {"CLUSTER"}, {"TOPICS", Align::right}, {"GROUPS", Align::right}, {"STATE"}});
@@ -209,9 +222,13 @@ Result<std::string> backups_text(const RemoteStore& store, OutputFormat output) 
             continue;
         }
         table.add({names[i].text(), utc(names[i].time), visible(row->cluster_id), std::to_string(row->topics),
-                   std::to_string(row->groups), row->lack.empty() ? "complete" : visible("incomplete: " + row->lack)});
+                   std::to_string(row->groups),
+                   visible(!row->lack.empty()      ? "incomplete: " + row->lack
+                           : row->left_out.empty() ? "complete"
+                                                   : "complete, but " + row->left_out)});
         json.field("cluster_id", row->cluster_id).field("topics", row->topics).field("groups", row->groups);
         if (!row->lack.empty()) json.field("problem", row->lack);
+        if (!row->left_out.empty()) json.field("left_out", row->left_out);
         json.key("lagging_partitions").begin_array();
         for (const std::string& partition : row->lagging) json.value(partition);
         json.end_array().end_object();

@@ -10,7 +10,6 @@
 #include "../output/table.h"
 #include "store.h"
 #include "topics/moments.h"
-#include "topics/topic_pattern.h"
 
 namespace moldau::cli {
 namespace {
@@ -46,6 +45,26 @@ std::string omissions_text(const RestorePlan& plan) {
                        more == 0 ? "" : fmt::format("and {} more; -o json lists all\n", more));
 }
 
+std::string_view fate_text(registry::MergedId::Fate fate) {
+    using enum registry::MergedId::Fate;
+    return fate == present ? "exists" : fate == added ? "restore" : "collides";
+}
+
+/// Collisions come first.
+std::string schemas_text(const RestorePlan& plan) {
+    Table table({{"SCHEMA", Align::right}, {"ACTION"}, {"SUBJECTS"}});
+    std::size_t count = 0;
+    for (const auto fate : {registry::MergedId::Fate::taken, registry::MergedId::Fate::added})
+        for (const registry::MergedId& each : plan.schemas)
+            if (each.fate == fate && ++count <= max_shown_restore_lines)
+                table.add({std::to_string(each.id), std::string(fate_text(fate)), visible(joined(each.subjects))});
+    if (count == 0) return "";
+    return "\n" + table.text() +
+           (count > max_shown_restore_lines
+                ? fmt::format("and {} more; -o json lists all\n", count - max_shown_restore_lines)
+                : "");
+}
+
 std::string restore_text(const RestorePlan& plan) {
     Table table(
         {{"TOPIC"}, {"ACTION"}, {"PARTITION", Align::right}, {"OFFSETS"}, {"SIZE", Align::right}, {"NEWEST RECORD"}});
@@ -61,10 +80,11 @@ std::string restore_text(const RestorePlan& plan) {
         return std::ranges::any_of(
             plan.topics, [&group](const auto& topic) { return group.second.offsets.contains(topic.second.source); });
     };
-    return fmt::format("Backup {} of cluster {}, from {}; groups: {}, ACLs: {}.\n\n{}{}", plan.name.text(),
-                       visible(plan.backup.cluster_id), utc(plan.name.time),
+    return fmt::format("Backup {} of cluster {}{}, from {}; groups: {}, ACLs: {}.\n\n{}{}{}", plan.name.text(),
+                       visible(plan.backup.cluster_id), plan.is_own_backup ? " (this one)" : "", utc(plan.name.time),
                        std::ranges::count_if(plan.backup.groups, reads_restored),
-                       plan.settings.acls ? plan.settings.acls->size() : 0, table.text(), omissions_text(plan));
+                       plan.settings.acls ? plan.settings.acls->size() : 0, plan.topics.empty() ? "" : table.text(),
+                       schemas_text(plan), omissions_text(plan));
 }
 
 std::string restore_json(const RestorePlan& plan, bool is_executed) {
@@ -79,6 +99,12 @@ std::string restore_json(const RestorePlan& plan, bool is_executed) {
             json.field("end", each.offsets.end.value()).field("size_bytes", each.size_bytes());
             json.field("max_timestamp", each.max_timestamp().value()).end_object();
         }
+        json.end_array().end_object();
+    }
+    json.end_array().key("schemas").begin_array();
+    for (const registry::MergedId& each : plan.schemas) {
+        json.begin_object().field("id", each.id).field("action", fate_text(each.fate)).key("subjects").begin_array();
+        for (const std::string& subject : each.subjects) json.value(subject);
         json.end_array().end_object();
     }
     json.end_array().key("omissions").begin_array();
@@ -139,23 +165,16 @@ Outcome<backup::RestoreOptions> restore_options(const Context& context, const Re
         .settings = {asked.settings.begin(), asked.settings.end()},
         .gap_rule = asked.begins_after_gaps ? backup::GapRule::begin_after_last : backup::GapRule::stop_before_first,
         .accepts_loss = asked.accepts_loss};
-    for (const std::string& pattern : asked.topics) {
-        Result<TopicMatcher> matcher = matcher_of(pattern);
-        if (!matcher) return failed(FailureKind::invalid, matcher.error().message);
-        options.topics.push_back({pattern, std::move(*matcher)});
-    }
+    MOLDAU_TRY(patterns, stored_topic_patterns(asked));
+    options.topics = std::move(patterns);
     if (asked.at) options.at = resolve_and_print(context, *asked.at);
     options.wait = asked.wait.value_or(options.wait);
     return options;
 }
 
-}  // namespace
-
-CommandTask remote_restore(const Context& context, const RemoteCommand& asked) {
-    const Outcome<backup::RestoreOptions> options = restore_options(context, asked);
-    if (!options) co_return context.report(options.error());
+CommandTask plan_and_restore(const Context& context, const RemoteCommand& asked, backup::RestoreOptions options) {
     const backup::RestoreContext restoring{context.session, context.world.disk, *asked.store, context.notices()};
-    Outcome<RestorePlan> plan = co_await backup::plan_restore(restoring, *options);
+    Outcome<RestorePlan> plan = co_await backup::plan_restore(restoring, options);
     if (!plan) co_return context.report(plan.error());
     if (!context.json()) context.print(restore_text(*plan));
     const std::size_t shown_notes = plan->notes.size();
@@ -166,7 +185,12 @@ CommandTask remote_restore(const Context& context, const RemoteCommand& asked) {
     if (executes) {
         backup::RestoreProgress progress;
         const RestoreTicker ticker(context, progress);
-        done = co_await backup::execute_restore(restoring, *options, *plan, progress);
+        done = co_await backup::execute_restore(restoring, options, *plan, progress);
+    }
+    if (plan->has_met_damage && !options.checks_extents) {
+        context.note("moldau: {}. All packs are checked for a new plan.", done.error().message);
+        options.checks_extents = true;
+        co_return co_await plan_and_restore(context, asked, std::move(options));
     }
     show_lines(context, std::span(plan->notes).subspan(shown_notes));
     show_lines(context, plan->problems);
@@ -178,9 +202,10 @@ CommandTask remote_restore(const Context& context, const RemoteCommand& asked) {
     if (context.json()) context.print(restore_json(*plan, executes));
     if (!plan->losses.empty()) {
         context.note(
-            "Nothing is changed, because less would return than is asked for. Objects are missing if "
+            "{}, because less would return than is asked for. Objects are missing if "
             "moldau.remote.delete.delay.ms has passed since their deletion; a bucket with versions may still have "
-            "them.");
+            "them.",
+            options.checks_extents ? "The topics stay closed" : "Nothing is changed");
     } else if (!executes) {
         context.note("Nothing is changed. Stop the clients, then add --execute.");
     } else {
@@ -188,6 +213,14 @@ CommandTask remote_restore(const Context& context, const RemoteCommand& asked) {
                      plan->problems.empty() ? "Done" : "Restored only in part");
     }
     co_return plan->losses.empty() && plan->problems.empty() ? ExitCode::ok : ExitCode::failed;
+}
+
+}  // namespace
+
+CommandTask remote_restore(const Context& context, const RemoteCommand& asked) {
+    Outcome<backup::RestoreOptions> options = restore_options(context, asked);
+    if (!options) co_return context.report(options.error());
+    co_return co_await plan_and_restore(context, asked, std::move(*options));
 }
 
 }  // namespace moldau::cli

@@ -10,6 +10,8 @@
 #include <moldau/objects/settings.h>
 #include <moldau/runtime/guarded.h>
 
+#include "topics/topic_pattern.h"
+
 namespace moldau::cli {
 namespace {
 
@@ -54,6 +56,16 @@ Result<> for_each_at_once(std::size_t count, const backup::IndexedWork& work) {
     while (threads.size() < std::min(requests_at_once, count)) threads.emplace_back(take_turns);
     threads.clear();
     return outcome.with([](Result<>& result) { return std::move(result); });
+}
+
+Outcome<std::vector<backup::TopicPattern>> stored_topic_patterns(const RemoteCommand& asked) {
+    std::vector<backup::TopicPattern> patterns;
+    for (const std::string& pattern : asked.topics) {
+        Result<TopicMatcher> matcher = matcher_of(pattern);
+        if (!matcher) return failed(FailureKind::invalid, matcher.error().message);
+        patterns.push_back({pattern, std::move(*matcher)});
+    }
+    return patterns;
 }
 
 ExitCode report_remote_problem(Terminal& terminal, std::string_view message) {

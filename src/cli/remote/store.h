@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include <moldau/backup/store.h>
+#include <moldau/backup/restore.h>
 
 #include "commands.h"
 
@@ -21,6 +21,8 @@ struct RemoteStore : backup::Store {
  private:
     std::unique_ptr<objects::Store> owned_;
 };
+
+Outcome<std::vector<backup::TopicPattern>> stored_topic_patterns(const RemoteCommand& asked);
 
 /// Writes "moldau: <message>" to standard error, and returns the exit code of a failure.
 ExitCode report_remote_problem(Terminal& terminal, std::string_view message);

@@ -24,6 +24,8 @@ Task<bool> add_remote_report(Session& session, const protocol::DescribeRemoteLog
         overview.backup_failing_ms = report.backup_failing_ms;
         overview.backup_problem = report.backup_problem.str();
     }
+    if (report.backup_failing_ms == 0 && !report.backup_problem.empty())
+        overview.backup_omission = report.backup_problem.str();
     for (const auto& each : report.replicas) {
         if (each.has_ended) continue;
         overview.replicas.emplace(
@@ -98,6 +100,11 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
         std::ranges::sort(problem->nodes);
         if (!problem->partitions.empty()) problems.push_back(std::move(*problem));
     }
+    if (!overview.backup_omission.empty())
+        problems.push_back(
+            {.kind = "remote-backup-omission",
+             .message = fmt::format("The backup has reached its limit: {}.", visible(overview.backup_omission)),
+             .remedy = "All else is backed up. Delete these groups or schemas if nobody needs them."});
     if (overview.backup_failing_ms >= max_healthy_failing_ms)
         problems.push_back(
             {.kind = "remote-backup",

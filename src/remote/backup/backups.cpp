@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include <moldau/base/log.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/metadata/topic_name.h>
+#include <moldau/runtime/endpoint_text.h>
 
 namespace moldau::remote {
 
@@ -28,6 +30,11 @@ bool holds_records(const metadata::ConfigView& config, const std::string& topic)
     return metadata::parse_boolean(config.topic_value(topic, "moldau.remote.backup.records").value_or("false"));
 }
 
+std::string address_of(const metadata::BrokerRegistration& broker) {
+    return broker.endpoints.empty() ? ""
+                                    : to_text(runtime::Endpoint{broker.endpoints[0].host, broker.endpoints[0].port});
+}
+
 }  // namespace
 
 bool backs_up_records(const node::Node& node, const metadata::Image& image) {
@@ -44,8 +51,8 @@ bool backs_up_records(const node::Node& node, const metadata::Image& image) {
     });
 }
 
-Backups::Backups(runtime::Shard& shard, const node::Node& node, const Feed& feed, Bucket& bucket,
-                 runtime::Transport& local, runtime::Duration interval)
+Backups::Backups(runtime::Shard& shard, const node::Node& node, Feed& feed, Bucket& bucket, runtime::Transport& local,
+                 runtime::Duration interval)
     : shard_(shard),
       node_(node),
       feed_(feed),
@@ -65,8 +72,8 @@ runtime::Duration Backups::failing_for() const {
 }
 
 std::string Backups::problem() const {
-    return shard_.now() > overdue_at_ && report_.problem.empty() ? "the store or a broker does not respond"
-                                                                 : report_.problem;
+    if (failing_for() < std::chrono::milliseconds(1)) return report_.omission;
+    return report_.problem.empty() ? "the store or a broker does not respond" : report_.problem;
 }
 
 std::optional<TopicId> Backups::find_owner() const {
@@ -108,10 +115,57 @@ void Backups::take_report(backup::RoundReport report) {
         failing_since_ = std::min(shard_.now(), overdue_at_);
         log::warn("the backup to remote storage waits: {}", report.problem);
     }
+    if (report.left_out_count > 0 && report_.left_out_count == 0)
+        log::warn("the backup has reached its limit of {} MiB: {}", backup::max_backup_bytes >> 20, report.omission);
     report_ = std::move(report);
 }
 
+// The setting lets all brokers of a clone stop copying and removing segments, also after a restart.
 Task<backup::RoundReport> Backups::run_round(TopicId owner) {
+    const std::string key(metadata::clone_key);
+    const client::ConfigEntity cluster{client::ConfigEntity::Kind::broker, ""};
+    const std::optional<std::string> setting = node_.config(*node_.view(shard_).image).broker_value(key);
+    const bool replaces_others = setting && !metadata::parse_boolean(*setting);
+    if (replaces_others) original_.clear();
+    if (replaces_others || (!setting && original_.empty())) {
+        backup::RoundReport report = co_await write_backup(owner, replaces_others);
+        // After a failure the next round tries again.
+        if (replaces_others && report.problem.empty())
+            static_cast<void>(co_await client::change_configs(client_.session, cluster, {}, std::vector{key}, false));
+        if (!report.is_clone) co_return report;
+        original_ = report.problem;
+    }
+    writer_.reset();
+    const client::KeyValues mark{{key, "true"}};
+    if (!setting || replaces_others)
+        static_cast<void>(co_await client::change_configs(client_.session, cluster, mark, {}, false));
+    co_return backup::RoundReport{
+        .problem = fmt::format(
+            "{}, so this one is a clone, and writes and removes nothing in the store. If that "
+            "cluster is gone for good, or once this one has a prefix of its own, run 'moldau config "
+            "alter --brokers --add {}=false'",
+            original_.empty() ? "another cluster has written backups under the same owner" : original_, key)};
+}
+
+std::optional<backup::Kinship> Backups::kinship_of(const backup::WriterStamp& writer) const {
+    if (node_.lacks_lease(shard_)) return std::nullopt;
+    const metadata::BrokerRegistration* broker = node_.view(shard_).image->brokers.find(writer.broker);
+    if (broker == nullptr) return backup::Kinship::own;
+    // A broker's epoch is the offset of its registration. In one history a later process has a later one.
+    const bool is_own =
+        broker->incarnation_id == writer.incarnation || broker->epoch.value() > writer.metadata_offset.value();
+    if (address_of(*broker) == writer.address) return is_own ? backup::Kinship::own : backup::Kinship::replaced;
+    return is_own ? backup::Kinship::readdressed : backup::Kinship::other;
+}
+
+backup::WriterStamp Backups::own_stamp() const {
+    const metadata::Image& image = *node_.view(shard_).image;
+    const metadata::BrokerRegistration* broker = image.brokers.find(node_.options().id);
+    MOLDAU_ASSERT(broker != nullptr);
+    return {broker->id, broker->incarnation_id, image.provenance.last_offset, address_of(*broker)};
+}
+
+Task<backup::RoundReport> Backups::write_backup(TopicId owner, bool replaces_others) {
     if (!writer_) {
         const RemoteOptions& options = bucket_.options();
         writer_.emplace(client_.session, backup::Store{&options.store, options.key_prefix}, options.requests, owner,
@@ -131,7 +185,12 @@ Task<backup::RoundReport> Backups::run_round(TopicId owner) {
          .deleted_segments = [this] { return deleted_segments(); },
          .is_still_writer = [this, owner] { return !scheduler_.is_stopped() && find_owner() == owner; },
          .delete_delay_ms = delay_ms,
-         .time_for_packs = time_for_packs(interval_)});
+         .time_for_packs = time_for_packs(interval_),
+         .read_clock = [this] { return feed_.read_clock(); },
+         .own_stamp = [this] { return own_stamp(); },
+         .kinship_of = [this](const backup::WriterStamp& writer) { return kinship_of(writer); },
+         .may_be_own = [this](const tiering::SegmentName& segment) { return feed_.may_know(segment); },
+         .replaces_others = replaces_others});
 }
 
 backup::TopicRule Backups::rule_of(const std::string& topic) const {
@@ -143,7 +202,8 @@ backup::TopicRule Backups::rule_of(const std::string& topic) const {
             metadata::is_tiered(image, topic) || (found && feed_.recorded_topics().contains(found->id)),
         .holds_records = holds_records(config, topic),
         .is_being_restored = metadata::mirror_topic_of(image, topic).state == metadata::MirrorState::adopting,
-        .delete_retention_ms = metadata::parse_integer(config.topic_value(topic, "delete.retention.ms").value_or("0"))};
+        .delete_retention_ms = metadata::parse_integer(config.topic_value(topic, "delete.retention.ms").value_or("0")),
+        .origin = config.topic_value(topic, backup::origin_key).value_or("")};
 }
 
 std::optional<backup::DeletedSegmentsByTopic> Backups::deleted_segments() const {

@@ -19,7 +19,7 @@ bool backs_up_records(const node::Node& node, const metadata::Image& image);
 
 class Backups {
  public:
-    Backups(runtime::Shard& shard, const node::Node& node, const Feed& feed, Bucket& bucket, runtime::Transport& local,
+    Backups(runtime::Shard& shard, const node::Node& node, Feed& feed, Bucket& bucket, runtime::Transport& local,
             runtime::Duration interval);
 
     /// Lets the next backup come early, because the objects of a topic are useless without its entry.
@@ -29,6 +29,7 @@ class Backups {
     /// Returns the time since the first of the rounds in a row without a complete backup, or for which a round is
     /// overdue; zero after a complete backup.
     runtime::Duration failing_for() const;
+    /// Returns why the backups fail. While they do not, it names the entries that they leave out.
     std::string problem() const;
     const backup::RoundReport& last_round() const { return report_; }
 
@@ -37,13 +38,16 @@ class Backups {
     /// Returns `nullopt` if another broker writes the backups, or nothing has ever needed the store.
     std::optional<TopicId> find_owner() const;
     runtime::Task<backup::RoundReport> run_round(TopicId owner);
+    runtime::Task<backup::RoundReport> write_backup(TopicId owner, bool replaces_others);
+    std::optional<backup::Kinship> kinship_of(const backup::WriterStamp& writer) const;
+    backup::WriterStamp own_stamp() const;
     backup::TopicRule rule_of(const std::string& topic) const;
     std::optional<backup::DeletedSegmentsByTopic> deleted_segments() const;
     void take_report(backup::RoundReport report);
 
     runtime::Shard& shard_;
     const node::Node& node_;
-    const Feed& feed_;
+    Feed& feed_;
     Bucket& bucket_;
     const runtime::Duration interval_;
     background::OwnClient client_;
@@ -52,6 +56,7 @@ class Backups {
     std::optional<runtime::TimePoint> failing_since_;
     runtime::TimePoint overdue_at_ = runtime::never;  ///< of the round in progress
     bool has_changes_ = false;
+    std::string original_;  ///< names the cluster that this one has found itself a clone of
     background::Scheduler scheduler_{shard_};
 };
 

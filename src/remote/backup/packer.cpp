@@ -4,6 +4,7 @@
 
 #include <moldau/backup/names.h>
 #include <moldau/base/crc32c.h>
+#include <moldau/protocol/same_records.h>
 #include <moldau/runtime/by_shard.h>
 #include <moldau/storage/stored_batch.h>
 
@@ -30,6 +31,22 @@ struct Pack {
     Bytes bytes{};
 };
 
+bool is_as_produced(const protocol::BatchView& batch) {
+    return protocol::records_checksum(batch) != protocol::RecordsChecksum::unknown;
+}
+
+/// Returns true if the first batch of `slice` shows that the log has other records before `wanted.end` than the backup.
+/// Waits for the device.
+bool has_other_batch(const storage::LogSlice& slice, const Wanted& wanted) {
+    Bytes read(slice.size_bytes);
+    if (!slice.file->read_at(read, slice.position)) return false;
+    const protocol::ParsedBatch parsed = protocol::parse_batch(read);
+    if (parsed.status != protocol::BatchStatus::whole || !is_as_produced(parsed.batch) ||
+        parsed.batch.base_offset() >= wanted.end || !storage::StoredBatch(parsed.batch.bytes()).crc_ok())
+        return false;
+    return parsed.batch.next_offset() != wanted.end || parsed.batch.crc() != wanted.last_crc;
+}
+
 /// Appends the whole batches of `slice` to the pack and to `run`. Waits for the device.
 Result<> append_slice(storage::LogSlice slice, Bytes& pack, PackResponse::Run& run) {
     if (const auto check = std::exchange(slice.check, nullptr)) MOLDAU_CHECK(check->run(slice));
@@ -45,6 +62,7 @@ Result<> append_slice(storage::LogSlice slice, Bytes& pack, PackResponse::Run& r
         run.has_holes = run.has_holes || batch.base_offset() > run.end || batch.count() <= batch.last_offset_delta();
         run.end = batch.next_offset();
         run.last_epoch = batch.partition_leader_epoch();
+        run.last_crc = is_as_produced(batch) ? std::int64_t{batch.crc()} : -1;
         run.max_timestamp = std::max(run.max_timestamp, batch.max_timestamp());
         run.size_bytes += std::ssize(stored.bytes());
         run.crc = crc32c(stored.bytes(), run.crc);
@@ -67,6 +85,8 @@ class PartitionPacker {
         state_.error_code = co_await partition_.confirm_leadership(
             {since, since + pack_confirmation_timeout, since + time_for_pack_followers});
         if (state_.error_code == ErrorCode::none) state_.error_code = report();
+        if (state_.error_code == ErrorCode::none && !state_.is_diverged && wanted_.last_crc >= 0)
+            state_.is_diverged = co_await has_other_records();
         if (state_.error_code != ErrorCode::none || state_.is_diverged || pack_.max_bytes == 0) co_return state_;
         Offset end = wanted_.end;
         if (wanted_.rewrite_from != no_offset && pack_.rewrite_bytes > 0) {
@@ -109,6 +129,16 @@ class PartitionPacker {
         state_.is_diverged = wanted_.end > log_.log_end() ||
                              (wanted_.last_epoch != no_leader_epoch && epoch && epoch != wanted_.last_epoch);
         return ErrorCode::none;
+    }
+
+    /// Disks that were put back from a copy use their leader epochs again.
+    Task<bool> has_other_records() {
+        if (wanted_.end <= log_.local_start()) co_return false;
+        const Result<storage::LogSlice> slice =
+            log_.read({.from = wanted_.end - 1, .max_bytes = 1, .up_to = log_.log_end(), .at_least_one = true});
+        if (!slice || !slice->file) co_return false;
+        co_return co_await runtime::run_blocking(disk_, partition_.shard(),
+                                                 [&] { return has_other_batch(*slice, wanted_); });
     }
 
     /// Adds batches while the pack is smaller than `max_bytes`. Returns whether they reach the high watermark.

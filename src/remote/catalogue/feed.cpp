@@ -201,6 +201,16 @@ std::vector<const tiering::Deletions*> Feed::deletions(bool only_led) const {
     return deletions;
 }
 
+bool Feed::may_know(const tiering::SegmentName& segment) const {
+    const tiering::PartitionKey key{segment.topic_id, segment.partition};
+    return !is_loaded(key) || parts_[part_of(key)].catalogue.segments().contains(segment.id);
+}
+
+backup::SteadyClock::Reading Feed::read_clock() {
+    const auto delay = node_.config(*node_.view(shard_).image).broker_value("moldau.remote.delete.delay.ms");
+    return clock_.read(shard_.clock().wall_time(), shard_.now(), metadata::parse_integer(delay.value_or("")));
+}
+
 Result<bool> Feed::is_retained(const tiering::RemoteSegment& segment) const {
     if (!is_loaded(segment.partition())) return catalogue_not_read();
     const auto& known = parts_[part_of(segment.partition())].catalogue.segments();
@@ -244,7 +254,7 @@ Task<Result<>> Feed::record_all(std::vector<tiering::SegmentPtr> segments, tieri
         by_part[part].push_back(std::move(segment));
     }
     // One deletion has one time, so that its objects stay together.
-    const Timestamp now = shard_.clock().wall_time();
+    const Timestamp now = read_clock().latest;
     std::map<std::size_t, Offset> ends;
     for (const auto& [part, of_part] : by_part) {
         for (auto next = of_part.begin(); next != of_part.end();) {

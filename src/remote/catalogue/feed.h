@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include <moldau/backup/steady_clock.h>
 #include <moldau/client/records_reader.h>
 #include <moldau/tiering/catalogue.h>
 
@@ -60,6 +61,11 @@ class Feed {
     /// Returns true if the copy was finished, and awaits its removal. Errors: would_block.
     Result<bool> is_retained(const tiering::RemoteSegment& segment) const;
 
+    /// Returns false for a segment that the loaded catalogue lacks in every state.
+    bool may_know(const tiering::SegmentName& segment) const;
+    /// Returns the time for deletions: they are dated by the latest, and fall due by the earliest.
+    backup::SteadyClock::Reading read_clock();
+
     /// Returns the id of the topic, which identifies the cluster in the store.
     TopicId owner() const { return topic_id_; }
 
@@ -97,6 +103,7 @@ class Feed {
     node::Node& node_;
     const Ports ports_;
     MetadataTopic topic_;
+    backup::SteadyClock clock_;
     client::RecordsReader reader_;
     TopicId topic_id_{};
     std::vector<Part> parts_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include <moldau/metadata/tiered_topics.h>
 #include <moldau/storage/log_names.h>
 
 namespace moldau::remote {
@@ -98,8 +99,11 @@ Result<Bucket::Indexes> Bucket::read_local_indexes(const RemoteSegment& segment,
     return indexes;
 }
 
-Result<> Bucket::put(const std::string& key, const objects::Content& content) {
-    MOLDAU_CHECK(options_.store.put(key, content));
+Result<> Bucket::put(const std::string& key, const objects::Content& content, bool is_short_lived) {
+    if (is_of_other_cluster_)
+        return fail(Errc::io,
+                    fmt::format("this cluster is a clone, and leaves the store alone ({})", metadata::clone_key));
+    MOLDAU_CHECK(is_short_lived ? options_.store.put_short_lived(key, content) : options_.store.put(key, content));
     traffic_.uploaded_bytes += content.size_bytes;
     return {};
 }
@@ -250,7 +254,7 @@ Task<Result<>> Bucket::write_marker(runtime::Shard& home, TopicId owner) {
 
 Task<Result<>> Bucket::write_pack(runtime::Shard& home, std::string key, ByteView bytes) {
     return run(home, Operation::upload,
-               [this, key = options_.key_prefix + key, bytes] { return put(key, objects::Content::of(bytes)); });
+               [this, key = options_.key_prefix + key, bytes] { return put(key, objects::Content::of(bytes), true); });
 }
 
 }  // namespace moldau::remote

@@ -31,6 +31,9 @@ class Bucket {
     const RemoteOptions& options() const { return options_; }
     BucketTraffic& traffic() { return traffic_; }
     void cancel();
+    /// While it is set, nothing is written or removed, because this cluster is a clone of the store's owner.
+    void leave_to_other_cluster(bool is_left) { is_of_other_cluster_ = is_left; }
+    bool is_of_other_cluster() const { return is_of_other_cluster_; }
 
     /// Checks the CRCs of the local segment.
     runtime::Task<Result<>> verify(runtime::Shard& home, const storage::SegmentExport& local) const;
@@ -83,13 +86,14 @@ class Bucket {
     Result<tiering::Manifest> get_manifest(const tiering::RemoteSegment& segment);
     Result<Indexes> get_indexes(const tiering::RemoteSegment& segment);
     Result<Indexes> read_local_indexes(const tiering::RemoteSegment& segment, const storage::SegmentExport& local);
-    Result<> put(const std::string& key, const objects::Content& content);
+    Result<> put(const std::string& key, const objects::Content& content, bool is_short_lived = false);
 
     runtime::Disk& disk_;
     const NodeId self_;
     const RemoteOptions options_;
     BucketTraffic traffic_;
     std::atomic<bool> is_cancelled_ = false;
+    std::atomic<bool> is_of_other_cluster_ = false;
 };
 
 }  // namespace moldau::remote

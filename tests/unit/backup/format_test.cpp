@@ -45,6 +45,21 @@ TEST(Backup, LaterEpochsAreReadAndWrittenAgain) {
     EXPECT_EQ(write_backup(backup), text);
 }
 
+TEST(Backup, OptionalMembersAreWrittenAndReadAgain) {
+    Backup backup = parse_backup(backup_of_version_2).value();
+    Backup::Topic& topic = backup.topics.at("t");
+    topic.foreign_segments = {Uuid::from_halves(1, 2)};
+    topic.partitions.at(1).seen_end = Offset(25);
+    topic.partitions.at(1).last_batch = {Offset(20), UINT32_MAX};
+    backup.groups["g"] = {false, {{"t", {{1, Offset(7)}}}}, {{{"t", 1}, "\xff"}}};
+    backup.unfinished = {{"u", "owner/1"}};
+    backup.left_out = {"the schema"};
+    backup.left_out_count = 7;
+    backup.writer = {NodeId(1), Uuid::from_halves(3, 4), Offset(9), "host:9092"};
+    backup.forked_at = Timestamp(900);
+    EXPECT_TRUE(parse_backup(write_backup(backup)).value() == backup);
+}
+
 TEST(Backup, CutOrLaterOneIsRejected) {
     for (const std::string_view text : {backup_of_version_1, backup_of_version_2})
         for (std::size_t size = 0; size + 1 < text.size(); ++size)

@@ -1,0 +1,36 @@
+#pragma once
+// Removes the objects of a cluster that is gone from a store that others go on using. All calls wait for the store.
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include <moldau/backup/store.h>
+
+namespace moldau::backup {
+
+struct Forgetting {
+    struct Topic {
+        std::string name;
+        std::size_t segments = 0;
+        bool has_records = false;
+        std::string copy{};  ///< the backup of another cluster that has all its records; empty if there is none
+    };
+
+    BackupName newest{};  ///< with no_timestamp if only packs or markers are left
+    std::string cluster_id{};
+    std::string address{};  ///< of the broker that wrote that backup; may be empty
+    std::map<TopicId, Topic> topics{};
+    std::uint64_t size_bytes = 0;
+    /// In the order of their removal. Backups come last, because only they say which segments are the cluster's.
+    std::vector<std::string> record_keys{};
+    std::vector<std::string> backup_keys{};
+};
+
+/// `live_topics`: their segments stay, like those of every topic that another cluster's newest backup names. Errors:
+/// not_found if the store has nothing of that owner.
+Result<Forgetting> plan_forgetting(const Store& store, TopicId owner, std::set<TopicId> live_topics);
+/// May be repeated with a new plan.
+Result<> forget(const Store& store, const Forgetting& plan);
+
+}  // namespace moldau::backup

@@ -1,0 +1,146 @@
+// The schemas of a restore. A record names its schema by an id, so each must return under its own.
+
+#include <algorithm>
+
+#include <fmt/ranges.h>
+
+#include <moldau/client/latest_records.h>
+#include <moldau/client/offsets.h>
+#include <moldau/client/schemas_topic.h>
+
+#include "restore/steps.h"
+
+namespace moldau::backup {
+
+using client::Outcome;
+using client::Session;
+using registry::MergedId;
+using runtime::Task;
+
+namespace {
+
+bool may_use(const std::string& topic, std::string_view subject) {
+    return registry::sole_topic_of(subject).value_or(topic) == topic;
+}
+
+Task<Outcome<registry::Merge>> merge_with_present(Session& session, const RestoreOptions& options,
+                                                  const RestorePlan& plan) {
+    const std::string name(client::schemas_topic);
+    MOLDAU_CO_CHECK(co_await session.refresh(std::vector{name}));
+    std::vector<registry::TopicRecord> present;
+    const client::TopicInfo* topic = session.topic(name);
+    const bool exists = topic != nullptr && !topic->partitions.empty();
+    const bool is_same_registry =
+        exists && plan.backup.topics.contains(name) && plan.backup.topics.at(name).id == topic->id;
+    if (exists) {
+        client::Outage outage(session.shard());
+        const std::vector<std::int32_t> first{0};
+        MOLDAU_CO_TRY(starts,
+                      co_await client::list_offsets(session, name, first, client::earliest_offset, false, outage));
+        MOLDAU_CO_TRY(ends, co_await client::list_offsets(session, name, first, client::latest_offset, false, outage));
+        const std::unique_ptr<Session> reading = session.another();
+        MOLDAU_CO_TRY(records, co_await client::read_latest_records(*reading, name, 0, starts.at(0), ends.at(0)));
+        for (client::KeyedRecord& each : records) present.push_back({std::move(each.key), std::move(each.value)});
+    }
+    // The backup's own registry has gone on since, and its other subjects may have been deleted on purpose.
+    const bool wants_all = !is_same_registry || options.topics.empty() || options.names_schemas();
+    std::set<std::string, std::less<>> sources;
+    for (const auto& [new_name, restored] : plan.topics) sources.insert(restored.source);
+    const auto wants = [&](std::string_view subject) {
+        const std::optional<std::string_view> sole = registry::sole_topic_of(subject);
+        return wants_all || !sole || sources.contains(*sole);
+    };
+    co_return registry::merge_schemas(present, plan.backup.schemas, {wants, !is_same_registry});
+}
+
+/// Returns null unless the topic is about to open with records that may carry a taken id.
+const MergedId* find_collision(const RestoredTopic& topic, const std::vector<const MergedId*>& taken) {
+    if (topic.step == RestoredTopic::Step::keep || !topic.has_records()) return nullptr;
+    for (const MergedId* id : taken)
+        for (const std::string& subject : id->subjects)
+            if (may_use(topic.source, subject)) return id;
+    return nullptr;
+}
+
+std::vector<const MergedId*> taken_among(const std::vector<MergedId>& ids) {
+    std::vector<const MergedId*> taken;
+    for (const MergedId& id : ids)
+        if (id.fate == MergedId::Fate::taken) taken.push_back(&id);
+    return taken;
+}
+
+std::string describe_collision(const MergedId& id) {
+    return fmt::format(
+        "this cluster has given the id {} of subject '{}', or a version that it refers to, to another schema", id.id,
+        fmt::join(id.subjects, "', '"));
+}
+
+/// Under another name no client reads the records by accident.
+bool accepts_collisions(const RestoreOptions& options) {
+    return options.accepts_loss && !options.new_name.empty();
+}
+
+}  // namespace
+
+Task<Outcome<>> plan_schemas(Session& session, const RestoreOptions& options, RestorePlan& plan) {
+    if (plan.backup.schemas.empty()) co_return Outcome<>();
+    MOLDAU_CO_TRY(merge, co_await merge_with_present(session, options, plan));
+    plan.schemas = std::move(merge.ids);
+    const std::vector<const MergedId*> taken = taken_among(plan.schemas);
+    std::set<const MergedId*> named;
+    std::erase_if(plan.topics, [&](const auto& each) {
+        const MergedId* id = find_collision(each.second, taken);
+        if (id == nullptr) return false;
+        named.insert(id);
+        if (accepts_collisions(options)) {
+            plan.notes.push_back(fmt::format("the records of topic '{}' may decode as something else: {}", each.first,
+                                             describe_collision(*id)));
+            return false;
+        }
+        plan.problems.push_back(fmt::format(
+            "topic '{}' is left out, because its records would decode as something else: {}. Delete that schema for "
+            "good "
+            "('moldau schema delete', and again with --permanent) or take a cluster without schemas, and repeat the "
+            "command. '--topics {} --as NEW_NAME --accept-loss' restores the records all the same",
+            each.first, describe_collision(*id), each.second.source));
+        return true;
+    });
+    const bool is_asked_for = options.topics.empty() || options.names_schemas();
+    for (const MergedId* id : taken)
+        if (!named.contains(id))
+            (is_asked_for ? plan.problems : plan.notes)
+                .push_back("a schema is left out, because " + describe_collision(*id));
+    co_return Outcome<>();
+}
+
+Task<Outcome<>> restore_schemas(const RestoreContext& context, const RestoreOptions& options, RestorePlan& plan) {
+    if (plan.backup.schemas.empty()) co_return Outcome<>();
+    Session& session = context.session;
+    MOLDAU_CO_TRY(merge, co_await merge_with_present(session, options, plan));
+    if (merge.records.empty()) co_return Outcome<>();
+    const std::string topic(client::schemas_topic);
+    if (session.topic(topic) == nullptr || session.topic(topic)->partitions.empty()) {
+        MOLDAU_CO_CHECK(co_await client::create_schemas_topic(session));
+        co_await client::wait_until_known(session, std::vector{topic});
+    }
+    std::vector<RawRecord> records;
+    for (const auto& [key, value] : merge.records)
+        records.push_back({bytes_of(key), value ? std::optional(bytes_of(*value)) : std::nullopt});
+    const client::TopicPartition first{topic, 0};
+    co_return co_await write_in_order(session, first, std::move(records));
+}
+
+Task<Outcome<>> check_schemas(const RestoreContext& context, const RestoreOptions& options, const RestorePlan& plan) {
+    if (plan.backup.schemas.empty() || accepts_collisions(options)) co_return Outcome<>();
+    MOLDAU_CO_TRY(merge, co_await merge_with_present(context.session, options, plan));
+    const std::vector<const MergedId*> taken = taken_among(merge.ids);
+    for (const auto& [name, topic] : plan.topics)
+        if (const MergedId* id = find_collision(topic, taken))
+            co_return client::failed(
+                client::FailureKind::other,
+                fmt::format("topic '{}' stays closed: meanwhile {}. Stop the clients, and repeat the command", name,
+                            describe_collision(*id)));
+    co_return Outcome<>();
+}
+
+}  // namespace moldau::backup
