@@ -94,6 +94,7 @@ moldau_module(cli
     migration/check.cpp
     migration/findings.cpp
     migration/status.cpp
+    mirrors/attachment.cpp
     mirrors/commands.cpp
     mirrors/definition.cpp
     mirrors/operations.cpp
@@ -119,10 +120,12 @@ moldau_module(cli
     produce/produce.cpp
     produce/transactions.cpp
     remote/check.cpp
+    remote/forget.cpp
     remote/list.cpp
     remote/orphans.cpp
     remote/restore.cpp
     remote/store.cpp
+    remote/verify.cpp
     run.cpp
     schemas/commands.cpp
     schemas/connection.cpp

@@ -70,6 +70,7 @@ CommandTask begin(const Context& context, const Command& command) {
                           [&](const Apply& asked) { return apply_declaration(context, asked); },
                           [&](const MirrorCommand& asked) { return mirror_command(context, asked); },
                           [&](const RemoteCommand& asked) {
+                              if (asked.verb == RemoteCommand::Verb::forget) return remote_forget(context, asked);
                               return asked.verb == RemoteCommand::Verb::restore ? remote_restore(context, asked)
                                                                                 : remote_orphans(context, asked);
                           },
@@ -163,6 +164,7 @@ ExitCode execute(std::variant<Plan, Finished> parsed, Environment& environment, 
     if (const auto* asked = std::get_if<RemoteCommand>(&plan.command)) {
         if (asked->verb == RemoteCommand::Verb::check) return remote_check(environment, *asked, plan.connect.output);
         if (asked->verb == RemoteCommand::Verb::list) return remote_list(environment, *asked, plan.connect.output);
+        if (asked->verb == RemoteCommand::Verb::verify) return remote_verify(environment, *asked, plan.connect.output);
     }
     return environment.run_online([&](OnlineWorld& world) { return execute_over_network(plan, world, *security); });
 }

@@ -17,6 +17,7 @@ moldau_module(mirror
     sync/check.cpp
     sync/logs.cpp
     sync/offsets.cpp
+    sync/preview.cpp
     sync/records.cpp
     sync/synchronizer.cpp
     sync/topics.cpp

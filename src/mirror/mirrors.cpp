@@ -5,6 +5,7 @@
 #include "fetch/copier.h"
 #include "metrics.h"
 #include "sync/check.h"
+#include "sync/preview.h"
 #include "sync/synchronizer.h"
 
 namespace moldau::mirror {
@@ -203,6 +204,15 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
         }
     }
 
+    Task<Outcome<>> preview(const protocol::DescribeMirrorsRequest& request, Response& response) {
+        if (local_ == nullptr) co_return client::failed(client::FailureKind::unreachable, "the broker starts or stops");
+        Sessions& sessions = shards_.front()->sessions;
+        const SessionPtr local = sessions.local(*local_);
+        const std::shared_ptr<const metadata::Image> image = node_.view(first_).image;
+        const PreviewSite here{*local, node_.config(*image)};
+        co_return co_await check_source(sessions, image, request, response, &here);
+    }
+
     Task<Response> serve(const protocol::DescribeMirrorsRequest& request) {
         Response response;
         Sessions& sessions = shards_.front()->sessions;
@@ -219,6 +229,9 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
                 break;
             case MirrorAction::check:
                 outcome = co_await check_source(sessions, node_.view(first_).image, request, response);
+                break;
+            case MirrorAction::preview:
+                outcome = co_await preview(request, response);
                 break;
             case MirrorAction::source_ends:
                 outcome = co_await list_source_ends(sessions, node_.view(first_).image, request.mirror.str(), response);

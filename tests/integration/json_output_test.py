@@ -92,6 +92,7 @@ mirror resume dr --execute
 mirror promote dr --execute
 mirror attach dr --execute
 mirror restore dr --execute
+mirror rejoin dr --execute
 mirror verify dr
 mirror switch dr --execute ?
 mirror failover dr --execute
@@ -99,6 +100,8 @@ mirror tails
 mirror delete dr --execute
 remote check --config {folder}/store.properties
 remote list --config {folder}/store.properties
+remote verify --config {folder}/store.properties
+remote forget lr7z_0A1T7-rB_TesGAw1g --config {folder}/store.properties ?
 remote orphans --config {folder}/store.properties
 remote restore --config {folder}/store.properties --topics tiered --as restored --execute
 """

@@ -19,6 +19,7 @@ enum class MirrorAction : std::int8_t {
     list_tails,    ///< the saved tails of this broker
     read_tail,     ///< a piece of the batches of one of them, which must be of the request's only topic
     discard_tail,  ///< likewise
+    preview,       ///< as `check`, and lists what an attachment and a restore would change here
 };
 
 enum class MirrorPhase : std::int8_t {

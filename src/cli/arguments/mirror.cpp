@@ -93,7 +93,7 @@ struct MirrorVerbRow {
     const char* example;
 };
 
-constexpr std::array<MirrorVerbRow, 14> mirror_verbs{{
+constexpr std::array<MirrorVerbRow, 15> mirror_verbs{{
     {MirrorVerb::create, "create", "Copy topics and group offsets of another cluster",
      "dr --source old1:9092 --topics '.*' --execute"},
     {MirrorVerb::list, "list", "List the mirrors with their lag", ""},
@@ -107,9 +107,12 @@ constexpr std::array<MirrorVerbRow, 14> mirror_verbs{{
     {MirrorVerb::failover, "failover", "Make copies writable at once, because the source is lost", "dr --execute"},
     {MirrorVerb::switch_roles, "switch", "Exchange the roles of two Moldau clusters, losing no record",
      "dr --source a1:9092 --execute"},
-    {MirrorVerb::attach, "attach", "Make a former source a copy of its promoted copy", "back --execute"},
-    {MirrorVerb::restore, "restore", "Save and remove the records that the source lacks, and go on copying",
+    {MirrorVerb::rejoin, "rejoin", "After a failover or a drill, make this cluster a copy of the other one again",
+     "back --source b1:9092 --execute"},
+    {MirrorVerb::attach, "attach", "Make a former source a copy of its promoted copy; a step of rejoin",
      "back --execute"},
+    {MirrorVerb::restore, "restore",
+     "Save and remove the records that the source lacks, and go on copying; a step of rejoin", "back --execute"},
     {MirrorVerb::tails, "tails", "List the records that brokers have saved and removed, and produce them again",
      "--topics orders --to orders --discard --execute"},
     {MirrorVerb::remove, "delete", "Delete a mirror whose topics are all promoted; they remain", "dr --execute"},
@@ -118,7 +121,8 @@ constexpr std::array<MirrorVerbRow, 14> mirror_verbs{{
 void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
     const auto asked = std::make_shared<MirrorCommand>(row.verb);
     CLI::App& command = *group.add_subcommand(row.name, row.help);
-    const bool defines = row.verb == MirrorVerb::create || row.verb == MirrorVerb::alter;
+    const bool defines =
+        row.verb == MirrorVerb::create || row.verb == MirrorVerb::alter || row.verb == MirrorVerb::rejoin;
     const bool shows =
         row.verb == MirrorVerb::list || row.verb == MirrorVerb::describe || row.verb == MirrorVerb::verify;
     const bool is_for_topics = !defines && row.verb != MirrorVerb::list && row.verb != MirrorVerb::remove;
@@ -138,7 +142,8 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
                          "Also remove records that are only in remote storage, although they are not saved");
     if (row.verb == MirrorVerb::verify)
         command.add_flag("--records", asked->compares_records, "Also read all records of both clusters");
-    if (row.verb == MirrorVerb::promote || row.verb == MirrorVerb::switch_roles || row.verb == MirrorVerb::restore)
+    if (row.verb == MirrorVerb::promote || row.verb == MirrorVerb::switch_roles || row.verb == MirrorVerb::restore ||
+        row.verb == MirrorVerb::rejoin)
         command.add_flag("--accept-loss", asked->accepts_loss,
                          "Go on although the clusters differ in a way that this command does not remove");
     if (row.verb == MirrorVerb::switch_roles) add_switch_options(command, asked);
@@ -152,7 +157,7 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
             ->type_name("TIME");
         command.add_flag("--accept-repeats", asked->accepts_repeats,
                          "Produce a tail into its own topic although the topic may have had its records");
-    } else if (is_for_topics && !shows) {
+    } else if ((is_for_topics && !shows) || row.verb == MirrorVerb::rejoin) {
         add_duration(command, "--wait", asked->wait, parse_timeout, "How long to wait for the end (default 10m)");
     }
     if (!shows) command.add_flag("--execute", asked->executes, "Make the change; otherwise it is only shown");

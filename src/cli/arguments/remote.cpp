@@ -30,7 +30,25 @@ Result<std::string> parse_new_topic_name(std::string_view name) {
 }
 
 bool needs_cluster(RemoteCommand::Verb verb) {
-    return verb == RemoteCommand::Verb::orphans || verb == RemoteCommand::Verb::restore;
+    return verb == RemoteCommand::Verb::orphans || verb == RemoteCommand::Verb::restore ||
+           verb == RemoteCommand::Verb::forget;
+}
+
+void add_backup_option(CLI::App& command, RemoteCommand& asked) {
+    command
+        .add_option("--backup", asked.backup,
+                    "As 'remote list --backups' shows it; without the time, or as a cluster's id, the newest")
+        ->type_name("NAME");
+}
+
+void add_forget_options(CLI::App& command, RemoteCommand& asked) {
+    command.add_option("OWNER", asked.backup, "The part of its backups' names before the slash")
+        ->required()
+        ->transform(without_carriage_return)
+        ->option_text(" ");
+    command.add_flag("--accept-loss", asked.accepts_loss,
+                     "Remove them although they are the last copy of records, or their cluster may still run");
+    command.add_flag("--execute", asked.executes, "Remove the objects; without it, only show them");
 }
 
 void add_restore_options(CLI::App& command, RemoteCommand& asked) {
@@ -39,13 +57,13 @@ void add_restore_options(CLI::App& command, RemoteCommand& asked) {
                             "Restore the one topic of --topics under this name, beside the present one")
         ->type_name("NAME")
         ->needs(topics);
-    add_parsed<Moment>(command, "--at", asked.at, parse_moment,
-                       "Take the newest complete backup before this time (UTC unless it names a zone), or so long ago")
+    add_parsed<Moment>(
+        command, "--at", asked.at, parse_moment,
+        "End at the newest complete backup before this time (UTC unless it names a zone), or so long ago")
         ->type_name("TIME");
     add_repeated(command, "--set", asked.settings, parse_settings, "Replace a setting of the restored topics")
         ->type_name("KEY=VALUE");
-    command.add_option("--backup", asked.backup, "As 'remote list --backups' shows it; without the time, the newest")
-        ->type_name("NAME");
+    add_backup_option(command, asked);
     command.add_flag("--after-gaps", asked.begins_after_gaps,
                      "Where segments are missing, restore the later records instead of the earlier ones");
     command.add_flag("--accept-loss", asked.accepts_loss,
@@ -68,12 +86,18 @@ void define_remote(CLI::App& root, Plan& plan) {
             ->type_name("FILE");
         if (verb == RemoteCommand::Verb::list) add_list_options(command, *asked);
         if (verb == RemoteCommand::Verb::restore) add_restore_options(command, *asked);
+        if (verb == RemoteCommand::Verb::forget) add_forget_options(command, *asked);
+        if (verb == RemoteCommand::Verb::verify) {
+            add_stored_topics(command, *asked);
+            add_backup_option(command, *asked);
+        }
         if (needs_cluster(verb)) {
             add_connect_options(command, plan);
         } else {
             add_output_option(command, plan);
         }
-        command.footer(fmt::format("{}\n\nExamples:\n  moldau remote {} --config server.properties", remark, name));
+        command.footer(fmt::format("{}\n\nExamples:\n  moldau remote {}{} --config server.properties", remark, name,
+                                   verb == RemoteCommand::Verb::forget ? " lr7z_0A1T7-rB_TesGAw1g" : ""));
         command.callback([asked, &plan] { plan.command = *asked; });
     };
     define(RemoteCommand::Verb::check, "check", "Try the store's address, credentials and rights",
@@ -88,6 +112,10 @@ void define_remote(CLI::App& root, Plan& plan) {
         "Rebuild topics, settings, ACLs, group offsets and schemas from the store",
         "It adds only what the cluster lacks, and can be repeated. The exit code is 1 if less returns than the backup "
         "promises, and no flag accepts that.");
+    define(RemoteCommand::Verb::verify, "verify", "Read all objects of a backup and check them, without a cluster",
+           "The exit code is 1 if the backup is incomplete, or an object is missing or damaged.");
+    define(RemoteCommand::Verb::forget, "forget", "Remove the backups and segments of a cluster that is gone",
+           "It asks a living cluster of the store, whose own objects it never removes.");
 }
 
 }  // namespace moldau::cli

@@ -14,7 +14,7 @@ MirrorTask run_mirror_command(const Context& context, const MirrorCommand& asked
         list_mirrors(context, overview);
         co_return Outcome<>();
     }
-    if (asked.verb != create && !overview.mirrors.contains(asked.name))
+    if (asked.verb != create && asked.verb != rejoin && !overview.mirrors.contains(asked.name))
         co_return failed(FailureKind::not_found,
                          fmt::format("there is no mirror '{}'; 'moldau mirror list' shows what there is", asked.name));
     if (asked.verb == create || asked.verb == alter || asked.verb == remove)

@@ -18,6 +18,15 @@ CommandTask mirror_command(const Context& context, const MirrorCommand& asked);
 using MirrorTask = runtime::Task<Outcome<>>;
 /// create, alter and delete.
 MirrorTask define_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview);
+/// Returns the settings that create, alter or rejoin would save, with the source as they show it. Changes nothing.
+runtime::Task<Outcome<std::pair<MirrorChanges, SourceInfo>>> check_definition(const Context& context,
+                                                                              const MirrorCommand& asked,
+                                                                              const MirrorOverview& overview);
+/// Saves them, and waits for a round that has used them.
+MirrorTask save_definition(const Context& context, const MirrorCommand& asked, const MirrorChanges& changes);
+/// Shows what attach or rejoin changes in `topics` besides their states, and how that is undone.
+runtime::Task<void> show_attachment(const Context& context, const MirrorCommand& asked, const MirrorChanges& changes,
+                                    const std::vector<std::string>& topics, const MirrorOverview& overview, Json& json);
 /// The commands that change the states of topics.
 MirrorTask operate_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview);
 MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked);

@@ -50,7 +50,8 @@ MirrorTask await_first_round(const Context& context, const MirrorCommand& asked,
             co_await synchronize_mirror(context.session, asked.name, protocol::MirrorAction::define);
         if (round && has_changes(*round)) {
             for (const RoundProblem& problem : round->problems)
-                if (problem.needs_operator() || problem.is_warning()) context.note("moldau: {}", problem.to_text());
+                if (asked.verb != MirrorCommand::Verb::rejoin && (problem.needs_operator() || problem.is_warning()))
+                    context.note("moldau: {}", problem.to_text());
             co_return Outcome<>();
         }
         if (shard.now() >= deadline)
@@ -87,20 +88,8 @@ runtime::Task<std::vector<MirrorDifference>> find_stranded(const Context& contex
 }
 
 MirrorTask save_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview) {
-    MirrorChanges changes = asked.settings;
-    const auto existing = overview.mirrors.find(asked.name);
-    if (asked.verb == MirrorCommand::Verb::create && existing != overview.mirrors.end())
-        for (const auto& [key, value] : changes)
-            if (const auto found = existing->second.settings.find(key);
-                found == existing->second.settings.end() || found->second != value)
-                co_return failed(FailureKind::exists,
-                                 fmt::format("mirror '{}' exists with another {}; 'moldau mirror alter' changes it",
-                                             asked.name, key));
-    if (const Result<> valid = metadata::check_mirror_name(asked.name); !valid)
-        co_return failed(FailureKind::invalid, valid.error().message);
-    CLI_CO_CHECK(co_await change_mirror(context.session, asked.name, changes, true));
-    CLI_CO_TRY(source, co_await check_mirror(context.session, asked.name, changes));
-    if (!source.cluster_id.empty()) changes["source.cluster.id"] = source.cluster_id;
+    CLI_CO_TRY(checked, co_await check_definition(context, asked, overview));
+    const auto& [changes, source] = checked;
     if (asked.executes) CLI_CO_CHECK(co_await change_mirror(context.session, asked.name, changes, false));
     print_source(context, asked, source);
     warn_of_excluded_retention(context, changes);
@@ -133,6 +122,32 @@ MirrorTask delete_mirror(const Context& context, const MirrorCommand& asked, con
 }
 
 }  // namespace
+
+runtime::Task<Outcome<std::pair<MirrorChanges, SourceInfo>>> check_definition(const Context& context,
+                                                                              const MirrorCommand& asked,
+                                                                              const MirrorOverview& overview) {
+    MirrorChanges changes = asked.settings;
+    const auto existing = overview.mirrors.find(asked.name);
+    if (asked.verb != MirrorCommand::Verb::alter && existing != overview.mirrors.end())
+        for (const auto& [key, value] : changes)
+            if (const auto found = existing->second.settings.find(key);
+                found == existing->second.settings.end() || found->second != value)
+                co_return failed(FailureKind::exists,
+                                 fmt::format("mirror '{}' exists with another {}; 'moldau mirror alter' changes it",
+                                             asked.name, key));
+    if (existing == overview.mirrors.end()) changes.try_emplace(std::string(metadata::mirror_defining_key), ".*");
+    if (const Result<> valid = metadata::check_mirror_name(asked.name); !valid)
+        co_return failed(FailureKind::invalid, valid.error().message);
+    CLI_CO_CHECK(co_await change_mirror(context.session, asked.name, changes, true));
+    CLI_CO_TRY(source, co_await check_mirror(context.session, asked.name, changes));
+    if (!source.cluster_id.empty()) changes["source.cluster.id"] = source.cluster_id;
+    co_return std::pair(std::move(changes), std::move(source));
+}
+
+MirrorTask save_definition(const Context& context, const MirrorCommand& asked, const MirrorChanges& changes) {
+    CLI_CO_CHECK(co_await change_mirror(context.session, asked.name, changes, false));
+    co_return co_await await_first_round(context, asked, changes);
+}
 
 MirrorTask define_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview) {
     return asked.verb == MirrorCommand::Verb::remove ? delete_mirror(context, asked, overview)

@@ -1,4 +1,4 @@
-// mirror pause, resume, promote, failover, switch, attach and restore.
+// mirror pause, resume, promote, failover, switch, attach, restore and rejoin.
 
 #include <algorithm>
 
@@ -24,6 +24,10 @@ namespace round_problems = client::round_problems;
 
 constexpr runtime::Duration quiet_time = std::chrono::seconds(2);
 
+bool attaches(const MirrorCommand& asked) {
+    return asked.verb == MirrorVerb::attach || asked.verb == MirrorVerb::rejoin;
+}
+
 /// Returns the states of the topics that a command is for, and the state in which it leaves them.
 std::pair<std::vector<MirrorState>, MirrorState> states_for(const MirrorCommand& asked) {
     using enum MirrorState;
@@ -37,8 +41,7 @@ std::pair<std::vector<MirrorState>, MirrorState> states_for(const MirrorCommand&
         case MirrorVerb::failover:
             return {{mirroring, paused, restoring, promoted, frozen}, promoted};
         default:
-            return {{mirroring, paused, restoring, promoted},
-                    asked.cancels || asked.verb == MirrorVerb::attach ? mirroring : promoted};
+            return {{mirroring, paused, restoring, promoted}, asked.cancels || attaches(asked) ? mirroring : promoted};
     }
 }
 
@@ -65,9 +68,12 @@ class MirrorRun {
         } else {
             show_topics();
         }
+        if (attaches(asked_))
+            co_await show_attachment(context_, asked_, definition_, operation_.topics, overview_, json_);
         CLI_CO_CHECK(co_await show_differences());
         CLI_CO_CHECK(co_await (asked_.verb == MirrorVerb::switch_roles ? switch_with_source() : execute()));
-        if (asked_.executes && (asked_.verb == MirrorVerb::restore || asked_.cancels))
+        if (asked_.executes &&
+            (asked_.verb == MirrorVerb::restore || asked_.verb == MirrorVerb::rejoin || asked_.cancels))
             CLI_CO_CHECK(co_await check_result());
         if (context_.json()) context_.print(json_.end_object().take() + "\n");
         context_.note("{}", asked_.executes ? "Done." : "Nothing was changed; --execute does it.");
@@ -142,10 +148,20 @@ class MirrorRun {
         co_return Outcome<>();
     }
 
+    runtime::Task<Outcome<SourceInfo>> check_source() {
+        if (asked_.verb == MirrorVerb::attach) co_return co_await check_mirror(context_.session, asked_.name, {});
+        CLI_CO_TRY(checked, co_await check_definition(context_, asked_, overview_));
+        definition_ = std::move(checked.first);
+        if (!overview_.mirrors.contains(asked_.name))
+            context_.note("Mirror '{}' is created, with cluster {} as its source.", asked_.name,
+                          checked.second.cluster_id);
+        co_return std::move(checked.second);
+    }
+
     MirrorTask select() {
         std::vector<std::string> candidates;
-        if (asked_.verb == MirrorVerb::attach) {
-            CLI_CO_TRY(source, co_await check_mirror(context_.session, asked_.name, {}));
+        if (attaches(asked_)) {
+            CLI_CO_TRY(source, co_await check_source());
             for (const auto& [name, topic] : source.topics) {
                 if (topic.is_attachable) candidates.push_back(name);
                 if (!topic.is_attachable && asked_.topics.empty() && topic.note == name_of(MirrorState::promoted))
@@ -157,7 +173,7 @@ class MirrorRun {
                 if (topic.mirror == asked_.name && std::ranges::count(states_for(asked_).first, topic.state) > 0)
                     candidates.push_back(name);
         }
-        const std::string_view what = asked_.verb == MirrorVerb::attach
+        const std::string_view what = attaches(asked_)
                                           ? "that both clusters have, as a source and its copy"
                                           : "of the mirror that is in a state for this command. Is this the right "
                                             "cluster, and has a former source been attached?";
@@ -210,11 +226,6 @@ class MirrorRun {
             context_.note(
                 "The switch that has frozen topics here may have made them writable in the other cluster. Keep clients "
                 "away from it.");
-        if (asked_.verb == MirrorVerb::attach)
-            context_.note(
-                "These topics become read-only here, in cluster {}, so their producers must use the other "
-                "cluster. 'moldau mirror failover' undoes that.",
-                context_.session.cluster().id);
     }
 
     MirrorTask show_tails() {
@@ -260,8 +271,10 @@ class MirrorRun {
                 "moldau consume {3} --partition {4} --offset {0} --exit-at-end --json",
                 tail.first, leader->local_start - 1, to_text(name), name.topic, name.partition);
         }
-        if (has_remote && asked_.executes && !asked_.discards_remote)
-            co_return failed(FailureKind::other, "save these records first, and then add --discard-remote");
+        const bool is_rejoin = asked_.verb == MirrorVerb::rejoin;
+        if (has_remote && asked_.executes && !(is_rejoin ? asked_.accepts_loss : asked_.discards_remote))
+            co_return failed(FailureKind::other, fmt::format("save these records first, and then add {}",
+                                                             is_rejoin ? "--accept-loss" : "--discard-remote"));
         co_return Outcome<>();
     }
 
@@ -290,6 +303,11 @@ class MirrorRun {
                 co_return co_await attach_topics(operation_);
             case MirrorVerb::restore:
                 co_return co_await restore_copies(operation_, [this](const auto& saved) { show_offsets(saved); });
+            case MirrorVerb::rejoin:
+                CLI_CO_CHECK(co_await save_definition(context_, asked_, definition_));
+                co_return co_await rejoin_topics(
+                    operation_, [this](const DivergedTails& tails) { return check_tails_are_local(tails); },
+                    [this](const auto& saved) { show_offsets(saved); });
             default:
                 break;
         }
@@ -438,6 +456,7 @@ class MirrorRun {
     const MirrorCommand& asked_;
     MirrorOverview overview_;
     MirrorOperation operation_;
+    MirrorChanges definition_;  ///< that rejoin saves
     Json json_;
 };
 

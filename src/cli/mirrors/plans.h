@@ -31,12 +31,14 @@ struct MirrorCommand {
         switch_roles,
         attach,
         restore,
+        rejoin,
         tails
     };
     Verb verb = Verb::list;
     std::string name{};
-    std::vector<std::string> topics{};                             ///< names and patterns; none: all
-    std::map<std::string, std::optional<std::string>> settings{};  ///< of create and alter; `nullopt`: the default
+    std::vector<std::string> topics{};  ///< names and patterns; none: all
+    std::map<std::string, std::optional<std::string>>
+        settings{};  ///< of create, alter and rejoin; `nullopt`: the default
     bool executes = false;
     bool shows_partitions = false;
     runtime::Duration wait = std::chrono::minutes(10);

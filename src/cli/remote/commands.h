@@ -8,10 +8,12 @@ namespace moldau::cli {
 /// Sets `asked.store` from the node's properties.
 Outcome<> open_remote_store(Environment& environment, RemoteCommand& asked);
 
-/// These two need no brokers.
+/// These three need no brokers.
 ExitCode remote_check(Environment& environment, const RemoteCommand& asked, OutputFormat output);
 ExitCode remote_list(Environment& environment, const RemoteCommand& asked, OutputFormat output);
+ExitCode remote_verify(Environment& environment, const RemoteCommand& asked, OutputFormat output);
 
+CommandTask remote_forget(const Context& context, const RemoteCommand& asked);
 CommandTask remote_orphans(const Context& context, const RemoteCommand& asked);
 CommandTask remote_restore(const Context& context, const RemoteCommand& asked);
 

@@ -16,13 +16,14 @@ namespace moldau::cli {
 struct RemoteStore;
 
 struct RemoteCommand {
-    enum class Verb : std::uint8_t { check, list, orphans, restore };
+    enum class Verb : std::uint8_t { check, list, orphans, restore, verify, forget };
     Verb verb = Verb::check;
     std::string config{};
     std::vector<std::string> topics{};  ///< names and patterns; none: all
     bool shows_partitions = false;
     bool shows_backups = false;
-    std::string backup{};  ///< an owner, perhaps with a time; empty: the only cluster that can be meant
+    std::string
+        backup{};  ///< a cluster id, or an owner, perhaps with a time; empty: the only cluster that can be meant
     std::optional<Moment> at{};
     std::string new_name{};
     std::vector<std::pair<std::string, std::string>> settings{};

@@ -226,4 +226,13 @@ Task<Outcome<>> restore_copies(MirrorOperation operation, SavedOffsetsHandler on
         operation, [&restore](const MirrorOverview& overview) { return restore.step(overview); });
 }
 
+Task<Outcome<>> rejoin_topics(MirrorOperation operation,
+                              std::function<Task<Outcome<>>(const DivergedTails&)> check_tails,
+                              SavedOffsetsHandler on_saved) {
+    CLI_CO_CHECK(co_await attach_topics(operation));
+    CLI_CO_TRY(tails, co_await find_diverged_tails(operation));
+    CLI_CO_CHECK(co_await check_tails(tails));
+    co_return co_await restore_copies(std::move(operation), std::move(on_saved));
+}
+
 }  // namespace moldau::client

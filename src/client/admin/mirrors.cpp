@@ -34,6 +34,8 @@ Task<MirrorsAnswer> ask_about_mirrors(Session& session, const protocol::Describe
     CallOptions options{.node = broker};
     if (request.action == static_cast<std::int8_t>(MirrorAction::report))
         options.timeout = std::min(session.timeout(), mirror_report_timeout);
+    if (request.action == static_cast<std::int8_t>(MirrorAction::preview))
+        options.timeout = std::max<runtime::Duration>(session.timeout(), std::chrono::minutes(2));
     MirrorsAnswer answer = co_await session.call(request, options);
     if (answer && (*answer)->error_code != protocol::ErrorCode::none)
         co_return std::unexpected(source_failure((*answer)->error_code, answer->message, broker));
@@ -234,6 +236,24 @@ Task<Outcome<SourceInfo>> check_mirror(Session& session, std::string mirror, Mir
                 fmt::format("brokers {} and {} reach different clusters as the source", brokers.front(), brokers[i]));
     }
     co_return source_info_of(answers.front()->message);
+}
+
+Task<Outcome<AttachmentPreview>> preview_attachment(Session& session, std::string mirror, MirrorChanges changes) {
+    auto request = mirrors_request(MirrorAction::preview, mirror);
+    for (const auto& [key, value] : changes)
+        if (value) request.settings.push_back({key, *value});
+    CLI_CO_TRY(answer, co_await ask_any_about_mirrors(session, std::move(request)));
+    AttachmentPreview preview;
+    for (const auto& each : answer->setting_changes)
+        preview.settings.push_back(
+            {each.topic.str(), each.name.str(), each.before.str(), each.after.str(), each.was_own});
+    for (const auto& each : answer->offset_changes)
+        preview.offsets.push_back(
+            {each.group.str(), {each.topic.str(), each.partition_index.value()}, each.before, each.after});
+    std::ranges::sort(preview.offsets, {}, [](const auto& each) { return std::tie(each.group, each.partition); });
+    for (const auto& each : answer->own_records)
+        preview.own_records[{each.topic.str(), each.partition_index.value()}] = {each.first, each.end};
+    co_return preview;
 }
 
 Task<Outcome<SourceInfo>> fetch_source_ends(Session& session, std::string mirror) {

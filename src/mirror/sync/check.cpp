@@ -7,7 +7,7 @@
 #include <moldau/protocol/messages/metadata.h>
 
 #include "source_offsets.h"
-#include "sync/round.h"
+#include "sync/preview.h"
 
 namespace moldau::mirror {
 
@@ -68,7 +68,7 @@ bool is_attachable(const metadata::Image& image, const std::string& name, const 
 
 Task<Outcome<>> check_source(Sessions& sessions, std::shared_ptr<const metadata::Image> image,
                              const protocol::DescribeMirrorsRequest& request,
-                             protocol::DescribeMirrorsResponse& response) {
+                             protocol::DescribeMirrorsResponse& response, const PreviewSite* previewed) {
     const Result<metadata::MirrorSettings> settings = settings_to_check(*image, request);
     const Result<Selection> selection = settings ? Selection::compile(*settings) : std::unexpected(settings.error());
     if (!selection) co_return client::failed(FailureKind::invalid, selection.error().message);
@@ -91,8 +91,9 @@ Task<Outcome<>> check_source(Sessions& sessions, std::shared_ptr<const metadata:
     MOLDAU_CO_TRY(ends, co_await ask_log_ends(*source, topics));
 
     response.source_cluster_id = source->cluster().id;
-    response.source_groups = static_cast<std::int32_t>(
-        std::ranges::count_if(listed, [&](const auto& group) { return selection->has_group(group.id); }));
+    std::erase_if(listed, [&](const auto& group) { return !selection->has_group(group.id); });
+    response.source_groups = static_cast<std::int32_t>(listed.size());
+    std::map<std::string, SourceSettings> attached;
     for (const std::string& name : topics) {
         const Outcome<SourceSettings>& of_topic = topic_settings.at(name);
         if (!of_topic)
@@ -101,7 +102,10 @@ Task<Outcome<>> check_source(Sessions& sessions, std::shared_ptr<const metadata:
         const bool is_related = is_attachable(*image, name, source->topic(name)->id, *of_topic);
         response.source_topics.push_back(
             {name, ends[name], note_about(*image, mirror, name, *of_topic, is_related), is_related});
+        if (is_related && !is_copy(metadata::mirror_topic_of(*image, name).state)) attached[name] = *of_topic;
     }
+    if (previewed != nullptr)
+        MOLDAU_CO_CHECK(co_await list_changes(*source, *previewed, *image, *selection, attached, listed, response));
     if (selection->principals.empty()) co_return Outcome<>();
     const auto acls = co_await client::fetch_acls(*source, std::vector<metadata::AclFilter>(1));
     if (!acls && acls.error().code == FailureKind::denied)

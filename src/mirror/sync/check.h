@@ -8,11 +8,14 @@
 
 namespace moldau::mirror {
 
+struct PreviewSite;
+
 /// Tries the mirror's settings, overridden by those of `request`, and lists the topics that they select. Fails with the
 /// first wrong setting, address or login, or missing right.
 runtime::Task<Outcome<>> check_source(Sessions& sessions, std::shared_ptr<const metadata::Image> image,
                                       const protocol::DescribeMirrorsRequest& request,
-                                      protocol::DescribeMirrorsResponse& response);
+                                      protocol::DescribeMirrorsResponse& response,
+                                      const PreviewSite* previewed = nullptr);
 
 /// Lists the source's log ends for the mirror's copies.
 runtime::Task<Outcome<>> list_source_ends(Sessions& sessions, std::shared_ptr<const metadata::Image> image,

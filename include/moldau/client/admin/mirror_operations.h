@@ -61,6 +61,11 @@ using SavedOffsetsHandler = std::function<void(const std::vector<OffsetInTail>&)
 /// `on_saved` gets the offsets that exist only in this process until it has returned them.
 runtime::Task<Outcome<>> restore_copies(MirrorOperation operation, SavedOffsetsHandler on_saved = {});
 
+/// Attaches the topics, and restores them unless `check_tails` fails for the records that this would remove.
+runtime::Task<Outcome<>> rejoin_topics(MirrorOperation operation,
+                                       std::function<runtime::Task<Outcome<>>(const DivergedTails&)> check_tails,
+                                       SavedOffsetsHandler on_saved = {});
+
 /// Exchanges the roles of two Moldau clusters without losing a record. `back`: the same topics in the source's mirror
 /// of this cluster.
 runtime::Task<Outcome<>> switch_roles(MirrorOperation operation, MirrorOperation back);

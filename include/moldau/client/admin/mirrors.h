@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <moldau/client/admin/configs.h>
+#include <moldau/client/topic_partition.h>
 #include <moldau/metadata/mirror_state.h>
 #include <moldau/protocol/mirror_codes.h>
 
@@ -129,6 +130,31 @@ using MirrorChanges = std::map<std::string, std::optional<std::string>>;
 
 /// Lets every active broker try the source, with the mirror's settings as they would be after `changes`.
 runtime::Task<Outcome<SourceInfo>> check_mirror(Session& session, std::string mirror, MirrorChanges changes);
+/// What an attachment and a restore would change in the topics that are writable here.
+struct AttachmentPreview {
+    struct Setting {
+        std::string topic;
+        std::string name;
+        std::string before;
+        std::string after;
+        bool was_own = false;  ///< otherwise the topic has inherited `before`
+    };
+    struct GroupOffset {
+        std::string group;
+        TopicPartition partition;
+        Offset before;  ///< no_offset if it has none; likewise `after`
+        Offset after;
+    };
+
+    std::vector<Setting> settings{};
+    std::vector<GroupOffset> offsets{};
+    /// The first and the end of the offsets that the source lacks; no_offset if one is unknown.
+    std::map<TopicPartition, std::pair<Offset, Offset>> own_records{};
+};
+
+/// Takes `changes` as check_mirror() does. Fails with a broker of an earlier release.
+runtime::Task<Outcome<AttachmentPreview>> preview_attachment(Session& session, std::string mirror,
+                                                             MirrorChanges changes);
 /// Returns the present log ends of the source, for the mirror's copies.
 runtime::Task<Outcome<SourceInfo>> fetch_source_ends(Session& session, std::string mirror);
 /// Completes after a whole round, with its problems.

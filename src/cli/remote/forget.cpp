@@ -1,0 +1,115 @@
+// remote forget: shows the plan of backup::plan_forgetting(), and executes it.
+
+#include <algorithm>
+
+#include <moldau/backup/forgetting.h>
+#include <moldau/base/json.h>
+#include <moldau/base/utc.h>
+#include <moldau/metadata/topic_name.h>
+#include <moldau/runtime/endpoint_text.h>
+
+#include "../arguments/values.h"
+#include "../output/progress.h"
+#include "../output/table.h"
+#include "store.h"
+
+namespace moldau::cli {
+namespace {
+
+using backup::Forgetting;
+
+/// A busy cluster writes a backup every minute.
+constexpr std::int64_t min_silence_ms = 5 * 60'000;
+constexpr runtime::Duration probe_timeout = std::chrono::seconds(3);
+
+/// An idle cluster writes no backups, so its address is tried too. The new cluster may have taken that over.
+runtime::Task<std::string> find_sign_of_life(const Context& context, const Forgetting& plan) {
+    runtime::Shard& shard = context.world.shard;
+    const Result<std::vector<runtime::Endpoint>> address = parse_endpoints(plan.address);
+    if (!plan.address.empty() && address && address->size() == 1) {
+        const auto has_it = [&](const auto& broker) {
+            return to_text(broker.second.endpoint) == to_text(address->front());
+        };
+        if (std::ranges::any_of(context.session.cluster().brokers, has_it)) co_return "";
+        if (co_await context.world.transport.connect(shard, address->front(), shard.now() + probe_timeout))
+            co_return fmt::format("its broker's address {} accepts connections", plan.address);
+    }
+    if (plan.newest.time != no_timestamp && shard.clock().wall_time() - plan.newest.time < min_silence_ms)
+        co_return "it has written a backup within the last five minutes";
+    co_return "";
+}
+
+void print_forgetting(const Context& context, const Forgetting& plan, const std::vector<std::string>& losses,
+                      bool is_executed) {
+    Table table({{"TOPIC"}, {"ID"}, {"SEGMENTS", Align::right}, {"RECORDS ALSO IN"}});
+    Json json;
+    json.begin_object().field("owner", plan.newest.owner.to_string()).field("cluster_id", plan.cluster_id);
+    json.field("executed", is_executed).field("backups", plan.backup_keys.size()).field("size_bytes", plan.size_bytes);
+    json.key("topics").begin_array();
+    for (const auto& [id, topic] : plan.topics) {
+        table.add({visible(topic.name), id.to_string(), std::to_string(topic.segments),
+                   !topic.copy.empty() ? topic.copy
+                   : topic.has_records ? "no other backup"
+                                       : "- (deleted)"});
+        json.begin_object().field("topic", topic.name).field("id", id.to_string()).field("segments", topic.segments);
+        json.field("copy", topic.copy).end_object();
+    }
+    json.end_array().key("losses").begin_array();
+    for (const std::string& loss : losses) json.value(loss);
+    if (context.json()) return context.print(json.end_array().end_object().take() + "\n");
+    context.print(fmt::format("Cluster {}, last written {}: {} backups and {} other objects, {}.\n{}",
+                              visible(plan.cluster_id), plan.newest.time == no_timestamp ? "-" : utc(plan.newest.time),
+                              plan.backup_keys.size(), plan.record_keys.size(),
+                              size_text(static_cast<std::int64_t>(plan.size_bytes)),
+                              table.empty() ? "" : "\n" + table.text()));
+}
+
+runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteCommand& asked) {
+    const std::optional<Uuid> owner = Uuid::parse(asked.backup);
+    if (!owner)
+        co_return failed(
+            FailureKind::invalid,
+            fmt::format("'{}' is no owner; take the part of a name in 'moldau remote list --backups' before the slash",
+                        asked.backup));
+    CLI_CO_CHECK(co_await context.session.refresh(std::nullopt));
+    std::set<TopicId> live_topics;
+    for (const auto& [name, topic] : context.session.cluster().topics) live_topics.insert(topic.id);
+    if (live_topics.contains(*owner))
+        co_return failed(FailureKind::invalid,
+                         fmt::format("{} is the cluster that this command is connected to", *owner));
+    const auto beside = [&context](auto work) {
+        return runtime::run_blocking(context.world.disk, context.world.shard, work);
+    };
+    const Result<Forgetting> plan =
+        co_await beside([&] { return backup::plan_forgetting(*asked.store, *owner, live_topics); });
+    if (!plan)
+        co_return failed(plan.error().code == Errc::not_found ? FailureKind::not_found : FailureKind::other,
+                         plan.error().message);
+
+    std::vector<std::string> losses;
+    if (const std::string sign = co_await find_sign_of_life(context, *plan); !sign.empty())
+        losses.push_back("that cluster may still run, and would lose its remote segments: " + sign);
+    const auto is_last_copy = [](const auto& each) { return each.second.has_records && each.second.copy.empty(); };
+    if (const auto count = std::ranges::count_if(plan->topics, is_last_copy); count > 0)
+        losses.push_back(fmt::format("{} topics have records that no other cluster's newest backup has, such as '{}'",
+                                     count, std::ranges::find_if(plan->topics, is_last_copy)->second.name));
+    const bool is_allowed = losses.empty() || asked.accepts_loss;
+    if (asked.executes && is_allowed)
+        if (const Result<> done = co_await beside([&] { return backup::forget(*asked.store, *plan); }); !done)
+            co_return failed(FailureKind::other, done.error().message + ". The command can be repeated");
+    print_forgetting(context, *plan, losses, asked.executes && is_allowed);
+    for (const std::string& loss : losses) context.note("moldau: {}", loss);
+    if (!is_allowed)
+        co_return failed(FailureKind::other, "nothing is removed; --accept-loss removes the objects all the same");
+    context.note("{}", asked.executes ? "Done." : "Nothing is changed; --execute removes these objects for good.");
+    co_return Outcome<>();
+}
+
+}  // namespace
+
+CommandTask remote_forget(const Context& context, const RemoteCommand& asked) {
+    const Outcome<> done = co_await forget_cluster(context, asked);
+    co_return done ? ExitCode::ok : context.report(done.error());
+}
+
+}  // namespace moldau::cli
