@@ -57,8 +57,13 @@ target_link_libraries(moldau_sim_operator PUBLIC moldau_sim_scenarios moldau::ba
 moldau_precompiled(moldau_sim_operator ASIO)
 moldau_cold(moldau_sim_operator)
 
+add_library(moldau_sim_disasters STATIC disasters/operator.cpp disasters/scenario.cpp disasters/tenant.cpp)
+target_link_libraries(moldau_sim_disasters PUBLIC moldau_sim_operator)
+moldau_precompiled(moldau_sim_disasters ASIO)
+moldau_cold(moldau_sim_disasters)
+
 add_executable(moldau_sim main.cpp $<TARGET_OBJECTS:moldau_sim_world> ${MOLDAU_HOT_OBJECTS})
-target_link_libraries(moldau_sim PRIVATE moldau_sim_broker moldau_sim_mirror moldau_sim_operator CLI11::CLI11)
+target_link_libraries(moldau_sim PRIVATE moldau_sim_broker moldau_sim_disasters moldau_sim_mirror CLI11::CLI11)
 moldau_precompiled(moldau_sim ASIO)
 moldau_cold(moldau_sim)
 
@@ -125,6 +130,7 @@ else()
   run_brokers(restore_is_resumed_with_later_epochs --operator --seed 300103)
   run_brokers(transaction_aborts_after_its_trim --operator --seed 1798791562000375)
   run_brokers(backup_follows_an_unclean_election --operator --seed 1798793289000193)
+  run_brokers(disasters --disasters --seeds 1..10)
   run_brokers(tables --tables --seeds 1..12)
   run_brokers(balanced --brokers 5 --balanced --seeds 1..6)
   run_brokers(replica_moves_to_an_idle_failed_disk --brokers 5 --balanced --seed 1798787002000116)

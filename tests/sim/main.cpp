@@ -32,6 +32,7 @@ struct Options {
     bool mirrors = false;
     bool drills = false;
     bool has_operator = false;
+    bool disasters = false;
     bool tables = false;
     bool zones = false;
     bool tiered = false;
@@ -101,6 +102,7 @@ std::string arguments_of(const Options& options, std::uint64_t seed) {
     if (options.mirrors) arguments += " --mirrors";
     if (options.drills) arguments += " --drills";
     if (options.has_operator) arguments += " --operator";
+    if (options.disasters) arguments += " --disasters";
     if (options.tables) arguments += " --tables";
     if (options.zones) arguments += " --zones";
     if (options.tiered) arguments += " --tiered";
@@ -139,8 +141,9 @@ int run(const Options& options) {
     const auto scenario = has_sites ? sim::mirror_scenario(program_of(options), play)
                           : options.has_operator
                               ? sim::operator_scenario(program_of(options), sim::OperatorPlay::backups)
-                          : options.tables ? sim::operator_scenario(program_of(options), sim::OperatorPlay::tables)
-                          : options.zones  ? sim::zones_scenario(program_of(options))
+                          : options.disasters ? sim::disaster_scenario(program_of(options))
+                          : options.tables    ? sim::operator_scenario(program_of(options), sim::OperatorPlay::tables)
+                          : options.zones     ? sim::zones_scenario(program_of(options))
                           : options.brokers == 1 ? sim::single_broker_scenario(program_of(options))
                                                  : sim::cluster_scenario(program_of(options), options.brokers);
     const auto [first, last] = range_of(options);
@@ -173,6 +176,7 @@ int main(int argc, char** argv) {
     app.add_flag("--mirrors", options.mirrors, "Two clusters of three brokers that mirror a topic");
     app.add_flag("--drills", options.drills, "Two mirrored clusters under an operator who makes mistakes");
     app.add_flag("--operator", options.has_operator, "An operator changes, deletes and restores topics with backups");
+    app.add_flag("--disasters", options.disasters, "Lost clusters, spares and clones share one store");
     app.add_flag("--tables", options.tables, "Topics with a short retention have tables, among faults");
     app.add_flag("--zones", options.zones, "Twelve heavily loaded brokers in three racks lose one rack");
     app.add_flag("--tiered", options.tiered, "The topics of a cluster are tiered")->needs("--brokers");

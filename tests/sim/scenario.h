@@ -142,4 +142,7 @@ enum class OperatorPlay : std::uint8_t {
 /// Three brokers with a store.
 std::unique_ptr<Scenario> operator_scenario(BrokerProgram program, OperatorPlay play);
 
+/// Clusters on one store are lost, cloned and put back from copies, and an operator restores with second thoughts.
+std::unique_ptr<Scenario> disaster_scenario(BrokerProgram program);
+
 }  // namespace moldau::sim

@@ -378,7 +378,18 @@ class DrillOperator {
         co_return outcome;
     }
 
+    static Task<Outcome<>> accept_tails(const client::DivergedTails& /*tails*/) { co_return Outcome<>(); }
+
+    /// Mostly by `rejoin`, also after a run that has got only as far as attaching, and again after its success.
     Task<> attach_and_restore() {
+        if (random_.chance(750)) {
+            if (random_.chance(250)) co_await insist("attach", [this] { return client::attach_topics(at(copy())); });
+            for (std::uint64_t count = random_.between(1, 2); count > 0; --count) {
+                co_await insist("rejoin", [this] { return client::rejoin_topics(at(copy()), accept_tails); });
+                co_await check("rejoin");
+            }
+            co_return;
+        }
         co_await insist("attach", [this] { return client::attach_topics(at(copy())); });
         co_await rest(shard_, random_, 5s);
         co_await insist("restore", [this] { return client::restore_copies(at(copy())); });

@@ -111,6 +111,7 @@ class Restore {
 
     /// Returns false if the operator gives up.
     bool prepare_repetition() {
+        if (!attempt_.plan && describe_failure().contains("was restored before")) return false;
         if (!attempt_.plan || attempt_.plan->losses.empty())
             return attempt_.plan || !plans_.empty() || options_.topics.empty() || !attempt_.outcome;
         stage_.simulation.count("restore: losses");
