@@ -216,6 +216,33 @@ class StoreTest(unittest.TestCase):
         self.assertEqual(registry.schema(schema_id), schema)
         self.assertEqual([line for line in new.run("export").splitlines() if "mirror" not in line], expected)
 
+    def test_store_with_backups_of_both_releases_is_restored(self):
+        def back_up(end):
+            site.write("t", self.RECORDS[end - 1000 : end], *tiers.SMALL_BATCHES)
+            processes.wait_until(lambda: tiers.segment_bases(node.data / "t-0") == [end], "the copies")
+            site.run("consume", "t", "--group", "readers", "--from-beginning", "--max-messages", 400)
+            return backups.wait_for(self.root, lambda each: f"[0, {end * 4 // 10}]" in str(each["groups"]))["name"]
+
+        node, site, _ = self.start_node(BEFORE)
+        tiers.create(site, "t", segment_ms=200)
+        earlier = back_up(1000)
+        kept = {path: path.read_bytes() for path in self.root.glob("moldau/*/backups/*.json")}
+        node.stop()
+        ports = (node.port, node.controller_port)
+        node = self.enterContext(moldau_broker.MoldauBroker(node.directory, ports, self.settings))
+        later = back_up(2000)
+        node.kill()
+        for path, content in kept.items():  # Thinning may have removed them.
+            path.write_bytes(content)
+        restorers = [(None, earlier, 400), (None, later, 800)]
+        if json.loads(kept[max(kept)])["version"] == 2:
+            restorers.append((BEFORE, later, 800))
+        for executable, name, offset in restorers:
+            _, new, _ = self.start_node(executable)
+            words = (*self.restore, f"--backup={name}", "--execute", "-b", new.bootstrap)
+            moldau_broker.run(*map(str, words), executable=executable)
+            self.assertEqual(new.run("consume", "t", "--group", "readers", "-e").split(), self.RECORDS[offset:])
+
     def upgrade_under_writes(self, cluster, producer):
         def await_copies():
             before = set(self.root.glob("t-*/*/*.rsm-manifest"))

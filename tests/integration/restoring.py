@@ -39,11 +39,11 @@ class RestoringTest(unittest.TestCase):
         self.restore = ("remote", "restore", "--config", secured.write_properties(self.directory / "c", self.store))
         self.old_node, self.old, self.old_registry = self.start()
 
-    def start(self):
+    def start(self, environment=None):
         registry_port, self.metrics_port = processes.free_ports(2)
         own = {"moldau.registry.listener": f"127.0.0.1:{registry_port}"}
         own["moldau.http.listener"] = f"127.0.0.1:{self.metrics_port}"
-        node = self.enterContext(integration.broker(**SETTINGS | self.settings | self.store | own))
+        node = self.enterContext(integration.broker(environment, **SETTINGS | self.settings | self.store | own))
         return node, Site(node.address), Registry(registry_port)
 
     def fill(self, topic):

@@ -75,6 +75,7 @@ class StrictS3(http.server.ThreadingHTTPServer):
         self.is_open.set()
         self.gives_credentials, self.lifetime_s = threading.Event(), 3600
         self.gives_credentials.set()
+        self.capacity_bytes = None  # It takes no object while it holds more.
         self.written_with = {}  # the headers of each write or copy, by key
 
     def __enter__(self):
@@ -187,6 +188,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             objects.pop(key, None)
             return self.reply(204)
         if self.command == "PUT":
+            if self.server.capacity_bytes and sum(map(len, list(objects.values()))) > self.server.capacity_bytes:
+                return self.reject(403, "QuotaExceeded")
             self.server.written_with[key] = self.headers
         if source := self.headers["x-amz-copy-source"]:
             objects[key] = objects[urllib.parse.unquote(source).removeprefix(f"/{BUCKET}/")]
