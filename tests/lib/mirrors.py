@@ -42,7 +42,9 @@ class Site:
     def read(self, topic, *flags):
         """Returns the committed values that librdkafka reads."""
         command = ["kcat", "-b", self.bootstrap, "-C", "-t", topic, "-e", "-q", *flags]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=processes.DEADLINE_S, check=True)
+        done = subprocess.run(command, capture_output=True, text=True, timeout=processes.DEADLINE_S, check=False)
+        if done.returncode != 0:
+            raise subprocess.CalledProcessError(done.returncode, [*command, done.stderr], done.stdout, done.stderr)
         return done.stdout.split()
 
     def partitions(self, mirror):

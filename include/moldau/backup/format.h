@@ -70,6 +70,9 @@ struct WriterStamp {
     Uuid incarnation{};
     Offset metadata_offset{0};
     std::string address{};  ///< host:port
+    // Of two living histories, the one with the later times is the clone.
+    Timestamp moved_at{0};    ///< when the cluster has last found a backup that was not written at its addresses
+    Timestamp started_at{0};  ///< when this writer has begun
     bool operator==(const WriterStamp&) const = default;
 };
 

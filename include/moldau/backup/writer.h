@@ -113,7 +113,8 @@ class Writer {
     std::optional<Timestamp> busy_since_;  ///< the first of the rounds that have followed each other without a pause
     std::map<Timestamp, runtime::TimePoint> trial_names_;  ///< of the backups written before the clock was trusted
     std::vector<WriterStamp> other_writers_;               ///< of backups that have appeared in the last listing
-    bool is_newcomer_ = false;     ///< the backup that it began with was of another history or address
+    Timestamp moved_at_{0};    ///< as in WriterStamp
+    Timestamp started_at_{0};  ///< likewise
     bool has_compared_ = false;    ///< the leaders have compared their logs with the loaded extents
     bool lists_segments_ = false;  ///< the store may have segments of another history that no backup names
 };

@@ -281,6 +281,7 @@ void write_circumstances(Json& json, const Backup& backup) {
     if (const std::optional<WriterStamp>& writer = backup.writer) {
         json.key("writer").begin_object().field("broker", writer->broker.value());
         json.field("id", writer->incarnation.to_string()).field("metadata_offset", writer->metadata_offset.value());
+        json.field("moved_at", writer->moved_at.value()).field("started_at", writer->started_at.value());
         json.bytes_field("address", bytes_of(writer->address)).end_object();
     }
     if (backup.forked_at != no_timestamp) json.field("forked_at", backup.forked_at.value());
@@ -304,6 +305,8 @@ Result<> read_circumstances(const boost::json::value& root, Backup& backup) {
         MOLDAU_TRY(offset, integer_in<std::int64_t>(*writer, "metadata_offset"));
         MOLDAU_TRY(address, bytes_in(*writer, "address"));
         backup.writer = {NodeId(broker), incarnation, Offset(offset), std::move(address)};
+        backup.writer->moved_at = Timestamp(integer_member(*writer, "moved_at").value_or(0));
+        backup.writer->started_at = Timestamp(integer_member(*writer, "started_at").value_or(0));
     }
     backup.forked_at = Timestamp(integer_member(root, "forked_at").value_or(no_timestamp.value()));
     for (const boost::json::value& topic : elements_in(root, "unfinished")) {

@@ -116,6 +116,8 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     const Timestamp now = time.earliest;
     const std::int64_t delay_ms = options.delete_delay_ms;
     next.writer = options.own_stamp();
+    next.writer->moved_at = moved_at_;
+    next.writer->started_at = started_at_;
     MOLDAU_CO_CHECK(co_await with_store(report, [&] { return read_series(delay_ms, now); }));
     MOLDAU_CO_CHECK(judge_other_writers(options, report));
     const Outcome<> stored =
@@ -140,7 +142,8 @@ Task<Outcome<>> Writer::begin(const RoundOptions& options, RoundReport& report) 
         if (kinship) co_return found_original(*writer, report);
         co_return client::failed(client::FailureKind::other, "this broker does not reach the controller");
     }
-    is_newcomer_ = kinship != Kinship::own;
+    started_at_ = options.read_clock().earliest;
+    moved_at_ = kinship != Kinship::own ? started_at_ : writer ? writer->moved_at : Timestamp(0);
     if (kinship == Kinship::own || kinship == Kinship::readdressed) co_return Outcome<>();
     log::warn(
         "the newest backup is of another history of this cluster, as after its disks were put back from a copy. "
@@ -151,12 +154,12 @@ Task<Outcome<>> Writer::begin(const RoundOptions& options, RoundReport& report) 
     co_return Outcome<>();
 }
 
-// Of two living histories, the one that has found the other's backup at its start is the clone.
 Outcome<> Writer::judge_other_writers(const RoundOptions& options, RoundReport& report) {
     for (const WriterStamp& writer : std::exchange(other_writers_, {})) {
         const std::optional<Kinship> kinship = options.kinship_of(writer);
         if (kinship != Kinship::replaced && kinship != Kinship::other) continue;
-        if (is_newcomer_) return found_original(writer, report);
+        if (std::pair(moved_at_, started_at_) > std::pair(writer.moved_at, writer.started_at))
+            return found_original(writer, report);
         log::warn("a clone of this cluster at {} has written a backup; it stops once it sees the next one",
                   writer.address);
         lists_segments_ = true;

@@ -55,7 +55,7 @@ TEST(Backup, OptionalMembersAreWrittenAndReadAgain) {
     backup.unfinished = {{"u", "owner/1"}};
     backup.left_out = {"the schema"};
     backup.left_out_count = 7;
-    backup.writer = {NodeId(1), Uuid::from_halves(3, 4), Offset(9), "host:9092"};
+    backup.writer = {NodeId(1), Uuid::from_halves(3, 4), Offset(9), "host:9092", Timestamp(5), Timestamp(6)};
     backup.forked_at = Timestamp(900);
     EXPECT_TRUE(parse_backup(write_backup(backup)).value() == backup);
 }
