@@ -23,6 +23,7 @@ class RejoinTest(TwoNodes):
 
     def test_attach_on_the_wrong_cluster_names_its_changes_and_can_be_undone(self):
         self.fail_over()
+        self.b.run("config", "alter", "--topic", "t", "--add", "cleanup.policy=compact,delete")
         plan = self.b.json("mirror", "attach", "dr")
         self.assertEqual([(each["before"], each["after"]) for each in plan["offsets"]], [(8, 4)])
         self.assertIn(("-1", "3600000"), [(each["before"], each["after"]) for each in plan["settings"]])
@@ -30,7 +31,8 @@ class RejoinTest(TwoNodes):
         for command in undo:
             self.b.run(*shlex.split(command)[1:])
         self.assertEqual(self.state(self.b, self.node_b), ("-1", 8))
-        self.b.write("t", ["writable"])
+        self.assertIn("compact,delete", self.b.run("config", "describe", "--topic", "t"))
+        self.b.write("t", ["key:writable"], "--key-separator", ":")
         self.assertEqual(self.b.read("t"), [*numbers(0, 10), *numbers(200, 205), "writable"])
 
     def test_rejoin_makes_a_failback_with_one_plan_and_can_be_repeated(self):
@@ -46,9 +48,19 @@ class RejoinTest(TwoNodes):
         self.a.run("mirror", "tails", "--topics", "t", "--to", "t", "--discard", "--execute")
         self.assertEqual(self.a.read("t"), [*numbers(0, 10), *numbers(200, 205), *numbers(100, 105)])
 
+    def test_plan_names_records_that_the_source_has_deleted(self):
+        self.fail_over()
+        rejoin = ("mirror", "rejoin", "back", "--source", self.b.bootstrap)
+        self.b.run("topic", "trim", "t:0", "--before", 3, "--execute")
+        self.assertEqual([(each["before"], each["after"]) for each in self.a.json(*rejoin)["other_changes"]], [("0", "3")])
+        self.b.run("topic", "trim", "t:0", "--before", 15, "--execute")
+        self.assertEqual([(each["first"], each["end"]) for each in self.a.json(*rejoin)["tails"]], [(0, 15)])
+
     def test_rejoin_ends_a_drill(self):
         self.fail_over()
-        self.b.run("mirror", "rejoin", "dr", "--execute")
+        self.commit(self.node_b, "-only-here", 14)
+        plan = self.b.json("mirror", "rejoin", "dr", "--topics", "t", "--execute")
+        self.assertIn(("-only-here", 14, 10), [(each["group"], each["before"], each["after"]) for each in plan["offsets"]])
         self.b.run("mirror", "verify", "dr", "--records")
         self.assertEqual(self.state(self.b, self.node_b), ("3600000", 4))
 

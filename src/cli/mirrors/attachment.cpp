@@ -67,6 +67,12 @@ void print_changes(const Context& context, const AttachmentPreview& preview, boo
         json.begin_object().field("topic", name.topic).field("partition", name.partition);
         json.field("first", first.value()).field("end", end.value()).end_object();
     }
+    json.end_array().key("other_changes").begin_array();
+    for (const AttachmentPreview::Other& each : preview.others) {
+        table.add({each.topic.empty() ? "-" : each.topic, visible(each.text), each.before, each.after});
+        json.begin_object().field("topic", each.topic).field("change", each.text);
+        json.field("before", each.before).field("after", each.after).end_object();
+    }
     json.end_array();
     if (!context.json() && !table.empty()) context.print("\n" + table.text());
 }
@@ -75,19 +81,26 @@ std::vector<std::string> undo_commands(const MirrorCommand& asked, const Attachm
     std::vector<std::string> commands{fmt::format(
         "moldau mirror failover {}{} --execute", asked.name,
         asked.topics.empty() ? "" : " --topics " + shell_word(fmt::format("{}", fmt::join(asked.topics, ","))))};
-    for (const AttachmentPreview::Setting& each : preview.settings) {
-        const std::string value = each.before.contains(',') ? "[" + each.before + "]" : each.before;
+    for (const AttachmentPreview::Setting& each : preview.settings)
         commands.push_back(
             fmt::format("moldau config alter --topic={} {}", each.topic,
-                        each.was_own ? "--add " + shell_word(each.name + "=" + value) : "--delete " + each.name));
+                        each.was_own ? "--add " + shell_word(each.name + "=" + each.before) : "--delete " + each.name));
+    for (const AttachmentPreview::GroupOffset& each : preview.offsets) {
+        const auto& [topic, index] = each.partition;
+        const std::string group = "--group=" + shell_word(each.group);
+        // Other records get the offsets of the removed ones, and the group must not skip them.
+        const auto removed = preview.own_records.find(each.partition);
+        const bool is_cut = asked.verb == MirrorCommand::Verb::rejoin && removed != preview.own_records.end() &&
+                            removed->second.first != no_offset;
+        const Offset offset = is_cut ? std::min(each.before, removed->second.first) : each.before;
+        if (offset == each.after) continue;
+        const std::string command =
+            offset != no_offset ? fmt::format("moldau group reset-offsets {} --topic={}:{} --to-offset {} --execute",
+                                              group, topic, index, offset)
+            : each.is_share     ? fmt::format("moldau group delete-offsets {} --topic={}", group, topic)
+                                : fmt::format("moldau group delete-offsets {} --topic={}:{}", group, topic, index);
+        if (command != commands.back()) commands.push_back(command);
     }
-    for (const AttachmentPreview::GroupOffset& each : preview.offsets)
-        commands.push_back(each.before == no_offset
-                               ? fmt::format("moldau group delete-offsets {} --topic={}:{}", shell_word(each.group),
-                                             each.partition.topic, each.partition.partition)
-                               : fmt::format("moldau group reset-offsets {} --topic={}:{} --to-offset {} --execute",
-                                             shell_word(each.group), each.partition.topic, each.partition.partition,
-                                             each.before));
     return commands;
 }
 
@@ -109,12 +122,22 @@ runtime::Task<void> show_attachment(const Context& context, const MirrorCommand&
     std::erase_if(preview->settings, [&](const auto& each) { return !selected.contains(each.topic); });
     std::erase_if(preview->offsets, [&](const auto& each) { return !selected.contains(each.partition.topic); });
     std::erase_if(preview->own_records, [&](const auto& each) { return !selected.contains(each.first.topic); });
+    std::erase_if(preview->others,
+                  [&](const auto& each) { return !each.topic.empty() && !selected.contains(each.topic); });
     add_diverged_records(topics, overview, *preview);
     print_changes(context, *preview, removes_records, json);
     if (removes_records && !preview->own_records.empty())
         context.note(
             "The brokers save the records that only this cluster has, and remove them; see 'moldau mirror tails "
             "--help'. If clients still use this cluster, it is the wrong one.");
+    if (std::ranges::count(preview->others, "", &AttachmentPreview::Other::topic) > 0)
+        context.note("The commands below bring back no ACLs. Save them first with 'moldau export'.");
+    const auto is_attached = [&overview](const std::string& name) {
+        return overview.topics.contains(name) && metadata::is_copy(overview.topics.at(name).state);
+    };
+    if (std::ranges::any_of(topics, is_attached))
+        context.note(
+            "Some topics are attached already. Only the first run has printed their former settings and offsets.");
     const std::vector<std::string> commands = undo_commands(asked, *preview);
     json.key("undo").begin_array();
     for (const std::string& command : commands) json.value(command);

@@ -1,6 +1,7 @@
 // mirror pause, resume, promote, failover, switch, attach, restore and rejoin.
 
 #include <algorithm>
+#include <ranges>
 
 #include <moldau/base/json.h>
 #include <moldau/client/admin/mirror_operations.h>
@@ -153,7 +154,7 @@ class MirrorRun {
         CLI_CO_TRY(checked, co_await check_definition(context_, asked_, overview_));
         definition_ = std::move(checked.first);
         if (!overview_.mirrors.contains(asked_.name))
-            context_.note("Mirror '{}' is created, with cluster {} as its source.", asked_.name,
+            context_.note("Mirror '{}' is new, and gets cluster {} as its source.", asked_.name,
                           checked.second.cluster_id);
         co_return std::move(checked.second);
     }
@@ -173,10 +174,11 @@ class MirrorRun {
                 if (topic.mirror == asked_.name && std::ranges::count(states_for(asked_).first, topic.state) > 0)
                     candidates.push_back(name);
         }
-        const std::string_view what = attaches(asked_)
-                                          ? "that both clusters have, as a source and its copy"
-                                          : "of the mirror that is in a state for this command. Is this the right "
-                                            "cluster, and has a former source been attached?";
+        const std::string_view what =
+            attaches(asked_) ? "that both clusters have, as a source and its copy. A topic that was restored from a "
+                               "backup is neither: delete it here, and the mirror copies it again"
+                             : "of the mirror that is in a state for this command. Is this the right "
+                               "cluster, and has a former source been attached?";
         CLI_CO_TRY(topics, select_matching(asked_.topics, std::move(candidates), what));
         if (topics.empty()) co_return failed(FailureKind::not_found, fmt::format("there is no topic {}", what));
         operation_.topics = std::move(topics);
@@ -463,7 +465,17 @@ class MirrorRun {
 }  // namespace
 
 MirrorTask operate_mirror(const Context& context, const MirrorCommand& asked, const MirrorOverview& overview) {
-    MirrorRun command(context, asked, overview);
+    // The --topics of a rejoin define a new mirror, and limit the command for one that exists.
+    MirrorCommand limited = asked;
+    const std::string key(metadata::mirror_defining_key);
+    if (const auto mirror = overview.mirrors.find(asked.name);
+        mirror != overview.mirrors.end() && limited.settings.contains(key) && mirror->second.settings.contains(key)) {
+        const std::string patterns = limited.settings.extract(key).mapped().value_or("");
+        if (patterns != mirror->second.settings.at(key))
+            for (const auto part : std::views::split(patterns, ','))
+                limited.topics.emplace_back(std::string_view(part));
+    }
+    MirrorRun command(context, limited, overview);
     co_return co_await command.run();
 }
 

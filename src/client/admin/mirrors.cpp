@@ -248,11 +248,16 @@ Task<Outcome<AttachmentPreview>> preview_attachment(Session& session, std::strin
         preview.settings.push_back(
             {each.topic.str(), each.name.str(), each.before.str(), each.after.str(), each.was_own});
     for (const auto& each : answer->offset_changes)
-        preview.offsets.push_back(
-            {each.group.str(), {each.topic.str(), each.partition_index.value()}, each.before, each.after});
+        preview.offsets.push_back({each.group.str(),
+                                   {each.topic.str(), each.partition_index.value()},
+                                   each.before,
+                                   each.after,
+                                   each.is_share});
     std::ranges::sort(preview.offsets, {}, [](const auto& each) { return std::tie(each.group, each.partition); });
     for (const auto& each : answer->own_records)
         preview.own_records[{each.topic.str(), each.partition_index.value()}] = {each.first, each.end};
+    for (const auto& each : answer->other_changes)
+        preview.others.push_back({each.topic.str(), each.text.str(), each.before.str(), each.after.str()});
     co_return preview;
 }
 

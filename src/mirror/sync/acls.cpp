@@ -14,18 +14,6 @@ using runtime::Task;
 
 namespace {
 
-Task<Outcome<std::set<Acl>>> selected_acls(client::Session& session, const Selection& selection) {
-    MOLDAU_CO_TRY(acls, co_await client::fetch_acls(session, std::vector<metadata::AclFilter>(1)));
-    // Rights on the cluster would let the source's administrators manage this one.
-    std::erase_if(acls, [&selection](const Acl& acl) {
-        const bool is_of_data = acl.resource == metadata::AclResource::topic ||
-                                acl.resource == metadata::AclResource::group ||
-                                acl.resource == metadata::AclResource::transactional_id;
-        return !is_of_data || !selection.principals.match(acl.principal);
-    });
-    co_return acls;
-}
-
 Task<Outcome<>> add_missing_acls(Round& round, const std::vector<Acl>& acls, metadata::AclPermission added) {
     std::vector<Acl> missing;
     for (const Acl& acl : acls)
@@ -43,6 +31,18 @@ std::string_view reason_not_to_follow(const Round& round) {
 }
 
 }  // namespace
+
+Task<Outcome<std::set<Acl>>> selected_acls(client::Session& session, const Selection& selection) {
+    MOLDAU_CO_TRY(acls, co_await client::fetch_acls(session, std::vector<metadata::AclFilter>(1)));
+    // Rights on the cluster would let the source's administrators manage this one.
+    std::erase_if(acls, [&selection](const Acl& acl) {
+        const bool is_of_data = acl.resource == metadata::AclResource::topic ||
+                                acl.resource == metadata::AclResource::group ||
+                                acl.resource == metadata::AclResource::transactional_id;
+        return !is_of_data || !selection.principals.match(acl.principal);
+    });
+    co_return acls;
+}
 
 Task<Outcome<>> synchronize_acls(Round& round) {
     if (round.selection.principals.empty() || !round.has_topic_in(metadata::is_copy)) co_return Outcome<>();

@@ -1,7 +1,10 @@
 #include "sync/preview.h"
 
-#include <span>
+#include <algorithm>
+#include <set>
 
+#include <moldau/client/offsets.h>
+#include <moldau/metadata/tables.h>
 #include <moldau/runtime/all.h>
 
 #include "source_offsets.h"
@@ -15,6 +18,7 @@ namespace {
 using PreviewTopics = std::map<std::string, SourceSettings>;
 
 constexpr std::size_t previewed_groups_at_once = 64;
+constexpr Timestamp earliest_local_offset{-4};
 
 void list_setting_changes(const PreviewSite& here, const metadata::Image& image, const Selection& selection,
                           const PreviewTopics& topics, protocol::DescribeMirrorsResponse& response) {
@@ -49,7 +53,36 @@ Task<Outcome<>> list_offset_changes(client::GroupClient& source, client::GroupCl
         // The mirror removes no start offset of a share group.
         const Offset after = found != theirs.end() ? found->second : group.type == "share" ? before : no_offset;
         if (topics.contains(name.topic) && after != before)
-            response.offset_changes.push_back({group.id, name.topic, PartitionIndex(name.partition), before, after});
+            response.offset_changes.push_back(
+                {group.id, name.topic, PartitionIndex(name.partition), before, after, group.type == "share"});
+    }
+    co_return Outcome<>();
+}
+
+/// A group that the source does not know moves back only if it has read removed records.
+Task<Outcome<>> list_lowered_offsets(client::GroupClient& local, const client::ListedGroup& group,
+                                     const client::PartitionOffsets& new_ends,
+                                     protocol::DescribeMirrorsResponse& response) {
+    MOLDAU_CO_TRY(own, co_await previewed_offsets(local, group));
+    for (const auto& [name, before] : own)
+        if (const auto end = new_ends.find(name); end != new_ends.end() && before > end->second)
+            response.offset_changes.push_back(
+                {group.id, name.topic, PartitionIndex(name.partition), before, end->second, group.type == "share"});
+    co_return Outcome<>();
+}
+
+Task<Outcome<>> list_acl_changes(client::Session& source, client::Session& local, const Selection& selection,
+                                 protocol::DescribeMirrorsResponse& response) {
+    if (selection.principals.empty()) co_return Outcome<>();
+    MOLDAU_CO_TRY(theirs, co_await selected_acls(source, selection));
+    MOLDAU_CO_TRY(own, co_await selected_acls(local, selection));
+    std::vector<metadata::Acl> differing;
+    std::ranges::set_symmetric_difference(theirs, own, std::back_inserter(differing));
+    for (const metadata::Acl& acl : differing) {
+        auto& change = response.other_changes.emplace_back();
+        change.text = "ACL: " + acl.to_string();
+        change.before = std::string(own.contains(acl) ? "present" : "none");
+        change.after = std::string(own.contains(acl) ? "none" : "present");
     }
     co_return Outcome<>();
 }
@@ -68,6 +101,45 @@ Task<Outcome<SourceOffsets>> ask_foreign_ends(client::Session& session,
         ends.merge(offsets);
     }
     co_return ends;
+}
+
+Task<Outcome<client::PartitionOffsets>> ask_starts(client::Session& session, const std::vector<std::string>& topics,
+                                                   Timestamp kind) {
+    client::TopicPartitionSet partitions;
+    for (const std::string& name : topics)
+        if (const client::TopicInfo* topic = session.topic(name))
+            for (const auto& [index, partition] : topic->partitions)
+                if (partition.leader != no_node) partitions.insert({name, index});
+    client::Outage outage(session.shard());
+    co_return co_await client::list_offsets(session, std::move(partitions), kind, false, outage);
+}
+
+struct PreviewedLog {
+    Offset start;
+    Offset local_start;
+    Offset end;         ///< no_offset if it is unknown
+    Offset common_end;  ///< likewise
+    Offset source_start;
+};
+
+void list_log_changes(const client::TopicPartition& name, const PreviewedLog& log,
+                      protocol::DescribeMirrorsResponse& response) {
+    // A source that has deleted its records up to the divergence no longer knows where that was.
+    const bool is_all_own = log.source_start > log.start && log.source_start >= log.common_end;
+    const Offset first = is_all_own ? log.start : log.common_end;
+    if (first == no_offset || log.end == no_offset || first < log.end)
+        response.own_records.push_back({name.topic, PartitionIndex(name.partition), first, log.end});
+    const auto add = [&](std::string_view remark, Offset before, Offset after) {
+        response.other_changes.push_back({name.topic, fmt::format("start of partition {}{}", name.partition, remark),
+                                          fmt::to_string(before), fmt::to_string(after)});
+    };
+    if (log.source_start > log.start && !is_all_own) add("; not saved", log.start, log.source_start);
+    if (log.source_start < log.start)
+        add("; unless retention explains it, the topic is copied again with a new id", log.start, log.source_start);
+    if (first != no_offset && std::max(first, log.start) < log.local_start)
+        response.other_changes.push_back(
+            {name.topic, fmt::format("remote records of partition {}; not saved", name.partition),
+             fmt::format("{} to {}", std::max(first, log.start), log.local_start - 1), "none"});
 }
 
 /// The logs agree up to the later promotion. All later records here are this cluster's own.
@@ -89,13 +161,17 @@ Task<Outcome<>> list_own_records(client::Session& source, client::Session& local
     MOLDAU_CO_TRY(common_here, co_await ask_foreign_ends(local, promoted_here));
     common.merge(common_here);
     MOLDAU_CO_TRY(ends, co_await ask_log_ends(local, names));
+    MOLDAU_CO_TRY(starts, co_await ask_starts(local, names, client::earliest_offset));
+    MOLDAU_CO_TRY(local_starts, co_await ask_starts(local, names, earliest_local_offset));
+    MOLDAU_CO_TRY(source_starts, co_await ask_starts(source, names, client::earliest_offset));
     for (const auto& [name, of_topic] : ends) {
         for (std::int32_t index = 0; std::cmp_less(index, of_topic.size()); ++index) {
-            const SourceOffset& agreed = common[{name, index}];
-            const Offset first = agreed.error == protocol::ErrorCode::none ? agreed.offset : no_offset;
-            const Offset end = of_topic[static_cast<std::size_t>(index)];
-            if (first == no_offset || end == no_offset || first < end)
-                response.own_records.push_back({name, PartitionIndex(index), first, end});
+            const client::TopicPartition partition{name, index};
+            const SourceOffset& agreed = common[partition];
+            const PreviewedLog log{
+                starts[partition], local_starts[partition], of_topic[static_cast<std::size_t>(index)],
+                agreed.error == protocol::ErrorCode::none ? agreed.offset : no_offset, source_starts[partition]};
+            list_log_changes(partition, log, response);
         }
     }
     co_return Outcome<>();
@@ -109,18 +185,30 @@ Task<Outcome<>> list_changes(client::Session& source, const PreviewSite& here, c
                              protocol::DescribeMirrorsResponse& response) {
     if (topics.empty()) co_return Outcome<>();
     list_setting_changes(here, image, selection, topics, response);
+    MOLDAU_CO_CHECK(co_await list_own_records(source, here.session, image, topics, response));
+    client::PartitionOffsets new_ends;
+    for (const auto& each : response.own_records)
+        if (each.first != no_offset) new_ends[{each.topic.str(), each.partition_index.value()}] = each.first;
     client::GroupClient source_groups(source, [](const std::string&) {});
     client::GroupClient local_groups(here.session, [](const std::string&) {});
-    for (std::span rest = groups; !rest.empty();) {
-        const auto part = rest.first(std::min(rest.size(), previewed_groups_at_once));
-        rest = rest.subspan(part.size());
+    std::vector<client::ListedGroup> all = groups;
+    if (!new_ends.empty()) {
+        std::set<std::string> copied;
+        for (const client::ListedGroup& group : groups) copied.insert(group.id);
+        MOLDAU_CO_TRY(own, co_await local_groups.list({}, {}));
+        for (const client::ListedGroup& group : own)
+            if (!copied.contains(group.id) && !group.id.starts_with(metadata::table_group_prefix)) all.push_back(group);
+    }
+    for (std::size_t next = 0; next < all.size();) {
         std::vector<Task<Outcome<>>> tasks;
-        for (const client::ListedGroup& group : part)
-            tasks.push_back(list_offset_changes(source_groups, local_groups, group, topics, response));
+        for (; next < all.size() && tasks.size() < previewed_groups_at_once; ++next)
+            tasks.push_back(next < groups.size()
+                                ? list_offset_changes(source_groups, local_groups, all[next], topics, response)
+                                : list_lowered_offsets(local_groups, all[next], new_ends, response));
         const std::vector<Outcome<>> outcomes = co_await runtime::all(source.shard(), std::move(tasks));
         for (const Outcome<>& outcome : outcomes) MOLDAU_CO_CHECK(outcome);
     }
-    co_return co_await list_own_records(source, here.session, image, topics, response);
+    co_return co_await list_acl_changes(source, here.session, selection, response);
 }
 
 }  // namespace moldau::mirror

@@ -102,6 +102,8 @@ runtime::Task<void> synchronize_offsets(Round& round, LocalGroups& local, Offset
 runtime::Task<Outcome<>> compare_logs(Round& round);
 /// Reports paused and promoted topics whose source has further records.
 runtime::Task<Outcome<>> watch_idle_topics(Round& round);
+/// Returns the ACLs of a cluster that the mirror manages.
+runtime::Task<Outcome<std::set<metadata::Acl>>> selected_acls(client::Session& session, const Selection& selection);
 runtime::Task<Outcome<>> synchronize_acls(Round& round);
 
 }  // namespace moldau::mirror

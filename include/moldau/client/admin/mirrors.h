@@ -144,12 +144,21 @@ struct AttachmentPreview {
         TopicPartition partition;
         Offset before;  ///< no_offset if it has none; likewise `after`
         Offset after;
+        bool is_share = false;
+    };
+    /// Of a log's start, or of an ACL.
+    struct Other {
+        std::string topic;
+        std::string text;
+        std::string before;
+        std::string after;
     };
 
     std::vector<Setting> settings{};
     std::vector<GroupOffset> offsets{};
     /// The first and the end of the offsets that the source lacks; no_offset if one is unknown.
     std::map<TopicPartition, std::pair<Offset, Offset>> own_records{};
+    std::vector<Other> others{};
 };
 
 /// Takes `changes` as check_mirror() does. Fails with a broker of an earlier release.
