@@ -3,30 +3,26 @@
 #include <fmt/format.h>
 
 #include <moldau/backup/forgetting.h>
-#include <moldau/declared/exported_state.h>
-#include <moldau/metadata/mirrors.h>
 
 namespace moldau::backup {
 namespace {
 
+using PartitionEnds = std::map<std::int32_t, Offset>;  ///< of those with records
+
 /// A topic in the newest backup of its cluster.
 struct StoredTopic {
     BackupName backup;
-    TopicId source;  ///< the topic that it was restored or mirrored from
-    std::map<std::int32_t, Offset> ends{};
+    std::string origin;  ///< as in Backup::Topic
+    TopicId source_id;   ///< likewise
+    PartitionEnds ends{};
 };
 
 std::map<TopicId, StoredTopic> list_stored_topics(const BackupName& name, const Backup& backup) {
-    const auto declared = declared::read_exported_state(name.key(), backup.declaration);
     std::map<TopicId, StoredTopic> topics;
     for (const auto& [topic_name, topic] : backup.topics) {
-        StoredTopic& stored = topics[topic.id] = {name, TopicId()};
+        StoredTopic& stored = topics[topic.id] = {name, topic.origin, topic.source_id};
         for (const auto& [index, partition] : topic.partitions)
             if (partition.end() > partition.start) stored.ends[index] = partition.end();
-        if (!declared || !declared->state.topics || !declared->state.topics->contains(topic_name)) continue;
-        const declared::SettingStates& settings = declared->state.topics->at(topic_name).config;
-        if (const auto source = settings.find(std::string(metadata::mirror_keys::source_id)); source != settings.end())
-            stored.source = Uuid::parse(source->second.value.value_or("")).value_or(TopicId());
     }
     return topics;
 }
@@ -45,6 +41,7 @@ class ForgettingPlanner {
     Result<Forgetting> run() {
         MOLDAU_TRY(segments, list_segments(store_));
         MOLDAU_TRY(names, list_backups(store_));
+        names_ = names;
         plan_.newest = {owner_, no_timestamp};
         for (auto name = names.begin(); name != names.end(); ++name) {
             const bool is_newest = std::next(name) == names.end() || std::next(name)->owner != name->owner;
@@ -112,16 +109,29 @@ class ForgettingPlanner {
         return {};
     }
 
+    /// A restored topic and its source have the same records only as far as the backup of that restore had them.
+    bool has_restored_all(const StoredTopic& restored, const StoredTopic& topic) {
+        const auto [origin, is_new] = origins_.try_emplace(restored.origin);
+        const auto name = std::ranges::find(names_, restored.origin, &BackupName::text);
+        if (is_new && name != names_.end())
+            if (const Result<Backup> backup = read_backup(store_, *name))
+                origin->second = list_stored_topics(*name, *backup);
+        const auto source = origin->second.find(restored.source_id);
+        return source != origin->second.end() && has_all_of(source->second, topic);
+    }
+
     void find_copies() {
         std::multimap<TopicId, const StoredTopic*> by_source;
-        for (const auto& [id, other] : others_) by_source.emplace(other.source, &other);
+        for (const auto& [id, other] : others_) by_source.emplace(other.source_id, &other);
         for (const auto& [id, topic] : own_) {
             Forgetting::Topic& entry = plan_.topics.at(id);
             entry.has_records = !topic.ends.empty();
             std::vector<const StoredTopic*> related;
-            for (const TopicId each : {id, topic.source})
-                if (others_.contains(each)) related.push_back(&others_.at(each));
-            for (auto [each, end] = by_source.equal_range(id); each != end; ++each) related.push_back(each->second);
+            if (others_.contains(id)) related.push_back(&others_.at(id));
+            if (others_.contains(topic.source_id) && has_restored_all(topic, topic))
+                related.push_back(&others_.at(topic.source_id));
+            for (auto [each, end] = by_source.equal_range(id); each != end; ++each)
+                if (has_restored_all(*each->second, topic)) related.push_back(each->second);
             for (const StoredTopic* other : related)
                 if (has_all_of(*other, topic)) entry.copy = other->backup.text();
         }
@@ -134,6 +144,8 @@ class ForgettingPlanner {
     std::set<TopicId> kept_;
     std::map<TopicId, StoredTopic> own_;
     std::map<TopicId, StoredTopic> others_;
+    std::vector<BackupName> names_;
+    std::map<std::string, std::map<TopicId, StoredTopic>> origins_;  ///< the topics of backups, by their names
     Forgetting plan_;
 };
 

@@ -102,6 +102,28 @@ class OriginTest(WholeBackups):
         site.run(*self.restore, "--execute")
         self.assertEqual([site.read(topic) for topic in ("plain", "tiered")], [RECORDS + OTHER] * 2)
 
+    def test_time_finds_its_history_after_disks_were_put_back_twice(self):
+        tiers.create(self.old, "t", segment_ms=200)
+        self.back_up("t")
+        self.await_copies(self.old_node, "t", len(RECORDS))
+        copy, times = self.copy_disk(), []
+        histories = (MORE, OTHER[:300], OTHER[200:])
+        for values in histories:
+            if times:
+                self.old_node.stop()
+                shutil.rmtree(self.old_node.data)
+                shutil.copytree(copy / "data", self.old_node.data)
+                self.old_node.start()
+            self.old.write("t", values, *tiers.SMALL_BATCHES)
+            end = len(RECORDS + values)
+            backups.wait_for(self.root, lambda each, end=end: backups.partition(each, "t")["copied_end"] == end)
+            times.append(backups.now())
+            self.old.run("topic", "create", "keeps-that-backup")
+            self.await_backup("keeps-that-backup")
+        for time, values in zip(times, histories, strict=True):
+            self.old.run(*self.restore, "--topics", "t", "--as", f"at{time}", "--at", time, "--execute")
+            self.assertEqual(self.old.read(f"at{time}"), RECORDS + values)
+
     def test_clone_stops_and_says_so(self):
         self.back_up("t")
         copy = self.copy_disk()
@@ -117,16 +139,20 @@ class OriginTest(WholeBackups):
 
 
 class PlanTest(WholeBackups):
+    def begin_restore(self, site):
+        """Lets it fail after it has created the topics."""
+        packs = {path: path.read_bytes() for path in self.root.glob("moldau/*/packs/*")}
+        for path, content in packs.items():
+            path.write_bytes(bytes(len(content)))
+        site.rejects(*self.restore, "--execute")
+        for path, content in packs.items():
+            path.write_bytes(content)
+
     def test_backups_during_a_restore_are_incomplete(self):
         self.back_up("t")
         self.old_node.kill()
         second_node, second, _ = self.start()
-        packs = {path: path.read_bytes() for path in self.root.glob("moldau/*/packs/*")}
-        for path, content in packs.items():
-            path.write_bytes(bytes(len(content)))
-        second.rejects(*self.restore, "--execute")  # So it ends after it has created the topic.
-        for path, content in packs.items():
-            path.write_bytes(content)
+        self.begin_restore(second)
         second.run("topic", "create", "marker")
         partial = backups.wait_for(self.root, lambda each: '"marker"' in json.dumps(each["topics"]))
         second_node.kill()
@@ -135,6 +161,14 @@ class PlanTest(WholeBackups):
         _, third, _ = self.start()
         owner = f"--backup={partial['name'].split('/')[0]}"
         self.assertIn("being restored", third.rejects(*self.restore, owner, "--execute"))
+
+    def test_repeated_run_applies_its_settings(self):
+        self.back_up("t")
+        self.old_node.kill()
+        _, site, _ = self.start()
+        self.begin_restore(site)
+        site.run(*self.restore, "--set", "retention.ms=-1", "--execute")
+        self.assertEqual(site.json("config", "describe", "--topic", "t", "retention.ms")[0]["value"], "-1")
 
     def test_step_back_to_a_complete_backup_names_the_newer_topic(self):
         self.back_up("t")

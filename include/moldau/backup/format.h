@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -82,7 +81,10 @@ struct Backup {
         TopicId id;
         bool holds_records = false;                            ///< moldau.remote.backup.records
         std::map<std::int32_t, PartitionBackup> partitions{};  ///< none if the store has no records of it
-        std::set<Uuid> foreign_segments{};  ///< in the store, and copied by another history of the cluster
+        /// Those in the store that another history of the cluster has copied, with the `forked_at` of that history.
+        std::map<Uuid, Timestamp> foreign_segments{};
+        std::string origin{};  ///< of a restored topic: its backup
+        TopicId source_id{};   ///< likewise: its id there
         bool operator==(const Topic&) const = default;
     };
     struct Group {

@@ -85,7 +85,7 @@ struct RestorePlan {
     StoredSegments stored{};                        ///< all in the store
     bool is_own_backup = false;                     ///< of the cluster that is restored into
     Timestamp forked_at = no_timestamp;             ///< of its owner's newest backup
-    std::set<Uuid> foreign_segments{};              ///< likewise
+    std::map<Uuid, Timestamp> foreign_segments{};   ///< likewise
     std::vector<registry::MergedId> schemas{};
     bool has_met_damage = false;  ///< of the execution; a plan with `checks_extents` names what is lost
     std::vector<Omission> omissions{};

@@ -23,11 +23,13 @@ struct TopicRule {
     bool is_being_restored = false;
     std::int64_t delete_retention_ms = 0;
     std::string origin{};  ///< of a restored topic: its backup
+    TopicId source_id{};   ///< likewise: its id there
 };
 
 /// How the writer of a backup relates to this cluster.
 enum class Kinship : std::uint8_t {
-    own,
+    own,          ///< a process that is registered in this cluster
+    ended,        ///< an earlier process of this cluster, unless it goes on writing
     readdressed,  ///< it was this cluster, at another address
     replaced,     ///< it had this address, but another history: the disks were put back from a copy
     other,        ///< another history at another address: this cluster or that one is a clone
@@ -113,8 +115,11 @@ class Writer {
     std::optional<Timestamp> busy_since_;  ///< the first of the rounds that have followed each other without a pause
     std::map<Timestamp, runtime::TimePoint> trial_names_;  ///< of the backups written before the clock was trusted
     std::vector<WriterStamp> other_writers_;               ///< of backups that have appeared in the last listing
-    Timestamp moved_at_{0};    ///< as in WriterStamp
-    Timestamp started_at_{0};  ///< likewise
+    Timestamp moved_at_{0};                                ///< as in WriterStamp
+    Timestamp started_at_{0};                              ///< likewise
+    /// The `forked_at` of the history whose segments this cluster finds. That of a clone has no backups to restore.
+    Timestamp other_history_{0};
+    std::set<Uuid> late_writers_;  ///< ended processes that have added a backup
     bool has_compared_ = false;    ///< the leaders have compared their logs with the loaded extents
     bool lists_segments_ = false;  ///< the store may have segments of another history that no backup names
 };

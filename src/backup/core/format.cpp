@@ -180,7 +180,13 @@ Result<> read_backup_topics(const boost::json::value& root, Backup& backup) {
         Backup::Topic& entry = backup.topics[name] = {id, is_true_in(topic, "holds_records")};
         for (const boost::json::value& segment : elements_in(topic, "foreign_segments")) {
             MOLDAU_TRY(segment_id, id_in(segment));
-            entry.foreign_segments.insert(segment_id);
+            entry.foreign_segments[segment_id] = Timestamp(integer_member(segment, "forked_at").value_or(-1));
+        }
+        if (const boost::json::value* source = find_member(topic, "source")) {
+            MOLDAU_TRY(origin, bytes_in(*source, "backup"));
+            MOLDAU_TRY(source_id, id_in(*source));
+            entry.origin = std::move(origin);
+            entry.source_id = source_id;
         }
         for (const boost::json::value& each : *partitions) {
             MOLDAU_TRY(index, integer_in<std::int32_t>(each, "index"));
@@ -220,8 +226,13 @@ void write_topics(Json& json, const Backup& backup) {
         json.field("holds_records", topic.holds_records);
         if (!topic.foreign_segments.empty()) {
             json.key("foreign_segments").begin_array();
-            for (const Uuid& id : topic.foreign_segments) json.begin_object().field("id", id.to_string()).end_object();
+            for (const auto& [id, history] : topic.foreign_segments)
+                json.begin_object().field("id", id.to_string()).field("forked_at", history.value()).end_object();
             json.end_array();
+        }
+        if (!topic.origin.empty()) {
+            json.key("source").begin_object().bytes_field("backup", bytes_of(topic.origin));
+            json.field("id", topic.source_id.to_string()).end_object();
         }
         json.key("partitions").begin_array();
         for (const auto& [index, partition] : topic.partitions) write_partition(json, index, partition, indexes);

@@ -7,7 +7,6 @@
 #include <moldau/base/number.h>
 #include <moldau/base/utc.h>
 #include <moldau/client/schemas_topic.h>
-#include <moldau/declared/exported_state.h>
 #include <moldau/declared/state_writer.h>
 
 #include "restore/steps.h"
@@ -30,11 +29,7 @@ struct Candidate {
 
 /// Returns the time of the backup that the topic was restored from; no_timestamp if there is none.
 Timestamp origin_time(const Backup& backup, const std::string& topic) {
-    const auto declared = declared::read_exported_state("its declaration", backup.declaration);
-    if (!declared || !declared->state.topics || !declared->state.topics->contains(topic)) return no_timestamp;
-    const declared::SettingStates& settings = declared->state.topics->at(topic).config;
-    const auto origin = settings.find(std::string(origin_key));
-    const std::string name = origin == settings.end() ? "" : origin->second.value.value_or("");
+    const std::string& name = backup.topics.at(topic).origin;
     return Timestamp(parse_number<std::int64_t>(name.substr(name.find('/') + 1)).value_or(no_timestamp.value()));
 }
 
@@ -54,6 +49,7 @@ class BackupChoice {
         seen_topics_.clear();
         newest_ends_.clear();
         plan_.notes.clear();
+        plan_.problems.clear();
         MOLDAU_CHECK(check_time(owned));
         const std::vector<BackupName> names = allowed_of(owned);
         MOLDAU_TRY(chosen, find_begun(names));
@@ -140,7 +136,8 @@ class BackupChoice {
         }
         const Backup& newest = later ? later->backup : plan_.backup;
         plan_.forked_at = newest.forked_at;
-        for (const Backup* backup : {&newest, &std::as_const(plan_.backup)})
+        // A later history may have taken a segment back that the chosen one has disowned.
+        for (const Backup* backup : {&std::as_const(plan_.backup), &newest})
             for (const auto& [name, topic] : backup->topics)
                 plan_.foreign_segments.insert(topic.foreign_segments.begin(), topic.foreign_segments.end());
         if (later) {
@@ -182,7 +179,7 @@ class BackupChoice {
         if (backup.error().code == Errc::not_found) return std::nullopt;  // thinned since the listing
         if (backup.error().code != Errc::corrupt || options_.backup == name.text())
             return failed(FailureKind::other, backup.error().message + "; --backup or --at names an earlier one");
-        plan_.notes.push_back(backup.error().message + "; it is skipped");
+        (target_.is_absent ? plan_.problems : plan_.notes).push_back(backup.error().message + "; it is skipped");
         return std::nullopt;
     }
 

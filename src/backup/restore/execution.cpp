@@ -86,7 +86,7 @@ Task<Outcome<>> run_steps(const RestoreContext& context, const RestoreOptions& o
         std::erase_if(*settings.config, is_rule);
     }
     MOLDAU_CO_CHECK(co_await restore_settings(context, std::move(settings), plan));
-    MOLDAU_CO_CHECK(co_await create_restored_topics(context, plan));
+    MOLDAU_CO_CHECK(co_await create_restored_topics(context, options, plan));
     MOLDAU_CO_CHECK(co_await restore_settings(context, std::move(rules), plan));
     MOLDAU_CO_CHECK(co_await restore_schemas(context, options, plan));
     for (const auto& [name, topic] : plan.topics)

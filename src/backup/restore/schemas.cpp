@@ -19,8 +19,13 @@ using runtime::Task;
 
 namespace {
 
-bool may_use(const std::string& topic, std::string_view subject) {
-    return registry::sole_topic_of(subject).value_or(topic) == topic;
+/// A topic that was restored under another name has the records of any subject.
+bool may_use(const RestorePlan& plan, const std::string& topic, std::string_view subject) {
+    if (registry::sole_topic_of(subject).value_or(topic) == topic) return true;
+    const auto is_own = [&topic](const std::string& each) { return registry::sole_topic_of(each) == topic; };
+    return !plan.backup.topics.at(topic).origin.empty() && std::ranges::none_of(plan.schemas, [&](const MergedId& id) {
+        return std::ranges::any_of(id.subjects, is_own);
+    });
 }
 
 Task<Outcome<registry::Merge>> merge_with_present(Session& session, const RestoreOptions& options,
@@ -54,11 +59,12 @@ Task<Outcome<registry::Merge>> merge_with_present(Session& session, const Restor
 }
 
 /// Returns null unless the topic is about to open with records that may carry a taken id.
-const MergedId* find_collision(const RestoredTopic& topic, const std::vector<const MergedId*>& taken) {
+const MergedId* find_collision(const RestorePlan& plan, const RestoredTopic& topic,
+                               const std::vector<const MergedId*>& taken) {
     if (topic.step == RestoredTopic::Step::keep || !topic.has_records()) return nullptr;
     for (const MergedId* id : taken)
         for (const std::string& subject : id->subjects)
-            if (may_use(topic.source, subject)) return id;
+            if (may_use(plan, topic.source, subject)) return id;
     return nullptr;
 }
 
@@ -89,7 +95,7 @@ Task<Outcome<>> plan_schemas(Session& session, const RestoreOptions& options, Re
     const std::vector<const MergedId*> taken = taken_among(plan.schemas);
     std::set<const MergedId*> named;
     std::erase_if(plan.topics, [&](const auto& each) {
-        const MergedId* id = find_collision(each.second, taken);
+        const MergedId* id = find_collision(plan, each.second, taken);
         if (id == nullptr) return false;
         named.insert(id);
         if (accepts_collisions(options)) {
@@ -97,12 +103,13 @@ Task<Outcome<>> plan_schemas(Session& session, const RestoreOptions& options, Re
                                              describe_collision(*id)));
             return false;
         }
-        plan.problems.push_back(fmt::format(
-            "topic '{}' is left out, because its records would decode as something else: {}. Delete that schema for "
-            "good "
-            "('moldau schema delete', and again with --permanent) or take a cluster without schemas, and repeat the "
-            "command. '--topics {} --as NEW_NAME --accept-loss' restores the records all the same",
-            each.first, describe_collision(*id), each.second.source));
+        plan.problems.push_back(
+            fmt::format("topic '{}' is left out, because its records would decode as something else: {}. Restore into "
+                        "a cluster without schemas. "
+                        "Only if no record in this cluster has that id, you may instead delete its schema for good and "
+                        "repeat the command. "
+                        "'--topics {} --as NEW_NAME --accept-loss' restores the records all the same",
+                        each.first, describe_collision(*id), each.second.source));
         return true;
     });
     const bool is_asked_for = options.topics.empty() || options.names_schemas();
@@ -135,7 +142,7 @@ Task<Outcome<>> check_schemas(const RestoreContext& context, const RestoreOption
     MOLDAU_CO_TRY(merge, co_await merge_with_present(context.session, options, plan));
     const std::vector<const MergedId*> taken = taken_among(merge.ids);
     for (const auto& [name, topic] : plan.topics)
-        if (const MergedId* id = find_collision(topic, taken))
+        if (const MergedId* id = find_collision(plan, topic, taken))
             co_return client::failed(
                 client::FailureKind::other,
                 fmt::format("topic '{}' stays closed: meanwhile {}. Stop the clients, and repeat the command", name,

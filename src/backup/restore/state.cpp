@@ -196,11 +196,18 @@ Task<Outcome<>> restore_settings(const RestoreContext& context, declared::Cluste
     co_return Outcome<>();
 }
 
-Task<Outcome<>> create_restored_topics(const RestoreContext& context, RestorePlan& plan) {
+Task<Outcome<>> create_restored_topics(const RestoreContext& context, const RestoreOptions& options,
+                                       RestorePlan& plan) {
     MOLDAU_CO_CHECK(co_await delete_unfinished(context.session, plan));
     BrokerChanges changes;
     for (const auto& [name, topic] : plan.topics)
         if (topic.is_new()) changes.new_topics.push_back({name, topic.state});
+    for (const auto& [name, topic] : plan.topics) {
+        if (topic.step != RestoredTopic::Step::resume || options.settings.empty()) continue;
+        const client::ConfigEntity entity{client::ConfigEntity::Kind::topic, name};
+        const client::KeyValues settings(options.settings.begin(), options.settings.end());
+        MOLDAU_CO_CHECK(co_await client::change_configs(context.session, entity, settings, {}, false));
+    }
     // A topic that the brokers reject costs only itself.
     MOLDAU_CO_TRY(refusals, co_await declared::validate_changes(context.session, changes));
     // The controller of an earlier release does not know that setting.

@@ -59,7 +59,8 @@ void add_loss(RestorePlan& plan, bool is_accepted, const std::string& loss, std:
 /// Settings of the cluster and of groups, ACLs and quotas.
 runtime::Task<client::Outcome<>> restore_settings(const RestoreContext& context, declared::ClusterState settings,
                                                   RestorePlan& plan);
-runtime::Task<client::Outcome<>> create_restored_topics(const RestoreContext& context, RestorePlan& plan);
+runtime::Task<client::Outcome<>> create_restored_topics(const RestoreContext& context, const RestoreOptions& options,
+                                                        RestorePlan& plan);
 runtime::Task<client::Outcome<>> restore_schemas(const RestoreContext& context, const RestoreOptions& options,
                                                  RestorePlan& plan);
 /// Fails if the registry has meanwhile given an id of the topics' schemas to another one.

@@ -188,21 +188,24 @@ class RecordSearch {
             return plan_.foreign_segments.contains(each.segment.id);
         };
         const bool is_before_fork = plan_.name.time < plan_.forked_at;
+        // The chosen backup's history has been abandoned, and these are its segments.
+        const auto is_abandoned = [&](const Manifest& each) {
+            return is_foreign(each) && plan_.foreign_segments.at(each.segment.id) == plan_.backup.forked_at;
+        };
         Offset common_end = search.promised.copied_end;
         for (const Manifest& each : search.segments)
-            if (is_foreign(each)) common_end = std::min(common_end, each.segment.start);
+            if (is_abandoned(each)) common_end = std::min(common_end, each.segment.start);
         std::vector<OffsetRange> dropped;
         std::erase_if(search.segments, [&](const Manifest& each) {
-            const bool is_other = is_before_fork ? !is_foreign(each) && each.end > common_end : is_foreign(each);
+            const bool is_other =
+                is_foreign(each) ? !is_before_fork || !is_abandoned(each) : is_before_fork && each.end > common_end;
             if (is_other) dropped.push_back({each.segment.start, each.end});
             return is_other;
         });
         const RestoredTopic& topic = plan_.topics.at(search.topic);
         for (const OffsetRange& range : tiering::join_ranges(std::move(dropped)))
-            plan_.omissions.push_back(
-                {topic.source, topic.source_id, search.index, range,
-                 fmt::format("of the cluster's history {} its disks were put back at {}; --at takes it",
-                             is_before_fork ? "after" : "before", utc(plan_.forked_at))});
+            plan_.omissions.push_back({topic.source, topic.source_id, search.index, range,
+                                       "of another history of the cluster, from a copy of its disks; --at takes it"});
     }
 
     void set_end(PartitionSearch& search) {

@@ -107,7 +107,10 @@ Task<Outcome<client::ClusterInfo>> ClusterReader::read_topics(const RoundOptions
             backup.unfinished[name] = rule.origin;
             state.topics->erase(name);
         } else if (!metadata::is_broker_state(name) && !topic.partitions.empty()) {
-            backup.topics[name] = {topic.id};
+            backup.topics[name] = {.id = topic.id};
+            if (rule.origin.empty()) continue;
+            backup.topics[name].origin = rule.origin;
+            backup.topics[name].source_id = rule.source_id;
         }
     }
     for (const std::string& name : options.list_topics()) {

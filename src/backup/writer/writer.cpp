@@ -31,10 +31,8 @@ std::unexpected<client::Failure> found_original(const WriterStamp& writer, Round
 /// The logs may have other records at the offsets of these extents.
 void forget_records(Backup& backup) {
     backup.packs.clear();
-    for (auto& [name, topic] : backup.topics) {
-        topic.foreign_segments.clear();
+    for (auto& [name, topic] : backup.topics)
         for (auto& [index, partition] : topic.partitions) partition = {.truncations = partition.truncations + 1};
-    }
 }
 
 /// Drops the extents whose packs the store lacks, and the packs without extents. Returns whether a pack was lost.
@@ -143,13 +141,14 @@ Task<Outcome<>> Writer::begin(const RoundOptions& options, RoundReport& report) 
         co_return client::failed(client::FailureKind::other, "this broker does not reach the controller");
     }
     started_at_ = options.read_clock().earliest;
-    moved_at_ = kinship != Kinship::own ? started_at_ : writer ? writer->moved_at : Timestamp(0);
-    if (kinship == Kinship::own || kinship == Kinship::readdressed) co_return Outcome<>();
+    const bool has_moved = kinship != Kinship::own && kinship != Kinship::ended;
+    moved_at_ = has_moved ? started_at_ : writer ? writer->moved_at : Timestamp(0);
+    if (!has_moved || kinship == Kinship::readdressed) co_return Outcome<>();
     log::warn(
         "the newest backup is of another history of this cluster, as after its disks were put back from a copy. "
         "All records are backed up again; earlier backups keep theirs for moldau.remote.delete.delay.ms");
     forget_records(*last_);
-    last_->forked_at = series_.newest().value() + 1;
+    other_history_ = std::exchange(last_->forked_at, series_.newest().value() + 1);
     lists_segments_ = true;
     co_return Outcome<>();
 }
@@ -157,11 +156,15 @@ Task<Outcome<>> Writer::begin(const RoundOptions& options, RoundReport& report) 
 Outcome<> Writer::judge_other_writers(const RoundOptions& options, RoundReport& report) {
     for (const WriterStamp& writer : std::exchange(other_writers_, {})) {
         const std::optional<Kinship> kinship = options.kinship_of(writer);
-        if (kinship != Kinship::replaced && kinship != Kinship::other) continue;
+        if (!kinship || kinship == Kinship::own) continue;
+        // An ended process may have had one backup under way.
+        const bool has_ended = kinship == Kinship::ended || kinship == Kinship::readdressed;
+        if (has_ended && late_writers_.insert(writer.incarnation).second) continue;
         if (std::pair(moved_at_, started_at_) > std::pair(writer.moved_at, writer.started_at))
             return found_original(writer, report);
         log::warn("a clone of this cluster at {} has written a backup; it stops once it sees the next one",
                   writer.address);
+        other_history_ = Timestamp(0);
         lists_segments_ = true;
     }
     return {};
@@ -181,8 +184,9 @@ Task<Outcome<>> Writer::find_foreign_segments(const RoundOptions& options, Backu
     for (const auto& [name, objects] : stored) {
         const auto topic = next.topics.find(name.topic);
         if (topic == next.topics.end() || topic->second.id != name.topic_id) continue;
-        std::set<Uuid>& foreign = topic->second.foreign_segments;
-        if (options.may_be_own(name) ? foreign.erase(name.id) > 0 : foreign.insert(name.id).second) has_changed = true;
+        std::map<Uuid, Timestamp>& foreign = topic->second.foreign_segments;
+        if (options.may_be_own(name) ? foreign.erase(name.id) > 0 : foreign.emplace(name.id, other_history_).second)
+            has_changed = true;
     }
     // This broker's catalogue may lag, so the next round checks what this one has found.
     lists_segments_ = has_changed;

@@ -30,8 +30,9 @@ runtime::Task<std::string> find_sign_of_life(const Context& context, const Forge
         const auto has_it = [&](const auto& broker) {
             return to_text(broker.second.endpoint) == to_text(address->front());
         };
-        if (std::ranges::any_of(context.session.cluster().brokers, has_it)) co_return "";
-        if (co_await context.world.transport.connect(shard, address->front(), shard.now() + probe_timeout))
+        const bool is_taken_over = std::ranges::any_of(context.session.cluster().brokers, has_it);
+        if (!is_taken_over &&
+            co_await context.world.transport.connect(shard, address->front(), shard.now() + probe_timeout))
             co_return fmt::format("its broker's address {} accepts connections", plan.address);
     }
     if (plan.newest.time != no_timestamp && shard.clock().wall_time() - plan.newest.time < min_silence_ms)

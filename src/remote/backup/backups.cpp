@@ -142,7 +142,7 @@ Task<backup::RoundReport> Backups::run_round(TopicId owner) {
     co_return backup::RoundReport{
         .problem = fmt::format(
             "{}, so this one is a clone, and writes and removes nothing in the store. If that "
-            "cluster is gone for good, or once this one has a prefix of its own, run 'moldau config "
+            "cluster is gone for good, or once this one has a copy of the store for itself, run 'moldau config "
             "alter --brokers --add {}=false'",
             original_.empty() ? "another cluster has written backups under the same owner" : original_, key)};
 }
@@ -150,11 +150,11 @@ Task<backup::RoundReport> Backups::run_round(TopicId owner) {
 std::optional<backup::Kinship> Backups::kinship_of(const backup::WriterStamp& writer) const {
     if (node_.lacks_lease(shard_)) return std::nullopt;
     const metadata::BrokerRegistration* broker = node_.view(shard_).image->brokers.find(writer.broker);
-    if (broker == nullptr) return backup::Kinship::own;
+    if (broker == nullptr) return backup::Kinship::ended;
+    if (broker->incarnation_id == writer.incarnation) return backup::Kinship::own;
     // A broker's epoch is the offset of its registration. In one history a later process has a later one.
-    const bool is_own =
-        broker->incarnation_id == writer.incarnation || broker->epoch.value() > writer.metadata_offset.value();
-    if (address_of(*broker) == writer.address) return is_own ? backup::Kinship::own : backup::Kinship::replaced;
+    const bool is_own = broker->epoch.value() > writer.metadata_offset.value();
+    if (address_of(*broker) == writer.address) return is_own ? backup::Kinship::ended : backup::Kinship::replaced;
     return is_own ? backup::Kinship::readdressed : backup::Kinship::other;
 }
 
@@ -203,7 +203,8 @@ backup::TopicRule Backups::rule_of(const std::string& topic) const {
         .holds_records = holds_records(config, topic),
         .is_being_restored = metadata::mirror_topic_of(image, topic).state == metadata::MirrorState::adopting,
         .delete_retention_ms = metadata::parse_integer(config.topic_value(topic, "delete.retention.ms").value_or("0")),
-        .origin = config.topic_value(topic, backup::origin_key).value_or("")};
+        .origin = config.topic_value(topic, backup::origin_key).value_or(""),
+        .source_id = metadata::mirror_topic_of(image, topic).source_id.value_or(TopicId())};
 }
 
 std::optional<backup::DeletedSegmentsByTopic> Backups::deleted_segments() const {

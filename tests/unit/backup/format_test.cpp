@@ -48,7 +48,9 @@ TEST(Backup, LaterEpochsAreReadAndWrittenAgain) {
 TEST(Backup, OptionalMembersAreWrittenAndReadAgain) {
     Backup backup = parse_backup(backup_of_version_2).value();
     Backup::Topic& topic = backup.topics.at("t");
-    topic.foreign_segments = {Uuid::from_halves(1, 2)};
+    topic.foreign_segments = {{Uuid::from_halves(1, 2), Timestamp(8)}};
+    topic.origin = "owner/2";
+    topic.source_id = Uuid::from_halves(5, 6);
     topic.partitions.at(1).seen_end = Offset(25);
     topic.partitions.at(1).last_batch = {Offset(20), UINT32_MAX};
     backup.groups["g"] = {false, {{"t", {{1, Offset(7)}}}}, {{{"t", 1}, "\xff"}}};
