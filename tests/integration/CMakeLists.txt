@@ -9,6 +9,7 @@ target_link_options(integration_client PRIVATE -fno-sanitize=all)
 
 # Preloaded into the broker; in a sanitized build, which allocates by itself, nothing is counted.
 add_library(count_allocations MODULE ../lib/count_allocations.cpp)
+add_library(shifted_clock MODULE ../lib/shifted_clock.cpp)
 
 set(usual_shards 4)
 if(MOLDAU_SANITIZE STREQUAL "address")
@@ -25,7 +26,7 @@ if(MOLDAU_SANITIZE)
 endif()
 
 if(TARGET moldau)
-  add_dependencies(threads moldau integration_client count_allocations)
+  add_dependencies(threads moldau integration_client count_allocations shifted_clock)
   file(GLOB tests CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_test.py")
   foreach(test IN LISTS tests)
     get_filename_component(name "${test}" NAME_WE)
@@ -50,7 +51,7 @@ if(TARGET moldau)
       set_tests_properties(integration.${name}.${shards}_shards PROPERTIES TIMEOUT ${timeout} COST ${cost}
         SKIP_REGULAR_EXPRESSION "OK \\(skipped="
         LABELS "integration;$<$<EQUAL:${shards},4>:threads$<SEMICOLON>basic>"
-        ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>;INTEGRATION_CLIENT=$<TARGET_FILE:integration_client>;COUNT_ALLOCATIONS=$<TARGET_FILE:count_allocations>;MOLDAU_SHARDS=${shards};MOLDAU_SANITIZE=${MOLDAU_SANITIZE};TSAN_OPTIONS=halt_on_error=1")
+        ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>;INTEGRATION_CLIENT=$<TARGET_FILE:integration_client>;COUNT_ALLOCATIONS=$<TARGET_FILE:count_allocations>;SHIFTED_CLOCK=$<TARGET_FILE:shifted_clock>;MOLDAU_SHARDS=${shards};MOLDAU_SANITIZE=${MOLDAU_SANITIZE};TSAN_OPTIONS=halt_on_error=1")
     endforeach()
   endforeach()
 endif()

@@ -3,7 +3,7 @@
 
 import json
 import os
-import pathlib
+import struct
 import time
 import unittest
 
@@ -19,6 +19,9 @@ import tiers
 import wire
 from mirrors import Site
 from object_stores import StrictS3, remote, s3_settings
+
+BUILT_CLOCK = moldau_broker.ROOT / "build/release/tests/integration/libshifted_clock.so"
+SHIFTED_CLOCK = os.environ.get("SHIFTED_CLOCK", str(BUILT_CLOCK))
 
 
 class VerifyTest(WholeBackups):
@@ -123,16 +126,13 @@ class LargeGroupsTest(WholeBackups):
 
 class ClockTest(WholeBackups):
     def start(self):
-        """libfaketime reads the clock's lead from a file."""
         self.lead = self.directory / "lead"
-        self.set_lead("+0")
-        (library,) = pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1")
-        variables = {"LD_PRELOAD": str(library), "FAKETIME_TIMESTAMP_FILE": str(self.lead), "FAKETIME_NO_CACHE": "1"}
-        return super().start(variables | {"FAKETIME_DONT_FAKE_MONOTONIC": "1"})
+        self.lead.write_bytes(bytes(8))
+        return super().start({"LD_PRELOAD": SHIFTED_CLOCK, "CLOCK_LEAD": str(self.lead)})
 
-    def set_lead(self, lead):
-        (self.directory / "next").write_text(lead)
-        (self.directory / "next").rename(self.lead)
+    def set_lead(self, days):
+        with self.lead.open("r+b") as file:
+            file.write(struct.pack("q", days * 86_400))
 
     def test_jump_of_two_days_removes_nothing_and_dates_nothing(self):
         tiers.create(self.old, "t", segment_ms=200)
@@ -140,10 +140,10 @@ class ClockTest(WholeBackups):
         self.await_copies(self.old_node, "t", len(RECORDS))
         self.old.run("topic", "delete", "t")
         backups.wait_for(self.root, lambda each: each["deletions"])
-        self.set_lead("+2d")
+        self.set_lead(2)
         for number in range(10):
             self.back_up(f"ahead{number}", ["value"])
-        self.set_lead("+0")
+        self.set_lead(0)
         self.old.run("topic", "create", "afterwards")
         newest = self.await_backup("afterwards")
         self.old.run(*self.restore, "--topics", "t", "--execute")
