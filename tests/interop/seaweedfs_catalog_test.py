@@ -77,9 +77,7 @@ class SeaweedCatalogTest(unittest.TestCase):
             status = tables.catch_up(site, "t")
 
         engines = self.enterContext(iceberg_readers.Engines(directory))
-        login = {"rest.sigv4-enabled": "true", "rest.signing-name": "s3", "rest.signing-region": REGION}
-        login |= {"client.access-key-id": KEY_ID, "client.secret-access-key": SECRET, "prefix": "warehouse"}
-        table = iceberg_readers.Table("t", uri=f"http://127.0.0.1:{port}", storage=storage | login)
+        table = iceberg_readers.Table("t", uri=f"http://127.0.0.1:{port}", storage=storage | {"prefix": "warehouse"})
         table.storage["s3.endpoint"] = s3_url
         rows = engines.rows("pyiceberg", table, columns=["_kafka_offset", "_kafka_decoded_key"])
         expected = [(offset, "key" if offset > 3 else None) for offset in range(6)]

@@ -72,7 +72,9 @@ class SecondLossTest(unittest.TestCase):
 
     def state(self, site, registry):
         records = {topic: sorted(site.read(topic, "-f", "%p:%o:%k:%s\n")) for topic in TOPICS}
-        groups = {topic: site.run("group", "describe", f"of-{topic}") for topic in TOPICS}
+        described = "".join(site.run("group", "describe", f"of-{topic}") for topic in TOPICS)
+        groups = [line.split() for line in described.splitlines() if line.startswith(TOPICS)]
+        self.assertGreaterEqual(len(groups), len(TOPICS))
         return records, groups, registry.get("/schemas")
 
     def lose(self, cluster):
