@@ -92,15 +92,19 @@ class OriginTest(WholeBackups):
         self.old_node.stop()
         shutil.rmtree(self.old_node.data)
         (copy / "data").rename(self.old_node.data)
-        self.old_node.start(**{"moldau.remote.backup.interval.ms": 2000})
+        # The next backup must find logs that are longer than it knows them.
+        self.root.rename(self.directory / "away")
+        self.old_node.start()
         for topic in ("plain", "tiered"):
             self.old.write(topic, OTHER, *tiers.SMALL_BATCHES)
+        (self.directory / "away").rename(self.root)
         for topic in ("plain", "tiered"):
             backups.wait_for_end(self.root, topic, len(RECORDS + OTHER))
         self.old_node.kill()
         _, site, _ = self.start()
         site.run(*self.restore, "--execute")
-        self.assertEqual([site.read(topic) for topic in ("plain", "tiered")], [RECORDS + OTHER] * 2)
+        for topic in ("plain", "tiered"):
+            self.assertTrue(site.read(topic) == RECORDS + OTHER, topic)
 
     def test_time_finds_its_history_after_disks_were_put_back_twice(self):
         tiers.create(self.old, "t", segment_ms=200)
