@@ -17,6 +17,7 @@ class MemoryBudget {
      public:
         explicit Share(std::shared_ptr<MemoryBudget> budget) : budget_(std::move(budget)) {}
         Share(const Share&) = delete;
+        // NOLINTNEXTLINE(performance-move-constructor-init): the destructor of `other` needs its budget.
         Share(Share&& other) noexcept : budget_(other.budget_), bytes_(std::exchange(other.bytes_, 0)) {}
         Share& operator=(const Share&) = delete;
         Share& operator=(Share&&) = delete;
