@@ -1,5 +1,5 @@
-// Preloaded into a process, it adds a lead to the wall clock: the seconds in the eight bytes of the file that CLOCK_LEAD
-// names. A test may change them at any time.
+// Preloaded into a process, it adds a lead to the wall clock: the seconds in the eight bytes of the file that
+// CLOCK_LEAD names. A test may change them at any time.
 
 #include <atomic>
 #include <cstdint>
