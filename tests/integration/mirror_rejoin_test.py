@@ -52,7 +52,8 @@ class RejoinTest(TwoNodes):
         self.fail_over()
         rejoin = ("mirror", "rejoin", "back", "--source", self.b.bootstrap)
         self.b.run("topic", "trim", "t:0", "--before", 3, "--execute")
-        self.assertEqual([(each["before"], each["after"]) for each in self.a.json(*rejoin)["other_changes"]], [("0", "3")])
+        changes = self.a.json(*rejoin)["other_changes"]
+        self.assertEqual([(each["before"], each["after"]) for each in changes], [("0", "3")])
         self.b.run("topic", "trim", "t:0", "--before", 15, "--execute")
         self.assertEqual([(each["first"], each["end"]) for each in self.a.json(*rejoin)["tails"]], [(0, 15)])
 
@@ -60,7 +61,8 @@ class RejoinTest(TwoNodes):
         self.fail_over()
         self.commit(self.node_b, "-only-here", 14)
         plan = self.b.json("mirror", "rejoin", "dr", "--topics", "t", "--execute")
-        self.assertIn(("-only-here", 14, 10), [(each["group"], each["before"], each["after"]) for each in plan["offsets"]])
+        moves = [(each["group"], each["before"], each["after"]) for each in plan["offsets"]]
+        self.assertIn(("-only-here", 14, 10), moves)
         self.b.run("mirror", "verify", "dr", "--records")
         self.assertEqual(self.state(self.b, self.node_b), ("3600000", 4))
 
