@@ -65,9 +65,13 @@ class VerifyTest(WholeBackups):
 class ExpiryTest(RestoringTest):
     def test_backup_whose_records_have_expired_is_not_complete(self):
         self.fill("t")
+        backup = backups.wait_for_end(self.root, "t", len(RECORDS))
         self.old.run("topic", "delete", "t")
         processes.wait_until(lambda: not list(self.root.glob("t-*/0/*")), "the removal")
         self.old_node.kill()
+        owner, time_ms = backup.pop("name").split("/")
+        # Thinning may have removed it.
+        (self.root / f"moldau/{owner}/backups/{int(time_ms):020}.json").write_text(json.dumps(backup))
         paths = sorted(self.root.glob("moldau/*/backups/*"))
         promising = [backups.end(json.loads(path.read_text()), "t") > 0 for path in paths]
         self.assertIn(True, promising)
