@@ -1,4 +1,4 @@
-// What a restore does with topics that exist, as after an earlier run.
+// Chooses the step of a restore for each topic that exists, as after an earlier run.
 
 #include <algorithm>
 

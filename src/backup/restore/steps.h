@@ -21,7 +21,7 @@ struct Target {
 
 // Planning. These wait for the store.
 
-/// What the backups of one cluster have of the selected topics.
+/// The result of searching the backups of one cluster for the selected topics.
 struct TopicSearch {
     bool has_topics = false;
     bool has_records = false;  ///< that the user may miss
