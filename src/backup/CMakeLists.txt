@@ -2,10 +2,10 @@ moldau_module(backup
   SOURCES
     core/extents.cpp
     core/format.cpp
+    core/guarded_clock.cpp
     core/names.cpp
     core/restoration.cpp
     core/size_limit.cpp
-    core/steady_clock.cpp
     core/thinning.cpp
     forgetting.cpp
     restore/choice.cpp

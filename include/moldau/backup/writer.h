@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include <moldau/backup/steady_clock.h>
+#include <moldau/backup/guarded_clock.h>
 #include <moldau/backup/store.h>
 #include <moldau/backup/thinning.h>
 #include <moldau/client/session.h>
@@ -44,7 +44,7 @@ struct RoundOptions {
     std::function<bool()> is_still_writer;
     std::int64_t delete_delay_ms = 0;
     runtime::Duration time_for_packs{};  ///< no further pack begins afterwards
-    std::function<SteadyClock::Reading()> read_clock{};
+    std::function<GuardedClock::Reading()> read_clock{};
     std::function<WriterStamp()> own_stamp{};
     /// Returns `nullopt` while this broker's metadata may be outdated.
     std::function<std::optional<Kinship>(const WriterStamp&)> kinship_of{};

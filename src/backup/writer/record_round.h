@@ -57,7 +57,7 @@ class RecordRound {
     const TopicId owner_;
     Backup& backup_;
     std::map<NodeId, std::vector<Item>> by_leader_;
-    const std::function<SteadyClock::Reading()> read_clock_;
+    const std::function<GuardedClock::Reading()> read_clock_;
     Timestamp last_pack_time_{0};
     bool compares_batches_ = false;
     std::string problem_;

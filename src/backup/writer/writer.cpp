@@ -95,7 +95,7 @@ Task<RoundReport> Writer::run_round(RoundOptions options) {
 }
 
 Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& report) {
-    const SteadyClock::Reading began = options.read_clock();
+    const GuardedClock::Reading began = options.read_clock();
     const Timestamp round_start = began.earliest;
     if (!last_) MOLDAU_CO_CHECK(co_await begin(options, report));
     if (!trial_names_.empty()) {
@@ -109,7 +109,7 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     if (lists_segments_) MOLDAU_CO_CHECK(co_await find_foreign_segments(options, next, report));
     if (!options.is_still_writer()) co_return Outcome<>();
     const std::optional<DeletedSegmentsByTopic> deleted = options.deleted_segments();
-    const SteadyClock::Reading time = options.read_clock();
+    const GuardedClock::Reading time = options.read_clock();
     const runtime::TimePoint steady_now = session_.shard().now();
     const Timestamp now = time.earliest;
     const std::int64_t delay_ms = options.delete_delay_ms;

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include <moldau/backup/steady_clock.h>
+#include <moldau/backup/guarded_clock.h>
 #include <moldau/client/records_reader.h>
 #include <moldau/tiering/catalogue.h>
 
@@ -64,7 +64,7 @@ class Feed {
     /// Returns false for a segment that the loaded catalogue lacks in every state.
     bool may_know(const tiering::SegmentName& segment) const;
     /// Returns the time for deletions: they are dated by the latest, and fall due by the earliest.
-    backup::SteadyClock::Reading read_clock();
+    backup::GuardedClock::Reading read_clock();
 
     /// Returns the id of the topic, which identifies the cluster in the store.
     TopicId owner() const { return topic_id_; }
@@ -103,7 +103,7 @@ class Feed {
     node::Node& node_;
     const Ports ports_;
     MetadataTopic topic_;
-    backup::SteadyClock clock_;
+    backup::GuardedClock clock_;
     client::RecordsReader reader_;
     TopicId topic_id_{};
     std::vector<Part> parts_;

@@ -45,7 +45,7 @@ std::uint64_t Remover::pending_bytes() const {
 
 std::vector<Remover::Batch> Remover::due_batches() const {
     std::vector<Batch> batches;
-    const backup::SteadyClock::Reading time = feed_.read_clock();
+    const backup::GuardedClock::Reading time = feed_.read_clock();
     if (!time.is_trusted || bucket_.is_of_other_cluster()) return batches;
     for (const tiering::Deletions* deletions : feed_.deletions(true))
         if (Batch due = deletions->due(time.earliest, delay_ms_, removals_in_batch); !due.empty())

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <moldau/backup/guarded_clock.h>
 #include <moldau/backup/size_limit.h>
-#include <moldau/backup/steady_clock.h>
 
 namespace moldau::backup {
 namespace {
@@ -11,7 +11,7 @@ namespace {
 constexpr std::int64_t reading_gap_ms = 60'000;
 constexpr std::int64_t whole_day_ms = reading_gap_ms * 24 * 60;
 
-class SteadyClockTest : public testing::Test {
+class GuardedClockTest : public testing::Test {
  protected:
     /// Reads it once a minute, and returns how far the earliest and the latest time are ahead in the end.
     std::pair<std::int64_t, std::int64_t> pass(int minutes, std::int64_t lead_ms) {
@@ -25,12 +25,12 @@ class SteadyClockTest : public testing::Test {
     bool is_trusted() const { return last_.is_trusted; }
 
  private:
-    SteadyClock clock_;
-    SteadyClock::Reading last_{};
+    GuardedClock clock_;
+    GuardedClock::Reading last_{};
     std::int64_t now_ms_ = 10 * whole_day_ms;
 };
 
-TEST_F(SteadyClockTest, JumpCountsOnlyAfterAnHour) {
+TEST_F(GuardedClockTest, JumpCountsOnlyAfterAnHour) {
     using Leads = std::pair<std::int64_t, std::int64_t>;
     EXPECT_EQ(pass(11, 0), Leads(0, 0));
     EXPECT_EQ(pass(59, whole_day_ms), Leads(0, whole_day_ms));
@@ -40,7 +40,7 @@ TEST_F(SteadyClockTest, JumpCountsOnlyAfterAnHour) {
     EXPECT_TRUE(is_trusted());
 }
 
-TEST_F(SteadyClockTest, CorrectionAfterTheStartCountsAtOnceAndRenewsTheTrial) {
+TEST_F(GuardedClockTest, CorrectionAfterTheStartCountsAtOnceAndRenewsTheTrial) {
     pass(9, whole_day_ms);
     EXPECT_EQ(pass(9, 0).second, 0);
     EXPECT_FALSE(is_trusted());

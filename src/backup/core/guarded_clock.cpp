@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include <moldau/backup/steady_clock.h>
+#include <moldau/backup/guarded_clock.h>
 
 namespace moldau::backup {
 namespace {
@@ -12,7 +12,7 @@ constexpr std::chrono::hours lasting_jump{1};
 
 }  // namespace
 
-SteadyClock::Reading SteadyClock::read(Timestamp wall, runtime::TimePoint now, std::int64_t delay_ms) {
+GuardedClock::Reading GuardedClock::read(Timestamp wall, runtime::TimePoint now, std::int64_t delay_ms) {
     const Setting present{wall.value() - now.time_since_epoch() / std::chrono::milliseconds(1), now};
     const auto follows = [&present](std::optional<Setting>& setting) {
         if (!setting || std::abs(present.offset_ms - setting->offset_ms) > max_drift_ms) return false;

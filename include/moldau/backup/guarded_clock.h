@@ -9,7 +9,7 @@
 
 namespace moldau::backup {
 
-class SteadyClock {
+class GuardedClock {
  public:
     /// Of the wall clock, and of the time that it would show without its last jump.
     struct Reading {
