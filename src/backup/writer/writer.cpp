@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include <moldau/backup/extents.h>
@@ -228,16 +229,25 @@ Result<> Writer::load_newest() {
 }
 
 Result<> Writer::correct_names(Timestamp now, runtime::TimePoint steady_now) {
-    std::map<Timestamp, Timestamp> corrections;
-    for (const auto& [time, written_at] : trial_names_)
-        if (const Timestamp right = now - (steady_now - written_at) / std::chrono::milliseconds(1);
-            series_.contains(time) && std::abs(right - time) > max_name_error_ms)
-            corrections[time] = right;
-    if (corrections.empty()) return {};
+    const auto right_time = [&](Timestamp name) {
+        return now - (steady_now - trial_names_.at(name)) / std::chrono::milliseconds(1);
+    };
+    const auto is_wrong = [&](Timestamp name) {
+        return series_.contains(name) && std::abs(right_time(name) - name) > max_name_error_ms;
+    };
+    if (std::ranges::none_of(trial_names_ | std::views::keys, is_wrong)) return {};
     MOLDAU_TRY(listed, list_own_objects(store_, owner_));
-    // The order of the backups must stay.
-    for (const Timestamp time : listed.backups)
-        if (!trial_names_.contains(time) && time >= corrections.begin()->second) return {};
+    std::map<Timestamp, Timestamp> corrections;
+    // A backup stays after its predecessors, which may be those of a clone or of a writer whose clock is ahead.
+    Timestamp previous = no_timestamp;
+    for (const Timestamp time : listed.backups) {
+        Timestamp right = trial_names_.contains(time) ? std::max(right_time(time), previous + 1) : time;
+        while (right != time && listed.backups.contains(right)) right = right + 1;
+        const bool moves = std::abs(right - time) > max_name_error_ms;
+        if (moves) corrections[time] = right;
+        previous = std::max(previous, moves ? right : time);
+    }
+    if (corrections.empty()) return {};
     for (const auto& [wrong, right] : corrections) {
         const std::string key = store_.prefix + BackupName{owner_, wrong}.key();
         const Result<> copied = store_.objects->copy(key, store_.prefix + BackupName{owner_, right}.key());
