@@ -25,6 +25,8 @@ struct BackupName {
     std::string key() const;
     /// Returns "<owner>/<time>", as users name it.
     std::string text() const;
+    /// Reads a text().
+    static std::optional<BackupName> parse(std::string_view text);
     friend auto operator<=>(const BackupName&, const BackupName&) = default;
 };
 

@@ -30,6 +30,13 @@ std::string PackName::key(TopicId owner) const {
     return fmt::format("{}packs/{:020}-{}.pack", owner_folder(owner), time.value(), nonce);
 }
 
+std::optional<BackupName> BackupName::parse(std::string_view text) {
+    const std::size_t slash = text.find('/');
+    const std::optional<Uuid> owner = Uuid::parse(text.substr(0, slash));
+    const auto time = parse_number<std::int64_t>(text.substr(slash + 1));
+    return owner && time ? std::optional(BackupName{*owner, Timestamp(*time)}) : std::nullopt;
+}
+
 std::optional<BackupName> parse_backup_name(std::string_view key) {
     constexpr std::size_t id_size = 22;
     if (!key.starts_with(own_objects_folder)) return std::nullopt;

@@ -4,7 +4,6 @@
 #include <ranges>
 #include <set>
 
-#include <moldau/base/number.h>
 #include <moldau/base/utc.h>
 #include <moldau/client/schemas_topic.h>
 #include <moldau/declared/state_writer.h>
@@ -29,8 +28,8 @@ struct Candidate {
 
 /// Returns the time of the backup that the topic was restored from; no_timestamp if there is none.
 Timestamp origin_time(const Backup& backup, const std::string& topic) {
-    const std::string& name = backup.topics.at(topic).origin;
-    return Timestamp(parse_number<std::int64_t>(name.substr(name.find('/') + 1)).value_or(no_timestamp.value()));
+    const std::optional<BackupName> name = BackupName::parse(backup.topics.at(topic).origin);
+    return name ? name->time : no_timestamp;
 }
 
 class BackupChoice {

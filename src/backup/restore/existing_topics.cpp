@@ -96,9 +96,8 @@ Outcome<> compare_with_earlier_run(const std::string& name, const RestoredTopic&
         return {};
     }
     // The same offsets hold other records after a fork.
-    const auto origin_time = parse_number<std::int64_t>(origin.substr(origin.find('/') + 1));
-    if (is_other_backup && origin_time &&
-        (Timestamp(*origin_time) < plan.forked_at) != (plan.name.time < plan.forked_at))
+    const std::optional<BackupName> earlier = BackupName::parse(origin);
+    if (is_other_backup && earlier && (earlier->time < plan.forked_at) != (plan.name.time < plan.forked_at))
         return failed(
             FailureKind::invalid,
             fmt::format("topic '{}' was restored before, from the backup {} of another history, and stays as it is. {}",
