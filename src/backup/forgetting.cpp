@@ -7,14 +7,17 @@
 namespace moldau::backup {
 namespace {
 
-using PartitionEnds = std::map<std::int32_t, Offset>;  ///< of those with records
+struct StoredRange {
+    Offset start;
+    Offset end;  ///< exclusive
+};
 
 /// A topic in the newest backup of its cluster.
 struct StoredTopic {
     BackupName backup;
-    std::string origin;  ///< as in Backup::Topic
-    TopicId source_id;   ///< likewise
-    PartitionEnds ends{};
+    std::string origin;                            ///< as in Backup::Topic
+    TopicId source_id;                             ///< likewise
+    std::map<std::int32_t, StoredRange> ranges{};  ///< of the partitions with records
 };
 
 std::map<TopicId, StoredTopic> list_stored_topics(const BackupName& name, const Backup& backup) {
@@ -22,14 +25,16 @@ std::map<TopicId, StoredTopic> list_stored_topics(const BackupName& name, const 
     for (const auto& [topic_name, topic] : backup.topics) {
         StoredTopic& stored = topics[topic.id] = {name, topic.origin, topic.source_id};
         for (const auto& [index, partition] : topic.partitions)
-            if (partition.end() > partition.start) stored.ends[index] = partition.end();
+            if (partition.end() > partition.start) stored.ranges[index] = {partition.start, partition.end()};
     }
     return topics;
 }
 
 bool has_all_of(const StoredTopic& copy, const StoredTopic& original) {
-    return std::ranges::all_of(original.ends, [&copy](const auto& each) {
-        return copy.ends.contains(each.first) && copy.ends.at(each.first) >= each.second;
+    return std::ranges::all_of(original.ranges, [&copy](const auto& each) {
+        const auto range = copy.ranges.find(each.first);
+        return range != copy.ranges.end() && range->second.start <= each.second.start &&
+               range->second.end >= each.second.end;
     });
 }
 
@@ -41,7 +46,6 @@ class ForgettingPlanner {
     Result<Forgetting> run() {
         MOLDAU_TRY(segments, list_segments(store_));
         MOLDAU_TRY(names, list_backups(store_));
-        names_ = names;
         plan_.newest = {owner_, no_timestamp};
         for (auto name = names.begin(); name != names.end(); ++name) {
             const bool is_newest = std::next(name) == names.end() || std::next(name)->owner != name->owner;
@@ -91,8 +95,9 @@ class ForgettingPlanner {
                 if (objects.size_of(kind)) plan_.record_keys.push_back(store_.key_of(name, kind));
             // It may have been copied after the newest backup.
             if (const auto topic = own_.find(name.topic_id); topic != own_.end()) {
-                Offset& end = topic->second.ends[name.partition.value()];
-                end = std::max(end, name.start + 1);
+                const StoredRange first{name.start, name.start + 1};
+                StoredRange& range = topic->second.ranges.try_emplace(name.partition.value(), first).first->second;
+                range.end = std::max(range.end, first.end);
             }
         }
     }
@@ -112,8 +117,7 @@ class ForgettingPlanner {
     /// A restored topic and its source have the same records only as far as the backup of that restore had them.
     bool has_restored_all(const StoredTopic& restored, const StoredTopic& topic) {
         const auto [origin, is_new] = origins_.try_emplace(restored.origin);
-        const auto name = std::ranges::find(names_, restored.origin, &BackupName::text);
-        if (is_new && name != names_.end())
+        if (const std::optional<BackupName> name = BackupName::parse(restored.origin); is_new && name)
             if (const Result<Backup> backup = read_backup(store_, *name))
                 origin->second = list_stored_topics(*name, *backup);
         const auto source = origin->second.find(restored.source_id);
@@ -125,7 +129,7 @@ class ForgettingPlanner {
         for (const auto& [id, other] : others_) by_source.emplace(other.source_id, &other);
         for (const auto& [id, topic] : own_) {
             Forgetting::Topic& entry = plan_.topics.at(id);
-            entry.has_records = !topic.ends.empty();
+            entry.has_records = !topic.ranges.empty();
             std::vector<const StoredTopic*> related;
             if (others_.contains(id)) related.push_back(&others_.at(id));
             if (others_.contains(topic.source_id) && has_restored_all(topic, topic))
@@ -144,7 +148,6 @@ class ForgettingPlanner {
     std::set<TopicId> kept_;
     std::map<TopicId, StoredTopic> own_;
     std::map<TopicId, StoredTopic> others_;
-    std::vector<BackupName> names_;
     std::map<std::string, std::map<TopicId, StoredTopic>> origins_;  ///< the topics of backups, by their names
     Forgetting plan_;
 };

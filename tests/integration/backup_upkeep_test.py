@@ -104,6 +104,18 @@ class ForgetTest(WholeBackups):
         self.assertEqual(site.read("t"), RECORDS + MORE)
         self.assertEqual(remote(self.directory, self.store, "verify").returncode, 0)
 
+    def test_copy_that_lacks_the_first_records_is_no_copy(self):
+        self.old.run("topic", "create", "t")
+        owner = self.back_up("t")["name"].split("/")[0]
+        self.old_node.kill()
+        _, site, _ = self.start()
+        site.run(*self.restore, "--execute")
+        site.run("topic", "trim", "t", "--before", 5, "--execute")
+        site.write("t", MORE, *tiers.SMALL_BATCHES)
+        backups.wait_for_end(self.root, "t", len(RECORDS + MORE))
+        forget = ("remote", "forget", "--config", str(self.restore[-1]), "--execute", "-b", site.bootstrap, "--", owner)
+        self.assertIn("no other cluster's newest backup", moldau_broker.run(*forget, check=False).stderr)
+
 
 class LargeGroupsTest(WholeBackups):
     def test_largest_groups_are_left_out_and_named(self):
