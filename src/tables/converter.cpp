@@ -9,10 +9,21 @@ namespace {
 // A small compressed batch can hold a record that would take gigabytes as a row.
 constexpr std::size_t max_record_bytes = 32 << 20;
 constexpr std::int32_t max_headers = 10'000;
+constexpr std::size_t max_header_names_bytes = 1 << 20;
+constexpr std::size_t max_decoded_key_bytes = 1 << 20;
+constexpr std::string_view too_large_key = "takes more than 1 MiB";
 constexpr std::size_t max_ids_in_lookup = 10'000;
 // It names no schema and no subject, because they may be another team's.
 constexpr std::string_view foreign_schema =
     "the value's schema is not in the topic's subject; see its confluent.value.subject.name.strategy";
+
+std::size_t held_bytes(const parquet::Value& value) {
+    std::size_t bytes = sizeof(value);
+    if (const auto* text = std::get_if<std::string>(&value.content)) bytes += text->size();
+    if (const auto* children = std::get_if<std::vector<parquet::Value>>(&value.content))
+        for (const parquet::Value& child : *children) bytes += held_bytes(child);
+    return bytes;
+}
 
 lake::BatchMark mark_of(const protocol::BatchView& batch) {
     const bool is_whole = batch.count() == batch.next_offset() - batch.base_offset();
@@ -119,7 +130,11 @@ Result<> Converter::add_record(lake::Record record, const protocol::RecordView& 
         return add_bad(record, fmt::format("the record has more than {} headers, which are not kept", max_headers));
     headers_.clear();
     protocol::HeaderIterator headers = view.headers();
-    for (protocol::HeaderView header; headers.next(header);) headers_.push_back({header.key, header.value});
+    std::size_t names_bytes = 0;
+    for (protocol::HeaderView header; headers.next(header); names_bytes += header.key.size())
+        headers_.push_back({header.key, header.value});
+    if (names_bytes > max_header_names_bytes)
+        return add_bad(record, "the names of the record's headers have more than 1 MiB, so no header is kept");
     record.headers = headers_;
     MOLDAU_CHECK(decode_key(record, frames.key, listing));
     return frames.value ? add_framed(record, *frames.value, listing) : add_unframed(record);
@@ -146,6 +161,7 @@ Result<> Converter::decode_key(lake::Record& record, const std::optional<schema:
     is_key_exact_ = !record.key || table_.options.key_mode == "bytes";
     if (is_key_exact_) return {};
     record.decoded_key = &key_;
+    if (record.key->size() > max_decoded_key_bytes) return skip_key(too_large_key);
     if (table_.options.key_mode == "text") {
         if (!is_utf8(text_of(*record.key))) return skip_key("is not UTF-8");
         if (!key_column_) {
@@ -172,6 +188,10 @@ Result<> Converter::decode_key(lake::Record& record, const std::optional<schema:
     Result<schema::Row> row = (*layout)->reader->read(*framed);
     if (!row) return skip_key(fmt::format("does not fit schema {}", schema::id_text(framed->id)));
     key_ = (*layout)->has_fields ? parquet::Value{std::move(row->values)} : std::move(row->values.front());
+    if (held_bytes(key_) > max_decoded_key_bytes) {
+        key_ = {};
+        return skip_key(too_large_key);
+    }
     record.key_column = (*layout)->columns.get();
     is_key_exact_ = row->is_exact;
     return {};

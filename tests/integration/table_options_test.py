@@ -71,6 +71,15 @@ class OptionsTest(tables_test.NodeTest):
         self.assertEqual(tables.catch_up(self.site, "u")["inexact_records"], 1)
         self.assertEqual(self.key_type("u"), "string")
 
+    def test_small_key_that_decodes_to_megabytes_is_not_decoded(self):
+        symbols = {"type": "array", "items": {"type": "enum", "name": "e", "symbols": ["A" * 1000]}}
+        key = self.registry.register("t-key", json.dumps(symbols))
+        tables.create(self.site, "t", "bytes", "moldau.table.key.mode=schema")
+        self.produce_keyed("t", *[(framed(key, wire.varint(count) + bytes(count + 1)), b"v") for count in (10, 2000)])
+        status = tables.catch_up(self.site, "t")
+        self.assertEqual((status["bad_records"], status["inexact_records"]), (0, 1))
+        self.assertIn("the key takes more than 1 MiB", status["last_bad_record"])
+
     def test_partitioning_properties_and_names_follow_the_settings(self):
         text = json.dumps({"type": "record", "name": "r", "fields": [CREATED]})
         record = framed(self.registry.register("t-value", text), b"\2")

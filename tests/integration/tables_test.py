@@ -236,6 +236,13 @@ class NeighbourTest(NodeTest):
         integration.kcat(self.node, "-P", "-t", "t", *["-Ha"] * 10_001, stdin=b"value\n")
         self.assertIn("10000 headers", tables.wait_for(self.site, "t", bad_records=1)["last_bad_record"])
 
+    def test_record_with_megabytes_of_header_names_is_a_bad_row(self):
+        tables.create(self.site, "t", "bytes")
+        names = ["-H" + "a" * 100_000] * 11
+        large = ("-z", "zstd", "-Xmessage.max.bytes=2000000")
+        integration.kcat(self.node, "-P", "-t", "t", *large, *names, stdin=b"value\n")
+        self.assertIn("names of the record's", tables.wait_for(self.site, "t", bad_records=1)["last_bad_record"])
+
 
 class HangingNeighbourTest(NodeTest):
     def test_table_whose_storage_hangs_does_not_block_another(self):
