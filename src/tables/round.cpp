@@ -4,7 +4,9 @@
 #include <moldau/base/log.h>
 #include <moldau/client/offsets.h>
 #include <moldau/client/single_partition.h>
-#include <moldau/lake/hand_over.h>
+
+#include "reading.h"
+#include "take_over.h"
 
 namespace moldau::tables {
 
@@ -17,14 +19,6 @@ constexpr runtime::Duration request_timeout = std::chrono::seconds(10);
 /// Of a round, from its first records on.
 constexpr runtime::Duration longest_reading = std::chrono::minutes(1);
 constexpr runtime::Duration longest_reading_beside_others = std::chrono::seconds(5);
-/// A partition that delivers nothing for so long has no leader, or its remote storage fails.
-constexpr runtime::Duration longest_silence = std::chrono::seconds(20);
-/// A larger response holds the shard of the producers longer, and its buffers would be fresh memory each time.
-constexpr std::int32_t max_fetch_bytes = 1 << 20;
-
-std::unexpected<Error> cluster_error(const client::Failure& failure) {
-    return fail(Errc::io, failure.message);
-}
 
 lake::TableShape shape_of(const metadata::TableOptions& options) {
     return {options.key_mode != "bytes", options.has_lower_case_names, options.partition_transform,
@@ -88,7 +82,8 @@ class Round {
             if (Result<> committed = co_await commit(); !committed) co_return committed;
         }
         if (table_.resumes)
-            if (Result<> taken = co_await take_over(); !taken) co_return taken;
+            if (Result<> taken = co_await take_over(client_.session, table_, rounds_.options_, consumer_); !taken)
+                co_return taken;
         if (Result<> opened = co_await on_worker([this] { return open_table(); }); !opened) co_return opened;
         // The report has the offsets as loaded, not as committed: a faulty catalog may accept two commits and keep the
         // other one.
@@ -110,66 +105,6 @@ class Round {
         // The rows before a failure are committed too.
         const Result<> committed = rounds_.is_stopped_ ? Result<>() : co_await commit();
         co_return copied ? committed : copied;
-    }
-
-    Task<Result<>> take_over() {
-        client::Session& session = client_.session;
-        if (const auto known = co_await session.refresh(std::nullopt); !known) co_return cluster_error(known.error());
-        lake::NewOwner owner{table_.topic_id.to_string(), {}};
-        for (const auto& [name, topic] : session.cluster().topics) owner.existing_topics.insert(topic.id.to_string());
-        const auto indexes = co_await client::find_partition_indexes(session, table_.topic, std::nullopt);
-        if (!indexes) co_return cluster_error(indexes.error());
-        client::Outage outage(shard_);
-        auto ends = co_await client::list_offsets(session, table_.topic, *indexes, client::latest_offset, true, outage);
-        if (!ends) co_return cluster_error(ends.error());
-        owner.ends = std::move(*ends);
-        owner.offsets = table_.resumed_offsets;
-        lake::Catalog& catalog = *rounds_.options_.catalog;
-        const auto progress = co_await on_worker([&] { return lake::check_hand_over(catalog, table_.name, owner); });
-        if (!progress) co_return std::unexpected(progress.error());
-        if (Result<> same = co_await compare_last_batches(*progress); !same) co_return same;
-        co_return co_await on_worker([&] { return lake::hand_over(catalog, table_.name, owner); });
-    }
-
-    /// A topic with other records must not get the table.
-    Task<Result<>> compare_last_batches(const lake::Progress& progress) {
-        client::Outage outage(shard_);
-        std::vector<std::int32_t> indexes;
-        for (const auto& [index, mark] : progress.batches) indexes.push_back(index);
-        if (indexes.empty()) co_return Result<>();
-        const auto starts = co_await client::list_offsets(client_.session, table_.topic, indexes,
-                                                          client::earliest_offset, false, outage);
-        if (!starts) co_return cluster_error(starts.error());
-        Offsets positions;
-        Offsets ends;
-        for (const auto& [index, start] : *starts)
-            if (const Offset next = progress.offsets.at(index); next > start) {
-                positions[index] = next - 1;
-                ends[index] = next;
-            }
-        if (positions.empty()) co_return Result<>();
-        const auto session = client_.session.another();
-        if (const auto known = co_await session->refresh(std::vector{table_.topic}); !known)
-            co_return cluster_error(known.error());
-        client::Consumer consumer(*session, {.topic = table_.topic, .max_bytes = max_fetch_bytes}, positions, ends);
-        consumer_ = &consumer;
-        Result<> same;
-        const auto timer = shard_.timers().add(shard_.now() + longest_silence, [&] {
-            same = fail(Errc::timed_out, "the topic's last records cannot be read");
-            consumer.stop();
-        });
-        while (same && !positions.empty()) {
-            const auto fetched = co_await consumer.next();
-            if (!fetched) same = cluster_error(fetched.error());
-            if (!same || !*fetched) break;
-            for (const client::FetchedPartition& partition : (*fetched)->partitions)
-                if (positions.erase(partition.index) > 0 && shows_divergence(progress, partition))
-                    same = divergence_of(partition.index, progress.offsets.at(partition.index));
-        }
-        shard_.timers().cancel(timer);
-        consumer_ = nullptr;
-        co_await consumer.finish();
-        co_return rounds_.is_stopped_ ? fail(Errc::closed, "the broker stops") : same;
     }
 
     /// Retention has gone on for the table of the last report, so no other one may take its place unnoticed.
