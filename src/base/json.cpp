@@ -81,7 +81,9 @@ Json& Json::raw(std::string_view text) {
 Json& Json::bytes_field(std::string_view name, const std::optional<ByteView>& content) {
     if (!content) return key(name).null();
     if (is_utf8(text_of(*content))) return key(name).value(text_of(*content));
-    return key(std::string(name) + "_base64").value(base64(*content));
+    key(std::string(name) + "_base64").raw("\"");
+    out_.append(base64(*content)).push_back('"');
+    return *this;
 }
 
 }  // namespace moldau
