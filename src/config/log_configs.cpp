@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 125> log_config_table{{
+const std::array<ConfigDef, 127> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -118,6 +118,8 @@ const std::array<ConfigDef, 125> log_config_table{{
      "Replicas that must be in sync, the leader included, for a partition to accept records with acks=all."},
     {"moldau.address.cache.ms", integer, "60000", at_least(0), low, read_only, works,
      "Leadership returns to a broker so long after its name got a new address, because clients cache the old one."},
+    {"moldau.cluster.name", string, "", any, medium, read_only, works,
+     "A name such as production, which the console and the commands show. Give all nodes the same one."},
     {"moldau.console.listener", string, "", any, medium, read_only, works,
      "Address of the web console, as host:port. Empty: none."},
     {"moldau.console.read.only", boolean, "false", any, medium, read_only, works,
@@ -126,6 +128,8 @@ const std::array<ConfigDef, 125> log_config_table{{
      "A broker whose disk or thread makes no progress for so long lets others lead; 0: never."},
     {"moldau.durability", string, "disk", one_of("disk, page-cache"), high, cluster_wide, works,
      "When acks=all is answered: after the disk has the record, or the page cache."},
+    {"moldau.group.stall.ms", integer, "45000", at_least(100), low, cluster_wide, works,
+     "How long a record waits for a group before a cause of the lag is named."},
     {"moldau.http.listener", string, "", any, medium, read_only, works,
      "Address for monitoring, as host:port: /metrics, /healthz and /readyz. Empty: none."},
     {"moldau.journal.bytes", integer, nullptr, at_least(0), medium, read_only, works,

@@ -11,7 +11,7 @@ constexpr ValidValues subject_name_strategies = one_of(
     "io.confluent.kafka.serializers.subject.RecordNameStrategy, "
     "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy");
 
-const std::array<ConfigDef, 66> topic_config_table{{
+const std::array<ConfigDef, 67> topic_config_table{{
     {"cleanup.policy", list, "delete", elements("compact, delete"), medium, cluster_wide, works,
      "Treatment of old segments: delete, compact or both."},
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
@@ -92,6 +92,8 @@ const std::array<ConfigDef, 66> topic_config_table{{
      "The id of the source topic. Set by the mirror.", internal},
     {"moldau.mirror.state", string, nullptr, one_of("mirroring, restoring, paused, promoted, frozen, adopting"), low,
      cluster_wide, works, "The topic's state in its mirror. Set by 'moldau mirror'.", internal},
+    {"moldau.protected", boolean, "false", any, medium, cluster_wide, works,
+     "Whether the cluster refuses to delete or trim the topic. Retention and compaction still apply."},
     {"moldau.remote.backup.records", boolean, "false", any, medium, cluster_wide, works,
      "Whether the backups in remote storage also hold the records that no remote segment has."},
     {"moldau.schema.content.validation", boolean, "false", any, medium, cluster_wide, works,

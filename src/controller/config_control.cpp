@@ -149,7 +149,7 @@ ApiError check_change(const metadata::Image& image, const metadata::ConfigView& 
     if (auto error = check_settings(config, resource, broker ? set : after); error.is_error()) return error;
     if (auto error = creating ? ApiError{} : check_exists(image, resource); error.is_error()) return error;
     for (const auto& [key, value] : set)
-        if (const Result<> enforced = metadata::check_all_nodes_enforce(image, key); !enforced)
+        if (const Result<> enforced = metadata::check_all_nodes_enforce(image, key, value); !enforced)
             return {ErrorCode::invalid_config, enforced.error().message};
     return check_together(image, config, resource, made);
 }
@@ -221,9 +221,9 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
         }
     }
     for (const auto& [key, value] : before) {
-        // The tools that send this request know nothing of mirrors, rules and the balancer.
-        const bool stays =
-            metadata::is_mirror_key(key) || metadata::is_cluster_state(key) || key.starts_with("moldau.balance.");
+        // The tools that send this request know nothing of mirrors, rules, protection and the balancer.
+        const bool stays = metadata::is_mirror_key(key) || metadata::is_cluster_state(key) ||
+                           key == metadata::protected_key || key.starts_with("moldau.balance.");
         if (!after.contains(key) && !stays) made.push_back({config_record(resource, key, std::nullopt), 0});
     }
     if (auto error = check_change(image, config, resource, after, after, made, false); error.is_error()) return error;

@@ -7,6 +7,7 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image_writer.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/topic_name.h>
@@ -335,6 +336,11 @@ Steps TopicControl::remove(const protocol::DeleteTopicsRequest& request,
         }
     }
     for (const auto& [id, topic] : removed) {
+        if (metadata::is_protected(image, topic->name)) {
+            add(topic->name, id,
+                {ErrorCode::policy_violation, "The topic is protected; set moldau.protected=false first."});
+            continue;
+        }
         protocol::RemoveTopicRecord record;
         record.topic_id = id;
         co_yield VersionedRecord{record, 0};

@@ -16,10 +16,17 @@ inline constexpr std::string_view drained_brokers_key = "moldau.drained.brokers"
 
 std::set<NodeId> drained_brokers(const Image& image);
 
+inline constexpr std::string_view protected_key = "moldau.protected";
+/// As teams_feature, for protected_key.
+inline constexpr std::string_view protection_feature = "moldau.protection";
+
+/// Returns whether clients may neither delete nor trim the topic. A restore may delete a topic that has never opened.
+bool is_protected(const Image& image, std::string_view topic);
+
 /// Returns true for a setting that can only be set for all brokers, and not in server.properties.
 bool is_cluster_state(std::string_view key);
 
 /// Fails if a registered node would ignore the setting of a topic or of all brokers.
-Result<> check_all_nodes_enforce(const Image& image, std::string_view key);
+Result<> check_all_nodes_enforce(const Image& image, std::string_view key, std::string_view value);
 
 }  // namespace moldau::metadata

@@ -41,7 +41,8 @@ Task<void> ask(Session& session, NodeId leader, PartitionOffsets& wanted, Failur
                 failures[partition] = failure_of(result.error_code, to_text(partition));
             if (result.error_code == ErrorCode::policy_violation)
                 failures[partition].message +=
-                    "; the topic's cleanup.policy must include delete, and it must not be a mirror's read-only copy";
+                    "; the topic must not have moldau.protected=true, its cleanup.policy must include delete, and it "
+                    "must not be a mirror's read-only copy";
         }
     }
 }

@@ -24,6 +24,7 @@ void add_features(const NodeOptions& options, auto& request) {
     features.push_back({std::string(metadata::mirror_feature), 0, 1});
     features.push_back({std::string(metadata::mirror_checks_feature), 0, 1});
     features.push_back({std::string(metadata::teams_feature), 0, 1});
+    features.push_back({std::string(metadata::protection_feature), 0, 1});
     features.push_back({std::string(metadata::table_hold_feature), 0, 1});
     for (const std::string& name : options.further_features) features.push_back({name, 0, 1});
     if (metadata::has_remote_storage(options.file)) features.push_back({std::string(metadata::tiering_feature), 0, 1});

@@ -105,12 +105,17 @@ TEST(EnforcedSettings, NeedTheFeatureOnEveryNode) {
     Image image;
     ControllerRegistration node;
     image.controllers.set(NodeId(3), node);
-    EXPECT_TRUE(check_all_nodes_enforce(image, "retention.ms"));
+    EXPECT_TRUE(check_all_nodes_enforce(image, "retention.ms", "1"));
     for (const char* key : {"moldau.rule.r.replicas", "confluent.value.schema.validation", "moldau.drained.brokers"})
-        EXPECT_FALSE(check_all_nodes_enforce(image, key)) << key;
+        EXPECT_FALSE(check_all_nodes_enforce(image, key, "1")) << key;
     node.features.push_back({std::string(teams_feature), 0, 1});
     image.controllers.set(NodeId(3), node);
-    EXPECT_TRUE(check_all_nodes_enforce(image, "moldau.rule.r.replicas"));
+    EXPECT_TRUE(check_all_nodes_enforce(image, "moldau.rule.r.replicas", "1"));
+    EXPECT_FALSE(check_all_nodes_enforce(image, protected_key, "true"));
+    EXPECT_TRUE(check_all_nodes_enforce(image, protected_key, "false"));
+    node.features.push_back({std::string(protection_feature), 0, 1});
+    image.controllers.set(NodeId(3), node);
+    EXPECT_TRUE(check_all_nodes_enforce(image, protected_key, "true"));
 }
 
 }  // namespace

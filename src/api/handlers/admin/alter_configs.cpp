@@ -80,8 +80,9 @@ std::optional<std::string> without_effect(const Call& call, const Resource& reso
         return std::nullopt;
     for (const auto& config : resource.configs) {
         // Apache Kafka's controller would accept the key.
-        if (const Result<> enforced = metadata::check_all_nodes_enforce(call.image(), config.name); !enforced)
-            if (config.value && !config.value->view().empty()) return enforced.error().message;
+        const std::string_view value = config.value ? config.value->view() : "";
+        if (const Result<> enforced = metadata::check_all_nodes_enforce(call.image(), config.name, value); !enforced)
+            if (!value.empty()) return enforced.error().message;
         if (!config.value || !metadata::is_read_at_start(config.name)) continue;  // without a value it is brought back
         const metadata::ConfigDef* def = metadata::find_broker_config(config.name);
         if (def == nullptr || (name.empty() && def->dynamic == metadata::Dynamic::per_broker)) continue;

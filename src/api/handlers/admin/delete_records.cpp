@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/messages/delete_records.h>
 
@@ -77,6 +78,7 @@ Answer<protocol::DeleteRecordsResponse> delete_records(Call& call, protocol::Del
             told.low_watermark = no_offset;
             auto [partition, error] = find_partition(call, topic, index, Operation::remove);
             if (partition && metadata::is_broker_state(topic)) error = ErrorCode::invalid_topic_exception;
+            if (partition && metadata::is_protected(call.image(), topic)) error = ErrorCode::policy_violation;
             told.error_code = error;
             if (error != ErrorCode::none) continue;
             const auto outcome = co_await on_partition(
