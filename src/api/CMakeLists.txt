@@ -29,6 +29,7 @@ moldau_module(api
     handlers/admin/elect_leaders.cpp
     handlers/admin/envelope.cpp
     handlers/admin/list_config_resources.cpp
+    handlers/admin/observation_apis.cpp
     handlers/admin/restore_records.cpp
     handlers/admin/saved_tails.cpp
     handlers/admin/unregister_broker.cpp

@@ -68,6 +68,7 @@
 #include "handlers/admin/describe_balance.h"
 #include "handlers/admin/describe_remote_logs.h"
 #include "handlers/admin/mirror_rules.h"
+#include "handlers/admin/observation_apis.h"
 #include "handlers/admin/restore_records.h"
 #include "handlers/data/report_synced.h"
 #include "handlers/security/security_apis.h"
@@ -173,8 +174,8 @@ std::vector<ServedApi> all_apis() {
         api<protocol::RestoreRecordsRequest, restore_records>(),
         api<protocol::ReportSyncedRequest, report_synced>(),
     };
-    for (const auto& more :
-         {controller_apis(), acl_apis(), account_apis(), token_apis(), share_apis(), share_state_apis(), telemetry_apis()})
+    for (const auto& more : {controller_apis(), acl_apis(), account_apis(), token_apis(), share_apis(),
+                             share_state_apis(), telemetry_apis(), observation_apis()})
         std::ranges::copy(more, std::back_inserter(apis));
     std::ranges::sort(apis, {}, &ServedApi::key);
     return apis;

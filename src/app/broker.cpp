@@ -196,6 +196,8 @@ Result<> Process::before_start() {
     // Before anything that may fail: it may be why.
     for (const std::string& warning : options_.warnings) log::warn("{}", warning);
     for (const std::string& note : options_.notes) log::info("{}", note);
+    log::info("shards: {} for partitions, {} more for connections (moldau.shards)", world_.partition_shards().size(),
+              world_.spare_shards);
     return start_monitor();
 }
 

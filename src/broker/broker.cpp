@@ -58,6 +58,7 @@ Broker::Broker(const runtime::World& world, runtime::Shard& control, Options opt
       controller_apis_(node_, control_, authorizer_, options.security),
       controller_server_({world.disk, world.transport, control_}, of_each_shard(controller_apis_, 1),
                          std::move(options.controller_server)) {
+    node_.set_server(server_);
     services_.push_back(mirror::make_mirrors(world, node_, std::move(options.mirrors)));
     if (options.has_balancer) services_.push_back(balance::make_balancer(first_, node_, apis_));
     if (options.tables) services_.push_back(tables::make_tables(first_, node_, std::move(*options.tables)));

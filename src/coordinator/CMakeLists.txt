@@ -32,6 +32,7 @@ moldau_module(coordinator
     machines/group/group_kind.cpp
     machines/group/group_machine.cpp
     machines/group/group_settings.cpp
+    machines/group/group_status.cpp
     machines/group/metadata_hash.cpp
     machines/group/offset_requests.cpp
     machines/group/offsets.cpp

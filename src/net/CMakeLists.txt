@@ -1,5 +1,6 @@
 moldau_module(net
   SOURCES
+    activity.cpp
     channel.cpp
     client.cpp
     connection.cpp

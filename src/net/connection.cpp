@@ -332,6 +332,7 @@ void Connection::begin_requests() {
         if (peer_.has_next_request && peer_.on_next_request) std::exchange(peer_.on_next_request, {})();
         if (!next) break;
         next->request.peer = &peer_;
+        peer_.activity.on_request(next->request.client_id, now);
         const Begun request{.sequence = next->sequence, .at = now, .api_key = next->request.api_key};
         shared_->service.serve(std::move(next->request), [self = shared_from_this(), request](Response answer) {
             self->on_answer(request, std::move(answer));

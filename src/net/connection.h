@@ -42,6 +42,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     /// Closes the connection because of the limit that it exceeds.
     void reject();
     bool is_node() const { return is_node_; }
+    const Peer& peer() const { return peer_; }
     /// The shard's budget has changed.
     void on_budget_change();
     bool waits_for_budget() const {

@@ -42,6 +42,23 @@ void cut_all(ShardConnections& shard) {
     }
 }
 
+/// Reports some connections from the id `from` on. Returns the next id, if any.
+std::optional<std::uint64_t> describe_some(ShardConnections& shard, std::uint64_t from,
+                                           std::vector<ConnectionReport>& reports) {
+    constexpr runtime::Chore describing{"describing clients", std::chrono::microseconds(1)};
+    constexpr std::chrono::seconds throttle_memory{30};
+    for (auto at = shard.open.lower_bound(from); at != shard.open.end(); ++at) {
+        const Peer& peer = at->second->peer();
+        if (!at->second->is_node() && peer.framing == Framing::requests && peer.api_key >= 0)
+            reports.push_back({peer.principal, peer.address.host,
+                               std::string(Activity::kept_part(peer.client_software_name)),
+                               std::string(Activity::kept_part(peer.client_software_version)),
+                               peer.paused_until > shard.shard.now() - throttle_memory, peer.activity});
+        if (shard.shard.charge(describing, 1 + peer.activity.topics().size())) return at->first + 1;
+    }
+    return std::nullopt;
+}
+
 Task<bool> close_gate(std::shared_ptr<ShardConnections> shard, TimePoint deadline) {
     co_return co_await shard->gate.close(deadline);
 }
@@ -113,6 +130,17 @@ std::size_t Server::connections() const {
     return state_->shard_of.size();
 }
 
+Task<std::vector<ConnectionReport>> Server::describe_clients(Shard& home) const {
+    std::vector<ConnectionReport> reports;
+    for (const auto& each : state_->shards) {
+        for (std::optional<std::uint64_t> next = 0; next;) {
+            next = co_await runtime::call_on(home, each->shard, [&] { return describe_some(*each, *next, reports); });
+            if (next) co_await runtime::next_slice(home);
+        }
+    }
+    co_return reports;
+}
+
 Result<Endpoint> Server::listen(const std::string& listener_name, const Endpoint& endpoint,
                                 std::shared_ptr<runtime::Tls> tls) {
     State& state = *state_;
@@ -180,6 +208,7 @@ void Server::State::admit(std::unique_ptr<runtime::Stream> stream, std::size_t t
     peer.address = address;
     peer.id = id;
     peer.shard = &owner;
+    peer.activity.on_open(home().now());
     const auto self = shared_from_this();
     Admission admission{.tls = std::move(tls),
                         .exceeded_limit = std::move(exceeded_limit),

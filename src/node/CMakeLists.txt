@@ -20,6 +20,8 @@ moldau_module(node
     coordinators/transaction_markers.cpp
     directory_report.cpp
     event_log.cpp
+    lag/group_lags.cpp
+    lag/lag_causes.cpp
     lifecycle/broker_lifecycle.cpp
     lifecycle/directory_format.cpp
     lifecycle/invariants.cpp
@@ -72,5 +74,5 @@ moldau_module(node
     shares/shares.cpp
     view.cpp
   USES moldau::replication moldau::coordinator moldau::controller moldau::raft moldau::net
-  COLD "^(controller|coordinators|lifecycle|partitions|quorum|shares)/"
+  COLD "^(controller|coordinators|lag|lifecycle|partitions|quorum|shares)/"
   PRECOMPILED node)

@@ -39,6 +39,7 @@ moldau_module(storage
     log_replacements.cpp
     log_tiering.cpp
     log_truncation.cpp
+    log_unread.cpp
     meta_properties.cpp
     new_partitions.cpp
     offset_index.cpp

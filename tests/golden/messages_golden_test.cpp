@@ -125,6 +125,8 @@ TEST(MessagesGoldenFiles, cover_every_version_of_every_message) {
         for (int version = type.min_version; version <= type.max_version; ++version)
             if (!type.name.starts_with("DescribeMirrors") && !type.name.starts_with("DescribeRemoteLogs") &&
                 !type.name.starts_with("BackUpRecords") && !type.name.starts_with("RestoreRecords") &&
+                !type.name.starts_with("DescribeClients") && !type.name.starts_with("DescribeLag") &&
+                !type.name.starts_with("DescribePositions") && !type.name.starts_with("DescribeStanding") &&
                 !type.name.starts_with("ReportSynced") && !type.name.starts_with("DescribeBalance"))  // Moldau's own
                 EXPECT_TRUE(covered.contains({std::string(type.name), version})) << type.name << " " << version;
 }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include <moldau/base/result.h>
+#include <moldau/coordinator/group_status.h>
 #include <moldau/coordinator/machine.h>
 #include <moldau/coordinator/share_group_requests.h>
 #include <moldau/protocol/messages/consumer_group_describe.h>
@@ -170,19 +171,6 @@ using GroupAnswer =
                  DescribedStreamsGroup, ShareHeartbeat, ShareWork, DescribedShareGroup>;
 using GroupOutput = Output<GroupAnswer>;
 
-/// A group as monitoring sees it.
-struct GroupStatus {
-    struct Committed {
-        std::string topic;
-        PartitionIndex partition;
-        Offset offset;
-    };
-    std::string id;
-    std::string_view state;  ///< as Kafka's tools name it
-    std::size_t members = 0;
-    std::vector<Committed> offsets;
-};
-
 class GroupMachine {
  public:
     using Answer = GroupAnswer;
@@ -247,8 +235,9 @@ class GroupMachine {
     void on_append_failed(std::span<const Record> records, const Context& context, GroupOutput& out);
 
     /// Groups in order of id, beginning with the first that is not less than `from`, until they and their offsets are
-    /// `most` together. Empty when there are no more.
-    std::vector<GroupStatus> statuses(std::string_view from, std::size_t most) const;
+    /// `most` together. Empty when there are no more. Without `image` they name no readers.
+    std::vector<GroupStatus> statuses(std::string_view from, std::size_t most,
+                                      const metadata::Image* image = nullptr) const;
 
     /// Asserts that members, assignments, offsets and timers agree. For tests. Requires: loaded, all records replayed.
     void check_invariants() const;

@@ -169,7 +169,7 @@ class HistogramByApi final : public Metric {
  private:
     static constexpr std::size_t max_apis = 96;
     static constexpr std::size_t first_own_api = 20'000;
-    static constexpr std::size_t max_own_apis = 6;
+    static constexpr std::size_t max_own_apis = 10;
     std::array<DurationBuckets, max_apis + 1 + max_own_apis> by_api_{};  ///< Kafka's, unknown keys, Moldau's own
 };
 

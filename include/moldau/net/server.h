@@ -64,6 +64,9 @@ class Server {
     /// As of now. Requires: on the first shard.
     std::size_t connections() const;
 
+    /// Returns the connections of clients that have logged in. Requires: on `home`, which is any of the shards.
+    runtime::Task<std::vector<ConnectionReport>> describe_clients(runtime::Shard& home) const;
+
  private:
     struct State;
     std::shared_ptr<State> state_;  // shared with accept loops and the ends of connections

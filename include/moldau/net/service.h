@@ -11,6 +11,7 @@
 
 #include <moldau/base/buffer.h>
 #include <moldau/base/bytes.h>
+#include <moldau/net/activity.h>
 #include <moldau/net/request_budget.h>
 #include <moldau/runtime/disk.h>
 #include <moldau/runtime/shard.h>
@@ -48,6 +49,8 @@ struct Peer {
     /// When the last Fetch was answered. A follower has built its next one later.
     runtime::TimePoint fetch_answered_at = runtime::TimePoint::min();
     std::uint64_t fetches = 0;  ///< that have begun
+
+    Activity activity;
 
     std::unique_ptr<PeerState> login;
     std::unique_ptr<PeerState> quotas;

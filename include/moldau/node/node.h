@@ -9,8 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include <moldau/metadata/configs.h>
 #include <moldau/config/properties.h>
+#include <moldau/metadata/configs.h>
+#include <moldau/net/activity.h>
 #include <moldau/net/service.h>
 #include <moldau/node/active_controller.h>
 #include <moldau/node/broker_links.h>
@@ -22,6 +23,10 @@
 #include <moldau/protocol/messages/describe_quorum.h>
 #include <moldau/raft/messages.h>
 #include <moldau/runtime/world.h>
+
+namespace moldau::net {
+class Server;
+}
 
 namespace moldau::node {
 
@@ -104,6 +109,8 @@ class Node {
     void check_for_stall(runtime::TimePoint now);
     /// Returns whether this broker is stalled, fenced or out of contact with the controller. Requires: it has joined.
     bool lacks_lease(runtime::Shard& shard) const;
+    /// Returns whether a heartbeat has had no response for a second. On every shard.
+    bool lacks_controller(runtime::Shard& shard) const;
     /// Returns the number of partitions that this broker does not serve because it is cut off. On every shard.
     std::size_t count_cut_off() const;
     /// Whether the view of `shard` names this broker as the leader of a partition that it has or may have lost, because
@@ -148,6 +155,11 @@ class Node {
     /// Completes once the log starts that DeleteRecords has moved up are on disk.
     runtime::Task<Result<>> commit_log_starts(runtime::Shard& home,
                                               std::vector<std::shared_ptr<replication::Partition>> moved);
+
+    /// Requires: before the shards run. `server` outlives their work.
+    void set_server(const net::Server& server) { server_ = &server; }
+    /// Returns the connections of this broker's clients; none without a server.
+    runtime::Task<std::vector<net::ConnectionReport>> describe_clients(runtime::Shard& home) const;
 
     /// Requires: before the shards run. `remote` outlives their work.
     void set_remote(RemotePort& remote);
@@ -194,6 +206,7 @@ class Node {
     NodeOptions options_;
     std::vector<View> views_;  ///< one a shard, each replaced on its shard
     std::unique_ptr<Life> life_;
+    const net::Server* server_ = nullptr;
 };
 
 }  // namespace moldau::node

@@ -142,6 +142,8 @@ struct PartitionTraffic {
     std::uint64_t failed_produce_requests = 0;
     std::uint64_t fetch_requests = 0;  ///< of followers, too
     std::uint64_t failed_fetch_requests = 0;
+    runtime::Duration commit_time{};  ///< from the append until the commit, of one batch at a time
+    std::uint64_t timed_commits = 0;
 };
 
 struct DivergingEpoch {
@@ -527,6 +529,8 @@ class Partition {
     runtime::TimePoint confirmation_since_ = runtime::TimePoint::min();  ///< the latest that was requested
     runtime::Signal followers_changed_{tools_.shard};
     PartitionTraffic traffic_;
+    Offset timed_end_ = no_offset;  ///< of the batch whose commit is being timed
+    runtime::TimePoint timed_since_{};
     /// A copy of the last batch, if that is small, until it is committed. It saves each follower a read of the file.
     storage::LogSlice last_batch_;
     FetchWaiters fetch_waiters_;     ///< for committed records

@@ -86,6 +86,16 @@ struct TimestampAndOffset {
 Result<std::optional<TimestampAndOffset>> find_in_batch(ByteView batch, Offset from, Timestamp target,
                                                         protocol::Decompressor& decompressor);
 
+/// The record that a reader gets next.
+struct UnreadRecord {
+    Offset offset;
+    Timestamp timestamp;  ///< the largest of its batch
+    Timestamp arrival;    ///< the same, as far as the times of the appends allow it
+    Offset segment_end;
+    /// Until retention deletes its segment. Set once that has used up four fifths of retention.ms or retention.bytes.
+    std::optional<std::int64_t> deleted_in_ms{};
+};
+
 /// What a truncation would do.
 struct TruncationPoint {
     Offset end;  ///< of the log afterwards: batches are removed whole
@@ -165,6 +175,11 @@ class Log {
     Result<std::optional<TimestampAndOffset>> find_by_timestamp(Timestamp target, protocol::Decompressor& decompressor);
     /// The first record with the largest timestamp.
     Result<std::optional<TimestampAndOffset>> find_max_timestamp(protocol::Decompressor& decompressor);
+    /// Returns the first local record in [from, end) that is neither a marker nor aborted. Looks at 1,000 batches at
+    /// most.
+    Result<std::optional<UnreadRecord>> find_unread(Offset from, Offset end, Timestamp now);
+    /// Returns the end and the newest time of the oldest segment, if retention.ms waits for that time.
+    Result<std::optional<TimestampAndOffset>> find_next_to_expire();
     EpochEnd end_offset_for_epoch(LeaderEpoch epoch) const { return epochs_.end_offset_for(epoch, log_end_); }
 
     // Transactions and producers.
@@ -338,6 +353,8 @@ class Log {
     Result<std::optional<TimestampAndOffset>> search_segment(Segment& segment, Timestamp target,
                                                              protocol::Decompressor& decompressor);
 
+    Result<std::optional<std::int64_t>> time_until_deletion(std::size_t segment, Timestamp now);
+
     // truncation
     /// `indexed_end`: before it each aborted transaction is in its segment's index.
     Result<> rebuild_producers(Timestamp now, bool replay_without_snapshot, Offset indexed_end);
@@ -406,6 +423,7 @@ class Log {
     };
     std::optional<Replacing> replacing_;  // segments that stay as they are
 
+    TimestampAndOffset resumed_{no_timestamp, Offset(0)};  // the last append that has followed a pause
     std::array<RecentBatch, 32> recent_;  // of the active segment, so that reads at the end search nothing
     std::size_t recent_next_ = 0;
     Bytes scratch_;  // for scans

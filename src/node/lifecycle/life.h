@@ -61,6 +61,7 @@ class Node::Life final {
     std::string stall() const { return stalls_->reason(); }
     void check_for_stall(runtime::TimePoint now) { stalls_->check(now); }
     bool lacks_lease(runtime::TimePoint now) const { return stalls_->is_stalled() || lifecycle_->may_be_fenced(now); }
+    runtime::TimePoint unanswered_since() const { return unanswered_since_; }
     bool steps_aside(const runtime::Shard& shard) const;
     std::size_t count_cut_off() const;
     std::optional<Error> failure() const;
@@ -162,6 +163,7 @@ class Node::Life final {
     std::vector<std::atomic<std::size_t>> cut_off_ = std::vector<std::atomic<std::size_t>>(world_.shards.size());
 
     bool is_awaited_ = false;     ///< the next heartbeat is to be sent at once
+    std::atomic<runtime::TimePoint> unanswered_since_ = runtime::never;  ///< the first heartbeat without a response
     std::string foreign_member_;  ///< why members of another cluster refuse this node; empty: none did
 
     runtime::Signal changed_;

@@ -271,7 +271,9 @@ Task<void> Node::Life::keep_alive(runtime::Gate::Hold hold) {
         const runtime::Duration timeout =
             std::max(interval, std::min(heartbeat_timeout, lifecycle_->session_time() / 2));
         const bool was_unfenced = stall_reporter_ != nullptr;  // else the start waits for that
+        unanswered_since_ = std::min(unanswered_since_.load(), sent);
         const auto alive = check(co_await controller_->ask(shard_, heartbeat(), timeout));
+        if (alive || alive.error().code != Errc::timed_out) unanswered_since_ = runtime::never;
         if (alive && was_unfenced) lifecycle_->on_heartbeat_response(sent, shard_.now(), alive->is_fenced);
         changed_.notify_all();
         if (!alive && alive.error().code != Errc::timed_out && !is_shortage(alive.error()))

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include <moldau/net/server.h>
 #include <moldau/node/node.h>
 
 #include "life.h"
@@ -76,6 +77,15 @@ void Node::check_for_stall(runtime::TimePoint now) {
 
 bool Node::lacks_lease(runtime::Shard& shard) const {
     return life_->lacks_lease(shard.now());
+}
+
+bool Node::lacks_controller(runtime::Shard& shard) const {
+    return life_->unanswered_since() < shard.now() - std::chrono::seconds(1);
+}
+
+Task<std::vector<net::ConnectionReport>> Node::describe_clients(runtime::Shard& home) const {
+    if (server_ == nullptr) co_return std::vector<net::ConnectionReport>();
+    co_return co_await server_->describe_clients(home);
 }
 
 std::size_t Node::count_cut_off() const {

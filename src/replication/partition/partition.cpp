@@ -129,6 +129,7 @@ void Partition::lead(const Assignment& assignment) {
     core_.become_leader(epoch, log_->log_end(), log_->durable_end(), replicated_end());
     if (!followers_.is_alone() || tools_.brokers->size() > 1) gaps_.on_election(log_->log_end(), tools_.shard.now());
     leading_ = true;
+    timed_end_ = no_offset;
     is_cut_off_ = false;
     followed_epoch_ = no_leader_epoch;
     lags_ = false;
@@ -500,6 +501,11 @@ void Partition::on_progress() {
     } while (core_.high_watermark() != told_committed_);
     is_telling_ = false;
     if (told_committed_ == told_before) return;
+    if (timed_end_ != no_offset && told_committed_ >= timed_end_) {
+        timed_end_ = no_offset;
+        traffic_.commit_time += tools_.shard.now() - timed_since_;
+        ++traffic_.timed_commits;
+    }
     if (told_committed_ > last_batch_.first_offset) last_batch_ = {};
     fetch_waiters_.fire(tools_.shard);
     // Followers learn it with the next records, or at the deadline of their fetch.

@@ -124,6 +124,10 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
     tools_.directory->note_appended(batch.size_bytes(), tools_.unreported_bytes);
     traffic_.received_bytes += batch.size_bytes();
     traffic_.received_records += static_cast<std::uint64_t>(batch.count());
+    if (timed_end_ == no_offset) {
+        timed_end_ = log_->log_end();
+        timed_since_ = tools_.shard.now();
+    }
     const Offset end = log_->log_end();
     // A leader that crashed stays eligible, so its disk must hold all that consumers of its successor have seen.
     core_.on_append(first, end, request.acks_all || !followers_.is_alone());

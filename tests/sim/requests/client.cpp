@@ -26,6 +26,8 @@ Client::Client(Target& target, Outcomes& outcomes)
     ports_["DescribeRemoteLogs"].push_back(Port::broker);
     ports_["BackUpRecords"].push_back(Port::broker);
     ports_["ReportSynced"].push_back(Port::broker);
+    for (const char* name : {"DescribeClients", "DescribeLag", "DescribePositions", "DescribeStanding"})
+        ports_[name].push_back(Port::broker);
     ports_["RestoreRecords"].push_back(Port::broker);
     refresh();
 }

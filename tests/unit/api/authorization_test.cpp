@@ -39,6 +39,7 @@
 #include <moldau/protocol/messages/describe_acls.h>
 #include <moldau/protocol/messages/describe_balance.h>
 #include <moldau/protocol/messages/describe_client_quotas.h>
+#include <moldau/protocol/messages/describe_clients.h>
 #include <moldau/protocol/messages/describe_cluster.h>
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/protocol/messages/describe_delegation_token.h>
@@ -536,6 +537,9 @@ TEST_F(Authorization, EachApiAsksForWhatApacheKafkaAsksFor) {
     EXPECT_EQ(asked(), Asked{});
 
     EXPECT_EQ(ask(protocol::DescribeBalanceRequest()).error_code, ErrorCode::cluster_authorization_failed);
+    EXPECT_EQ(asked(), Asked{"describe cluster kafka-cluster"});
+
+    EXPECT_EQ(ask(protocol::DescribeClientsRequest()).error_code, ErrorCode::cluster_authorization_failed);
     EXPECT_EQ(asked(), Asked{"describe cluster kafka-cluster"});
 
     EXPECT_EQ(ask(protocol::BackUpRecordsRequest()).error_code, ErrorCode::cluster_authorization_failed);

@@ -18,6 +18,7 @@
 #include "../../security/quotas.h"
 #include "api_entry.h"
 #include "empty_fetch.h"
+#include "fetch_activity.h"
 #include "handlers.h"
 #include "leader_hints.h"
 #include "partition_reads.h"
@@ -638,6 +639,7 @@ Answer<net::Response> fetch(Call& call, FetchRequest& request) {
     peer.on_next_request = {};
     peer.fetch_answered_at = call.shard().now();
     quotas.charge(answer);
+    if (fetching_replica(request, call.version()).value() < 0) note_fetch(call, answer.message);
     co_return encode_response(call.request, answer.message, std::move(answer.slices));
 }
 

@@ -288,6 +288,11 @@ void ProduceOperation::add_parts(const ProduceRequest::TopicProduceData& topic) 
         error = ErrorCode::unknown_topic_or_partition;
     }
     topics_.push_back({topic.name.owned(), topic.topic_id});
+    if (error == ErrorCode::none) {
+        std::size_t bytes = 0;
+        for (const auto& partition : topic.partition_data) bytes += partition.records.view().size();
+        raw_.peer->activity.on_write(known->id, bytes);
+    }
     metadata::RecordChecks checks;
     if (error == ErrorCode::none && shell_.checked_produces)
         checks = shell_.checked_produces->checks_of(*view.image, known->name);

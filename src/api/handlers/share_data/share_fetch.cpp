@@ -250,15 +250,17 @@ Answer<net::Response> share_fetch(Call& call, ShareFetchRequest& request) {
 
     std::map<share::TopicPartition, PartitionOutcome> outcomes;
     double sent_bytes = 0;
+    const runtime::TimePoint now = call.shard().now();
     for (FetchedPartition& entry : fetched) {
+        if (entry.fetched.error == ErrorCode::none)
+            call.request.peer->activity.on_read(entry.partition.name.first, 0, entry.fetched.size_bytes, now);
         sent_bytes += static_cast<double>(entry.fetched.size_bytes);
         const bool has_news = entry.fetched.error != ErrorCode::none || !entry.fetched.acquired.empty();
         if (has_news || request.share_session_epoch == share::opening_epoch)
             outcomes[entry.partition.name].fetched = std::move(entry.fetched);
     }
     for (const auto& [name, result] : acknowledged) outcomes[name].acknowledged = result;
-    if (const runtime::TimePoint now = call.shard().now(); quota)
-        throttle(call.request, quota->charge(sent_bytes, now), now);
+    if (quota) throttle(call.request, quota->charge(sent_bytes, now), now);
     ShareFetchResponse response;
     response.acquisition_lock_timeout_ms = lock_duration_ms(call, session->group);
     std::vector<net::FileSlice> slices = fill_response(call, outcomes, response);

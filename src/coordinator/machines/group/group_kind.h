@@ -10,6 +10,8 @@
 #include <moldau/base/result.h>
 #include <moldau/coordinator/group_machine.h>
 
+#include "departure_log.h"
+
 namespace moldau::coordinator {
 
 struct CommittedOffset;
@@ -59,6 +61,8 @@ class GroupKind {
     /// Asserts that members, assignments and timers agree.
     virtual void check_invariants(const Group& group, const Timers& timers) const = 0;
 
+    DepartureLog departures;
+
  protected:
     GroupKind() = default;
     GroupKind(const GroupKind&) = default;
@@ -77,6 +81,8 @@ class ManagedGroup : public GroupKind {
     virtual void on_write_failed(Turn& turn, const Group& group, const GroupRecordKey& key) = 0;
     /// Returns whether a JoinGroup may replace this group with a classic one.
     virtual bool gives_way_to_classic() const = 0;
+
+    Timestamp epoch_raised_at = no_timestamp;
 };
 
 /// Returns a group without members. Requires: `type` is not classic.

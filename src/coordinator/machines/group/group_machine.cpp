@@ -51,23 +51,6 @@ void GroupMachine::handle(Ticket ticket, const ListGroups& request, const Caller
     out.answer(ticket, std::move(listed));
 }
 
-std::vector<GroupStatus> GroupMachine::statuses(std::string_view from, std::size_t most) const {
-    std::vector<GroupStatus> statuses;
-    std::size_t count = 0;
-    for (auto at = state_->groups.lower_bound(from); at != state_->groups.end() && count < most; ++at) {
-        const auto& [id, group] = *at;
-        GroupStatus& status = statuses.emplace_back();
-        status.id = id;
-        status.state = group.kind().state_name();
-        status.members = group.kind().member_count();
-        for (const auto& [topic, partitions] : group.offsets)
-            for (const auto& [partition, committed] : partitions)
-                status.offsets.push_back({topic, partition, committed.offset});
-        count += 1 + status.offsets.size();
-    }
-    return statuses;
-}
-
 void GroupMachine::handle(Ticket ticket, const DeleteGroup& request, const Caller& caller, const Context& context,
                           GroupOutput& out) {
     DeletedGroup response;
@@ -105,7 +88,7 @@ Result<> GroupMachine::replay(const LogEntry& entry, const protocol::RecordView&
     offset.recorded_at = at;
     Group& group = state_->find_or_add(key.group);
     OffsetsByTopic& offsets = transaction == no_producer_id ? group.offsets : group.pending[transaction];
-    offsets[key.topic.str()].insert_or_assign(key.partition, std::move(offset));
+    replace_offset(offsets[key.topic.str()][key.partition], std::move(offset));
     if (transaction != no_producer_id) state_->groups_of_transaction[transaction].insert(group.id);
     return {};
 }
@@ -142,6 +125,7 @@ Result<> GroupMachine::State::replay_managed_group(const LogEntry& entry, const 
         Group& group = find_or_add(key.group);
         // Compaction may have removed the tombstone of an earlier group with this id.
         if (group.kind().type() != key.type) group.managed = make_managed_group(*key.type);
+        if (key.is_group_epoch()) group.managed->epoch_raised_at = entry.written_at;
         return group.managed->replay(key, *value, entry.written_at);
     }
     if (key.kind == GroupRecordKey::Kind::consumer_epoch) {
@@ -224,7 +208,8 @@ void GroupMachine::State::expire_offsets(Turn& turn) {
     const TimerKey key{TimerKey::Kind::retention, {}, {}};
     turn.out.is_atomic = false;
     for (auto at = groups.lower_bound(next_to_expire); at != groups.end(); ++at) {
-        const auto& [id, group] = *at;
+        auto& [id, group] = *at;
+        group.kind().departures.forget_old(turn.context.wall_time);
         if (turn.out.records.size() >= max_records_a_turn) {
             next_to_expire = id;
             return turn.set_timer(key, 0);

@@ -49,7 +49,12 @@ struct CommittedOffset {
     Timestamp expires_at = no_timestamp;  ///< asked for by old clients; none: the broker's retention counts
     TopicId topic_id{};                   ///< zero: not known
     Offset recorded_at = no_offset;       ///< of the record in __consumer_offsets
+    Timestamp moved_at = no_timestamp;    ///< not stored; as in GroupStatus
+    float offsets_per_second = 0;         ///< likewise
 };
+
+/// Notes whether and how fast the offset has moved. `present` may be a default one.
+void replace_offset(CommittedOffset& present, CommittedOffset next);
 
 using OffsetsOfTopic = std::map<PartitionIndex, CommittedOffset>;
 using OffsetsByTopic = std::map<std::string, OffsetsOfTopic, std::less<>>;

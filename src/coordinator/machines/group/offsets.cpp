@@ -276,8 +276,9 @@ void end_transaction(Group& group, ProducerId producer, bool commit) {
     for (auto& [topic, offsets] : ended.mapped()) {
         OffsetsOfTopic& committed = group.offsets[topic];
         for (auto& [partition, offset] : offsets) {
-            const auto [place, is_new] = committed.try_emplace(partition, offset);
-            if (!is_new && offset.recorded_at > place->second.recorded_at) place->second = std::move(offset);
+            const auto [place, is_new] = committed.try_emplace(partition);
+            if (is_new || offset.recorded_at > place->second.recorded_at)
+                replace_offset(place->second, std::move(offset));
         }
     }
 }

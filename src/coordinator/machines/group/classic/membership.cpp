@@ -88,6 +88,9 @@ ErrorCode leave_one(Turn& turn, Group& group, const protocol::LeaveGroupRequest:
     }
     turn.out.note("group {}: {} leaves (reason: {})", group.id, classic.find(id)->described(),
                   leaving.reason ? leaving.reason->view() : std::string_view("not provided"));
+    classic.departures.add(*classic.find(id),
+                           leaving.reason && !leaving.reason->empty() ? leaving.reason->view() : "it has left",
+                           turn.context.wall_time);
     remove_member(turn, group, id);
     return ErrorCode::none;
 }
@@ -195,6 +198,7 @@ void on_session_end(Turn& turn, Group& group, const std::string& member_id) {
     if (member == nullptr || member->is_excused()) return;
     turn.out.note("group {}: {} is removed: no heartbeat for its session timeout of {} ms", group.id,
                   member->described(), member->session_timeout_ms);
+    classic.departures.add(*member, "no heartbeat for its session timeout", turn.context.wall_time);
     remove_member(turn, group, member_id);
     if (!classic.is(GroupState::preparing_rebalance)) {
         begin_round(turn, group, "the session of a member has ended");

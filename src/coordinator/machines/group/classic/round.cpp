@@ -29,6 +29,7 @@ void remove_missing(Turn& turn, Group& group) {
     for (const std::string& id : missing) {
         turn.out.note("group {}: {} is removed: it did not rejoin within the rebalance timeout of {} ms", group.id,
                       group.classic.find(id)->described(), timeout_ms);
+        group.classic.departures.add(*group.classic.find(id), "it did not rejoin in time", turn.context.wall_time);
         group.classic.remove(id);
         turn.timers.cancel(session_key(group, id));
     }
@@ -144,6 +145,7 @@ void on_sync_timeout(Turn& turn, Group& group) {
         turn.out.note(
             "group {}: {} is removed: it did not ask for its assignment within the rebalance timeout of {} ms",
             group.id, classic.find(id)->described(), timeout_ms);
+        classic.departures.add(*classic.find(id), "it did not ask for its assignment in time", turn.context.wall_time);
         classic.remove(id);
         turn.timers.cancel(session_key(group, id));
     }

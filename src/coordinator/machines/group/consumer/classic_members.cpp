@@ -211,6 +211,9 @@ void leave(Turn& turn, Group& group, const protocol::LeaveGroupRequest& request,
         if (found.error != ErrorCode::none || std::ranges::find(gone, found.id) != gone.end()) continue;
         turn.out.note("group {}: {} leaves (reason: {})", group.id, described(found.id, found.member->subscription),
                       leaving.reason ? leaving.reason->view() : std::string_view("not provided"));
+        group.kind().departures.add(found.member->subscription,
+                                    leaving.reason && !leaving.reason->empty() ? leaving.reason->view() : "it has left",
+                                    turn.context.wall_time);
         gone.emplace_back(found.id);
     }
     if (!gone.empty()) remove_members(turn, group, gone);

@@ -61,6 +61,15 @@ std::optional<Assignment> read_assignment(ByteView bytes, const metadata::Image&
     return assignment;
 }
 
+Assignment read_assigned_partitions(ByteView bytes, const metadata::Image& image) {
+    Assignment assignment;
+    if (const auto said = read<protocol::ConsumerProtocolAssignment>(bytes))
+        for (const auto& topic : said->first.assigned_partitions)
+            if (const metadata::TopicPtr known = image.find_topic(topic.topic.view()))
+                assignment.push_back({known->id, topic.partitions});
+    return assignment;
+}
+
 Bytes write_assignment(const Assignment& assignment, std::int16_t version, const metadata::Image& image) {
     protocol::ConsumerProtocolAssignment message;
     for (const AssignedTopic& assigned : assignment) {

@@ -27,6 +27,9 @@ std::optional<EmbeddedSubscription> read_subscription(ByteView bytes, const meta
 /// the client's own assignor, which would be lost.
 std::optional<Assignment> read_assignment(ByteView bytes, const metadata::Image& image);
 
+/// The same whatever data the assignor has added. Empty if the bytes are something else.
+Assignment read_assigned_partitions(ByteView bytes, const metadata::Image& image);
+
 /// `version`: that of the member's subscription.
 Bytes write_assignment(const Assignment& assignment, std::int16_t version, const metadata::Image& image);
 

@@ -193,6 +193,7 @@ ConsumerGroupHeartbeatResponse leave(Turn& turn, Group& group, const ConsumerGro
     const ConsumerMember* member = consumer.find(id);
     if (member == nullptr)
         return refused({ErrorCode::unknown_member_id, fmt::format("{} is not a member of the group.", id)});
+    group.kind().departures.add(member->subscription, "it has left", turn.context.wall_time);
     if (request.member_epoch == static_leaving_epoch) {
         MemberProgress away = member->progress;
         away.epoch = static_leaving_epoch;

@@ -78,6 +78,7 @@ void on_timer(Turn& turn, Group& group, const TimerKey& key) {
             break;
     }
     turn.out.note("group {}: {} is removed: {}", group.id, described(key.member, member->subscription), reason);
+    group.kind().departures.add(member->subscription, reason, turn.context.wall_time);
     remove_members(turn, group, std::span(&key.member, 1));
 }
 

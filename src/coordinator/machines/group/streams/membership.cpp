@@ -54,9 +54,11 @@ void StreamsGroup::on_timer(Turn& turn, Group& group, const TimerKey& key) {
     // The end of the initial delay needs no action: the next heartbeat computes the target.
     const StreamsMember* member = find(key.member);
     if (member == nullptr || (key.kind != TimerKey::Kind::session && key.kind != TimerKey::Kind::rebalance)) return;
-    turn.out.note("group {}: {} is removed: {}", group.id, described(key.member, member->metadata),
-                  key.kind == TimerKey::Kind::session ? "no heartbeat for its session timeout"
-                                                      : "it did not give up tasks within its rebalance timeout");
+    const std::string_view reason = key.kind == TimerKey::Kind::session
+                                        ? "no heartbeat for its session timeout"
+                                        : "it did not give up tasks within its rebalance timeout";
+    turn.out.note("group {}: {} is removed: {}", group.id, described(key.member, member->metadata), reason);
+    departures.add(member->metadata, reason, turn.context.wall_time);
     evict_member(turn, group.id, *this, key.member);
 }
 

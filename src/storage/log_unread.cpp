@@ -1,0 +1,88 @@
+// The age of the records that a reader has not reached, and the time that retention leaves them.
+
+#include <algorithm>
+#include <set>
+
+#include <moldau/storage/log.h>
+
+#include "batch_scanner.h"
+#include "segment.h"
+
+namespace moldau::storage {
+namespace {
+
+constexpr int max_skipped_batches = 1000;
+constexpr double nearly_expired_share = 0.8;
+
+}  // namespace
+
+Result<std::optional<UnreadRecord>> Log::find_unread(Offset from, Offset end, Timestamp now) {
+    std::set<ProducerId> aborting;  // until their markers
+    from = std::max(from, local_start());
+    for (int skipped = 0; from < end && skipped < max_skipped_batches; ++skipped) {
+        MOLDAU_TRY(place, locate(from));
+        if (!place || place->batch.base_offset >= end) break;
+        const BatchPlace found = place->batch;
+        Segment& segment = *segments_[place->segment];
+        MOLDAU_TRY(file, segment.file());
+        BatchScanner scanner(*file, found.position, found.position + found.size_bytes, BatchScanner::Depth::headers,
+                             scratch_);
+        if (!scanner.next()) return fail(Errc::corrupt, fmt::format("{}: offset {} cannot be read", directory_, from));
+        const protocol::BatchView& batch = scanner.batch();
+        const Offset offset = std::max(std::exchange(from, found.last_offset + 1), found.base_offset);
+        if (batch.is_control()) aborting.erase(batch.producer_id());
+        if (batch.is_control() || batch.count() == 0) continue;
+        if (batch.is_transactional() && !aborting.contains(batch.producer_id())) {
+            const LogSlice slice{.file = file,
+                                 .position = found.position,
+                                 .size_bytes = found.size_bytes,
+                                 .first_offset = found.base_offset,
+                                 .segment_base = segment.base(),
+                                 .check = nullptr};
+            MOLDAU_TRY(aborted, aborted_in(slice, {.from = offset, .up_to = from}));
+            for (const AbortedTransaction& each : aborted)
+                if (each.first_offset <= offset) aborting.insert(each.producer_id);
+        }
+        if (batch.is_transactional() && aborting.contains(batch.producer_id())) continue;
+        const Timestamp time = batch.max_timestamp() < Timestamp(0) ? segment.modified_at : batch.max_timestamp();
+        const Timestamp earliest = offset >= resumed_.offset ? resumed_.timestamp : no_timestamp;
+        const Timestamp latest =
+            offset <= resumed_.offset && resumed_.timestamp != no_timestamp ? resumed_.timestamp : now;
+        const Timestamp arrival = std::min({std::max(time, earliest), latest, segment.modified_at});
+        MOLDAU_TRY(left_ms, time_until_deletion(place->segment, now));
+        return UnreadRecord{offset, time, arrival, end_of(place->segment), left_ms};
+    }
+    return std::nullopt;
+}
+
+Result<std::optional<std::int64_t>> Log::time_until_deletion(std::size_t segment, Timestamp now) {
+    std::optional<std::int64_t> left_ms;
+    if (!config_.cleanup_delete || config_.tiering == Tiering::copying) return left_ms;
+    const auto consider = [&left_ms](double used_share, std::int64_t passed_ms) {
+        if (used_share < nearly_expired_share) return;
+        const double rest_ms = std::max(static_cast<double>(passed_ms) * (1 / used_share - 1), 0.0);
+        left_ms = std::min(left_ms.value_or(INT64_MAX), static_cast<std::int64_t>(rest_ms));
+    };
+    const auto share = [](auto used, std::int64_t limit) {
+        return static_cast<double>(used) / static_cast<double>(std::max<std::int64_t>(limit, 1));
+    };
+    if (config_.retention_ms >= 0) {
+        MOLDAU_TRY(newest, segments_[segment]->retention_timestamp());
+        consider(share(now - newest, config_.retention_ms), now - newest);
+    }
+    // The log is assumed to grow as fast as it has since the segment was closed.
+    if (config_.retention_bytes >= 0)
+        consider(share(bytes_from(end_of(segment)), config_.retention_bytes), now - segments_[segment]->modified_at);
+    return left_ms;
+}
+
+Result<std::optional<TimestampAndOffset>> Log::find_next_to_expire() {
+    if (!config_.cleanup_delete || config_.retention_ms < 0 || config_.tiering == Tiering::copying ||
+        log_start_ >= log_end_)
+        return std::nullopt;
+    const std::size_t oldest = segment_index_of(local_start());
+    MOLDAU_TRY(newest, segments_[oldest]->retention_timestamp());
+    return TimestampAndOffset{newest, end_of(oldest)};
+}
+
+}  // namespace moldau::storage
