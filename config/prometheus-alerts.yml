@@ -185,6 +185,19 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} of cluster {{ $labels.cluster_id }} is {{ $value }} records behind on {{ $labels.topic }}"
 
+      # A group without commits may keep its offsets elsewhere.
+      - alert: MoldauConsumerGroupBlocked
+        expr: >
+          last_over_time(
+            max by (cluster_id, group, cause) (
+              moldau_group_lag_cause{cause!="no-commit"} * on (job, instance) group_left (cluster_id) moldau_node_info
+            )[2m:30s]
+          )
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} of cluster {{ $labels.cluster_id }} is behind, with the cause {{ $labels.cause }}; 'moldau group describe' explains it"
+
       - alert: MoldauShareGroupFallsBehind
         expr: >
           last_over_time(

@@ -27,19 +27,19 @@ struct Part {
     std::vector<Cursor> unread;
 };
 
-Part read_some(std::vector<Cursor> coordinators) {
+Part read_some(std::vector<Cursor> coordinators, const metadata::Image& image) {
     Part part;
     std::size_t count = 0;
     while (!coordinators.empty() && count < most_a_turn) {
         Cursor& cursor = coordinators.back();
         const coordinator::GroupMachine* machine = cursor.coordinator->active_machine();
         std::vector<GroupStatus> groups;
-        if (machine != nullptr) groups = machine->statuses(cursor.next, most_a_turn - count);
+        if (machine != nullptr) groups = machine->statuses(cursor.next, most_a_turn - count, &image);
         if (groups.empty()) {
             coordinators.pop_back();
             continue;
         }
-        for (const GroupStatus& group : groups) count += 1 + group.offsets.size();
+        for (const GroupStatus& group : groups) count += 1 + group.offsets.size() + group.uncommitted.size();
         cursor.next = groups.back().id + '\0';
         std::ranges::move(groups, std::back_inserter(part.groups));
     }
@@ -73,14 +73,15 @@ void add_offset_metric(Page& page, const std::shared_ptr<const GroupNumbers>& nu
 
 }  // namespace
 
-runtime::Task<std::vector<GroupStatus>> read_groups(runtime::Shard& home, node::GroupTable coordinators) {
+runtime::Task<std::vector<GroupStatus>> read_groups(runtime::Shard& home, const node::View& view) {
     std::vector<Cursor> unread;
-    for (const auto& [partition, coordinator] : coordinators) unread.push_back({coordinator, {}});
+    for (const auto& [partition, coordinator] : view.groups) unread.push_back({coordinator, {}});
     std::vector<GroupStatus> groups;
     while (!unread.empty()) {
         std::vector<Part> parts = co_await runtime::by_shard(
             home, scraping, std::exchange(unread, {}),
-            [](const Cursor& each) -> runtime::Shard& { return each.coordinator->shard(); }, read_some);
+            [](const Cursor& each) -> runtime::Shard& { return each.coordinator->shard(); },
+            [&view](std::vector<Cursor> cursors) { return read_some(std::move(cursors), *view.image); });
         for (Part& part : parts) {
             std::ranges::move(part.groups, std::back_inserter(groups));
             std::ranges::move(part.unread, std::back_inserter(unread));

@@ -17,8 +17,8 @@
 
 namespace moldau::monitor {
 
-/// Reads some groups a turn of their shards. Requires: on `home`.
-runtime::Task<std::vector<coordinator::GroupStatus>> read_groups(runtime::Shard& home, node::GroupTable coordinators);
+/// Reads some groups a turn of their shards. Requires: on `home`; `view` outlives the call.
+runtime::Task<std::vector<coordinator::GroupStatus>> read_groups(runtime::Shard& home, const node::View& view);
 
 struct GroupNumbers {
     struct Committed {

@@ -148,7 +148,7 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
     // A copy, since the node replaces its view while the shards are read.
     const node::View view = node.view(home);  // NOLINT(performance-unnecessary-copy-initialization)
     const metadata::ConfigView config = node.config(*view.image);
-    auto statuses = co_await read_groups(home, view.groups);
+    auto statuses = co_await read_groups(home, view);
     const auto partitions = co_await read_partitions(home, view, options.id, config, directories, history.traffic);
     std::optional<QuorumNumbers> quorum = co_await read_quorum(home, node);
     add_directory_metrics(page, directories, system.space, partitions->directory_bytes);
@@ -167,6 +167,7 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
             "/metrics has two series for each of {} committed offsets; moldau.metrics.group.detail=topic adds them up",
             groups->offsets.size());
     add_group_metrics(page, groups, group_detail_of(config));
+    if (is_ready) co_await add_lag_metrics(page, node, home, groups, history.lags);
     if (is_ready) co_await add_share_metrics(page, node, world, home);
     if (!is_enabled(config, "moldau.metrics.kafka.names")) co_return page;
 

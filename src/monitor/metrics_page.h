@@ -6,6 +6,7 @@
 #include <moldau/runtime/world.h>
 
 #include "kafka/recent_growth.h"
+#include "lag_metrics.h"
 #include "page.h"
 #include "traffic_totals.h"
 
@@ -15,6 +16,7 @@ namespace moldau::monitor {
 struct ScrapeHistory {
     TrafficTotals traffic;
     SnapshotHistory snapshots;
+    LagHistory lags;
     bool has_advised_on_detail = false;
 };
 

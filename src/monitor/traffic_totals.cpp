@@ -9,7 +9,8 @@ void TrafficTotals::update(const TopicId& topic, const std::weak_ptr<const void>
         &Traffic::received_bytes,       &Traffic::received_records,        &Traffic::sent_bytes,
         &Traffic::produce_requests,     &Traffic::failed_produce_requests, &Traffic::fetch_requests,
         &Traffic::failed_fetch_requests};
-    static_assert(sizeof(Traffic) == fields.size() * sizeof(std::uint64_t));
+    // The time of commits is no metric.
+    static_assert(offsetof(Traffic, commit_time) == fields.size() * sizeof(std::uint64_t));
     Topic& entry = topics_[topic];
     Traffic& last = entry.replicas[replica];
     for (const auto field : fields) {

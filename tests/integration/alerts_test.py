@@ -81,6 +81,7 @@ CAUSES = {
     "MoldauFewFileDescriptors": {"process_open_fds": "95x30"},
     "MoldauShardOverloaded": {"moldau_shard_busy_seconds_total": "0+58x30"},
     "MoldauConsumerGroupFallsBehind": {"moldau_group_lag": "20000x30"},
+    "MoldauConsumerGroupBlocked": {"moldau_group_lag_cause": "1x30"},
     "MoldauShareGroupFallsBehind": {"moldau_share_group_lag": "20000x30"},
     "MoldauDeadLettersLost": {"moldau_share_lost_dead_letters_total": "0x20 1x9"},
     "MoldauMirrorFallsBehind": {"moldau_mirror_lag_seconds": "0+60x30"},
