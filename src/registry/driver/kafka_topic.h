@@ -19,6 +19,7 @@ class KafkaTopic final : public Topic {
     runtime::Task<Outcome<>> prove_current() override;
     runtime::Task<Outcome<>> prepare_writes() override;
     runtime::Task<Outcome<Appended>> append(Offset expected_end, std::span<const Record> records) override;
+    Identity identity() const override { return {session_.cluster().id, leader_ ? leader_->topic_id : TopicId()}; }
     void close() override;
 
  private:

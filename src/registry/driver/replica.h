@@ -37,6 +37,7 @@ class Replica {
     /// decision that took effect.
     runtime::Task<Outcome<Change>> write(std::function<Outcome<Change>()> decide);
 
+    Identity identity() const { return topic_.identity(); }
     const Store& store() const { return store_; }
     Schemas& schemas() { return schemas_; }
     /// Returns whether the store has reached the end of the topic at some time.

@@ -26,6 +26,12 @@ enum class Appended : std::uint8_t {
     conflict,  ///< the log ends elsewhere; nothing was written
 };
 
+/// Identifies the registry's cluster. The topic's id counts too, because clusters may share their own ids.
+struct Identity {
+    std::string cluster_id{};  ///< empty before the first read
+    TopicId topic_id{};        ///< zero without the topic
+};
+
 class Topic {
  public:
     virtual ~Topic() = default;
@@ -43,6 +49,8 @@ class Topic {
     /// Appends one batch if the log ends at `expected_end`. After a failure the batch may still be committed.
     /// Requires: one append at a time.
     virtual runtime::Task<Outcome<Appended>> append(Offset expected_end, std::span<const Record> records) = 0;
+
+    virtual Identity identity() const { return {}; }
 
     /// Fails the operations in progress and all later ones.
     virtual void close() = 0;

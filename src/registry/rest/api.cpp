@@ -30,6 +30,16 @@ Outcome<boost::json::object> body_of(const http::Request& request) {
     return std::move(json->get_object());
 }
 
+/// Has the form of Confluent's response, with one more member.
+Change describe_identity(const Identity& identity) {
+    Json json;
+    json.begin_object().field("id", "").key("scope").begin_object().key("path").begin_array().end_array();
+    json.key("clusters").begin_object().field("kafka-cluster", identity.cluster_id);
+    json.field("schema-registry-cluster", "schema-registry").end_object().end_object();
+    if (!identity.topic_id.is_zero()) json.field("topicId", identity.topic_id.to_string());
+    return {json.end_object().take()};
+}
+
 bool is_miss(const Outcome<Change>& outcome) {
     return !outcome && outcome.error().status() == 404 && outcome.error().code != Code::no_such_path;
 }
@@ -52,6 +62,10 @@ Task<http::Response> Api::serve(const service::Principal& principal, http::Reque
 }
 
 Task<Outcome<Change>> Api::decide(const service::Principal& principal, http::Request& request) {
+    if (request.method == http::Method::get && request.path == "/v1/metadata/id") {
+        if (!replica_.is_loaded()) MOLDAU_CO_CHECK(co_await replica_.catch_up());
+        co_return describe_identity(replica_.identity());
+    }
     MOLDAU_CO_TRY(match, match_route(request));
     const Route& route = *match.route;
     MOLDAU_CO_TRY(body, body_of(request));
