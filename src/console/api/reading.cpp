@@ -27,8 +27,8 @@ client::Outcome<FeedOptions> feed_options_of(Input& input) {
                         .partition = input.optional_integer("partition", 0, Input::max_int32),
                         .read_committed = !input.flag("uncommitted"),
                         .view = view_options_of(input)};
-    const auto kind = static_cast<FilterKind>(input.choice("filter_kind", {"text", "regex", "fields"}));
-    auto filter = parse_filter(kind, input.optional_text("filter", max_filter_bytes).value_or(""));
+    const auto kind = static_cast<client::FilterKind>(input.choice("filter_kind", {"text", "regex", "fields"}));
+    auto filter = client::parse_filter(kind, input.optional_text("filter", client::max_filter_bytes).value_or(""));
     if (const client::Outcome<> checked = input.check(); !checked) return std::unexpected(checked.error());
     if (!filter) return client::failed(client::FailureKind::invalid, filter.error().message);
     options.view.filter = std::move(*filter);

@@ -4,9 +4,9 @@
 #include <functional>
 
 #include <moldau/client/consumer.h>
+#include <moldau/client/record_filter.h>
 
 #include "records/field.h"
-#include "records/filter.h"
 #include "records/schemas.h"
 
 namespace moldau::console {
@@ -15,8 +15,8 @@ struct ViewOptions {
     std::string topic{};
     Decoder key_decoder = Decoder::automatic;
     Decoder value_decoder = Decoder::automatic;
-    std::unique_ptr<Filter> filter{};      ///< null: all records match
-    std::size_t max_text_bytes = 8 << 10;  ///< of a value; a key and the headers get a quarter each
+    std::unique_ptr<client::RecordFilter> filter{};  ///< null: all records match
+    std::size_t max_text_bytes = 8 << 10;            ///< of a value; a key and the headers get a quarter each
 };
 
 /// Valid during the visit.

@@ -7,6 +7,7 @@ moldau_unit_test(client
     net_connector_test.cpp
     partitioner_test.cpp
     producer_test.cpp
+    record_filter_test.cpp
     records_reader_test.cpp
     reference_resolver_test.cpp
     session_test.cpp

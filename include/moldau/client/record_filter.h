@@ -7,9 +7,10 @@
 #include <string_view>
 
 #include <moldau/base/result.h>
+#include <moldau/client/namespaces.h>
 #include <moldau/protocol/record.h>
 
-namespace moldau::console {
+namespace moldau::client {
 
 /// A record after decoding. Borrows.
 struct RecordText {
@@ -24,15 +25,15 @@ enum class FilterKind : std::uint8_t {
     fields,  ///< `value.total >= 10 and header.origin = web`
 };
 
-class Filter {
+class RecordFilter {
  public:
-    virtual ~Filter() = default;
+    virtual ~RecordFilter() = default;
     virtual bool matches(const RecordText& record) const = 0;
 };
 
 inline constexpr std::size_t max_filter_bytes = 2000;
 
 /// Returns null for an empty text, which selects all records. Errc::invalid says what is wrong.
-Result<std::unique_ptr<Filter>> parse_filter(FilterKind kind, std::string_view text);
+Result<std::unique_ptr<RecordFilter>> parse_filter(FilterKind kind, std::string_view text);
 
-}  // namespace moldau::console
+}  // namespace moldau::client

@@ -1,5 +1,3 @@
-#include "records/filter.h"
-
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -14,8 +12,9 @@
 
 #include <moldau/base/number.h>
 #include <moldau/base/utf8.h>
+#include <moldau/client/record_filter.h>
 
-namespace moldau::console {
+namespace moldau::client {
 namespace {
 
 namespace json = boost::json;
@@ -58,7 +57,7 @@ bool occurs(const RE2& expression, std::string_view text) {
     return expression.Match(re2::StringPiece(text.data(), text.size()), 0, text.size(), RE2::UNANCHORED, nullptr, 0);
 }
 
-class PatternFilter final : public Filter {
+class PatternFilter final : public RecordFilter {
  public:
     explicit PatternFilter(std::unique_ptr<RE2> expression) : expression_(std::move(expression)) {}
 
@@ -152,7 +151,7 @@ struct Condition {
     }
 };
 
-class FieldFilter final : public Filter {
+class FieldFilter final : public RecordFilter {
  public:
     explicit FieldFilter(std::vector<Condition> conditions) : conditions_(std::move(conditions)) {}
 
@@ -264,7 +263,7 @@ class ConditionParser {
 
 }  // namespace
 
-Result<std::unique_ptr<Filter>> parse_filter(FilterKind kind, std::string_view text) {
+Result<std::unique_ptr<RecordFilter>> parse_filter(FilterKind kind, std::string_view text) {
     if (text.empty()) return nullptr;
     if (kind == FilterKind::fields) {
         MOLDAU_TRY(conditions, ConditionParser(text).parse_all());
@@ -274,4 +273,4 @@ Result<std::unique_ptr<Filter>> parse_filter(FilterKind kind, std::string_view t
     return std::make_unique<PatternFilter>(std::move(expression));
 }
 
-}  // namespace moldau::console
+}  // namespace moldau::client

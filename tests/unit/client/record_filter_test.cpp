@@ -1,8 +1,8 @@
-#include "records/filter.h"
-
 #include <gtest/gtest.h>
 
-namespace moldau::console {
+#include <moldau/client/record_filter.h>
+
+namespace moldau::client {
 namespace {
 
 constexpr std::string_view order_json =
@@ -15,25 +15,25 @@ bool selects(FilterKind kind, std::string_view text, std::optional<std::string_v
     return filter && (*filter)->matches({"order-17", value, {bytes_of(header), 1}});
 }
 
-TEST(Filter, TextIsLiteralAndIgnoresCase) {
+TEST(RecordFilter, TextIsLiteralAndIgnoresCase) {
     for (const char* text : {"KÖLN", "Order-1", "WEB", "source", R"(["a")"})
         EXPECT_TRUE(selects(FilterKind::text, text)) << text;
     EXPECT_FALSE(selects(FilterKind::text, "K.ln"));
     EXPECT_TRUE(selects(FilterKind::text, "needle", std::string_view("\xff\0\xfeNeedle", 9)));
 }
 
-TEST(Filter, TextIsFoundInEscapedJson) {
+TEST(RecordFilter, TextIsFoundInEscapedJson) {
     const std::string_view escaped = R"({"n":"M\u00fcller \u20AC \ud83d\ude00"})";
     EXPECT_TRUE(selects(FilterKind::text, "müller € 😀", escaped));
     EXPECT_FALSE(selects(FilterKind::text, "möller", escaped));
 }
 
-TEST(Filter, RegexMatchesEachPartAlone) {
+TEST(RecordFilter, RegexMatchesEachPartAlone) {
     EXPECT_TRUE(selects(FilterKind::regex, R"(^order-\d+$)"));
     EXPECT_FALSE(selects(FilterKind::regex, "^Order"));
 }
 
-TEST(Filter, FieldsCompareNumbersAndTexts) {
+TEST(RecordFilter, FieldsCompareNumbersAndTexts) {
     for (const char* text : {"value.id = 9223372036854775807", "value.id>9223372036854775806", "value.total == 10.1",
                              "value.price > 9", "value.city = Köln", "value.city = 'Köln'", "value.city ~ ^K",
                              "value.tags[0] != b", R"(value.tags[1]["b c"] = true)", "value.note = null",
@@ -47,7 +47,7 @@ TEST(Filter, FieldsCompareNumbersAndTexts) {
     EXPECT_FALSE(selects(FilterKind::fields, "value.a = 1", std::string(100'000, '[')));
 }
 
-TEST(Filter, MistakesNameTheirPlace) {
+TEST(RecordFilter, MistakesNameTheirPlace) {
     const auto mistake = [](FilterKind kind, std::string_view text) {
         return parse_filter(kind, text).error().message;
     };
@@ -59,4 +59,4 @@ TEST(Filter, MistakesNameTheirPlace) {
 }
 
 }  // namespace
-}  // namespace moldau::console
+}  // namespace moldau::client
