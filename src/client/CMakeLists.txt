@@ -5,6 +5,7 @@ moldau_module(client
     admin/balancer.cpp
     admin/brokers.cpp
     admin/certificates.cpp
+    admin/clients.cpp
     admin/cluster_layout.cpp
     admin/configs.cpp
     admin/delete_records.cpp
@@ -13,6 +14,7 @@ moldau_module(client
     admin/group_progress.cpp
     admin/hanging.cpp
     admin/lag.cpp
+    admin/lag_causes.cpp
     admin/log_offsets.cpp
     admin/mirror_comparison.cpp
     admin/mirror_failback.cpp
@@ -30,10 +32,13 @@ moldau_module(client
     admin/replication.cpp
     admin/reset.cpp
     admin/resumed_production.cpp
+    admin/retention.cpp
     admin/retry.cpp
     admin/rules.cpp
     admin/saved_tails.cpp
+    admin/setting_units.cpp
     admin/single_partition.cpp
+    admin/standing.cpp
     admin/stuck_moves.cpp
     admin/survey.cpp
     admin/table_losses.cpp
@@ -65,6 +70,7 @@ moldau_module(client
     records/offsets.cpp
     records/partitioner.cpp
     records/producer.cpp
+    records/record_filter.cpp
     records/records_reader.cpp
     records/transactional_id.cpp
     schemas/schema_decoder.cpp
@@ -74,5 +80,6 @@ moldau_module(client
     session.cpp
     time_span.cpp
   USES moldau::protocol moldau::runtime moldau::net moldau::metadata moldau::raft moldau::storage moldau::schema
+    moldau_re2
   COLD "^(admin|balance|groups|schemas)/"
   PRECOMPILED client)

@@ -6,6 +6,7 @@
 #include <moldau/config/config_def.h>
 #include <moldau/config/hints.h>
 #include <moldau/declared/difference.h>
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/topic_name.h>
 
 namespace moldau::declared {
@@ -179,7 +180,15 @@ class BrokerComparison {
         for (const auto& [name, topic] : present)
             if (!declared.contains(name) && topic.mirror.empty() && !matches_any(kept_.topics, name) &&
                 report_.prune("topic", name))
-                changes_.deleted_topics.push_back(name);
+                delete_topic(name, topic);
+    }
+
+    void delete_topic(const std::string& name, const TopicState& topic) {
+        const auto protection = topic.config.find(std::string(metadata::protected_key));
+        if (protection != topic.config.end() && metadata::parse_boolean(protection->second.value.value_or("")))
+            report_.problem({}, fmt::format("topic {} is protected: declare it, or first remove its setting {}", name,
+                                            metadata::protected_key));
+        changes_.deleted_topics.push_back(name);
     }
 
     void compare_groups(const std::map<std::string, GroupState>& declared,

@@ -8,6 +8,7 @@
 
 #include <moldau/base/number.h>
 #include <moldau/client/admin/acl_patterns.h>
+#include <moldau/client/admin/setting_units.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/text.h>
@@ -40,7 +41,9 @@ SettingStates read_settings(const YamlValue& config) {
         std::string value = entry.is_list() ? fmt::to_string(fmt::join(entry.names(), ",")) : entry.text();
         if (std::max(entry.key().size(), value.size()) > protocol::max_text_bytes)
             entry.reject(fmt::format("a setting is longer than {} bytes", protocol::max_text_bytes));
-        settings[entry.key()] = {without_exponent(entry.key(), std::move(value)), entry.place()};
+        Result<std::string> plain = client::apply_unit(entry.key(), without_exponent(entry.key(), std::move(value)));
+        if (!plain) entry.reject(plain.error().message);
+        settings[entry.key()] = {std::move(plain).value_or(""), entry.place()};
     }
     return settings;
 }

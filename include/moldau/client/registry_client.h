@@ -48,6 +48,12 @@ struct RegistryConfig {
     bool has_groups = false;  ///< only versions with equal metadata are compared
 };
 
+/// The cluster that a registry keeps its schemas in. A part is empty if the registry does not name it.
+struct RegistryIdentity {
+    std::string cluster_id{};
+    std::string topic_id{};
+};
+
 inline constexpr std::int32_t latest_version = -1;
 
 // These three are also for callers that cannot block and send the requests themselves.
@@ -67,6 +73,7 @@ class RegistryClient {
 
     /// Sends a request that needs no rights.
     Outcome<> check_login();
+    Outcome<RegistryIdentity> identity();
     /// Returns the prefix of the context that has the topic's subjects; "" for the default one.
     Outcome<std::string> find_context(std::string_view topic);
     /// Returns the live versions of the subjects that begin with `prefix`, sorted.

@@ -36,8 +36,10 @@ Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient&
         if (const auto lag = of_shares.lags.find(row.partition); lag != of_shares.lags.end())
             row.share_lag = lag->second;
     TopicPartitionSet lagging;
-    for (const LagRow& row : rows)
-        if (row.log_end && row.offset_lag() > 0) lagging.insert(row.partition);
+    for (LagRow& row : rows) {
+        row.is_uncommitted = group.type != "share" && !row.committed && row.log_end;
+        if (row.log_end && (row.is_uncommitted || row.offset_lag() > 0)) lagging.insert(row.partition);
+    }
     if (lagging.empty()) co_return rows;
     CLI_CO_TRY(starts, co_await log_offsets(session, lagging, earliest_offset, groups.outage()));
     for (LagRow& row : rows)

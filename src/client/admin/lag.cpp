@@ -18,6 +18,7 @@ std::optional<std::int64_t> LagRow::offset_lag() const {
 }
 
 std::optional<std::int64_t> LagRow::lag() const {
+    if (is_uncommitted && log_start && log_end) return std::max<std::int64_t>(*log_end - *log_start, 0);
     const std::optional<std::int64_t> with_deleted = offset_lag();
     if (!with_deleted || !log_start || !log_end) return with_deleted;
     // The start is read after the end, and may have passed it.

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <moldau/base/utc.h>
 #include <moldau/client/admin/problems.h>
 #include <moldau/runtime/endpoint_text.h>
 
@@ -393,6 +394,23 @@ class Search {
     std::vector<Problem> problems_;
 };
 
+Problem future_timestamp_notice(const ClusterState& state) {
+    const auto& [first, segment] = *state.future_segments.begin();
+    Problem notice{
+        .kind = "future-timestamp",
+        .message = fmt::format("A record in {} has the timestamp {}. Until then retention.ms deletes nothing there.{}",
+                               to_text(first), utc(segment.timestamp),
+                               state.future_segments.size() > 1
+                                   ? fmt::format(" {} partitions have such a record.", state.future_segments.size())
+                                   : ""),
+        .remedy = fmt::format(
+            "Correct the producer's clock or unit; message.timestamp.after.max.ms rejects such records. "
+            "'moldau topic trim {}:{} --before {}' deletes its segment, whatever the age of the other records in it.",
+            first.topic, first.partition, segment.end)};
+    for (const auto& [partition, each] : state.future_segments) notice.partitions.push_back(partition);
+    return notice;
+}
+
 }  // namespace
 
 std::vector<Problem> find_problems(const ClusterState& state) {
@@ -417,6 +435,7 @@ std::vector<Problem> find_notices(const ClusterState& state) {
                  fmt::format("After the maintenance, run 'moldau cluster drain {} --undo'.", *state.drained->begin()),
              .nodes = list_of(*state.drained)});
     }
+    if (!state.future_segments.empty()) notices.push_back(future_timestamp_notice(state));
     if (state.balancer && !*state.balancer) {
         add_unknown("the balancer", state.balancer->error());
     } else if (state.balancer && (*state.balancer)->state == "paused") {

@@ -6,6 +6,7 @@
 #include <moldau/client/admin/mirror_problems.h>
 #include <moldau/client/admin/remote_logs.h>
 #include <moldau/client/admin/saved_tails.h>
+#include <moldau/client/admin/standing.h>
 #include <moldau/client/admin/survey.h>
 #include <moldau/client/admin/tables.h>
 #include <moldau/client/features.h>
@@ -64,6 +65,7 @@ Task<bool> probe_broker(std::unique_ptr<Session> session, NodeId broker, Cluster
         state.unreachable[broker] = message.substr(0, message.find(';'));
         co_return false;
     }
+    co_await add_standing(*session, state);
     co_await add_tail_problems(*session, broker, state);
     co_await add_certificate_problems(*session, broker, state);
     const auto disks = co_await fetch_unusable_disks(*session, broker);
@@ -253,6 +255,9 @@ Task<Outcome<ClusterState>> survey_cluster(const Session& origin) {
     if (!began_at_controller) state.quorum = co_await fetch_quorum(*session);
     co_await compare_quorums(*session, origin.bootstrap(), state);
     const bool all_respond = co_await probe_brokers(*session, state);
+    // Without a controller nobody fences a broker that has stopped, and it stays the leader of its partitions.
+    if (!state.quorum)
+        for (const auto& [broker, error] : state.unreachable) state.metadata.brokers.erase(broker);
     if (all_respond && state.quorum && !state.metadata.brokers.empty())
         co_await survey_moves_and_transactions(origin, state);
     if (all_respond && state.has_topics) co_await survey_mirrors(origin, state);

@@ -102,6 +102,14 @@ Outcome<> RegistryClient::set_highest_id(std::int32_t id) {
     return {};
 }
 
+Outcome<RegistryIdentity> RegistryClient::identity() {
+    MOLDAU_TRY(body, call("GET", "/v1/metadata/id"));
+    const boost::json::value json = parse_json(body).value_or(boost::json::value());
+    return RegistryIdentity{
+        std::string(string_member(member(member(json, "scope"), "clusters"), "kafka-cluster").value_or("")),
+        std::string(string_member(json, "topicId").value_or(""))};
+}
+
 Outcome<> RegistryClient::check_login() {
     MOLDAU_CHECK(call("GET", "/schemas/types"));
     return {};

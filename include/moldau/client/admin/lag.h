@@ -15,11 +15,12 @@ struct LagRow {
     const MemberInfo* member = nullptr;
     std::optional<std::int64_t> share_lag{};  ///< of a share group, which finishes records in any order
     std::optional<Offset> log_start{};        ///< needed only if offset_lag() is positive
+    bool is_uncommitted = false;              ///< a member reads it, and the group has no offset
 
     /// Returns the lag as Kafka's tools show it, which includes deleted records. `nullopt` if nothing is committed, or
     /// if the end is unknown.
     std::optional<std::int64_t> offset_lag() const;
-    /// Returns offset_lag() without the records before the log's start.
+    /// Returns offset_lag() without the records before the log's start. An uncommitted partition counts from there.
     std::optional<std::int64_t> lag() const;
 };
 

@@ -26,6 +26,12 @@ struct Problem {
     std::vector<TopicPartition> partitions{};
 };
 
+/// The oldest segment of a partition, if its latest timestamp is in the future.
+struct FutureSegment {
+    Timestamp timestamp{0};
+    Offset end{0};
+};
+
 /// What the cluster tells of itself.
 struct ClusterState {
     RegisteredBrokers brokers;
@@ -49,6 +55,8 @@ struct ClusterState {
     std::vector<Problem> table_notices{};
     Outcome<std::set<NodeId>> drained{};
     std::optional<Outcome<BalancerStatus>> balancer{};  ///< absent if the cluster has none, or was not asked
+    std::string name{};                                 ///< of the cluster; may be empty
+    std::map<TopicPartition, FutureSegment> future_segments{};
 };
 
 /// Returns causes before their effects: disks, controllers, brokers, partitions.

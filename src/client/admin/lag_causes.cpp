@@ -1,0 +1,113 @@
+#include <moldau/client/admin/lag_causes.h>
+#include <moldau/client/admin/transaction_client.h>
+#include <moldau/client/time_span.h>
+#include <moldau/protocol/messages/describe_lag.h>
+
+namespace moldau::client {
+
+using runtime::Task;
+
+namespace {
+
+using FoundCause = protocol::DescribeLagResponse::LagCause;
+using TransactionOwners = std::map<ProducerId, TransactionInfo>;
+
+/// Returns the message and the remedy.
+std::pair<std::string, std::string> sentences_of(const FoundCause& cause, const TransactionOwners& owners) {
+    std::string_view host = cause.host.view();
+    if (host.starts_with('/')) host.remove_prefix(1);
+    const std::string client = fmt::format("'{}' at {}", cause.client_id.view(), host);
+    const std::string place =
+        fmt::format("offset {} of {}-{}{}", cause.offset, cause.topic.view(), cause.partition_index,
+                    cause.partition_count > 1 ? fmt::format(" (one of {} partitions)", cause.partition_count) : "");
+    const std::string time = time_span_text(cause.duration_ms);
+    if (cause.kind == "stuck")
+        return {
+            fmt::format("The member {} has stood at {} for {}.", client, place, time),
+            fmt::format("Read its log: it may fail on that record, which 'moldau consume {} --partition {} --offset {} "
+                        "--max-count 1' prints.",
+                        cause.topic.view(), cause.partition_index, cause.offset)};
+    if (cause.kind == "no-commit")
+        return {fmt::format("The member {} has read from {} for {}, and has committed nothing.", client, place, time),
+                "That is right if it keeps its offsets elsewhere. Otherwise read its log."};
+    if (cause.kind == "no-member")
+        return {fmt::format("The group has no member, and {} has waited for {}.", place, time),
+                "Start a consumer. 'moldau group delete' removes a group that is no longer needed."};
+    if (cause.kind == "quota")
+        return {fmt::format("A quota throttles the member {}, and {} has waited for {}.", client, place, time),
+                "'moldau quota list' shows the quotas, and 'moldau quota set' raises one."};
+    if (cause.kind == "retention")
+        return {fmt::format("Retention deletes {} {}, before the group reaches it.", place,
+                            cause.duration_ms > 0 ? "in about " + time : "at its next check"),
+                fmt::format("Raise retention.ms or retention.bytes with 'moldau topic alter {}', or add consumers.",
+                            cause.topic.view())};
+    if (cause.kind == "rebalances" && cause.departures > 0)
+        return {fmt::format("The group rebalances again and again: members left {} times within {}, last {} ({}).",
+                            cause.departures, time, client, cause.reason.view()),
+                "Read that member's log. If it is slow, raise max.poll.interval.ms or lower max.poll.records."};
+    if (cause.kind == "rebalances")
+        return {fmt::format("A rebalance has waited {} for the member {}.", time, client),
+                "That member does not poll. Read its log, or restart it."};
+    if (cause.kind == "transaction") {
+        const auto owner = owners.find(cause.producer_id);
+        const std::string whose = owner != owners.end() ? fmt::format(" of '{}'", owner->second.id)
+                                  : cause.producer_id != no_producer_id
+                                      ? fmt::format(" of producer {}", cause.producer_id)
+                                      : "";
+        return {fmt::format("An open transaction{} has held the group at {} for {}.", whose, place, time),
+                "Its producer must end it. 'moldau txn fence' aborts it, and 'moldau txn find-hanging' finds one that "
+                "no coordinator knows."};
+    }
+    return {fmt::format("The broker names the cause '{}' at {}.", cause.kind.view(), place),
+            "Use the broker's version of this program."};
+}
+
+Task<std::map<std::string, LagReport>> request_lag_reports(Session& session, NodeId coordinator,
+                                                           std::vector<std::string> groups, bool names_transactions) {
+    std::map<std::string, LagReport> reports;
+    if (!session.offers(protocol::DescribeLagRequest::api_key)) co_return reports;
+    protocol::DescribeLagRequest request;
+    for (const std::string& group : groups) request.group_ids.push_back(protocol::Text::borrow(group));
+    const auto answer = co_await session.call(request, {.node = coordinator});
+    if (!answer) co_return reports;
+    for (const auto& group : answer->message.groups) {
+        std::vector<ProducerId> producers;
+        for (const FoundCause& cause : group.causes)
+            if (names_transactions && cause.producer_id != no_producer_id) producers.push_back(cause.producer_id);
+        TransactionOwners owners;
+        if (!producers.empty()) {
+            TransactionClient transactions(session, [](const std::string&) {});
+            owners = (co_await transactions.find(std::move(producers))).value_or(TransactionOwners());
+        }
+        LagReport& report = reports[group.group_id.str()];
+        for (const auto& each : group.partitions) {
+            const TopicPartition partition{each.topic.str(), each.partition_index.value()};
+            if (each.lag_ms >= 0) report.lag_ms[partition] = each.lag_ms;
+            if (!each.is_committed) report.uncommitted[partition] = each.records;
+        }
+        for (const FoundCause& cause : group.causes) {
+            auto [message, remedy] = sentences_of(cause, owners);
+            report.causes.push_back({cause.kind.str(),
+                                     std::move(message),
+                                     std::move(remedy),
+                                     {cause.topic.str(), cause.partition_index.value()},
+                                     cause.offset});
+        }
+    }
+    co_return reports;
+}
+
+}  // namespace
+
+Task<LagReport> fetch_lag_report(Session& session, const GroupInfo& group) {
+    if (group.type == "share") co_return LagReport();
+    auto reports = co_await request_lag_reports(session, group.coordinator, std::vector{group.id}, true);
+    co_return std::move(reports[group.id]);
+}
+
+Task<std::map<std::string, LagReport>> fetch_lag_reports(Session& session, NodeId coordinator,
+                                                         std::vector<std::string> groups) {
+    return request_lag_reports(session, coordinator, std::move(groups), false);
+}
+
+}  // namespace moldau::client
