@@ -10,12 +10,14 @@ moldau_module(cli
     arguments/declared.cpp
     arguments/group.cpp
     arguments/group_values.cpp
+    arguments/hints.cpp
     arguments/log.cpp
     arguments/migrate.cpp
     arguments/mirror.cpp
     arguments/moves.cpp
     arguments/perf.cpp
     arguments/produce_and_consume.cpp
+    arguments/profiles.cpp
     arguments/remote.cpp
     arguments/rule.cpp
     arguments/schema.cpp
@@ -30,6 +32,7 @@ moldau_module(cli
     arguments/transaction.cpp
     arguments/unexpected_argument.cpp
     arguments/values.cpp
+    cluster/client_list.cpp
     cluster/cluster_add_controller.cpp
     cluster/cluster_api_versions.cpp
     cluster/cluster_describe.cpp
@@ -44,6 +47,7 @@ moldau_module(cli
     cluster/config_describe.cpp
     cluster/new_controller.cpp
     cluster/perf.cpp
+    cluster/standing_watch.cpp
     completion/command_model.cpp
     completion/man_page.cpp
     completion/scripts.cpp
@@ -116,6 +120,7 @@ moldau_module(cli
     output/table.cpp
     posix_environment.cpp
     produce/input_pump.cpp
+    produce/json_lines.cpp
     produce/lines.cpp
     produce/produce.cpp
     produce/transactions.cpp

@@ -68,6 +68,7 @@ CommandTask cluster_unregister(const Context& context, const UnregisterBroker& a
 CommandTask cluster_quorum(const Context& context, const ClusterQuorum& asked);
 CommandTask cluster_features(const Context& context, const ClusterFeatures& asked);
 CommandTask upgrade_features(const Context& context, const UpgradeFeatures& asked);
+CommandTask client_list(const Context& context, const ClientList& asked);
 CommandTask group_list(const Context& context, const GroupList& asked);
 CommandTask group_describe(const Context& context, const GroupDescribe& asked);
 CommandTask group_reset(const Context& context, const GroupReset& asked);

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <limits>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,6 +16,7 @@
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/reset.h>
 #include <moldau/client/admin/transaction_client.h>
+#include <moldau/client/record_filter.h>
 #include <moldau/client/start_position.h>
 #include <moldau/protocol/compression.h>
 #include <moldau/raft/types.h>
@@ -42,6 +44,7 @@ struct ConnectOptions {
     std::string command_config{};       ///< a file; empty: no security
     bool is_bootstrap_default = false;  ///< the file's bootstrap.servers take precedence
     std::string registry{};             ///< URLs; empty: those of the file, or the default
+    std::string profile{};              ///< its name; `command_config` becomes its file
 };
 
 struct TopicCreate {
@@ -89,7 +92,10 @@ struct TopicDelete {
     bool if_exists = false;
     bool internal = false;
     bool accepts_loss = false;  ///< of the records that the topics' tables lack
+    bool dry_run = false;
 };
+
+struct ClientList {};
 
 struct ConfigDescribe {
     ConfigEntity entity;
@@ -339,6 +345,8 @@ struct Produce {
     std::optional<TransactionOptions> transactions;  ///< none: each record counts by itself
     std::optional<SchemaChoice> key_schema{};
     std::optional<SchemaChoice> value_schema{};
+    bool json = false;          ///< each line is an object, as `consume --json` prints it
+    bool repartitions = false;  ///< the partitions in such lines are ignored
 };
 
 struct Consume {
@@ -355,6 +363,9 @@ struct Consume {
     std::optional<runtime::Duration> idle_timeout{};  ///< ends the command if no record comes for so long
     std::string share_group{};                        ///< instead of `group`
     bool decode = false;
+    std::vector<std::string> more_topics{};  ///< names and patterns beside `topic`
+    std::optional<Moment> until{};
+    std::shared_ptr<const RecordFilter> filter{};  ///< null: all records
 };
 
 struct ClusterApiVersions {};
@@ -403,13 +414,12 @@ using Command =
     std::variant<TopicCreate, TopicList, TopicDescribe, TopicAlter, TopicDelete, TopicOffsets, TopicSizes, TopicTrim,
                  ConfigDescribe, ConfigAlter, ClusterId, ClusterDescribe, ClusterHealth, ClusterQuorum, AddController,
                  RemoveController, UnregisterBroker, ClusterFeatures, GroupList, GroupDescribe, GroupReset, GroupDelete,
-                 GroupDeleteOffsets, GroupRedrive, ToolCommand,
-                 TransactionList, TransactionDescribe, TransactionProducers, TransactionFindHanging,
-                 TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck,
-                 StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand,
-                 SecurityInit, SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck,
-                 MigrateStatus, SchemaCommand, Apply, Export, MirrorCommand, RemoteCommand, RuleCommand,
-                 TableCommand>;
+                 GroupDeleteOffsets, GroupRedrive, ToolCommand, TransactionList, TransactionDescribe,
+                 TransactionProducers, TransactionFindHanging, TransactionAbort, TransactionFence, LogDump,
+                 StorageRandomUuid, StorageInfo, StorageCheck, StorageFormat, StorageTails, StorageDeclare,
+                 UpgradeFeatures, Produce, Consume, SecurityCommand, SecurityInit, SecurityRenew, MoveCommand,
+                 ClusterApiVersions, Perf, ContainerSetup, MigrateCheck, MigrateStatus, SchemaCommand, Apply, Export,
+                 MirrorCommand, RemoteCommand, RuleCommand, TableCommand, ClientList>;
 
 struct Plan {
     ConnectOptions connect;

@@ -1,21 +1,23 @@
 #include "run.h"
 
 #include <moldau/base/properties.h>
+#include <moldau/client/admin/setting_units.h>
 #include <moldau/client/net_connector.h>
 
 #include "arguments/arguments.h"
 #include "cluster/new_controller.h"
+#include "cluster/standing_watch.h"
 #include "declared/commands.h"
-#include "logs/log_dump.h"
-#include "storage/storage.h"
 #include "kafka_tools/dispatch.h"
 #include "kafka_tools/waiting.h"
+#include "logs/log_dump.h"
 #include "migration/commands.h"
 #include "mirrors/commands.h"
 #include "moves/commands.h"
 #include "remote/commands.h"
 #include "schemas/commands.h"
 #include "security/commands.h"
+#include "storage/storage.h"
 
 namespace moldau::cli {
 
@@ -47,6 +49,7 @@ CommandTask begin(const Context& context, const Command& command) {
                           [&](const UnregisterBroker& asked) { return cluster_unregister(context, asked); },
                           [&](const ClusterFeatures& asked) { return cluster_features(context, asked); },
                           [&](const UpgradeFeatures& asked) { return upgrade_features(context, asked); },
+                          [&](const ClientList& asked) { return client_list(context, asked); },
                           [&](const GroupList& asked) { return group_list(context, asked); },
                           [&](const GroupDescribe& asked) { return group_describe(context, asked); },
                           [&](const GroupReset& asked) { return group_reset(context, asked); },
@@ -117,7 +120,8 @@ Result<> add_settings_of_file(runtime::Disk& disk, ConfigAlter& asked) {
         if (std::max(key.size(), value.size()) > protocol::max_text_bytes)
             return fail(Errc::invalid,
                         fmt::format("{}: a setting is longer than {} bytes", asked.file, protocol::max_text_bytes));
-        asked.add.emplace_back(key, value);
+        MOLDAU_TRY(plain, apply_unit(key, value));
+        asked.add.emplace_back(key, std::move(plain));
     }
     return {};
 }
@@ -188,7 +192,11 @@ CommandTask execute_online(const Plan& plan, OnlineWorld& world, Connector& conn
         co_return co_await begin(context, plan.command);
     const Outcome<> opened = co_await (context.is_kafka_tool() ? open_like_kafka_tool(session, plan.command) : session.open());
     if (!opened) co_return context.report(opened.error());
-    co_return co_await begin(context, plan.command);
+    StandingWatch watch(context);
+    co_await watch.start(plan.command);
+    const ExitCode code = co_await begin(context, plan.command);
+    co_await watch.stop();
+    co_return code;
 }
 
 ExitCode run(int count, const char* const* arguments, Environment& environment) {

@@ -16,6 +16,8 @@
 #include <moldau/protocol/text.h>
 
 #include "arguments/definitions.h"
+#include "arguments/hints.h"
+#include "arguments/profiles.h"
 
 namespace moldau::cli {
 
@@ -26,6 +28,8 @@ constexpr const char* default_bootstrap = "127.0.0.1:9092";
 constexpr const char* footer =
     "Exit codes: 0 done, 1 failed, 2 wrong command line, 3 no connection, 4 not found, 5 exists already,\n"
     "            6 not authorized, 7 timed out.\n"
+    "\n--profile NAME or MOLDAU_PROFILE chooses a cluster. The file ~/.config/moldau/profiles/NAME.properties has\n"
+    "the line bootstrap.servers=HOST:PORT, and may have schema.registry.url and the login of --command-config.\n"
     "\nExamples:\n"
     "  moldau topic create squares --partitions 6\n"
     "  moldau topic describe squares -o json\n"
@@ -69,6 +73,7 @@ std::optional<UnknownCommand> unknown_command(const CLI::App& root, const std::v
 }
 
 std::string suggestion_for(const UnknownCommand& unknown) {
+    if (const auto hint = find_hint(path_of(unknown.group), unknown.word)) return fmt::format("; {}", *hint);
     std::vector<std::string_view> names;
     for (const CLI::App* each : commands_of(*unknown.group)) names.push_back(each->get_name());
     const auto nearest = nearest_name(names, unknown.word);
@@ -78,6 +83,15 @@ std::string suggestion_for(const UnknownCommand& unknown) {
 /// What else people try.
 void take_synonyms(std::vector<std::string>& arguments) {
     if (arguments.empty()) return;
+    // An alias in a shell puts the profile before the command.
+    const std::ptrdiff_t profile_words = arguments.front() == "--profile"              ? 2
+                                         : arguments.front().starts_with("--profile=") ? 1
+                                                                                       : 0;
+    if (std::ssize(arguments) > profile_words)
+        std::rotate(arguments.begin(), arguments.begin() + profile_words,
+                    std::find(arguments.begin() + profile_words, arguments.end(), "--"));
+    if (arguments.size() > 1 && arguments[1] == "ls" && arguments[0] != "produce" && arguments[0] != "consume")
+        arguments[1] = "list";
     if (arguments.front() == "version") arguments.front() = "--version";
     if (arguments.front() == "help") {
         arguments.erase(arguments.begin());
@@ -116,6 +130,11 @@ const CLI::Option* option_with_optional_value(const CLI::App& command) {
 Finished refusal(const CLI::App& root, const CLI::ParseError& error) {
     const CLI::App* const last = deepest(&root);
     for (const CLI::App* app = &root;; app = app->get_subcommands().front()) {
+        for (const std::string& word : app->remaining()) {
+            const std::string name = word.substr(0, word.find('='));
+            if (const auto hint = find_hint(path_of(app), name))
+                return wrong(app, fmt::format("there is no option {}; {}", name, *hint));
+        }
         if (const auto unexpected = unexpected_argument(*app)) return wrong(app, *unexpected);
         if (app == last) break;
     }
@@ -176,7 +195,22 @@ void add_connect_options(CLI::App& command, Plan& plan, bool with_output) {
         .add_option("--command-config", connect.command_config,
                     "Settings for TLS and the login, by Java's or librdkafka's names (or MOLDAU_COMMAND_CONFIG)")
         ->type_name("FILE");
+    add_profile_option(command, plan);
     if (with_output) add_output_option(command, plan);
+}
+
+void add_profile_option(CLI::App& command, Plan& plan) {
+    command
+        .add_option_function<std::string>(
+            "--profile",
+            [&plan](const std::string& name) {
+                // An unset variable in a script must not lead to another cluster.
+                if (name.empty()) throw_wrong_value("--profile", "it must not be empty");
+                plan.connect.profile = name;
+            },
+            "Brokers, login and registry from ~/.config/moldau/profiles/NAME.properties (or MOLDAU_PROFILE)")
+        ->type_name("NAME")
+        ->excludes("--command-config");
 }
 
 void add_output_option(CLI::App& command, Plan& plan) {
@@ -192,10 +226,18 @@ void add_output_option(CLI::App& command, Plan& plan) {
 }
 
 Result<> add_connect_defaults(ConnectOptions& connect, const Variables& variables) {
-    if (connect.command_config.empty()) connect.command_config = variables("MOLDAU_COMMAND_CONFIG").value_or("");
-    if (connect.registry.empty()) connect.registry = variables("MOLDAU_REGISTRY").value_or("");
+    if (connect.profile.empty() && connect.command_config.empty())
+        connect.profile = trimmed(variables("MOLDAU_PROFILE").value_or(""));
+    if (!connect.profile.empty()) {
+        MOLDAU_TRY(path, profile_path(connect.profile, variables));
+        connect.command_config = std::move(path);
+    }
+    // A variable that was set for another cluster must not change a part of the profile.
+    const auto value_of = [&](const char* name) { return connect.profile.empty() ? variables(name).value_or("") : ""; };
+    if (connect.command_config.empty()) connect.command_config = value_of("MOLDAU_COMMAND_CONFIG");
+    if (connect.registry.empty()) connect.registry = value_of("MOLDAU_REGISTRY");
     if (!connect.bootstrap.empty()) return {};
-    const std::string text = variables("MOLDAU_BOOTSTRAP").value_or("");
+    const std::string text = value_of("MOLDAU_BOOTSTRAP");
     connect.is_bootstrap_default = text.empty();
     auto endpoints = parse_endpoints(text.empty() ? default_bootstrap : text);
     if (!endpoints) return std::unexpected(std::move(endpoints).error().within("MOLDAU_BOOTSTRAP"));
@@ -221,6 +263,7 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
     define_schema(root, plan);
     define_perf(root, plan);
     define_group(root, plan);
+    define_clients(root, plan);
     define_transactions(root, plan);
     define_users(root, plan);
     define_acls(root, plan);

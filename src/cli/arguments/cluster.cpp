@@ -117,6 +117,18 @@ void define_unregister(CLI::App& cluster, Plan& plan) {
 
 }  // namespace
 
+void define_clients(CLI::App& root, Plan& plan) {
+    CLI::App& client = *root.add_subcommand("client", "Show who is connected");
+    client.require_subcommand(1);
+    CLI::App& command = *client.add_subcommand("list", "List the connected clients with their topics and rates");
+    add_connect_options(command, plan);
+    command.footer(
+        "A row sums the connections of one user, address, client id and software, at all brokers. IN and OUT are the\n"
+        "bytes of records that it writes and reads. JSON has all topics. It needs Describe on the cluster.\n"
+        "\nExamples:\n  moldau client list\n  moldau client list -o json");
+    command.callback([&plan] { plan.command = ClientList(); });
+}
+
 void define_cluster(CLI::App& root, Plan& plan) {
     CLI::App& cluster =
         *root.add_subcommand("cluster", "Show the cluster, its health, quorum and features; balance it");

@@ -118,7 +118,8 @@ void define_config_alter(CLI::App& config, Plan& plan) {
 }  // namespace
 
 void add_changes(CLI::App& command, KeyValues& add, std::vector<std::string>& remove) {
-    add_repeated(command, "--add", add, parse_settings, "Set a configuration, key=value; may be repeated");
+    add_repeated(command, "--add,-c,--config", add, parse_settings,
+                 "Set a configuration, such as retention.ms=7d or retention.bytes=10GiB; may be repeated");
     add_repeated(command, "--add-config", add, parse_setting_list,
                  "Set several, commas between: key=value,key=[value,value]");
     add_repeated(command, "--delete,--delete-config", remove, parse_setting_names,

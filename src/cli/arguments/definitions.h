@@ -29,6 +29,7 @@ void define_remote(CLI::App& root, Plan& plan);
 void define_declared(CLI::App& root, Plan& plan);
 void define_perf(CLI::App& root, Plan& plan);
 void define_group(CLI::App& root, Plan& plan);
+void define_clients(CLI::App& root, Plan& plan);
 void define_transactions(CLI::App& root, Plan& plan);
 void define_users(CLI::App& root, Plan& plan);
 void define_acls(CLI::App& root, Plan& plan);
@@ -45,9 +46,11 @@ void define_consume(CLI::App& root, Plan& plan);
 /// Its commands leave what is to be printed in `generated`.
 void define_completion(CLI::App& root, std::string& generated);
 
-/// --bootstrap, --timeout, --command-config and, where `with_output`, --output.
+/// --bootstrap, --timeout, --command-config, --profile and, where `with_output`, --output.
 void add_connect_options(CLI::App& command, Plan& plan, bool with_output = true);
 
+/// --profile. Requires: the command has --command-config.
+void add_profile_option(CLI::App& command, Plan& plan);
 /// --registry.
 CLI::Option* add_registry_option(CLI::App& command, Plan& plan);
 /// --schema, --key-schema and their details.

@@ -65,7 +65,8 @@ void define_group_describe(CLI::App& group, Plan& plan) {
     using View = GroupDescribe::View;
     auto asked = std::make_shared<GroupDescribe>();
     auto all = std::make_shared<bool>(false);
-    CLI::App& command = *group.add_subcommand("describe", "Show committed offsets, lag and members");
+    CLI::App& command =
+        *group.add_subcommand("describe", "Show the lag in records and time, its cause, and the members");
     add_group(command, asked->groups, "Names of the groups");
     command.add_flag("-a,--all,--all-groups", *all, "All groups");
     auto* view = command.add_option_group("View", "What to show, one of");
@@ -78,8 +79,8 @@ void define_group_describe(CLI::App& group, Plan& plan) {
     add_connect_options(command, plan);
     command.footer(fmt::format(
         "LAG is how many records lie between the committed offset and the end of the partition, without deleted ones;\n"
-        "- where nothing is committed. A partition is listed if somebody has committed an offset of it, or reads "
-        "it.\n\n"
+        "* marks a partition without a commit, which counts from its first record. TIME LAG is the age of the first\n"
+        "unread record. If records have waited for 45s, the cause is named above the table.\n\n"
         "{}  moldau group describe readers\n  moldau group describe readers --members --verbose\n"
         "  moldau group describe --all --state -o json",
         after_a_commit));
@@ -158,6 +159,7 @@ void define_group_reset(CLI::App& group, Plan& plan) {
         "\nExamples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders':\n"
         "  moldau group reset-offsets readers --topic orders --to-earliest\n"
         "  moldau group reset-offsets readers --topic orders:0 --to-offset 500 --execute\n"
+        "  moldau group reset-offsets readers --all-topics --to-earliest\n"
         "  moldau group reset-offsets readers --all-topics --shift-by -10 --execute\n"
         "  moldau group reset-offsets readers --all-topics --by-duration PT30M --execute\n"
         "  moldau group reset-offsets readers --all-topics --to-current --export > /tmp/readers.csv\n"

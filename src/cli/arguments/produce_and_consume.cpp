@@ -2,6 +2,7 @@
 
 #include "arguments/definitions.h"
 #include "arguments/times.h"
+#include "topics/topic_pattern.h"
 
 namespace moldau::cli {
 
@@ -98,14 +99,32 @@ void add_transaction_options(CLI::App& command, Produce& asked) {
         ->type_name("N(ms|s|m|h|d)");
 }
 
+void add_filter_options(CLI::App& command, Consume& asked) {
+    auto* group = command.add_option_group("Filter", "Print only some records, by one of");
+    const auto add = [group, &asked](const char* flag, FilterKind kind, const char* help) {
+        const auto parse = [kind](std::string_view text) { return parse_filter(kind, text); };
+        add_parsed<std::shared_ptr<const RecordFilter>>(*group, flag, asked.filter, parse, help);
+    };
+    add("--grep", FilterKind::text, "The key, the value or a header has this text, in upper or lower case");
+    add("--regex", FilterKind::regex, "The same for a regular expression");
+    add("--where", FilterKind::fields,
+        "Fields of JSON or of decoded records: 'value.total >= 10 and header.origin = web'");
+    group->require_option(0, 1);
+}
+
 /// Rejects the options that the settings of a share group replace.
 void check_share_group(const CLI::App& command, const std::string& group) {
     constexpr const char* by_start = "the group's setting share.auto.offset.reset says where a new group begins";
     constexpr const char* by_isolation = "the group's setting share.isolation.level says which records are read";
+    constexpr const char* by_loss = "no other member would get the records that are not printed";
     const std::initializer_list<std::pair<const char*, const char*>> replaced{
         {"--group", "a member belongs to one group"},
         {"--partition", "the group says who reads which partition"},
         {"--exit-at-end", "--idle-timeout or --max-count ends the command"},
+        {"--until", "--idle-timeout or --max-count ends the command"},
+        {"--grep", by_loss},
+        {"--regex", by_loss},
+        {"--where", by_loss},
         {"--from-beginning", by_start},
         {"--offset", by_start},
         {"--since", by_start},
@@ -130,6 +149,15 @@ void define_produce(CLI::App& root, Plan& plan) {
             "turn)")
         ->check(whole_number(0));
     add_record_options(command, *asked);
+    auto* json =
+        command
+            .add_flag(
+                "--json", asked->json,
+                "Each line is a record as 'consume --json' prints it, with its key, headers, timestamp and partition")
+            ->excludes("--key-separator", "--header-separator", "--null", "--raw");
+    command.add_flag("--repartition", asked->repartitions, "With --json: choose the partition by the key instead")
+        ->needs(json)
+        ->excludes("--partition");
     command
         .add_option_function<std::string>(
             "-z,--compression", [asked](const std::string& name) { asked->codec = *protocol::codec_named(name); },
@@ -169,6 +197,8 @@ void define_produce(CLI::App& root, Plan& plan) {
         "\nExamples:\n  moldau topic create numbers words listing\n"
         "  seq 1000000 | moldau produce numbers\n"
         "  echo 'user-1:hello' | moldau produce words --key-separator :\n"
+        "  echo 'user-1:NULL' | moldau produce words --key-separator : --null NULL   # a tombstone\n"
+        "  moldau consume words --from-beginning --exit-at-end --json | moldau produce listing --json   # a copy\n"
         "  ls -l /usr/bin | moldau produce listing --compression zstd --acks 1\n"
         "  seq 1000 | moldau produce numbers --transactional\n"
         "  seq 1000 | moldau produce numbers --transactional import-1 --transaction-records 100");
@@ -176,7 +206,7 @@ void define_produce(CLI::App& root, Plan& plan) {
         if (idempotence->value_or(false) && asked->acks != -1)
             throw CLI::ValidationError("--idempotent", "it needs --acks all");
         asked->idempotent = idempotence->value_or(asked->acks == -1);
-        if (asked->key_schema && !asked->key_separator)
+        if (asked->key_schema && !asked->key_separator && !asked->json)
             throw_wrong_value("--key-schema", "it needs --key-separator, such as --key-separator '\\t'");
         if (asked->transactions && !asked->idempotent)
             throw_wrong_value("--transactional", "it needs --acks all and --idempotent, which are the defaults");
@@ -187,8 +217,8 @@ void define_produce(CLI::App& root, Plan& plan) {
 void define_consume(CLI::App& root, Plan& plan) {
     using Kind = StartPosition::Kind;
     auto asked = std::make_shared<Consume>();
-    CLI::App& command = *root.add_subcommand("consume", "Print the records of a topic");
-    add_topic(command, "TOPIC", asked->topic, "The topic")->required();
+    CLI::App& command = *root.add_subcommand("consume", "Print, search or copy the records of topics");
+    add_topics(command, "TOPIC,--topic", asked->more_topics, parse_topics, "The topics")->required();
 
     auto* start = command.add_option_group("Start", "Where to begin (default: latest), one of");
     start->add_flag_callback(
@@ -216,6 +246,11 @@ void define_consume(CLI::App& root, Plan& plan) {
             "End after so many records, of all partitions together")
         ->check(whole_number(0, std::numeric_limits<std::int64_t>::max()));
     command.add_flag("-e,--exit-at-end", asked->exit_at_end, "End where the partitions ended when the command began");
+    add_parsed<Moment>(command, "--until", asked->until, parse_moment,
+                       "End each partition before its first record of that time, or else at its end. Written as for "
+                       "--since; the default start is then the first record")
+        ->type_name("TIME");
+    add_filter_options(command, *asked);
     add_parsed<runtime::Duration>(command, "--idle-timeout", asked->idle_timeout, parse_timeout,
                                   "End when no record has come for so long")
         ->type_name("N(ms|s|m|h|d)");
@@ -254,8 +289,15 @@ void define_consume(CLI::App& root, Plan& plan) {
         "  moldau consume orders --from-beginning --exit-at-end\n"
         "  moldau consume orders --offset -10 --exit-at-end --format '%p@%o %k=%v\\n'\n"
         "  moldau consume orders --since 2026-01-31T10:20:30Z --exit-at-end --json\n"
+        "  moldau consume orders --since 2h --until 1h --grep 42\n"
         "  moldau consume orders --group readers --from-beginning --exit-at-end");
-    command.callback([asked, group, share_group, offset, since, partition, &command, &plan] {
+    command.callback([asked, group, share_group, start, offset, since, partition, &command, &plan] {
+        asked->topic = asked->more_topics.front();
+        asked->more_topics.erase(asked->more_topics.begin());
+        if ((!group->empty() || !share_group->empty()) && (!asked->more_topics.empty() || is_pattern(asked->topic)))
+            throw_wrong_value(group->empty() ? "--share-group" : "--group", "it takes the name of one topic");
+        if (!group->empty() && asked->until) throw_wrong_value("--group", "it excludes --until");
+        if (asked->until && start->count_all() == 0) asked->start = {Kind::earliest, 0};
         if (!share_group->empty()) check_share_group(command, asked->share_group);
         if (!group->empty() && asked->group.empty()) throw_wrong_value("--group", "it must not be empty");
         for (const CLI::Option* other : {offset, since})

@@ -45,6 +45,7 @@ void finish_schema_command(CLI::App& command, Plan& plan, std::shared_ptr<Asked>
         .add_option("--command-config", plan.connect.command_config,
                     "Settings for TLS and the login (or MOLDAU_COMMAND_CONFIG)")
         ->type_name("FILE");
+    add_profile_option(command, plan);
     add_output_option(command, plan);
     command.footer(footer_text);
     command.callback([asked, &plan] { plan.command = SchemaCommand(*asked); });

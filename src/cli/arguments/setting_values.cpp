@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/client/admin/setting_units.h>
 #include <moldau/config/config_def.h>
 
 #include "arguments/values.h"
@@ -33,6 +34,14 @@ std::size_t find_comma_outside_brackets(std::string_view text) {
     return std::string_view::npos;
 }
 
+Result<KeyValues> with_units_applied(KeyValues settings) {
+    for (auto& [key, value] : settings) {
+        MOLDAU_TRY(plain, apply_unit(key, value));
+        value = std::move(plain);
+    }
+    return settings;
+}
+
 }  // namespace
 
 Result<KeyValues> parse_settings(std::string_view text) {
@@ -51,7 +60,7 @@ Result<KeyValues> parse_settings(std::string_view text) {
     }
     MOLDAU_TRY(last, parse_key_value(text));
     settings.push_back(std::move(last));
-    return settings;
+    return with_units_applied(std::move(settings));
 }
 
 Result<KeyValues> parse_setting_list(std::string_view text) {
@@ -71,7 +80,7 @@ Result<KeyValues> parse_setting_list(std::string_view text) {
         if (value.starts_with('[') && value.ends_with(']')) value = value.substr(1, value.size() - 2);
         settings.emplace_back(trimmed(part.substr(0, equals)), value);
     }
-    return settings;
+    return with_units_applied(std::move(settings));
 }
 
 Result<std::vector<std::string>> parse_setting_names(std::string_view text) {

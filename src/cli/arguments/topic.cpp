@@ -26,7 +26,7 @@ void define_create(CLI::App& topic, Plan& plan) {
     add_connect_options(command, plan);
     command.footer(
         "Examples:\n  moldau topic create orders\n"
-        "  moldau topic create refunds returns -p 12 -c retention.ms=86400000");
+        "  moldau topic create refunds returns -p 12 -c retention.ms=7d");
     command.callback([asked, &plan] { plan.command = *asked; });
 }
 
@@ -36,7 +36,7 @@ void add_exclude_internal(CLI::App& command, bool& target) {
 
 void define_list(CLI::App& topic, Plan& plan) {
     auto asked = std::make_shared<TopicList>();
-    CLI::App& command = *topic.add_subcommand("list", "List topics");
+    CLI::App& command = *topic.add_subcommand("list", "List topics with their retention");
     add_topics(command, "NAME,--topic", asked->names, parse_topics, "Names of the topics (default: all)");
     add_exclude_internal(command, asked->exclude_internal);
     add_connect_options(command, plan);
@@ -94,7 +94,7 @@ void define_alter(CLI::App& topic, Plan& plan) {
     add_connect_options(command, plan);
     command.footer(
         "Examples, after 'moldau topic create orders':\n  moldau topic alter orders --partitions 24\n"
-        "  moldau topic alter orders --add retention.ms=3600000 --delete segment.bytes");
+        "  moldau topic alter orders --add retention.ms=7d --delete segment.bytes");
     command.callback([asked, replication, &plan] {
         if (replication->factor > 0) {
             replication->names = asked->names;
@@ -116,13 +116,14 @@ void define_delete(CLI::App& topic, Plan& plan) {
                      "Topics that the cluster keeps for itself, too: with __consumer_offsets all groups forget where "
                      "they are");
     command.add_flag("--accept-loss", asked->accepts_loss, "Do not wait until a topic's table has all its records");
+    command.add_flag("--dry-run", asked->dry_run, "List the topics, delete nothing");
     add_connect_options(command, plan);
     command.footer(
-        "Patterns leave out topics that the cluster keeps for itself, unless --internal is given. 'moldau topic list' "
-        "with\n"
-        "the same pattern shows beforehand what goes.\n"
+        "Patterns are regular expressions. They leave out _schemas, and without --internal the topics that the "
+        "cluster\n"
+        "keeps for itself. No client can delete or trim a topic with the setting moldau.protected=true.\n"
         "\nExamples, after 'moldau topic create orders logs-web logs-app':\n  moldau topic delete orders\n"
-        "  moldau topic delete 'logs-.*'");
+        "  moldau topic delete 'logs-.*' --dry-run\n  moldau topic delete 'logs-.*'");
     command.callback([asked, &plan] { plan.command = *asked; });
 }
 

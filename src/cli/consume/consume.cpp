@@ -1,13 +1,17 @@
+#include <list>
+
 #include <moldau/client/offsets.h>
 #include <moldau/client/outage.h>
+#include <moldau/runtime/all.h>
 
 #include "../commands.h"
-#include "topics/moments.h"
 #include "consume/group_reader.h"
 #include "consume/printer.h"
 #include "consume/share_reader.h"
 #include "output/progress.h"
 #include "schemas/connection.h"
+#include "topics/moments.h"
+#include "topics/selection.h"
 
 namespace moldau::cli {
 
@@ -47,24 +51,42 @@ struct Range {
     std::map<std::int32_t, Offset> ends;
 };
 
-Task<Outcome<Range>> find_range(const Context& context, const Consume& asked,
-                                const std::vector<std::int32_t>& partitions) {
+/// Requires: the times of `asked` are resolved.
+Task<Outcome<Range>> find_range(const Context& context, Session& session, const Consume& asked) {
+    CLI_CO_TRY(partitions, co_await find_partitions(session, asked));
     Outage outage(context.world.shard);
     outage.on_notice(context.notices());
-    StartPosition start = asked.start;
-    if (start.kind == StartPosition::Kind::time || start.kind == StartPosition::Kind::ago) {
-        const Timestamp time = resolve_and_print(context, {start.value, start.kind == StartPosition::Kind::ago});
-        start = {StartPosition::Kind::time, time.value()};
-    }
     CLI_CO_TRY(starts,
-               co_await find_start(context.session, asked.topic, partitions, start, asked.read_committed, outage));
+               co_await find_start(session, asked.topic, partitions, asked.start, asked.read_committed, outage));
     Range range{std::move(starts), {}};
-    if (asked.exit_at_end) {
-        CLI_CO_TRY(ends, co_await list_offsets(context.session, asked.topic, partitions, latest_offset,
-                                               asked.read_committed, outage));
-        range.ends = std::move(ends);
-    }
+    if (!asked.exit_at_end && !asked.until) co_return range;
+    CLI_CO_TRY(ends,
+               co_await list_offsets(session, asked.topic, partitions, latest_offset, asked.read_committed, outage));
+    range.ends = std::move(ends);
+    if (!asked.until) co_return range;
+    CLI_CO_TRY(found, co_await list_offsets(session, asked.topic, partitions, Timestamp(asked.until->ms),
+                                            asked.read_committed, outage));
+    for (const auto& [index, offset] : found)
+        if (offset != no_offset) range.ends[index] = std::min(range.ends[index], std::max(offset, range.starts[index]));
     co_return range;
+}
+
+Outcome<Consume> with_times_resolved(const Context& context, Consume asked) {
+    using Kind = StartPosition::Kind;
+    if (asked.start.kind == Kind::time || asked.start.kind == Kind::ago)
+        asked.start = {Kind::time,
+                       resolve_and_print(context, {asked.start.value, asked.start.kind == Kind::ago}).value()};
+    if (asked.until) asked.until = Moment{resolve_and_print(context, *asked.until).value(), false};
+    if (asked.until && asked.start.kind == Kind::time && asked.until->ms < asked.start.value)
+        return failed(FailureKind::invalid, "--until is earlier than --since");
+    return asked;
+}
+
+Outcome<> open_decoder(const Context& context, const Consume& asked, std::optional<SchemaDecoder>& decoder) {
+    if (!asked.decode) return {};
+    MOLDAU_TRY(registry, connect_to_registry(*context.connect, context.security));
+    decoder.emplace(std::move(registry), asked.topic, context.notices());
+    return {};
 }
 
 /// What ends the command in good order; none: it is over.
@@ -74,22 +96,63 @@ void on_end(const Context& context, Printer& printer, const std::function<void()
     context.world.on_output_closed(end);
 }
 
-CommandTask consume_alone(const Context& context, const Consume& asked, Printer& printer) {
-    auto partitions = co_await find_partitions(context.session, asked);
-    if (!partitions) co_return context.report(partitions.error());
-    const auto range = co_await find_range(context, asked, *partitions);
-    if (!range) co_return context.report(range.error());
+/// A consumer needs a session of its own, because its requests wait at the brokers.
+struct TopicReading {
+    std::unique_ptr<Session> session{};  ///< null for the first topic, which uses the command's
+    std::optional<SchemaDecoder> decoder{};
+    RecordSource source{};
+    std::optional<Consumer> consumer{};
+};
 
-    ConsumerOptions options;
-    options.topic = asked.topic;
-    options.read_committed = asked.read_committed;
-    Consumer consumer(context.session, std::move(options), range->starts, range->ends);
-    consumer.on_notice(context.notices());
-    on_end(context, printer, [&consumer] { consumer.stop(); });
-    const Outcome<> printed = co_await printer.run(consumer);
+Task<Outcome<>> prepare_readings(const Context& context, const Consume& asked, std::list<TopicReading>& readings) {
+    constexpr std::int32_t max_topics = 100;
+    std::vector<std::string> names = asked.more_topics;
+    names.insert(names.begin(), asked.topic);
+    CLI_CO_TRY(topics, co_await find_topics(context.session, std::move(names), InternalTopics::excluded));
+    if (topics.size() > max_topics)
+        co_return failed(FailureKind::invalid, fmt::format("these are {} topics, and one command reads at most {}",
+                                                           topics.size(), max_topics));
+    CLI_CO_TRY(each, with_times_resolved(context, asked));
+    for (const std::string& topic : topics) {
+        each.topic = topic;
+        TopicReading& reading = readings.emplace_back();
+        if (readings.size() > 1) reading.session = context.session.another();
+        Session& session = reading.session ? *reading.session : context.session;
+        CLI_CO_TRY(range, co_await find_range(context, session, each));
+        CLI_CO_CHECK(open_decoder(context, each, reading.decoder));
+        reading.source = {topic, reading.decoder ? &*reading.decoder : nullptr};
+        if (asked.until) reading.source.ends = range.ends;
+        ConsumerOptions options;
+        options.topic = topic;
+        options.read_committed = asked.read_committed;
+        options.max_bytes /= static_cast<std::int32_t>(topics.size());
+        reading.consumer.emplace(session, std::move(options), range.starts, range.ends).on_notice(context.notices());
+    }
+    co_return Outcome<>();
+}
+
+Task<Outcome<>> print_topic(Printer& printer, Consumer& consumer, const RecordSource& source,
+                            const std::function<void()>& stop_all) {
+    const Outcome<> printed = co_await printer.run(consumer, &source);
+    if (!printed || printer.is_full()) stop_all();
     co_await consumer.finish();
+    co_return printed;
+}
+
+CommandTask consume_alone(const Context& context, const Consume& asked, Printer& printer) {
+    std::list<TopicReading> readings;
+    if (const Outcome<> prepared = co_await prepare_readings(context, asked, readings); !prepared)
+        co_return context.report(prepared.error());
+    const std::function<void()> stop_all = [&readings] {
+        for (TopicReading& each : readings) each.consumer->stop();
+    };
+    on_end(context, printer, stop_all);
+    std::vector<Task<Outcome<>>> tasks;
+    for (TopicReading& each : readings) tasks.push_back(print_topic(printer, *each.consumer, each.source, stop_all));
+    const std::vector<Outcome<>> results = co_await runtime::all(context.world.shard, std::move(tasks));
     on_end(context, printer, {});
-    if (!printed && printed.error().code != FailureKind::none) co_return context.report(printed.error());
+    for (const Outcome<>& printed : results)
+        if (!printed && printed.error().code != FailureKind::none) co_return context.report(printed.error());
     co_return ExitCode::ok;
 }
 
@@ -113,11 +176,11 @@ CommandTask consume(const Context& context, const Consume& asked) {
     Result<RecordFormat> format = format_of(asked);
     if (!format) co_return context.report({FailureKind::invalid, format.error().message});
     std::optional<SchemaDecoder> decoder;
-    if (asked.decode) {
-        Outcome<RegistryClient> registry = connect_to_registry(*context.connect, context.security);
-        if (!registry) co_return context.report(registry.error());
-        decoder.emplace(std::move(*registry), asked.topic, context.notices());
-    }
+    if (asked.decode)
+        if (const Outcome<> checked = co_await check_registry_of_cluster(context); !checked)
+            co_return context.report(checked.error());
+    if (const Outcome<> opened = open_decoder(context, asked, decoder); !opened)
+        co_return context.report(opened.error());
     Terminal& terminal = context.world.terminal;
     Progress progress(context.world.shard, terminal, "Read",
                       terminal.error_is_terminal() && !terminal.output_is_terminal());

@@ -21,13 +21,22 @@ Failure end_of(const Result<>& written) {
 
 }  // namespace
 
-Task<Outcome<>> Printer::run(Consumer& consumer) {
+Task<Outcome<>> Printer::run(Consumer& consumer, const RecordSource* source) {
     while (!is_full()) {
         CLI_CO_TRY(fetched, co_await consumer.next());
         if (!fetched) break;
         for (const FetchedPartition& part : fetched->partitions) {
-            CLI_CO_TRY(end, co_await print_part(part, nullptr));
-            positions_[part.index] = end;
+            while (is_printing_) co_await printed_.wait();
+            is_printing_ = true;
+            source_ = source != nullptr ? source : &own_source_;
+            Filter filter;
+            if (const auto last = source_->ends.find(part.index); last != source_->ends.end())
+                filter = [last](Offset offset) { return offset < last->second; };
+            const Outcome<Offset> end = co_await print_part(part, std::move(filter));
+            is_printing_ = false;
+            printed_.notify_all();
+            if (!end) co_return std::unexpected(end.error());
+            positions_[part.index] = *end;
             if (is_full()) break;
         }
     }
@@ -36,7 +45,7 @@ Task<Outcome<>> Printer::run(Consumer& consumer) {
 
 Task<Outcome<Offset>> Printer::print_part(const FetchedPartition& part, Filter filter) {
     world_.shard.timers().cancel(idle_timer_);
-    if (decoder_ != nullptr) CLI_CO_CHECK(co_await fetch_schemas(part, filter));
+    if (source_->decoder != nullptr) CLI_CO_CHECK(co_await fetch_schemas(part, filter));
     const Result<Offset> printed = print(part, filter);
     if (const Result<> written = co_await write(); !written) co_return std::unexpected(end_of(written));
     if (!printed) co_return std::unexpected(failure_of(printed.error()));
@@ -61,28 +70,40 @@ Task<Outcome<>> Printer::fetch_schemas(const FetchedPartition& part, const Filte
     std::int64_t count = count_;
     const auto collect = [&](Offset offset, Timestamp, const protocol::RecordView& record) {
         if (filter && !filter(offset)) return true;
-        if (asked_.max_count && count++ >= *asked_.max_count) return false;
+        if (!asked_.filter && asked_.max_count && count++ >= *asked_.max_count) return false;
         for (const RecordPart each : {RecordPart::key, RecordPart::value})
-            if (const auto framed = format_.prints(each) ? framed_part(record, each) : std::nullopt)
-                ids.insert(framed->id);
+            if (const auto framed = needs_text(each) ? framed_part(record, each) : std::nullopt) ids.insert(framed->id);
         return true;
     };
     (void)reader_.read(part.records, part.from, part.aborted, collect);  // print() reports a damaged batch
-    if (!decoder_->lacks(ids)) co_return Outcome<>();
-    co_return co_await runtime::run_blocking(world_.disk, world_.shard, [this, &ids] { return decoder_->fetch(ids); });
+    if (!source_->decoder->lacks(ids)) co_return Outcome<>();
+    co_return co_await runtime::run_blocking(world_.disk, world_.shard,
+                                             [this, &ids] { return source_->decoder->fetch(ids); });
 }
 
 void Printer::decode(PrintedRecord& printed) {
     const auto decoded = [&](RecordPart part) {
-        return format_.prints(part) ? decoder_->decode(*printed.record, part, printed.partition, printed.offset)
-                                    : std::nullopt;
+        return needs_text(part) ? source_->decoder->decode(*printed.record, part, printed.partition, printed.offset)
+                                : std::nullopt;
     };
     printed.decoded_key = decoded(RecordPart::key);
     printed.decoded_value = decoded(RecordPart::value);
 }
 
+bool Printer::is_selected(const PrintedRecord& printed) const {
+    if (!asked_.filter) return true;
+    const auto text = [](const std::optional<DecodedData>& decoded,
+                         const std::optional<ByteView>& bytes) -> std::optional<std::string_view> {
+        if (decoded) return decoded->json;
+        return bytes ? std::optional(moldau::text_of(*bytes)) : std::nullopt;
+    };
+    const protocol::RecordView& record = *printed.record;
+    return asked_.filter->matches(
+        {text(printed.decoded_key, record.key), text(printed.decoded_value, record.value), record.headers()});
+}
+
 Result<Offset> Printer::print(const FetchedPartition& part, const Filter& filter) {
-    PrintedRecord printed{asked_.topic, part.index, 0, -1, nullptr};
+    PrintedRecord printed{source_->topic, part.index, 0, -1, nullptr};
     Offset behind = end_of_batches(part.records, part.from);
     const Result<> read = reader_.read(part.records, part.from, part.aborted,
                                        [&](Offset offset, Timestamp timestamp, const protocol::RecordView& record) {
@@ -94,14 +115,15 @@ Result<Offset> Printer::print(const FetchedPartition& part, const Filter& filter
                                            printed.offset = offset.value();
                                            printed.timestamp_ms = timestamp.value();
                                            printed.record = &record;
-                                           if (decoder_ != nullptr) decode(printed);
+                                           if (source_->decoder != nullptr) decode(printed);
+                                           if (!is_selected(printed)) return true;
                                            format_.print(printed, buffer_);
                                            ++count_;
                                            return true;
                                        });
     if (read) return behind;
     return std::unexpected(
-        Error(read.error()).within(fmt::format("partition {} of topic '{}'", part.index, asked_.topic)));
+        Error(read.error()).within(fmt::format("partition {} of topic '{}'", part.index, source_->topic)));
 }
 
 Task<Result<>> Printer::write() {

@@ -14,12 +14,23 @@
 
 namespace moldau::cli {
 
+/// The topic that records come from.
+struct RecordSource {
+    std::string topic;
+    SchemaDecoder* decoder = nullptr;       ///< null: bytes are printed as they are
+    std::map<std::int32_t, Offset> ends{};  ///< before which printing ends, also within a batch
+};
+
 class Printer {
  public:
     /// All outlive the printer. `decoder`: null to print bytes as they are.
     Printer(OnlineWorld& world, const Consume& asked, RecordFormat format, Progress& progress,
             SchemaDecoder* decoder = nullptr)
-        : world_(world), asked_(asked), format_(std::move(format)), progress_(progress), decoder_(decoder) {}
+        : world_(world),
+          asked_(asked),
+          format_(std::move(format)),
+          progress_(progress),
+          own_source_{asked.topic, decoder} {}
     ~Printer() { world_.shard.timers().cancel(idle_timer_); }
     Printer(const Printer&) = delete;
     Printer& operator=(const Printer&) = delete;
@@ -29,8 +40,8 @@ class Printer {
     std::int64_t count() const { return count_; }
 
     /// Prints what the consumer gives until it ends, or enough is printed. ExitCode::ok as a failure: whoever read the
-    /// output has seen enough.
-    runtime::Task<Outcome<>> run(Consumer& consumer);
+    /// output has seen enough. Several may run at once, each with its `source`, which outlives the printer's use.
+    runtime::Task<Outcome<>> run(Consumer& consumer, const RecordSource* source = nullptr);
 
     /// Accepts the offsets that are to be printed. Null: all.
     using Filter = std::function<bool(Offset)>;
@@ -46,7 +57,9 @@ class Printer {
  private:
     /// Has the decoder fetch the schemas of the records that will be printed.
     runtime::Task<Outcome<>> fetch_schemas(const FetchedPartition& part, const Filter& filter);
+    bool needs_text(RecordPart part) const { return asked_.filter || format_.prints(part); }
     void decode(PrintedRecord& printed);
+    bool is_selected(const PrintedRecord& printed) const;
     /// Into the buffer; gives the offset behind.
     Result<Offset> print(const FetchedPartition& part, const Filter& filter);
     /// On the I/O pool, so that a slow reader does not keep the next fetch from coming.
@@ -57,7 +70,10 @@ class Printer {
     const Consume& asked_;
     RecordFormat format_;
     Progress& progress_;
-    SchemaDecoder* decoder_;
+    RecordSource own_source_;
+    const RecordSource* source_ = &own_source_;  ///< of the part that is being printed
+    bool is_printing_ = false;
+    runtime::Signal printed_{world_.shard};
     RecordsReader reader_;
     std::string buffer_;
     std::map<std::int32_t, Offset> positions_;

@@ -3,8 +3,10 @@
 #include <moldau/base/json.h>
 #include <moldau/client/admin/group_progress.h>
 #include <moldau/client/admin/lag.h>
+#include <moldau/client/admin/lag_causes.h>
 #include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
+#include <moldau/client/time_span.h>
 #include <moldau/runtime/endpoint_text.h>
 
 #include "../commands.h"
@@ -24,6 +26,12 @@ struct Described {
     GroupInfo group;
     std::string coordinator;
     std::vector<LagRow> rows;  // of GroupView::offsets
+    LagReport report{};        // the same
+
+    std::optional<std::int64_t> lag_ms_of(const LagRow& row) const {
+        const auto found = report.lag_ms.find(row.partition);
+        return found == report.lag_ms.end() ? std::nullopt : std::optional(found->second);
+    }
 };
 
 std::string or_dash(std::string_view text) {
@@ -58,21 +66,52 @@ std::string header_of(const Described& described) {
     return text + fmt::format("Coordinator: {}\nMembers:     {}\n", described.coordinator, group.members.size());
 }
 
+std::string one_line(std::string text) {
+    std::ranges::replace(text, '\n', ' ');
+    return visible(text);
+}
+
+std::string lag_summary(const Described& described) {
+    std::map<TopicPartition, std::int64_t> lags;  // a partition has a row for each of its members
+    bool has_uncommitted = false;
+    for (const LagRow& row : described.rows) {
+        if (row.lag()) lags[row.partition] = std::max<std::int64_t>(*row.lag(), 0);
+        has_uncommitted |= row.is_uncommitted;
+    }
+    double total = 0;
+    for (const auto& [partition, lag] : lags) total += static_cast<double>(lag);
+    std::string text = lags.empty() ? "" : fmt::format("Lag:         {:.0f}\n", total);
+    for (const LagCause& cause : described.report.causes)
+        text += fmt::format("Cause:       {}\n             {}\n", one_line(cause.message), cause.remedy);
+    if (has_uncommitted)
+        text += "Note:        * marks a partition without a commit, which counts from its first record.\n";
+    return text;
+}
+
 std::string offsets_table(const Described& described) {
-    Table table({{"TOPIC"},
-                 {"PARTITION", Align::right},
-                 {described.group.type == "share" ? "START" : "COMMITTED", Align::right},
-                 {"LOG END", Align::right},
-                 {"LAG", Align::right},
-                 {"MEMBER"},
-                 {"HOST"},
-                 {"CLIENT"}});
-    for (const LagRow& row : described.rows)
-        table.add({row.partition.topic, std::to_string(row.partition.partition), or_dash(row.committed),
-                   or_dash(row.log_end), or_dash(row.lag()), row.member == nullptr ? "-" : row.member->id,
-                   row.member == nullptr ? "-" : or_dash(row.member->host),
-                   row.member == nullptr ? "-" : or_dash(row.member->client_id)});
-    return table.empty() ? "" : "\n" + table.text();
+    const bool has_times = !described.report.lag_ms.empty();
+    std::vector<Column> columns{{"TOPIC"},
+                                {"PARTITION", Align::right},
+                                {described.group.type == "share" ? "START" : "COMMITTED", Align::right},
+                                {"LOG END", Align::right},
+                                {"LAG", Align::right}};
+    if (has_times) columns.push_back({"TIME LAG", Align::right});
+    columns.insert(columns.end(), {{"MEMBER"}, {"HOST"}, {"CLIENT"}});
+    Table table(std::move(columns));
+    for (const LagRow& row : described.rows) {
+        std::vector<std::string> cells{row.partition.topic, std::to_string(row.partition.partition),
+                                       or_dash(row.committed), or_dash(row.log_end),
+                                       or_dash(row.lag()) + (row.is_uncommitted ? "*" : "")};
+        if (has_times) {
+            const std::optional<std::int64_t> ms = described.lag_ms_of(row);
+            std::erase(cells.emplace_back(!ms ? "-" : *ms == 0 ? "0" : time_span_text(*ms)), ' ');
+        }
+        cells.insert(cells.end(), {row.member == nullptr ? "-" : row.member->id,
+                                   row.member == nullptr ? "-" : or_dash(row.member->host),
+                                   row.member == nullptr ? "-" : or_dash(row.member->client_id)});
+        table.add(std::move(cells));
+    }
+    return table.empty() ? "" : lag_summary(described) + "\n" + table.text();
 }
 
 std::string streams_members_table(const GroupInfo& group, bool verbose) {
@@ -122,15 +161,22 @@ std::string members_table(const Described& described, bool verbose) {
     return table.empty() ? "" : "\n" + table.text();
 }
 
-void write_offsets(Json& json, const std::vector<LagRow>& rows) {
-    json.key("partitions").begin_array();
-    for (const LagRow& row : rows) {
+void write_offsets(Json& json, const Described& described) {
+    json.key("causes").begin_array();
+    for (const LagCause& cause : described.report.causes) {
+        json.begin_object().field("kind", cause.kind).field("message", cause.message).field("remedy", cause.remedy);
+        json.field("topic", cause.partition.topic).field("partition", cause.partition.partition);
+        json.field("offset", cause.offset.value()).end_object();
+    }
+    json.end_array().key("partitions").begin_array();
+    for (const LagRow& row : described.rows) {
         json.begin_object()
             .field("topic", row.partition.topic)
             .field("partition", row.partition.partition)
             .field("committed_offset", value_of(row.committed))
             .field("log_end_offset", value_of(row.log_end))
             .field("lag", row.lag());
+        if (const auto ms = described.lag_ms_of(row)) json.field("lag_ms", *ms);
         if (row.member != nullptr)
             json.field("member", row.member->id).field("host", row.member->host).field("client", row.member->client_id);
         json.end_object();
@@ -188,7 +234,7 @@ Json json_of(const std::vector<Described>& all, const GroupDescribe& asked) {
             .field("target_epoch", each.group.target_epoch)
             .field("coordinator", each.group.coordinator.value())
             .field("member_count", each.group.members.size());
-        if (asked.view == GroupView::offsets) write_offsets(json, each.rows);
+        if (asked.view == GroupView::offsets) write_offsets(json, each);
         if (asked.view == GroupView::members) write_members(json, each.group, asked.verbose);
         json.end_object();
     }
@@ -244,6 +290,8 @@ CommandTask group_describe(const Context& context, const GroupDescribe& asked) {
     std::vector<Described> all;
     for (const std::string& id : ids) {
         auto described = co_await describe_one(context.session, groups, id, asked.view);
+        if (described && !described->rows.empty() && !context.is_kafka_tool())
+            described->report = co_await fetch_lag_report(context.session, described->group);
         if (described) {
             all.push_back(std::move(*described));
         } else {

@@ -179,7 +179,7 @@ class MirrorRun {
                                "backup is neither: delete it here, and the mirror copies it again"
                              : "of the mirror that is in a state for this command. Is this the right "
                                "cluster, and has a former source been attached?";
-        CLI_CO_TRY(topics, select_matching(asked_.topics, std::move(candidates), what));
+        CLI_CO_TRY(topics, select_matching(asked_.topics, std::move(candidates), what, Purpose::change));
         if (topics.empty()) co_return failed(FailureKind::not_found, fmt::format("there is no topic {}", what));
         operation_.topics = std::move(topics);
         co_return Outcome<>();

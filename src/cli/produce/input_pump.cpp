@@ -89,17 +89,18 @@ void InputPump::take(std::string_view line) {
     if (!input_failure_.empty()) return;
     if (!asked_.raw && !check_text(line)) return;
     ++lines_;
-    Result<> parsed = parser_.parse(line, record_);
+    Result<> parsed = asked_.json ? json_parser_.parse(line, record_) : parser_.parse(line, record_);
     if (parsed && encoder_.is_used()) parsed = encoder_.encode(record_);
     if (!parsed) {
         // Blank lines between records with separators, or behind them.
-        if (line.starts_with(utf8_mark) && encoder_.is_used()) line.remove_prefix(utf8_mark.size());
+        if (line.starts_with(utf8_mark) && (encoder_.is_used() || asked_.json)) line.remove_prefix(utf8_mark.size());
         if (!asked_.raw && line.find_first_not_of(" \t\r") == std::string_view::npos) return;
         refuse(parsed.error().message);
         return;
     }
-    const protocol::RecordToWrite record{timestamp_, record_.key, record_.value, record_.headers};
-    producer_.add(partition_of(record), record);
+    const protocol::RecordToWrite record{Timestamp(record_.timestamp_ms.value_or(timestamp_.value())), record_.key,
+                                         record_.value, record_.headers};
+    producer_.add(partition_of(record_), record);
 }
 
 void InputPump::refuse(const std::string& reason) {
@@ -127,6 +128,10 @@ bool InputPump::check_text(std::string_view line) {
             "it is UTF-16 or UTF-32, whose lines would fall apart: convert it to UTF-8, such as with iconv "
             "-f UTF-16 -t UTF-8, or send its bytes with --raw";
     if (!input_failure_.empty()) return false;
+    if (asked_.json) return true;
+    if (lines_ == 0 && line.starts_with(R"({"topic":")") && line.contains(R"(,"offset":)"))
+        context_.note(
+            "moldau: each line is sent as a value; --json would read the records that 'consume --json' prints");
     if (is_utf8_so_far_ && !asked_.value_schema && !is_utf8(line)) {
         is_utf8_so_far_ = false;
         context_.note(
@@ -137,8 +142,18 @@ bool InputPump::check_text(std::string_view line) {
     return true;
 }
 
-std::int32_t InputPump::partition_of(const protocol::RecordToWrite& record) const {
+std::int32_t InputPump::partition_of(const LineRecord& record) {
     if (asked_.partition) return *asked_.partition;
+    if (record.partition) {
+        const std::int64_t count = std::ssize(partitions_);
+        // The records of a partition stay together and in order.
+        if (*record.partition >= count && std::exchange(has_all_partitions_, false))
+            context_.note(
+                "moldau: the topic has only {} partitions, so the records of partition {} go to partition {}, "
+                "and so on; --repartition would place them by their keys",
+                count, *record.partition, *record.partition % count);
+        return static_cast<std::int32_t>(*record.partition % count);
+    }
     if (record.key) return partition_of_key(*record.key, static_cast<std::int32_t>(partitions_.size()));
     return sticky_.current(partitions_);
 }

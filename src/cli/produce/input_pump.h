@@ -10,6 +10,7 @@
 #include <moldau/client/partitioner.h>
 
 #include "../commands.h"
+#include "produce/json_lines.h"
 #include "produce/lines.h"
 #include "produce/transactions.h"
 #include "schemas/record_encoder.h"
@@ -48,7 +49,7 @@ class InputPump {
     /// Whether the line can be sent as text. Other encodings than UTF-16 go out as they are, and the first such line is
     /// told.
     bool check_text(std::string_view line);
-    std::int32_t partition_of(const protocol::RecordToWrite& record) const;
+    std::int32_t partition_of(const LineRecord& record);
 
     const Context& context_;
     const Produce& asked_;
@@ -57,6 +58,7 @@ class InputPump {
     std::vector<std::int32_t> partitions_;
     LineSplitter splitter_;
     LineParser parser_;
+    JsonLineParser json_parser_{asked_};
     RecordEncoder encoder_;
     LineRecord record_;
     StickyPartition sticky_;
@@ -65,6 +67,7 @@ class InputPump {
     std::int64_t refused_ = 0;
     std::string input_failure_;
     bool is_utf8_so_far_ = true;
+    bool has_all_partitions_ = true;  ///< that lines have named
     bool at_end_ = false;
     bool interrupted_ = false;
 };

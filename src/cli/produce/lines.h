@@ -55,6 +55,8 @@ struct LineRecord {
     std::optional<ByteView> key;
     std::optional<ByteView> value;
     std::vector<protocol::HeaderView> headers;
+    std::optional<std::int64_t> partition{};  ///< only lines of JSON have these two
+    std::optional<std::int64_t> timestamp_ms{};
 };
 
 /// headers <header separator> key <key separator> value. Lines of text lose the carriage return of Windows and a byte

@@ -7,6 +7,7 @@
 #include "output/progress.h"
 #include "produce/input_pump.h"
 #include "produce/transactions.h"
+#include "schemas/connection.h"
 
 namespace moldau::cli {
 
@@ -197,6 +198,9 @@ CommandTask produce_in_transactions(const Context& context, const Produce& asked
 }  // namespace
 
 CommandTask produce(const Context& context, const Produce& asked) {
+    if (asked.key_schema || asked.value_schema)
+        if (const Outcome<> checked = co_await check_registry_of_cluster(context); !checked)
+            co_return context.report(checked.error());
     auto partitions = co_await find_partitions(context.session, asked);
     if (!partitions) co_return context.report(partitions.error());
     Outcome<RecordEncoder> encoder;

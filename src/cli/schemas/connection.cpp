@@ -4,6 +4,7 @@
 
 #include <moldau/base/base64.h>
 #include <moldau/cli/security_host.h>
+#include <moldau/client/schemas_topic.h>
 #include <moldau/config/config_def.h>
 #include <moldau/runtime/backoff.h>
 #include <moldau/security/authority.h>
@@ -123,6 +124,33 @@ Outcome<RegistryClient> connect_to_registry(const ConnectOptions& connect, const
         nodes.push_back(std::move(request));
     }
     return RegistryClient(RegistryNodes(std::move(nodes)), flag_advice);
+}
+
+runtime::Task<Outcome<>> check_registry_of_cluster(const Context& context) {
+    const ConnectOptions& connect = *context.connect;
+    const bool is_in_file = context.security != nullptr && !context.security->settings.registry.url.empty();
+    const bool leaves_profile = !connect.profile.empty() && !connect.is_bootstrap_default;
+    if (!connect.registry.empty() || (is_in_file && !leaves_profile)) co_return Outcome<>();
+    CLI_CO_TRY(registry, connect_to_registry(connect, context.security));
+    const auto identity = co_await runtime::run_blocking(context.world.disk, context.world.shard,
+                                                         [&registry] { return registry.identity(); });
+    // An older registry does not say. Any other failure comes again when a schema is needed.
+    if (!identity || identity->cluster_id.empty()) co_return Outcome<>();
+    // Clusters from one template have the same id. Asking for the topic may be audited as a denial, so the usual case
+    // does without.
+    std::vector<std::string> topics;
+    if (!connect.is_bootstrap_default || !connect.command_config.empty()) topics.emplace_back(schemas_topic);
+    CLI_CO_CHECK(co_await context.session.refresh(topics));
+    const TopicInfo* topic = context.session.topic(std::string(schemas_topic));
+    const bool has_other_topic = topic != nullptr && !identity->topic_id.empty() &&
+                                 (topic->error == protocol::ErrorCode::unknown_topic_or_partition ||
+                                  (!topic->id.is_zero() && topic->id.to_string() != identity->topic_id));
+    if (identity->cluster_id == context.session.cluster().id && !has_other_topic) co_return Outcome<>();
+    co_return failed(
+        FailureKind::invalid,
+        fmt::format("the schema registry at {} belongs to another cluster, where the ids mean other schemas; "
+                    "--registry or MOLDAU_REGISTRY names the right one",
+                    is_in_file ? std::string_view(context.security->settings.registry.url) : default_registry));
 }
 
 }  // namespace moldau::cli

@@ -10,4 +10,7 @@ namespace moldau::cli {
 /// Sends no request yet. ExitCode::usage if a URL or a store is invalid.
 Outcome<RegistryClient> connect_to_registry(const ConnectOptions& connect, const ClientSecurity* security);
 
+/// Fails if the user has not named the registry, and it belongs to another cluster than the session's.
+runtime::Task<Outcome<>> check_registry_of_cluster(const Context& context);
+
 }  // namespace moldau::cli

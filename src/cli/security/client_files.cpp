@@ -63,9 +63,16 @@ Outcome<ClientSecurity> load_client_security(ConnectOptions& connect) {
         return failed(FailureKind::invalid, fmt::format("{}: {}", connect.command_config, error.message));
     };
     const Result<std::string> content = host.read_file(connect.command_config);
+    if (!content && !connect.profile.empty())
+        return failed(
+            failure_of(content.error()).code,
+            fmt::format("profile '{}': {}. A profile is a file with at least the line bootstrap.servers=HOST:PORT",
+                        connect.profile, content.error().message));
     if (!content) return std::unexpected(failure_of(Error(content.error()).within("--command-config")));
     auto settings = security::read_client_settings(*content, host);
     if (!settings) return wrong(settings.error());
+    if (!connect.profile.empty() && settings->bootstrap_servers.empty())
+        return wrong({Errc::invalid, "a profile needs the line bootstrap.servers=HOST:PORT"});
     ClientSecurity client{.settings = std::move(*settings)};
     if (client.settings.tls) {
         auto context = tls::Context::open(*client.settings.tls, host);

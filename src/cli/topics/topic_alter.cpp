@@ -32,14 +32,16 @@ runtime::Task<Outcome<>> alter_one(Session& session, const TopicAlter& asked, st
 }  // namespace
 
 CommandTask topic_alter(const Context& context, const TopicAlter& asked) {
-    const auto names = co_await find_topics(context.session, asked.names, InternalTopics::excluded);
+    const auto names = co_await find_topics(context.session, asked.names, InternalTopics::excluded, Purpose::change);
     if (!names) co_return context.report(names.error());
     const bool is_one = asked.names.size() == 1 && !is_pattern(asked.names.front());
     ExitCode code = ExitCode::ok;
+    bool has_grown = false;
     Json json;
     if (!is_one) json.begin_array();
     for (const std::string& name : *names) {
         const Outcome<> altered = co_await alter_one(context.session, asked, name);
+        has_grown |= altered && asked.partitions;
         if (!altered) {
             code = first_failure(code, context.report(altered.error()));
         } else if (context.json()) {
@@ -48,6 +50,10 @@ CommandTask topic_alter(const Context& context, const TopicAlter& asked) {
             context.print(fmt::format("{} topic {}.\n", asked.dry_run ? "Could alter" : "Altered", name));
         }
     }
+    if (has_grown && !context.is_kafka_tool())
+        context.note(
+            "moldau: with more partitions, most keys move to another one. Old records stay where they are, so "
+            "consumers may see a key's records out of order");
     if (!is_one) json.end_array();
     if (context.json() && !json.text().empty()) context.print(json.take() + "\n");
     co_return code;

@@ -1,6 +1,7 @@
 #include <moldau/base/json.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/replication.h>
+#include <moldau/client/admin/retention.h>
 
 #include "../commands.h"
 #include "kafka_tools/kafka_text.h"
@@ -44,7 +45,11 @@ class Output {
         json_.begin_array();
     }
 
-    void add(const std::string& name, const TopicInfo& topic, const std::vector<ConfigEntry>& configs) {
+    void add(const std::string& name, const TopicInfo& topic, std::vector<ConfigEntry> configs) {
+        const std::string retention = retention_text(configs);
+        std::erase_if(configs, [this](const ConfigEntry& config) {
+            return context_.is_kafka_tool() ? config.is_default : config.source != "topic";
+        });
         std::vector<DescribedPartition> partitions;
         for (const auto& [index, info] : topic.partitions) {
             const auto state = replication_state(context_.session.cluster(), targets_, {name, index}, info);
@@ -62,7 +67,7 @@ class Output {
                 list_.add({name, std::to_string(each.index), leader_text(each.info.leader), joined(each.info.replicas),
                            joined(each.info.isr), offline_text(each.info), std::string(each.state.name())});
         } else {
-            print(name, topic, configs, partitions);
+            print(name, topic, configs, partitions, retention);
         }
         is_first_ = false;
     }
@@ -74,9 +79,10 @@ class Output {
 
  private:
     void print(const std::string& name, const TopicInfo& topic, const std::vector<ConfigEntry>& configs,
-               const std::vector<DescribedPartition>& partitions) {
+               const std::vector<DescribedPartition>& partitions, std::string_view retention) {
         std::string text = fmt::format("{}Topic:       {}\nId:          {}\nPartitions:  {}\n", is_first_ ? "" : "\n",
                                        name, topic.id.to_string(), topic.partitions.size());
+        if (!retention.empty()) text += fmt::format("Retention:   {}\n", retention);
         for (const ConfigEntry& config : configs)
             text += fmt::format("{}{}={}\n", &config == configs.data() ? "Configs:     " : "             ", config.name,
                                 shown(config));
@@ -163,11 +169,8 @@ CommandTask topic_describe(const Context& context, const TopicDescribe& asked) {
                 continue;
             }
             configs = std::move(*fetched);
-            std::erase_if(configs, [&context](const ConfigEntry& config) {
-                return context.is_kafka_tool() ? config.is_default : config.source != "topic";
-            });
         }
-        output.add(name, *context.session.topic(name), configs);
+        output.add(name, *context.session.topic(name), std::move(configs));
     }
     output.finish();
     co_return code;

@@ -1,4 +1,5 @@
 #include <moldau/base/json.h>
+#include <moldau/client/admin/retention.h>
 
 #include "../commands.h"
 #include "output/table.h"
@@ -17,15 +18,21 @@ CommandTask topic_list(const Context& context, const TopicList& asked) {
         if (context.session.topic(name) == nullptr && !context.is_kafka_tool())
             code = first_failure(code, context.report(failure_of(protocol::ErrorCode::unknown_topic_or_partition,
                                                                  fmt::format("topic '{}'", name))));
-    Table table({{"NAME"}, {"PARTITIONS", Align::right}, {"REPLICAS", Align::right}, {"ID"}});
+    std::vector<std::string> listed;
+    for (const auto& [name, topic] : context.session.cluster().topics)
+        if (!(topic.internal && asked.exclude_internal) && (asked.names.empty() || chosen.contains(name)))
+            listed.push_back(name);
+    std::map<std::string, std::string> retentions;
+    if (context.output == OutputFormat::table) retentions = co_await fetch_retentions(context.session, listed);
+    Table table({{"NAME"}, {"PARTITIONS", Align::right}, {"REPLICAS", Align::right}, {"ID"}, {"RETENTION"}});
     Json json;
     json.begin_array();
-    for (const auto& [name, topic] : context.session.cluster().topics) {
-        if (topic.internal && asked.exclude_internal) continue;
-        if (!asked.names.empty() && !chosen.contains(name)) continue;
+    for (const std::string& name : listed) {
+        const TopicInfo& topic = *context.session.topic(name);
         if (context.is_kafka_tool()) context.print(name + "\n");
         const std::size_t replicas = topic.partitions.empty() ? 0 : topic.partitions.begin()->second.replicas.size();
-        table.add({name, std::to_string(topic.partitions.size()), std::to_string(replicas), topic.id.to_string()});
+        table.add({name, std::to_string(topic.partitions.size()), std::to_string(replicas), topic.id.to_string(),
+                   retentions.contains(name) ? retentions[name] : "-"});
         json.begin_object()
             .field("name", name)
             .field("id", topic.id.to_string())

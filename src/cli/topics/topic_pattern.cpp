@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 
 namespace moldau::cli {
 
@@ -75,12 +76,27 @@ bool is_pattern(std::string_view topic) {
     return topic.find_first_of("\\^$*+?()[]{}|") != std::string_view::npos;
 }
 
+std::optional<std::string> regex_of_glob(std::string_view text) {
+    if (!is_pattern(text) || !is_plain_name(text, "._-*?") || text.contains(".*") || text.contains(".?"))
+        return std::nullopt;
+    std::string regex;
+    for (const char each : text) {
+        if (each == '.') regex += '\\';
+        if (each == '*') regex += '.';
+        regex += each == '?' ? '.' : each;
+    }
+    return regex;
+}
+
 Result<TopicMatcher> matcher_of(const std::string& topic) {
     if (!is_pattern(topic)) return [topic](const std::string& name) { return name == topic; };
     // Topic patterns keep this dialect, because RE2 lacks lookaheads and backreferences. New flags use RE2.
     try {
         return [regex = std::regex(topic)](const std::string& name) { return std::regex_match(name, regex); };
     } catch (const std::regex_error&) {
+        if (const auto regex = regex_of_glob(topic))
+            return fail(Errc::invalid,
+                        fmt::format("'{}' is not a regular expression; did you mean '{}'?", topic, *regex));
         return fail(Errc::invalid,
                     fmt::format("'{}' is not a regular expression; 'logs-.*' is one, for all topics that "
                                 "begin with logs-",

@@ -3,6 +3,7 @@
 // Pure.
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,9 @@ namespace moldau::cli {
 /// Whether the text has to be a regular expression: it holds one of \ ^ $ * + ? ( ) [ ] { } |. The dot of "orders.v1"
 /// stands for itself alone.
 bool is_pattern(std::string_view topic);
+
+/// Returns the regular expression for a text that looks like a glob of the shell, such as "orders-*".
+std::optional<std::string> regex_of_glob(std::string_view text);
 
 using TopicMatcher = std::function<bool(const std::string& topic)>;
 

@@ -54,7 +54,7 @@ Task<Outcome<std::vector<TrimStep>>> find_steps(const Context& context, const To
     }
     CLI_CO_TRY(partitions, co_await find_partitions(
                                session, asked.target.kind == TrimTarget::Kind::file ? file.filters : asked.filters,
-                               InternalTopics::excluded));
+                               InternalTopics::excluded, Purpose::change));
     CLI_CO_TRY(starts, co_await log_offsets(session, partitions, earliest_offset, outage));
     CLI_CO_TRY(ends, co_await log_offsets(session, partitions, latest_offset, outage));
     PartitionOffsets at_time;
