@@ -148,6 +148,7 @@ Result<> set_http_options(const Properties& properties, const Properties& told, 
     options.http = std::move(http);
     options.registry = std::move(registry);
     options.console = std::move(console);
+    options.cluster_name = trimmed(property_of(properties, "moldau.cluster.name"));
     options.is_console_read_only = upper_case(property_of(properties, "moldau.console.read.only")) == "TRUE";
     return {};
 }

@@ -36,6 +36,7 @@ struct BrokerOptions {
     ServiceOptions registry;
     ServiceOptions console;
     bool is_console_read_only = false;
+    std::string cluster_name;
     std::size_t max_service_connections = 1024;  ///< of each; run_broker() may lower it
     net::ServerOptions server;
     net::ServerOptions controller_server;  ///< set by run_broker(): `server` with its own share of descriptors

@@ -90,7 +90,8 @@ Task<Result<>> Services::start() {
                                      {.registry = registry,
                                       .is_read_only = options_.is_console_read_only,
                                       .identity_provider = security_.identity_provider(),
-                                      .provider_workers = security_.provider_workers()},
+                                      .provider_workers = security_.provider_workers(),
+                                      .cluster_name = options_.cluster_name},
                                      own_brokers());
     };
     const Result<> has_console = co_await start({"console", console_listener_key}, options_.console, make_console);

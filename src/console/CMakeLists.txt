@@ -14,6 +14,7 @@ moldau_module(console
   SOURCES
     "${asset_table}"
     api/balancer.cpp
+    api/clients.cpp
     api/cluster.cpp
     api/configs.cpp
     api/group_survey.cpp
@@ -41,7 +42,6 @@ moldau_module(console
     logins.cpp
     records/feed.cpp
     records/field.cpp
-    records/filter.cpp
     records/scan.cpp
     records/schemas.cpp
     records/search.cpp

@@ -108,6 +108,7 @@ class Console final : public service::Service {
             .field("accepts_passwords", logins_.accept_passwords())
             .field("accepts_tokens", logins_.accept_tokens())
             .field("has_sso", sign_on_.has_value())
+            .field("cluster_name", options_.cluster_name)
             .field("is_read_only", options_.is_read_only)
             .field("has_registry", options_.registry != nullptr);
         json.key("groups").begin_array();

@@ -43,6 +43,24 @@ class GroupPages:
         page.submit("Delete the offsets")
         page.wait(lambda: not shop.api.get("group", name="packers")["partitions"], "the deletion")
 
+    def test_cause_of_lag_leads_to_the_record_and_the_client_is_listed(self):
+        page, shop = self.page, self.shop
+        shop.run("config", "alter", "--brokers", "--add", "moldau.group.stall.ms=500")
+        self.addCleanup(shop.run, "config", "alter", "--brokers", "--delete", "moldau.group.stall.ms")
+        shop.run("group", "reset-offsets", "invoices", "--topic", "payments:1", "--to-offset", 7, "--execute")
+        shop.join_consumer_group("invoices", "payments")
+        page.open("groups")
+        page.see_row("invoices", "Stuck")
+        page.click("invoices")
+        page.see("has stood at offset 7 of payments-1", "No commit")
+        page.inspect("group-cause")
+        page.click("Show the record")
+        page.wait(lambda: page.rows() and page.field("Offset").get_attribute("value") == "7", "the record")
+        with shop.running("consume", "shipments", "--from-beginning"):
+            page.open("clients")
+            page.see_row("shipments")
+            page.inspect("clients")
+
     def test_group_is_reset_after_a_preview(self):
         page, shop = self.page, self.shop
         name = f"a/../{MARKUP}?#%"

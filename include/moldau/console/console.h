@@ -15,6 +15,7 @@ struct Options {
     bool is_read_only = false;
     security::OpenIdClient* identity_provider = nullptr;  ///< null: no single sign-on
     runtime::Workers* provider_workers = nullptr;
+    std::string cluster_name{};
 };
 
 /// `brokers` serve only the history of the charts. Requires: on `host.shard`.

@@ -1,6 +1,7 @@
 // The nodes of the cluster, and its health.
 
 #include <moldau/client/admin/cluster_layout.h>
+#include <moldau/client/admin/standing.h>
 #include <moldau/client/admin/survey.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/runtime/endpoint_text.h>
@@ -114,6 +115,13 @@ Reply get_cluster(Call& call) {
         json.end_object();
     }
     co_return json_response(json.end_array().end_object());
+}
+
+Reply get_standing(Call& call) {
+    MOLDAU_CO_TRY(standing, co_await client::fetch_standing(call.session));
+    Json json;
+    json.begin_object().field("warning", standing.lacks_controller ? client::no_quorum_text : "");
+    co_return json_response(json.end_object());
 }
 
 Reply get_health(Call& call) {

@@ -155,4 +155,34 @@ runtime::Task<client::Outcome<GroupSummaries>> survey_groups(client::Session& se
     co_return groups;
 }
 
+runtime::Task<void> add_lag_reports(client::Session& session, GroupSummaries& groups) {
+    constexpr std::size_t max_groups = 2000;
+    std::vector<std::pair<double, const GroupSummary*>> ranked;
+    for (const auto& [id, group] : groups) {
+        double total = 0;
+        for (const auto& [topic, lag] : group.lags) total += lag.value_or(0);
+        if (group.listed.type != "share" && group.members && (total > 0 || *group.members > 0))
+            ranked.emplace_back(-total, &group);
+    }
+    std::ranges::sort(ranked, {}, [](const auto& each) { return std::tie(each.first, each.second->listed.id); });
+    ranked.resize(std::min(ranked.size(), max_groups));
+    GroupSummaries chosen;
+    for (const auto& [rank, group] : ranked) chosen[group->listed.id].listed = group->listed;
+    for (const GroupBatch& batch : batches_of(chosen)) {
+        std::vector<std::string> ids;
+        ids.reserve(batch.ids.size());
+        for (const protocol::Text& id : batch.ids) ids.push_back(id.str());
+        const auto reports = co_await client::fetch_lag_reports(session, batch.coordinator, std::move(ids));
+        for (const auto& [id, report] : reports) {
+            GroupSummary& group = groups[id];
+            if (!report.causes.empty()) group.cause = report.causes.front().kind;
+            for (const auto& [partition, ms] : report.lag_ms) group.lag_ms = std::max(group.lag_ms.value_or(0), ms);
+            for (const auto& [partition, records] : report.uncommitted) {
+                std::optional<double>& lag = group.lags[partition.topic];
+                lag = lag.value_or(0) + static_cast<double>(records);
+            }
+        }
+    }
+}
+
 }  // namespace moldau::console

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include <moldau/client/admin/lag_causes.h>
 #include <moldau/client/group_client.h>
 
 namespace moldau::console {
@@ -15,11 +16,16 @@ struct GroupSummary {
     /// By topic. `nullopt` if no partition of the topic has both an offset and an end.
     std::map<std::string, std::optional<double>> lags{};
     bool is_lag_partial = false;  ///< the end of a partition is not known
+    std::string cause{};          ///< the kind of the most urgent one
+    std::optional<std::int64_t> lag_ms{};
 };
 
 /// By id.
 using GroupSummaries = std::map<std::string, GroupSummary>;
 
 runtime::Task<client::Outcome<GroupSummaries>> survey_groups(client::Session& session);
+
+/// Adds the causes, the lag in time and the partitions without a commit, for the 2,000 groups with the largest lag.
+runtime::Task<void> add_lag_reports(client::Session& session, GroupSummaries& groups);
 
 }  // namespace moldau::console

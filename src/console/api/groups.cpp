@@ -77,12 +77,13 @@ client::Outcome<http::Response> response_of(const client::PartitionErrors& error
 
 Reply get_groups(Call& call) {
     MOLDAU_CO_TRY(groups, co_await survey_groups(call.session));
+    co_await add_lag_reports(call.session, groups);
     Json json;
     json.begin_array();
     for (const auto& [id, group] : groups) {
         json.begin_object().field("name", id).field("type", group.listed.type).field("state", group.listed.state);
         json.field("protocol_type", group.listed.protocol_type).field("members", group.members);
-        json.field("is_lag_partial", group.is_lag_partial);
+        json.field("is_lag_partial", group.is_lag_partial).field("cause", group.cause).field("lag_ms", group.lag_ms);
         json.key("topics").begin_array();
         for (const auto& [topic, lag] : group.lags)
             json.begin_object().field("name", topic).key("lag").json(lag ? fmt::to_string(*lag) : "null").end_object();
@@ -99,18 +100,25 @@ Reply get_group(Call& call) {
     MOLDAU_CO_TRY(group, co_await groups.describe(name));
     if (group.type == "streams") MOLDAU_CO_CHECK(co_await client::drop_absent_partitions(call.session, group));
     MOLDAU_CO_TRY(rows, co_await client::fetch_lag_rows(call.session, groups, group, client::IfOffline::skip));
+    const client::LagReport report = co_await client::fetch_lag_report(call.session, group);
     Json json;
     json.begin_object().field("name", group.id).field("type", group.type).field("state", group.state);
     json.field("protocol_type", group.protocol_type).field("assignor", group.protocol).field("epoch", group.epoch);
     json.field("coordinator", group.coordinator.value())
         .field("time", call.session.shard().clock().wall_time().value());
     if (wants_past) write_past_lags(json, call.histories.lags, name, rows);
-    json.key("members").begin_array();
+    json.key("causes").begin_array();
+    for (const client::LagCause& cause : report.causes) {
+        write_partition(json.begin_object(), cause.partition).field("offset", offset_text(cause.offset));
+        json.field("kind", cause.kind).field("message", cause.message).field("remedy", cause.remedy).end_object();
+    }
+    json.end_array().key("members").begin_array();
     for (const client::MemberInfo& member : group.members) write_member(json, member);
     json.end_array().key("partitions").begin_array();
     // A partition of a share group has a row for each of its members.
     for (auto row = rows.begin(); row != rows.end();) {
         write_partition(json.begin_object(), row->partition).field("lag", row->lag());
+        json.field("lag_ms", value_at(report.lag_ms, row->partition)).field("is_uncommitted", row->is_uncommitted);
         json.field("committed", offset_text(row->committed)).field("end", offset_text(row->log_end));
         json.field("is_offline", !row->log_end && client::is_there(call.session, row->partition));
         json.key("clients").begin_array();

@@ -73,7 +73,11 @@ runtime::Task<std::optional<WrittenBytes>> read_written_bytes(client::Session& s
         if (response->message.error_code == protocol::ErrorCode::cluster_authorization_failed) co_return std::nullopt;
         for (const auto& each : response->message.traffic) {
             const client::TopicPartition name{each.topic.str(), each.partition_index.value()};
-            if (led.contains(name)) written.counts[name] = each.written_bytes;
+            if (!led.contains(name)) continue;
+            written.counts[name] = each.written_bytes;
+            written.read_bytes += each.read_bytes;
+            written.commit_time_us += each.commit_time_us;
+            written.timed_commits += each.timed_commits;
         }
     }
     co_return written;

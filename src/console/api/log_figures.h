@@ -34,6 +34,10 @@ runtime::Task<std::optional<PartitionSizes>> read_sizes(client::Session& session
 struct WrittenBytes {
     PartitionSizes counts;
     std::map<client::TopicPartition, NodeId> leaders;
+    // The sums of other counters of these leaders.
+    std::int64_t read_bytes = 0;
+    std::int64_t commit_time_us = 0;
+    std::int64_t timed_commits = 0;
 };
 
 /// Returns the leaders' counters, which retention does not lower; `nullopt` if the user may not describe the cluster.

@@ -7,6 +7,8 @@ std::span<const Route> api_routes() {
     static constexpr Route routes[] = {
         {get, "/api/cluster", get_cluster},
         {get, "/api/health", get_health},
+        {get, "/api/standing", get_standing},
+        {get, "/api/clients", get_clients},
         {get, "/api/totals", get_totals},
         {get, "/api/history", get_history},
         {get, "/api/configs", get_configs},

@@ -24,7 +24,10 @@ std::span<const Route> api_routes();
 // balancer.cpp
 Reply get_balancer(Call& call);
 Reply change_balancer_pause(Call& call);
+// clients.cpp
+Reply get_clients(Call& call);
 // cluster.cpp
+Reply get_standing(Call& call);
 Reply get_cluster(Call& call);
 Reply get_health(Call& call);
 // configs.cpp

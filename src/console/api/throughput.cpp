@@ -44,6 +44,8 @@ Reply get_totals(Call& call) {
             leaders_hash = 31 * leaders_hash + static_cast<std::uint32_t>(written->leaders[partition].value());
         }
         json.field("bytes", bytes).field("sized_partitions", written->counts.size()).field("leaders", leaders_hash);
+        json.field("read_bytes", written->read_bytes).field("commit_time_us", written->commit_time_us);
+        json.field("timed_commits", written->timed_commits);
     }
     if (wants_past) {
         std::vector<std::string> topics;

@@ -3,6 +3,7 @@
 #include <moldau/client/admin/delete_records.h>
 #include <moldau/client/admin/remote_logs.h>
 #include <moldau/client/admin/replication.h>
+#include <moldau/client/admin/retention.h>
 #include <moldau/client/admin/table_requests.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/client/offsets.h>
@@ -133,10 +134,14 @@ Reply get_topics(Call& call) {
 
 Reply get_topic(Call& call) {
     const std::string name = call.input.text("name");
+    const bool wants_retention = call.input.flag("with_retention");
     MOLDAU_CO_TRY(logs, co_await read_logs(call, name));
+    std::map<std::string, std::string> retentions;
+    if (wants_retention) retentions = co_await client::fetch_retentions(call.session, std::vector{name});
     const client::ClusterInfo& cluster = call.session.cluster();
     Json json;
     write_topic_summary(json.begin_object(), cluster, name, logs);
+    if (retentions.contains(name)) json.field("retention", retentions[name]);
     json.field("id", cluster.topics.at(name).id.to_string()).field("has_bytes", logs.sizes.has_value());
     if (!logs.tables.empty()) write_table_status(json.key("table"), logs.tables.front());
     json.key("partitions").begin_array();

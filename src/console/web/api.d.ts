@@ -9,6 +9,7 @@ interface Session {
   accepts_passwords: boolean;
   accepts_tokens: boolean;
   has_sso: boolean;
+  cluster_name: string;
   is_read_only: boolean;
   has_registry: boolean;
 }
@@ -48,6 +49,9 @@ interface Totals {
   bytes?: number;
   sized_partitions?: number;
   leaders?: number;
+  read_bytes?: number;
+  commit_time_us?: number;
+  timed_commits?: number;
   past_records?: Point[];
   past_bytes?: Point[];
 }
@@ -95,7 +99,7 @@ interface Partition extends Sized {
   records: number | null;
 }
 interface TopicTable { table: string; state: string; writer: number | null; lag: number | null; bad_records: number; inexact_records: number; skipped_offsets: number }
-interface Topic extends TopicSummary { id: string; has_bytes: boolean; partitions: Partition[]; table?: TopicTable }
+interface Topic extends TopicSummary { id: string; has_bytes: boolean; partitions: Partition[]; table?: TopicTable; retention?: string }
 
 interface RecordField { bytes: number; format: string; text: string; is_cut?: boolean; schema?: string; message?: string; error?: string }
 interface KafkaRecord {
@@ -129,6 +133,8 @@ interface GroupSummary {
   members: number | null;
   topics: { name: string; lag: number | null }[];
   is_lag_partial: boolean;
+  cause: string;
+  lag_ms: number | null;
 }
 interface Member {
   id: string;
@@ -141,7 +147,16 @@ interface Member {
   active_tasks?: string[];
   standby_tasks?: string[];
 }
-interface GroupPartition extends PartitionName { lag: number | null; committed: string | null; end: string | null; is_offline: boolean; clients: string[] }
+interface GroupPartition extends PartitionName {
+  lag: number | null;
+  lag_ms: number | null;
+  committed: string | null;
+  end: string | null;
+  is_uncommitted: boolean;
+  is_offline: boolean;
+  clients: string[];
+}
+interface LagCause extends Finding, PartitionName { offset: string }
 interface Group {
   past?: PastLag[];
   name: string;
@@ -151,6 +166,7 @@ interface Group {
   assignor: string;
   coordinator: number;
   time: number;
+  causes: LagCause[];
   members: Member[];
   partitions: GroupPartition[];
 }
@@ -158,6 +174,21 @@ interface ResetStep extends PartitionName { committed: string | null; offset: st
 
 interface SchemaReference { name: string; subject: string; version: number }
 interface SchemaVersion { subject: string; version: number; id: number; schema: string; schemaType?: string; references?: SchemaReference[] }
+
+interface ConnectedClient {
+  user: string;
+  address: string;
+  client_id: string;
+  software: string;
+  version: string;
+  connections: number;
+  throttled: boolean;
+  write_bytes_per_second: number;
+  read_bytes_per_second: number;
+  writes: string[];
+  reads: string[];
+}
+interface Clients { clients: ConnectedClient[]; missing_brokers: number[] }
 
 interface User { name: string; mechanisms: string[] }
 interface Acl { resource: string; name: string; pattern: string; principal: string; host: string; operation: string; permission: string }

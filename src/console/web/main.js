@@ -4,12 +4,13 @@ import { denied, get, post, session } from './lib/api.js';
 import { toast } from './lib/dialogs.js';
 import { fill, h, icon } from './lib/dom.js';
 import { sentence } from './lib/format.js';
-import { errorState } from './lib/live.js';
+import { errorState, repeat } from './lib/live.js';
 import { currentParts, href } from './lib/location.js';
 import { finishSignOn } from './lib/sso.js';
-import { button, card, emptyState, page } from './lib/widgets.js';
+import { button, card, emptyState, notice, page } from './lib/widgets.js';
 import { aclsPage } from './pages/acls.js';
 import { brokerPage } from './pages/broker.js';
+import { clientsPage } from './pages/clients.js';
 import { clusterPage } from './pages/cluster.js';
 import { groupPage } from './pages/group.js';
 import { groupsPage } from './pages/groups.js';
@@ -32,6 +33,7 @@ const sections = [
   { part: 'cluster', label: 'Cluster', symbol: 'cluster', list: clusterPage, item: brokerPage },
   { part: 'topics', label: 'Topics', symbol: 'topics', list: topicsPage, item: topicPage },
   { part: 'groups', label: 'Groups', symbol: 'groups', list: groupsPage, item: groupPage },
+  { part: 'clients', label: 'Clients', symbol: 'clients', list: clientsPage },
   { part: 'schemas', label: 'Schemas', symbol: 'schemas', list: schemasPage, item: subjectPage },
   { part: 'moves', label: 'Moves', symbol: 'moves', list: movesPage },
   { part: 'mirrors', label: 'Mirrors', symbol: 'mirrors', list: mirrorsPage },
@@ -42,6 +44,7 @@ const sections = [
 
 const app = /** @type {HTMLElement} */ (document.getElementById('app'));
 const main = h('main', { tabindex: -1 });
+const banner = h('div', { class: 'banner', hidden: true });
 const navigation = h('nav', { 'aria-label': 'Main' },
   sections.map(({ part, label, symbol }) => h('a', { href: href([part]) }, icon(symbol), label)));
 const darkSystem = matchMedia('(prefers-color-scheme: dark)');
@@ -57,9 +60,22 @@ function missingPage() {
   return page({ title: 'Not found' }, card(null, emptyState('search', 'There is no such page', 'Choose one from the navigation.')));
 }
 
+/** A page that waits for the controller cannot name the cause itself. */
+function watchQuorum() {
+  const { signal } = view;
+  repeat(signal, 1500, async () => {
+    /** @type {{ warning: string } | null} */
+    const standing = await get('standing', {}, signal).catch(() => null);
+    if (standing && standing.warning !== banner.textContent) fill(banner, standing.warning && notice('bad', standing.warning));
+    banner.hidden = !banner.textContent;
+    return true;
+  });
+}
+
 function showView() {
   if (session.principal === null) return;
   leaveView();
+  watchQuorum();
   const [part = 'cluster', ...parts] = currentParts();
   const section = sections.find((each) => each.part === part);
   for (const entry of navigation.children) entry.ariaCurrent = entry.getAttribute('href') === href([part]) ? 'page' : null;
@@ -95,7 +111,7 @@ function frame() {
           session.is_read_only && h('div', { class: 'muted small' }, 'Read-only')),
         button('Switch between light and dark', switchTheme, { symbol: 'theme', style: 'quiet' }),
         session.needs_login && button('Log out', logOut, { symbol: 'logout', style: 'quiet' }))),
-    main);
+    h('div', {}, banner, main));
 }
 
 /** @param {string} [reason] why the user has to log in again */

@@ -19,6 +19,7 @@ export const session = {
   accepts_passwords: false,
   accepts_tokens: false,
   has_sso: false,
+  cluster_name: '',
   is_read_only: true,
   has_registry: false,
 };

@@ -66,6 +66,7 @@ export function patch(parent, ...children) {
 
 const iconPaths = {
   alert: 'M12 3.5 2.5 20h19zM12 10v4.5M12 17.3v.2',
+  clients: 'M9 3v5M15 3v5M6 8h12v4a6 6 0 0 1-12 0zM12 18v3',
   check: 'M21 12a9 9 0 1 1-18 0 9 9 0 0 1 18 0zM8 12.3l2.8 2.7L16 9.5',
   cluster: 'M3.5 4h17v6.5h-17zM3.5 13.5h17V20h-17zM7 7.2h.2M7 16.8h.2',
   download: 'M12 4v11M7.5 10.5 12 15l4.5-4.5M4.5 19.5h15',

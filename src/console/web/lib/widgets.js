@@ -12,7 +12,7 @@ import { href } from './location.js';
  * @param {Child[]} content
  */
 export function page({ title, parent, note, actions }, ...content) {
-  document.title = `${title} · Moldau`;
+  document.title = `${title} · ${session.cluster_name || 'Moldau'}`;
   return h('div', { class: 'stack' },
     h('header', { class: 'page-head' },
       h('div', {},

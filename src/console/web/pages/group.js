@@ -6,10 +6,10 @@ import { confirmDialog, openDialog, toast } from '../lib/dialogs.js';
 import { h } from '../lib/dom.js';
 import { compact, count, none, plural, sum } from '../lib/format.js';
 import { live } from '../lib/live.js';
-import { go } from '../lib/location.js';
+import { go, href } from '../lib/location.js';
 import { numberColumn, Table, textColumn } from '../lib/table.js';
-import { action, card, emptyState, field, link, notice, page, select, stats, tabs } from '../lib/widgets.js';
-import { groupKind, groupState } from './groups.js';
+import { action, badge, card, emptyState, field, link, notice, page, select, stats, tabs } from '../lib/widgets.js';
+import { groupKind, groupState, timeLagText } from './groups.js';
 import { openReset } from './reset.js';
 import { settingsCard } from './settings.js';
 
@@ -55,7 +55,8 @@ function lagTab(signal) {
         numberColumn('Partition', (row) => row.partition, String),
         numberColumn(group.type === 'share' ? 'Start offset' : 'Committed offset', (row) => row.committed),
         numberColumn('Next offset', (row) => row.end),
-        numberColumn('Lag', (row) => row.lag),
+        { ...numberColumn('Lag', (row) => row.lag), cell: (row) => [row.is_uncommitted && [badge('No commit'), ' '], count(row.lag)] },
+        { ...numberColumn('Time lag', (row) => row.lag_ms), cell: (row) => timeLagText(row.lag_ms) },
         textColumn('Read by', (row) => row.clients.join(', ') || none),
       ],
     });
@@ -75,6 +76,12 @@ function lagTab(signal) {
     else chart.add(group.time, new Map(series), total);
     return [chart.element, tableCard];
   };
+}
+
+/** @param {LagCause} cause */
+function causeNotice({ kind, message, remedy, topic, partition, offset }) {
+  const record = h('a', { class: 'nowrap', href: href(['topics', topic, 'records'], { partition, offset, order: 'oldest' }) }, 'Show the record');
+  return notice(kind === 'retention' ? 'bad' : kind === 'no-commit' ? 'info' : 'warn', [message, h('div', { class: 'muted' }, remedy)], kind === 'stuck' && record);
 }
 
 /** @param {Member} member */
@@ -149,10 +156,13 @@ export function groupPage({ parts: [name = '', tab = ''], signal }) {
     group = loaded;
     actions.hidden = false;
     const offline = group.partitions.filter((row) => row.is_offline).length;
+    const times = group.partitions.flatMap((row) => row.lag_ms ?? []);
+    const longest = times.length ? times.reduce((a, b) => Math.max(a, b)) : null;
     return [
       h('div', { hidden: offline === 0 }, notice('warn', `The lag is incomplete: it leaves out ${plural(offline, 'offline partition')}.`)),
-      stats(['State', groupState(group)], ['Kind', groupKind(group)], ['Members', count(group.members.length)],
-        ['Lag', count(lagOf(group.partitions))], ['Assignor', group.assignor || none], ['Coordinator', `Broker ${group.coordinator}`]),
+      h('div', { class: 'problems', hidden: group.causes.length === 0 }, group.causes.map(causeNotice)),
+      stats(['State', groupState({ state: group.state, cause: group.causes[0]?.kind })], ['Kind', groupKind(group)], ['Members', count(group.members.length)],
+        ['Lag', count(lagOf(group.partitions))], ['Time lag', timeLagText(longest)], ['Assignor', group.assignor || none], ['Coordinator', `Broker ${group.coordinator}`]),
       showTab(group),
     ];
   };

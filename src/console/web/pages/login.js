@@ -8,7 +8,8 @@ import { startSignOn } from '../lib/sso.js';
 import { emptyState, field, input, notice, reveal, select } from '../lib/widgets.js';
 
 export function brand() {
-  return h('a', { class: 'brand', href: href([]) }, h('img', { src: 'icon.svg', alt: '', width: 28, height: 28 }), 'Moldau');
+  return h('a', { class: 'brand', href: href([]) }, h('img', { src: 'icon.svg', alt: '', width: 28, height: 28 }),
+    h('div', {}, 'Moldau', session.cluster_name && h('div', { class: 'cluster-name' }, session.cluster_name)));
 }
 
 /**

@@ -27,10 +27,13 @@ function ratesBetween(before, now) {
   const seconds = (now.time - before.time) / 1000;
   const rate = (/** @type {number} */ growth, /** @type {boolean} */ isComparable) =>
     (isComparable && growth >= 0 && seconds > 0 ? growth / seconds : null);
+  const hasSameLeaders = now.sized_partitions !== 0 && now.sized_partitions === before.sized_partitions && now.leaders === before.leaders;
+  const growth = (/** @type {'bytes' | 'read_bytes' | 'commit_time_us' | 'timed_commits'} */ name) => (now[name] ?? NaN) - (before[name] ?? NaN);
   return {
     records: rate(Number(BigInt.asIntN(64, BigInt(now.records) - BigInt(before.records))), now.partitions > 0 && now.partitions === before.partitions),
-    bytes: rate((now.bytes ?? NaN) - (before.bytes ?? NaN),
-      now.sized_partitions !== 0 && now.sized_partitions === before.sized_partitions && now.leaders === before.leaders),
+    bytes: rate(growth('bytes'), hasSameLeaders),
+    readBytes: rate(growth('read_bytes'), hasSameLeaders),
+    latencyMs: hasSameLeaders && growth('timed_commits') > 0 ? growth('commit_time_us') / growth('timed_commits') / 1000 : null,
   };
 }
 
@@ -44,7 +47,12 @@ export function throughputCharts(signal, topic) {
   const recordRate = (/** @type {number} */ y) => `${compact(y)}/${spans[span.value]?.unit ?? 's'}`;
   const records = new TimeChart(signal, { title: 'Records written', format: recordRate, tools: topic && span, isWhole: true });
   const volume = new TimeChart(signal, { title: 'Bytes written', format: byteRate, color: 1, isWhole: true });
-  volume.element.hidden = denied.cluster;
+  const reads = new TimeChart(signal, { title: 'Bytes read', format: byteRate, color: 2, isWhole: true });
+  const latency = new TimeChart(signal, { title: 'Latency of writes', format: (ms) => `${Number(ms.toPrecision(3))} ms`, color: 3 });
+  const hideDenied = () => {
+    for (const chart of [volume, reads, latency]) chart.element.hidden = denied.cluster;
+  };
+  hideDenied();
 
   /** @type {Totals | null} */
   let before = null;
@@ -53,7 +61,7 @@ export function throughputCharts(signal, topic) {
     try {
       /** @type {Totals} */
       const now = await getWithSizes('totals', { topic, with_past: needsPast }, signal);
-      volume.element.hidden = denied.cluster;
+      hideDenied();
       if (now.past_records) {
         // The node withholds the past bytes until a leader responds.
         needsPast = now.sized_partitions === 0;
@@ -64,10 +72,12 @@ export function throughputCharts(signal, topic) {
         const rates = ratesBetween(before, now);
         if (!span.value) records.add(now.time, new Map([['Records', rates.records]]), rates.records);
         volume.add(now.time, new Map([['Bytes', rates.bytes]]), rates.bytes);
+        reads.add(now.time, new Map([['Bytes', rates.readBytes]]), rates.readBytes);
+        latency.add(now.time, new Map([['Mean time until the commit', rates.latencyMs]]), rates.latencyMs);
       }
       before = now;
     } catch (error) {
-      if (!before && !signal.aborted) for (const chart of [records, volume]) chart.clear(sentence(error));
+      if (!before && !signal.aborted) for (const chart of [records, volume, reads, latency]) chart.clear(sentence(error));
     }
     return true;
   });
@@ -90,5 +100,5 @@ export function throughputCharts(signal, topic) {
   };
   span.addEventListener('change', showSpan);
   if (span.value) showSpan();
-  return h('div', { class: 'columns' }, records.element, volume.element);
+  return h('div', { class: 'columns pairs' }, records.element, volume.element, reads.element, latency.element);
 }

@@ -23,11 +23,12 @@ import { inSyncState, sizeColumn, tieredSize, topicState } from './topics.js';
 /**
  * @param {AbortSignal} signal
  * @param {string} name
+ * @param {boolean} [withRetention]
  * @returns {Promise<Topic>}
  */
-async function loadTopic(signal, name) {
+async function loadTopic(signal, name, withRetention) {
   /** @type {Topic} */
-  const topic = await getWithSizes('topic', { name }, signal);
+  const topic = await getWithSizes('topic', { name, with_retention: withRetention }, signal);
   if (topic.is_read_only) readOnlyTopics.add(name);
   else readOnlyTopics.delete(name);
   dispatchEvent(new Event('topic-loaded'));
@@ -73,17 +74,19 @@ function tableStats({ table, state, lag, bad_records: badRecords, inexact_record
 function overview(signal, name) {
   /** @type {HTMLElement[] | undefined} */
   let rest;
+  /** @type {string | undefined} Read once, because a denial is audited. */
+  let retention;
   /** @param {Topic} topic */
   const show = (topic) => [
     stats(['State', topicState(topic)], ['Partitions', count(topic.partition_count)], ['Replicas', count(topic.replicas)],
-      ['Records', count(topic.records)], ['Size', tieredSize(topic)]),
+      ['Records', count(topic.records)], ['Size', tieredSize(topic)], ['Retention', retention ??= topic.retention ?? none]),
     topic.table ? tableStats(topic.table) : h('div', { hidden: true }),
     h('div', { class: 'problems', hidden: !topic.is_read_only && !topic.problems.length },
       topic.problems.map(({ message, remedy }) => notice('warn', [message, h('div', { class: 'muted' }, remedy)])),
       topic.is_read_only && notice('info', 'This topic is read-only, because of a mirror or a restore.')),
     rest ??= [throughputCharts(signal, name), readers(signal, name)],
   ];
-  return live(signal, { load: () => loadTopic(signal, name), show, everyMs: 5000 }).element;
+  return live(signal, { load: () => loadTopic(signal, name, !retention), show, everyMs: 5000 }).element;
 }
 
 /**
