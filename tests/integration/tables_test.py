@@ -224,12 +224,13 @@ class NeighbourTest(NodeTest):
         tables.create(self.site, "costly", "text")
         day_ms, count = 86_400_000, 2000
         with wire.Connection(self.node.port) as connection:
-            for _ in range(100):  # each record needs a file of its own
-                connection.produce("costly", wire.record_batch([b""] * count, timestamp_step=day_ms))
+            for batch in range(100):  # each of 20,000 days needs a file, which is more than one round writes
+                first_ms = batch % 10 * count * day_ms
+                connection.produce("costly", wire.record_batch([b""] * count, first_ms, timestamp_step=day_ms))
         processes.wait_until((self.lake / "moldau/costly/data").exists, "the costly round")
         self.site.write("good", range(3))
         tables.catch_up(self.site, "good")
-        self.assertGreater(tables.wait_for(self.site, "costly")["lag"], 0)
+        self.assertGreater(tables.wait_for(self.site, "costly", skipped_offsets=0)["lag"], 0)
 
     def test_record_with_too_many_headers_is_a_bad_row(self):
         tables.create(self.site, "t", "bytes")
