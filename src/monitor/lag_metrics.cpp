@@ -50,7 +50,8 @@ runtime::Task<LagHistory> inspect_some(node::Node& node, runtime::Shard& home, c
     const std::vector<node::GroupLag> lags = co_await node::inspect_groups(node, home, chosen);
     for (std::size_t i = 0; i < lags.size(); ++i) {
         const runtime::Duration delay = chosen[i]->members > 0 ? runtime::Duration() : empty_group_delay;
-        inspected->at(chosen[i]->id) = summary_of(lags[i], home.now() + delay);
+        // A group that its leaders had no time for keeps its result, and its early turn.
+        if (!lags[i].partitions.empty()) inspected->at(chosen[i]->id) = summary_of(lags[i], home.now() + delay);
         if (home.charge(scraping)) co_await runtime::next_slice(home);
     }
     co_return inspected;

@@ -50,10 +50,12 @@ void Activity::on_write(const TopicId& topic, std::uint64_t bytes) {
     if (TopicUse* entry = use(topic, requested_at_)) entry->is_written = true;
 }
 
-void Activity::on_read(const TopicId& topic, std::uint64_t partitions, std::uint64_t bytes, runtime::TimePoint now) {
+void Activity::on_read(const TopicId& topic, std::uint64_t partitions, std::uint64_t bytes, runtime::TimePoint now,
+                       bool reads_committed) {
     read_.add(bytes, now);
     if (TopicUse* entry = use(topic, now)) {
         entry->is_read = true;
+        entry->reads_committed = reads_committed;
         entry->fetched_partitions |= partitions;
     }
 }

@@ -1,5 +1,6 @@
 moldau_module(storage
   SOURCES
+    arrival_marks.cpp
     batch_scanner.cpp
     checkpoint_file.cpp
     cleaner/aborted_reader.cpp

@@ -153,9 +153,8 @@ Result<> Log::append_to_active(std::span<const ByteView> batches, std::uint64_t 
 
 void Log::note_appended(const BatchView& batch, std::uint64_t position, Timestamp now) {
     active().note(batch, position, stored_size(batch), config_.index_interval_bytes);
-    constexpr std::int64_t shortest_pause_ms = 1000;
-    if (now - std::exchange(active().modified_at, now) >= shortest_pause_ms || resumed_.timestamp == no_timestamp)
-        resumed_ = {now, batch.base_offset()};
+    active().modified_at = now;
+    arrivals_.note(batch.base_offset(), now);
     recent_[recent_next_++ % recent_.size()] = {batch.base_offset(), batch.last_offset(), position, stored_size(batch)};
     if (batch.partition_leader_epoch().value() >= 0) {
         epochs_.assign(batch.partition_leader_epoch(), batch.base_offset());

@@ -11,7 +11,7 @@
 namespace moldau::storage {
 namespace {
 
-constexpr int max_skipped_batches = 1000;
+constexpr int max_skipped_batches = 100;
 constexpr double nearly_expired_share = 0.8;
 
 }  // namespace
@@ -19,7 +19,7 @@ constexpr double nearly_expired_share = 0.8;
 Result<std::optional<UnreadRecord>> Log::find_unread(Offset from, Offset end, Timestamp now) {
     std::set<ProducerId> aborting;  // until their markers
     from = std::max(from, local_start());
-    for (int skipped = 0; from < end && skipped < max_skipped_batches; ++skipped) {
+    for (int skipped = 0; from < end; ++skipped) {
         MOLDAU_TRY(place, locate(from));
         if (!place || place->batch.base_offset >= end) break;
         const BatchPlace found = place->batch;
@@ -31,8 +31,10 @@ Result<std::optional<UnreadRecord>> Log::find_unread(Offset from, Offset end, Ti
         const protocol::BatchView& batch = scanner.batch();
         const Offset offset = std::max(std::exchange(from, found.last_offset + 1), found.base_offset);
         if (batch.is_control()) aborting.erase(batch.producer_id());
-        if (batch.is_control() || batch.count() == 0) continue;
-        if (batch.is_transactional() && !aborting.contains(batch.producer_id())) {
+        const bool may_skip = skipped < max_skipped_batches;
+        if (batch.is_control() && (may_skip || from >= end)) continue;
+        if (batch.count() == 0 && may_skip) continue;
+        if (may_skip && batch.is_transactional() && !aborting.contains(batch.producer_id())) {
             const LogSlice slice{.file = file,
                                  .position = found.position,
                                  .size_bytes = found.size_bytes,
@@ -43,21 +45,27 @@ Result<std::optional<UnreadRecord>> Log::find_unread(Offset from, Offset end, Ti
             for (const AbortedTransaction& each : aborted)
                 if (each.first_offset <= offset) aborting.insert(each.producer_id);
         }
-        if (batch.is_transactional() && aborting.contains(batch.producer_id())) continue;
+        if (may_skip && batch.is_transactional() && aborting.contains(batch.producer_id())) continue;
         const Timestamp time = batch.max_timestamp() < Timestamp(0) ? segment.modified_at : batch.max_timestamp();
-        const Timestamp earliest = offset >= resumed_.offset ? resumed_.timestamp : no_timestamp;
-        const Timestamp latest =
-            offset <= resumed_.offset && resumed_.timestamp != no_timestamp ? resumed_.timestamp : now;
-        const Timestamp arrival = std::min({std::max(time, earliest), latest, segment.modified_at});
+        const Timestamp arrival = arrivals_.estimate(found.base_offset, time, std::min(now, segment.modified_at));
         MOLDAU_TRY(left_ms, time_until_deletion(place->segment, now));
         return UnreadRecord{offset, time, arrival, end_of(place->segment), left_ms};
     }
     return std::nullopt;
 }
 
+UnreadRecord Log::describe_remote(Offset offset, TimestampAndOffset copy, Timestamp now) const {
+    UnreadRecord record{offset, copy.timestamp, arrivals_.estimate(offset, copy.timestamp, now), copy.offset};
+    const std::int64_t age_ms = now - copy.timestamp;
+    if (config_.retention_ms >= 0 &&
+        static_cast<double>(age_ms) >= nearly_expired_share * static_cast<double>(config_.retention_ms))
+        record.deleted_in_ms = std::max<std::int64_t>(config_.retention_ms - age_ms, 0);
+    return record;
+}
+
 Result<std::optional<std::int64_t>> Log::time_until_deletion(std::size_t segment, Timestamp now) {
     std::optional<std::int64_t> left_ms;
-    if (!config_.cleanup_delete || config_.tiering == Tiering::copying) return left_ms;
+    if (!config_.cleanup_delete) return left_ms;
     const auto consider = [&left_ms](double used_share, std::int64_t passed_ms) {
         if (used_share < nearly_expired_share) return;
         const double rest_ms = std::max(static_cast<double>(passed_ms) * (1 / used_share - 1), 0.0);
@@ -82,7 +90,7 @@ Result<std::optional<TimestampAndOffset>> Log::find_next_to_expire() {
         return std::nullopt;
     const std::size_t oldest = segment_index_of(local_start());
     MOLDAU_TRY(newest, segments_[oldest]->retention_timestamp());
-    return TimestampAndOffset{newest, end_of(oldest)};
+    return TimestampAndOffset{newest, oldest + 1 == segments_.size() ? no_offset : end_of(oldest)};
 }
 
 }  // namespace moldau::storage

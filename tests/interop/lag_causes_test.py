@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import subprocess
+import tempfile
 import time
 import unittest
 
@@ -18,7 +19,9 @@ from interop import apache_kafka
 import client_packages
 import processes
 import prometheus
+import tiers
 from mirrors import Site
+from object_stores import directory_settings
 
 MEMBER = pathlib.Path(__file__).with_name("lagging_member.py")
 PROTOCOLS = ("classic", "consumer")
@@ -28,12 +31,14 @@ CAUSES = {
     "stuck": ("stuck", "'{name}' at 127.0.0.1 has stood at offset 3 of {name}-0"),
     "transaction": ("steady", "transaction of '{name}' has held the group at offset 1000"),
     "rebalances": ("crashing", "last '{name}' at 127.0.0.1"),
+    "rebalances.rejoin": ("resubscribing", "subscription"),
+    "stuck.tiered": ("stuck", "has stood at offset 3 of {name}-0"),
     "no-member": ("leaving", "offset 1 of {name}-0"),
     "quota": ("throttled", "throttles the member '{name}'"),
     "retention": ("stuck", "Retention deletes offset 3 of {name}-0"),
     "no-commit": ("silent", "'{name}' at 127.0.0.1"),
 }
-HEALTHY = {"idle": "steady", "slow": "slow", "markers": "steady"}
+HEALTHY = {"idle": "steady", "slow": "slow", "markers": "steady", "pipeline": "steady"}
 
 
 class LagCausesTest(unittest.TestCase):
@@ -46,7 +51,10 @@ class LagCausesTest(unittest.TestCase):
             self.skipTest(str(missing))
         self.metrics = f"127.0.0.1:{processes.free_ports(1)[0]}"
         settings = {"moldau.http.listener": self.metrics, "moldau.group.stall.ms": STALL_MS}
-        self.broker = self.enterContext(interop.new_broker(overrides=settings | {"group.initial.rebalance.delay.ms": 0}))
+        settings |= tiers.NODE | directory_settings(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())))
+        self.broker = self.enterContext(
+            interop.new_broker(overrides=settings | {"group.initial.rebalance.delay.ms": 0})
+        )
         self.site = Site(self.broker.address)
 
     def start(self, protocol, behaviour, name):
@@ -55,8 +63,11 @@ class LagCausesTest(unittest.TestCase):
 
     def provoke(self, kind, protocol, behaviour):
         name = f"{kind}-{protocol}"
-        self.site.run("topic", "create", name, *(["-c", "retention.ms=1h"] if kind == "retention" else []))
-        flags = {"markers": ["--transaction-records", 100], "quota": ["--batch-size", "2KiB"]}.get(kind, [])
+        settings = {"retention": {"retention.ms": "1h"}, "stuck.tiered": tiers.TOPIC}.get(kind, {})
+        self.site.run("topic", "create", name, *(f"--config={key}={value}" for key, value in settings.items()))
+        flags = {"markers": ["--transaction-records", 100], "quota": ["--batch-size", "2KiB"]}.get(
+            kind, tiers.SMALL_BATCHES
+        )
         age_s = 3000 if kind == "retention" else 0
         line = json.dumps({"value": "x" * 1000, "timestamp": int(time.time() - age_s) * 1000})
         self.site.write(name, [line] * 1000, "--json", *flags)
@@ -64,6 +75,10 @@ class LagCausesTest(unittest.TestCase):
             self.site.run("quota", "set", "--client", name, "--consume", "1KiB")
         if kind == "transaction":
             self.start(protocol, "transaction", name)
+        if kind == "pipeline":
+            self.start(protocol, "pipeline", name)
+        if kind == "stuck.tiered":
+            tiers.wait_until_released(self.broker.data / f"{name}-0")
         self.start(protocol, behaviour, name)
         return name
 
@@ -73,7 +88,7 @@ class LagCausesTest(unittest.TestCase):
     def test_causes_are_named_and_healthy_groups_have_none(self):
         healthy = [self.provoke(kind, protocol, each) for kind, each in HEALTHY.items() for protocol in PROTOCOLS]
         missing = {
-            self.provoke(kind, protocol, behaviour): (kind, message, time.monotonic())
+            self.provoke(kind, protocol, behaviour): (kind.split(".")[0], message, time.monotonic())
             for kind, (behaviour, message) in CAUSES.items()
             for protocol in PROTOCOLS
         }

@@ -17,7 +17,7 @@ struct GroupClient {
     std::string host;
 };
 
-/// The members at one host that have left a group or were removed from it.
+/// The members at one host that have caused rebalances: they left, were removed, or joined again.
 struct Departures {
     GroupClient last;
     std::string reason;                                                        ///< of the last one
@@ -31,7 +31,8 @@ struct GroupStatus {
         Offset offset;
         Timestamp moved_at = no_timestamp;  ///< of the first commit of this offset
         float offsets_per_second = 0;       ///< of its last move; 0 if unknown
-        std::int32_t reader = -1;           ///< in `readers`
+        Timestamp committed_at = no_timestamp;
+        std::int32_t reader = -1;  ///< in `readers`
     };
     std::string id;
     std::string_view state;  ///< as Kafka's tools name it

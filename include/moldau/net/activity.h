@@ -34,6 +34,7 @@ struct TopicUse {
 
     bool is_written = false;
     bool is_read = false;
+    bool reads_committed = false;
     std::uint64_t fetched_partitions = 0;  ///< bit_of() those from which it got records
     runtime::TimePoint used_at{};
 };
@@ -52,7 +53,8 @@ class Activity {
     /// Belongs to the last request.
     void on_write(const TopicId& topic, std::uint64_t bytes);
     /// `partitions`: as TopicUse::fetched_partitions.
-    void on_read(const TopicId& topic, std::uint64_t partitions, std::uint64_t bytes, runtime::TimePoint now);
+    void on_read(const TopicId& topic, std::uint64_t partitions, std::uint64_t bytes, runtime::TimePoint now,
+                 bool reads_committed = false);
 
     const std::string& client_id() const { return client_id_; }
     const std::map<TopicId, TopicUse>& topics() const { return topics_; }

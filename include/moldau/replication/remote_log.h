@@ -27,6 +27,8 @@ class RemoteLog {
     virtual runtime::Task<Result<std::optional<storage::TimestampAndOffset>>> find_by_timestamp(Timestamp target) = 0;
     /// Returns the largest timestamp below the local start; `nullopt` while the catalogue is loading.
     virtual std::optional<Timestamp> max_timestamp() = 0;
+    /// Returns the newest time and the end of the first copy that ends after `offset`, if the catalogue has one.
+    virtual std::optional<storage::TimestampAndOffset> find_copy(Offset offset) = 0;
     /// Returns the first offset that awaits its upload; `nullopt` while the catalogue is loading.
     virtual std::optional<Offset> copied_end() = 0;
 

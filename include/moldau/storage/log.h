@@ -18,6 +18,7 @@
 #include <moldau/base/result.h>
 #include <moldau/protocol/compression.h>
 #include <moldau/runtime/disk.h>
+#include <moldau/storage/arrival_marks.h>
 #include <moldau/storage/checkpoint_file.h>
 #include <moldau/storage/cleaning_job.h>
 #include <moldau/storage/flush_job.h>
@@ -175,10 +176,13 @@ class Log {
     Result<std::optional<TimestampAndOffset>> find_by_timestamp(Timestamp target, protocol::Decompressor& decompressor);
     /// The first record with the largest timestamp.
     Result<std::optional<TimestampAndOffset>> find_max_timestamp(protocol::Decompressor& decompressor);
-    /// Returns the first local record in [from, end) that is neither a marker nor aborted. Looks at 1,000 batches at
-    /// most.
+    /// Returns the first local record in [from, end) that is neither a marker nor aborted, or the one after 100 such
+    /// batches.
     Result<std::optional<UnreadRecord>> find_unread(Offset from, Offset end, Timestamp now);
-    /// Returns the end and the newest time of the oldest segment, if retention.ms waits for that time.
+    /// Describes a record below the local start. `copy`: the newest time and the end of its segment.
+    UnreadRecord describe_remote(Offset offset, TimestampAndOffset copy, Timestamp now) const;
+    /// Returns the newest time and the end of the oldest segment, if retention.ms waits for that time. The active
+    /// segment has no end.
     Result<std::optional<TimestampAndOffset>> find_next_to_expire();
     EpochEnd end_offset_for_epoch(LeaderEpoch epoch) const { return epochs_.end_offset_for(epoch, log_end_); }
 
@@ -423,7 +427,7 @@ class Log {
     };
     std::optional<Replacing> replacing_;  // segments that stay as they are
 
-    TimestampAndOffset resumed_{no_timestamp, Offset(0)};  // the last append that has followed a pause
+    ArrivalMarks arrivals_;
     std::array<RecentBatch, 32> recent_;  // of the active segment, so that reads at the end search nothing
     std::size_t recent_next_ = 0;
     Bytes scratch_;  // for scans

@@ -24,20 +24,31 @@ struct Inspection {
     PositionFinding* finding;
 };
 
+Result<std::optional<storage::UnreadRecord>> find_first_unread(replication::Partition& partition, Offset offset,
+                                                               Timestamp now) {
+    storage::Log& log = partition.log();
+    offset = std::max(offset, log.log_start());
+    if (offset >= log.local_start()) return log.find_unread(offset, partition.high_watermark(), now);
+    const std::shared_ptr<replication::RemoteLog> remote = partition.remote();
+    const auto copy = remote ? remote->find_copy(offset) : std::nullopt;
+    if (!copy) return fail(Errc::not_found, "the copy is not known yet");
+    return log.describe_remote(offset, *copy, now);
+}
+
 void inspect_partition(replication::Partition& partition, Offset offset, PositionFinding& finding) {
     if (!partition.is_open() || !partition.led_epoch()) return;
     storage::Log& log = partition.log();
     const Timestamp now = partition.shard().clock().wall_time();
     const Offset end = partition.high_watermark();
-    const auto unread = log.find_unread(offset, end, now);
+    const auto unread = find_first_unread(partition, offset, now);
     if (!unread) return;
     finding.is_known = true;
     finding.records = std::max<std::int64_t>(end - std::max(offset, log.log_start()), 0);
     if (!*unread) return;
     const storage::UnreadRecord& record = **unread;
     finding.unread_offset = record.offset;
-    finding.lag_ms = std::max<std::int64_t>(now - record.timestamp, 0);
     finding.waiting_ms = now - record.arrival;
+    finding.lag_ms = std::max(now - record.timestamp, finding.waiting_ms);
     finding.deleted_in_ms = record.deleted_in_ms.value_or(-1);
     finding.segment_end = record.segment_end;
     // A reader that has passed the transaction does not wait for it.
@@ -52,7 +63,9 @@ Task<void> inspect_readers(Node& node, runtime::Shard& home, std::span<const Pos
                            std::span<PositionFinding> findings) {
     struct Reading {
         std::uint64_t fetched_partitions = 0;
-        bool is_throttled = false;
+        bool reads_committed = false;
+        /// Different users may share an address and a client id. One must not learn of another's quota.
+        std::map<std::string_view, bool> is_throttled_by_user{};
     };
     using Key = std::tuple<std::string_view, std::string_view, TopicId>;
     const auto key_of = [](const Position& each) {
@@ -70,14 +83,17 @@ Task<void> inspect_readers(Node& node, runtime::Shard& home, std::span<const Pos
             const auto found = readings.find(Key(connection.host, connection.activity.client_id(), topic));
             if (found == readings.end() || !use.is_read) continue;
             found->second.fetched_partitions |= use.fetched_partitions;
-            found->second.is_throttled |= connection.is_throttled;
+            found->second.reads_committed |= use.reads_committed;
+            found->second.is_throttled_by_user[connection.principal] |= connection.is_throttled;
         }
         if (home.charge(sorting_positions, 1 + connection.activity.topics().size())) co_await runtime::next_slice(home);
     }
     for (std::size_t i = 0; i < positions.size(); ++i) {
         const auto found = readings.find(key_of(positions[i]));
-        if (found == readings.end()) continue;
-        findings[i].is_throttled = found->second.is_throttled;
+        if (found == readings.end() || found->second.is_throttled_by_user.empty()) continue;
+        findings[i].is_throttled =
+            std::ranges::all_of(found->second.is_throttled_by_user, [](const auto& each) { return each.second; });
+        if (!found->second.reads_committed) findings[i].blocking_producer = no_producer_id;
         findings[i].was_fetched =
             (found->second.fetched_partitions & net::TopicUse::bit_of(positions[i].partition_index)) != 0;
     }

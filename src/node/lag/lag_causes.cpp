@@ -38,20 +38,22 @@ class CauseSearch {
         };
         if (is_committed && finding.deleted_in_ms >= 0 && (stands || is_too_slow(position, finding)))
             add("retention", finding.deleted_in_ms, nullptr);
-        if (const coordinator::Departures* departures = find_repeated_departures()) {
+        if (const coordinator::Departures* departures = find_repeated_departures(stands)) {
             LagCause* cause = add("rebalances", since(departures->times.back()), &departures->last);
             cause->departures = static_cast<std::int32_t>(departures->times.size());
             cause->reason = Text(departures->reason);
         }
         const std::int64_t unchanged_ms = since(group_.changed_at);
         if (group_.members == 0) {
-            if (stands && since_last_departure() >= stall_ms_) add("no-member", still_ms, nullptr);
+            // A consumer that assigns its partitions itself commits without being a member.
+            if (stands && since_last_departure() >= stall_ms_)
+                add(since(position.committed_at) < stall_ms_ ? "stuck" : "no-member", still_ms, nullptr);
         } else if (group_.awaited) {
             if (unchanged_ms >= stall_ms_) add("rebalances", unchanged_ms, &*group_.awaited);
         } else if (reader != nullptr && finding.is_throttled) {
             add("quota", finding.waiting_ms, reader);
         } else if (reader != nullptr && finding.blocking_producer != no_producer_id) {
-            add("transaction", finding.waiting_ms, nullptr)->producer_id = finding.blocking_producer;
+            if (stands) add("transaction", still_ms, nullptr)->producer_id = finding.blocking_producer;
         } else if (reader != nullptr && stands && unchanged_ms >= stall_ms_ && (is_committed || finding.was_fetched)) {
             add(is_committed ? "stuck" : "no-commit", is_committed ? still_ms : std::min(still_ms, unchanged_ms),
                 reader);
@@ -88,12 +90,15 @@ class CauseSearch {
                reached < static_cast<double>(finding.segment_end - finding.unread_offset);
     }
 
-    const coordinator::Departures* find_repeated_departures() const {
-        const auto found = std::ranges::find_if(group_.departures, [this](const coordinator::Departures& each) {
-            return each.times.back() != no_timestamp &&
-                   since(each.times.back()) <= departure_span_in_stalls * stall_ms_ &&
-                   since(each.times.front()) <= departure_age_in_stalls * stall_ms_;
-        });
+    /// For a group that makes progress they must still go on, or else each rollout would count for minutes.
+    const coordinator::Departures* find_repeated_departures(bool stands) const {
+        const std::int64_t max_age_ms = stands ? departure_age_in_stalls * stall_ms_ : stall_ms_;
+        const auto found =
+            std::ranges::find_if(group_.departures, [this, max_age_ms](const coordinator::Departures& each) {
+                return each.times.back() != no_timestamp &&
+                       since(each.times.back()) <= departure_span_in_stalls * stall_ms_ &&
+                       since(each.times.front()) <= max_age_ms;
+            });
         // A group that was stopped afterwards has another cause.
         const bool has_stopped = group_.members == 0 && since_last_departure() >= stall_ms_;
         return found == group_.departures.end() || has_stopped ? nullptr : &*found;

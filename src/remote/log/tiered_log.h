@@ -78,6 +78,7 @@ class TieredLog final : public replication::RemoteLog {
                                                            bool lists_aborted) override;
     runtime::Task<Result<std::optional<storage::TimestampAndOffset>>> find_by_timestamp(Timestamp target) override;
     std::optional<Timestamp> max_timestamp() override;
+    std::optional<storage::TimestampAndOffset> find_copy(Offset offset) override;
     std::optional<Offset> copied_end() override;
     bool starts_at_last_copy() const override { return tools_.settings.starts_at_last_copy && is_tiered(); }
     runtime::Task<Result<storage::LogState>> download_state(Offset offset, AskLeader end_of_epoch) override;

@@ -157,6 +157,14 @@ Result<std::optional<std::vector<AbortedTransaction>>> TieredLog::list_aborted(s
     return found;
 }
 
+std::optional<storage::TimestampAndOffset> TieredLog::find_copy(Offset offset) {
+    if (!snapshot_.copies) return std::nullopt;
+    const tiering::Chain& chain = readable_chain();
+    const auto link = std::ranges::upper_bound(chain, offset, {}, &Link::end);
+    if (link == chain.end() || link->segment->max_timestamp < Timestamp(0)) return std::nullopt;
+    return storage::TimestampAndOffset{link->segment->max_timestamp, link->end};
+}
+
 std::optional<Timestamp> TieredLog::max_timestamp() {
     if (!snapshot_.copies) return std::nullopt;
     Timestamp newest = no_timestamp;

@@ -44,12 +44,15 @@
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/protocol/messages/describe_delegation_token.h>
 #include <moldau/protocol/messages/describe_groups.h>
+#include <moldau/protocol/messages/describe_lag.h>
 #include <moldau/protocol/messages/describe_log_dirs.h>
 #include <moldau/protocol/messages/describe_mirrors.h>
+#include <moldau/protocol/messages/describe_positions.h>
 #include <moldau/protocol/messages/describe_producers.h>
 #include <moldau/protocol/messages/describe_quorum.h>
 #include <moldau/protocol/messages/describe_remote_logs.h>
 #include <moldau/protocol/messages/describe_share_group_offsets.h>
+#include <moldau/protocol/messages/describe_standing.h>
 #include <moldau/protocol/messages/describe_topic_partitions.h>
 #include <moldau/protocol/messages/describe_transactions.h>
 #include <moldau/protocol/messages/describe_user_scram_credentials.h>
@@ -540,6 +543,18 @@ TEST_F(Authorization, EachApiAsksForWhatApacheKafkaAsksFor) {
     EXPECT_EQ(asked(), Asked{"describe cluster kafka-cluster"});
 
     EXPECT_EQ(ask(protocol::DescribeClientsRequest()).error_code, ErrorCode::cluster_authorization_failed);
+    EXPECT_EQ(asked(), Asked{"describe cluster kafka-cluster"});
+
+    protocol::DescribeLagRequest lag;
+    lag.group_ids.emplace_back(std::string("g"));
+    EXPECT_EQ(ask(lag).groups.at(0).error_code, ErrorCode::group_authorization_failed);
+    EXPECT_EQ(asked(), Asked{"describe group g"});
+
+    EXPECT_EQ(ask(protocol::DescribePositionsRequest()).error_code, ErrorCode::cluster_authorization_failed);
+    EXPECT_EQ(asked(), Asked{"cluster_action cluster kafka-cluster"});
+
+    EXPECT_EQ(ask(protocol::DescribeStandingRequest{.include_logs = true}).error_code,
+              ErrorCode::cluster_authorization_failed);
     EXPECT_EQ(asked(), Asked{"describe cluster kafka-cluster"});
 
     EXPECT_EQ(ask(protocol::BackUpRecordsRequest()).error_code, ErrorCode::cluster_authorization_failed);

@@ -1,6 +1,7 @@
 moldau_unit_test(storage
   SOURCES
     cleaner_crash_test.cpp
+    arrival_marks_test.cpp
     cleaner_filter_test.cpp
     cleaner_map_test.cpp
     cleaner_property_test.cpp

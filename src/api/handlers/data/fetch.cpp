@@ -639,7 +639,7 @@ Answer<net::Response> fetch(Call& call, FetchRequest& request) {
     peer.on_next_request = {};
     peer.fetch_answered_at = call.shard().now();
     quotas.charge(answer);
-    if (fetching_replica(request, call.version()).value() < 0) note_fetch(call, answer.message);
+    if (fetching_replica(request, call.version()).value() < 0) note_fetch(call, request, answer.message);
     co_return encode_response(call.request, answer.message, std::move(answer.slices));
 }
 

@@ -7,7 +7,7 @@
 
 namespace moldau::api {
 
-inline void note_fetch(Call& call, const protocol::FetchResponse& response) {
+inline void note_fetch(Call& call, const protocol::FetchRequest& request, const protocol::FetchResponse& response) {
     net::Peer& peer = *call.request.peer;
     for (const auto& topic : response.responses) {
         std::uint64_t bytes = 0;
@@ -21,7 +21,8 @@ inline void note_fetch(Call& call, const protocol::FetchResponse& response) {
         if (!is_readable) continue;
         const metadata::TopicPtr named =
             topic.topic_id.is_zero() ? call.image().find_topic(topic.topic.view()) : nullptr;
-        peer.activity.on_read(named ? named->id : topic.topic_id, partitions, bytes, peer.fetch_answered_at);
+        peer.activity.on_read(named ? named->id : topic.topic_id, partitions, bytes, peer.fetch_answered_at,
+                              request.isolation_level != 0);
     }
 }
 

@@ -145,8 +145,8 @@ std::vector<GroupStatus> GroupMachine::statuses(std::string_view from, std::size
         status.members = group.kind().member_count();
         for (const auto& [topic, partitions] : group.offsets)
             for (const auto& [partition, committed] : partitions)
-                status.offsets.push_back(
-                    {topic, partition, committed.offset, committed.moved_at, committed.offsets_per_second});
+                status.offsets.push_back({topic, partition, committed.offset, committed.moved_at,
+                                          committed.offsets_per_second, committed.committed_at});
         if (image != nullptr) {
             status.departures = group.kind().departures.by_host();
             if (group.managed) status.changed_at = group.managed->epoch_raised_at;

@@ -179,6 +179,9 @@ void join_again(Joining& join) {
             if (says_the_same) return tell_generation_again();
             return update_and_rebalance("changed member");
         case GroupState::stable: {
+            if (classic.leads(id) || !says_the_same)
+                classic.departures.add(member, "it has joined again, as for a new subscription",
+                                       join.turn.context.wall_time);
             // The leader joins again when what it assigns has changed.
             if (classic.leads(id)) return update_and_rebalance("leader joins again:");
             if (!says_the_same) return update_and_rebalance("changed member");

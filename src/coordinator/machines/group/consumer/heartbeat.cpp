@@ -171,6 +171,8 @@ ConsumerGroupHeartbeatResponse join_or_live_on(Turn& turn, ConsumerGroup& group,
                 {ErrorCode::invalid_regular_expression, fmt::format("SubscribedTopicRegex '{}' is not valid: {}.",
                                                                     changed->regex, expression.error().message)});
     }
+    if (changed && !applicant.joins && changed->topics != update.before().subscription.topics)
+        group.departures.add(*changed, "it has changed its subscription", turn.context.wall_time);
     const OwnedPartitions no_partitions(std::in_place);
     const MemberProgress& progress =
         update.apply(changed, is_partial_join(request) ? no_partitions : request.topic_partitions);
@@ -193,7 +195,8 @@ ConsumerGroupHeartbeatResponse leave(Turn& turn, Group& group, const ConsumerGro
     const ConsumerMember* member = consumer.find(id);
     if (member == nullptr)
         return refused({ErrorCode::unknown_member_id, fmt::format("{} is not a member of the group.", id)});
-    group.kind().departures.add(member->subscription, "it has left", turn.context.wall_time);
+    if (request.member_epoch != static_leaving_epoch)
+        group.kind().departures.add(member->subscription, "it has left", turn.context.wall_time);
     if (request.member_epoch == static_leaving_epoch) {
         MemberProgress away = member->progress;
         away.epoch = static_leaving_epoch;

@@ -82,7 +82,8 @@ StreamsHeartbeatAnswer leave(Turn& turn, StreamsGroup& group, const Request& req
     if (member == nullptr)
         return rejected(
             {ErrorCode::unknown_member_id, fmt::format("{} is not a member of the group.", request.member_id)});
-    group.departures.add(member->metadata, "it has left", turn.context.wall_time);
+    if (request.member_epoch != static_leave_epoch)
+        group.departures.add(member->metadata, "it has left", turn.context.wall_time);
     if (request.member_epoch == static_leave_epoch) {
         leave_for_a_while(turn, request, *member);
     } else {
