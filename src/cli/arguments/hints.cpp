@@ -18,6 +18,10 @@ constexpr std::string_view password_hint =
     "other users could see a password on the command line: use --password-env NAME or --password-file FILE, or leave "
     "them out to be asked";
 
+constexpr std::string_view report_hint =
+    "a bug report needs the nodes' logs, and the output of 'moldau --version', 'moldau cluster health' and 'moldau "
+    "export'";
+
 constexpr std::array hints{
     Hint{"moldau", " ls list ", "'moldau topic list' lists the topics"},
     Hint{"moldau", " connections who ", "'moldau client list' shows who is connected"},
@@ -27,7 +31,19 @@ constexpr std::array hints{
     Hint{"moldau topic", " purge empty truncate clear ",
          "'moldau topic trim NAME --all --execute' deletes all records"},
     Hint{"moldau topic", " copy cp clone ",
-         "'moldau consume A --from-beginning --exit-at-end --json | moldau produce B --json' copies the records"},
+         "'moldau consume A --from-beginning --exit-at-end --json | moldau produce B --json' copies the records; "
+         "first create B with as many partitions as A"},
+    Hint{"moldau topic", " add-partitions grow ", "'moldau topic alter NAME --partitions N' adds partitions"},
+    Hint{"moldau topic", " alter-config config set ",
+         "'moldau topic alter NAME --add retention.ms=7d' changes a setting"},
+    Hint{"moldau config", " get show list ", "'moldau config describe --topic NAME' shows settings"},
+    Hint{"moldau config", " set ", "'moldau config alter --topic NAME --add retention.ms=7d' changes a setting"},
+    Hint{"moldau schema register", " --schema --file -f ",
+         "the file is an argument: moldau schema register SUBJECT FILE"},
+    Hint{"moldau quota set", " producer_byte_rate consumer_byte_rate --add --add-config ",
+         "--produce 10MB and --consume 10MB set the byte rates"},
+    Hint{"moldau", " debug bundle bug-report support ", report_hint},
+    Hint{"moldau cluster", " bundle ", report_hint},
     Hint{"moldau topic", " rm remove ", "did you mean 'delete'?"},
     Hint{"moldau topic", " consume tail read ", "'moldau consume TOPIC' prints records"},
     Hint{"moldau topic", " produce write ", "'moldau produce TOPIC' sends records"},

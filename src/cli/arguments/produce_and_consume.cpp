@@ -295,7 +295,8 @@ void define_consume(CLI::App& root, Plan& plan) {
         asked->topic = asked->more_topics.front();
         asked->more_topics.erase(asked->more_topics.begin());
         if ((!group->empty() || !share_group->empty()) && (!asked->more_topics.empty() || is_pattern(asked->topic)))
-            throw_wrong_value(group->empty() ? "--share-group" : "--group", "it takes the name of one topic");
+            throw_wrong_value(group->empty() ? "--share-group" : "--group",
+                              "with it the command reads one topic, and takes no pattern");
         if (!group->empty() && asked->until) throw_wrong_value("--group", "it excludes --until");
         if (asked->until && start->count_all() == 0) asked->start = {Kind::earliest, 0};
         if (!share_group->empty()) check_share_group(command, asked->share_group);
