@@ -195,7 +195,7 @@ CommandTask execute_online(const Plan& plan, OnlineWorld& world, Connector& conn
     StandingWatch watch(context);
     co_await watch.start(plan.command);
     const ExitCode code = co_await begin(context, plan.command);
-    co_await watch.stop();
+    co_await watch.stop(code);
     co_return code;
 }
 

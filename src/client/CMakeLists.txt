@@ -26,6 +26,7 @@ moldau_module(client
     admin/move_requests.cpp
     admin/partition_producers.cpp
     admin/problems.cpp
+    admin/protection.cpp
     admin/quorum.cpp
     admin/quotas.cpp
     admin/remote_logs.cpp

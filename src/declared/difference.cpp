@@ -106,6 +106,8 @@ class BrokerComparison {
             if (is_retention_setting(name))
                 report_.warn(fmt::format("--prune resets {} of {}, which may delete records", name,
                                          is_cluster ? "the cluster" : "topic " + change.entity.name));
+            if (name == metadata::protected_key)
+                report_.warn(fmt::format("--prune removes the protection of topic {}", change.entity.name));
             if (name.starts_with("moldau.remote."))
                 report_.warn(fmt::format("--prune resets {} of {}, so a restore may bring back fewer records", name,
                                          is_cluster ? "the cluster" : "topic " + change.entity.name));
@@ -180,15 +182,7 @@ class BrokerComparison {
         for (const auto& [name, topic] : present)
             if (!declared.contains(name) && topic.mirror.empty() && !matches_any(kept_.topics, name) &&
                 report_.prune("topic", name))
-                delete_topic(name, topic);
-    }
-
-    void delete_topic(const std::string& name, const TopicState& topic) {
-        const auto protection = topic.config.find(std::string(metadata::protected_key));
-        if (protection != topic.config.end() && metadata::parse_boolean(protection->second.value.value_or("")))
-            report_.problem({}, fmt::format("topic {} is protected: declare it, or first remove its setting {}", name,
-                                            metadata::protected_key));
-        changes_.deleted_topics.push_back(name);
+                changes_.deleted_topics.push_back(name);
     }
 
     void compare_groups(const std::map<std::string, GroupState>& declared,

@@ -120,7 +120,7 @@ class ApplyTest(unittest.TestCase):
         before = self.node.export()
         for wrong, message in (
             ("- {name: b, replicas: 2}", "replication factor"),
-            ("- {name: b, config: {retention.ms: 7d}}", "7d"),
+            ("- {name: b, config: {retention.ms: 7days}}", "7days"),
             ("- {name: b, config: {retention.mss: 1}}", "did you mean retention.ms"),
             ("- {name: old, config: {cleanup.policy: shred}}", "shred"),
             ("- {name: old, partitions: 1}", "cannot fall"),

@@ -18,7 +18,9 @@ from mirrors import Site
 
 @contextlib.contextmanager
 def running(*command):
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as process:
+    with subprocess.Popen(
+        command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True
+    ) as process:
         try:
             yield process
         finally:
@@ -70,7 +72,9 @@ class ClientsTest(unittest.TestCase):
         cluster.create_topic("t", 3)
         survivor = cluster.nodes[0]
         site = Site(f"{survivor.host}:{survivor.port}")
-        elsewhere = [each for each in site.json("topic", "describe", "t")[0]["partitions"] if each["leader"] != survivor.id]
+        elsewhere = [
+            each for each in site.json("topic", "describe", "t")[0]["partitions"] if each["leader"] != survivor.id
+        ]
         for node in cluster.nodes[1:]:
             node.kill()
         creation = self.enterContext(running(moldau_broker.binary(), "topic", "create", "u", "-b", site.bootstrap))

@@ -66,6 +66,12 @@ class CopyTest(unittest.TestCase):
         self.assertIn("--repartition", self.copy("a", "one").stderr)
         self.assertEqual(self.site.read("one"), [str(n) for n in range(50)])
 
+    def test_record_that_retention_will_delete_is_warned_of(self):
+        self.write("a", [{"timestamp": 1000, "value": "old"}])
+        self.site.run("topic", "create", "short")
+        self.assertIn("older than the retention", self.copy("a", "short").stderr)
+        self.assertEqual(self.copy("a", "b").stderr, "")
+
     def test_lines_as_people_save_them(self):
         self.site.run("produce", "a", "-p", 0, "--json", stdin='\ufeff{"value":"a"}\r\n\r\n \n{ "value" : {"n":1.10} }')
         self.assertEqual(self.site.read("a"), ["a", '{"n":1.10}'])
@@ -96,7 +102,9 @@ class CopyTest(unittest.TestCase):
         for topic in "ab":
             values = (json.dumps({"n": n, "in": topic * 3}, separators=(",", ":")) for n in range(10))
             times = range(1_700_000_000_000, 1_700_000_010_000, 1000)
-            self.write(topic, [{"partition": 0, "timestamp": t, "value": v} for t, v in zip(times, values, strict=True)])
+            self.write(
+                topic, [{"partition": 0, "timestamp": t, "value": v} for t, v in zip(times, values, strict=True)]
+            )
 
         def found(*flags):
             return sorted(self.site.run("consume", "a", "b", "--format", "%t%o ", *flags).split())

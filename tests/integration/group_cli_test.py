@@ -90,7 +90,7 @@ class GroupCommandLine(unittest.TestCase):
             self.assertNotIn("member", rows[0])
             table = cli(under_test, "group", "describe", "--all")
             self.assertRegex(table.stdout, r"State: +Empty\n")
-            self.assertRegex(table.stdout, r"\nt +1 +10 +11 +1 +- +- +-\n")
+            self.assertRegex(table.stdout, r"\nt +1 +10 +11 +1 +- +- +- +\d+m?s\n")
             self.assertEqual(told(under_test, "group", "list"),
                              [{"group": "readers", "type": "classic", "state": "Empty", "protocol_type": "consumer"}])
             self.assertEqual(told(under_test, "group", "list", "--state", "stable"), [])

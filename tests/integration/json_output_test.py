@@ -52,6 +52,7 @@ schema delete t-value
 schema set-highest-id 100
 perf --records 10
 group reset-offsets g h --topic t --to-earliest --execute
+client list
 group list
 group describe g
 group delete-offsets g --topic t

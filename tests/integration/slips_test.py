@@ -35,7 +35,12 @@ class PatternTest(NodeTest):
     def test_glob_changes_nothing_and_names_the_expression(self):
         self.site.run("topic", "create", "orders", "orders-test1")
         self.site.write("orders", ["a"])
-        changes = (["delete"], ["delete", "--if-exists"], ["trim", "--all", "--execute"], ["alter", "--add=retention.ms=1"])
+        changes = (
+            ["delete"],
+            ["delete", "--if-exists"],
+            ["trim", "--all", "--execute"],
+            ["alter", "--add=retention.ms=1"],
+        )
         for verb, *flags in changes:
             self.assertIn("'orders-.*'", self.site.rejects("topic", verb, "orders-*", *flags))
         self.assertEqual(self.site.read("orders"), ["a"])
@@ -49,6 +54,12 @@ class PatternTest(NodeTest):
         self.site.run("topic", "create", "log", "logs", "a1", "a22", "solo")
         self.site.run("topic", "delete", "logs?", "a[0-9]*", "solo*")
         self.assertEqual(self.topics() - {"_schemas"}, set())
+
+    def test_pattern_without_a_match_spares_no_other_topic(self):
+        self.site.run("topic", "create", "w", "w-1")
+        self.assertIn("glob", self.site.rejects("topic", "delete", "w-?"))
+        self.site.run("topic", "delete", "none-.*", "w-1", "--if-exists")
+        self.assertEqual(self.topics() - {"_schemas"}, {"w"})
 
     def test_patterns_leave_out_the_schemas(self):
         self.registry.register("t-value", avro_record("R", "a"))
@@ -68,11 +79,16 @@ class ProtectionTest(NodeTest):
     def test_protected_topic_is_neither_deleted_nor_trimmed(self):
         self.site.run("topic", "create", "t", "-c", "moldau.protected=true")
         self.site.write("t", ["a"])
-        for words in (["delete", "t"], ["delete", "t", "--dry-run"], ["trim", "t", "--all", "--execute"]):
+        for words in (
+            ["delete", "t"],
+            ["delete", "t", "--dry-run"],
+            ["trim", "t", "--all"],
+            ["trim", "t", "--all", "--execute"],
+        ):
             self.assertIn("moldau.protected", self.site.rejects("topic", *words))
         declared = self.node.directory / "topics.yaml"
         declared.write_text("topics:\n  - name: other\n")
-        self.assertIn("moldau.protected", self.site.rejects("apply", "-f", declared, "--prune", "--execute"))
+        self.assertIn("moldau.protected", self.site.rejects("apply", "-f", declared, "--prune"))
         self.assertEqual(self.site.read("t"), ["a"])
         self.site.run("topic", "alter", "t", "--delete", "moldau.protected")
         self.site.run("topic", "delete", "t")
@@ -123,11 +139,13 @@ class StumbleTest(NodeTest):
             self.assertIn(remedy, self.site.rejects(*guess.split()))
 
     def test_health_names_a_timestamp_in_the_future(self):
-        self.site.run("topic", "create", "t", "-c", f"message.timestamp.after.max.ms={2**63 - 1}")
+        self.site.run("topic", "create", "t", "-c", f"message.timestamp.after.max.ms={2**63 - 1},segment.bytes=1MiB")
         self.site.write("t", ['{"value":"a","timestamp":4102444800000}'], "--json")
+        self.assertNotIn("trim", self.site.run("cluster", "health"))
+        self.site.write("t", ["x" * 600_000] * 2)
         (notice,) = self.site.json("cluster", "health")["notices"]
         self.assertIn("2100-01-01", notice["message"])
-        self.site.run(*shlex.split(notice["remedy"].split("'moldau ")[1].split("'")[0]), "--execute")
+        self.site.run(*shlex.split(notice["remedy"].split("'moldau ")[1].split("'")[0]))
         processes.wait_until(lambda: not self.site.json("cluster", "health")["notices"], "the notice's end")
 
 
@@ -170,6 +188,11 @@ class ProfileTest(NodeTest):
             self.assertIn("another cluster", cli(other, *words, "--profile", "stage", stdin="1\n").stderr)
             self.site.run(*words, "--profile", "stage", stdin="1\n")
         self.assertEqual(other_site.read("t"), [])
+        self.assertIn("another cluster", cli(other, "export", "--profile", "stage").stderr)
+
+    def test_profile_without_a_registry_does_not_use_the_local_one(self):
+        self.file.write_text(f"bootstrap.servers={self.node.address}\n")
+        self.assertIn("schema.registry.url", run("schema", "delete", "s", "--profile", "stage", check=False).stderr)
 
 
 if __name__ == "__main__":

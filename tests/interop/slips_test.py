@@ -26,7 +26,10 @@ class SlipsTest(unittest.TestCase):
         site.write("t", ["a"])
         offsets = broker.directory / "offsets.json"
         offsets.write_text(json.dumps({"version": 1, "partitions": [{"topic": "t", "partition": 0, "offset": -1}]}))
-        for tool, *flags in (["TopicCommand", "--delete", "--topic", "t"], ["DeleteRecordsCommand", "--offset-json-file", str(offsets)]):
+        for tool, *flags in (
+            ["TopicCommand", "--delete", "--topic", "t"],
+            ["DeleteRecordsCommand", "--offset-json-file", str(offsets)],
+        ):
             done = interop.tool(broker, f"org.apache.kafka.tools.{tool}", *flags, check=False)
             self.assertIn("PolicyViolation", done.stdout + done.stderr)
         self.assertEqual(site.read("t"), ["a"])

@@ -77,7 +77,8 @@ std::string suggestion_for(const UnknownCommand& unknown) {
     std::vector<std::string_view> names;
     for (const CLI::App* each : commands_of(*unknown.group)) names.push_back(each->get_name());
     const auto nearest = nearest_name(names, unknown.word);
-    return nearest ? fmt::format("; did you mean '{}'?", *nearest) : "";
+    if (nearest) return fmt::format("; did you mean '{}'?", *nearest);
+    return unknown.group->get_parent() == nullptr ? "" : fmt::format("; there are {}", fmt::join(names, ", "));
 }
 
 /// What else people try.
@@ -133,7 +134,8 @@ Finished refusal(const CLI::App& root, const CLI::ParseError& error) {
         for (const std::string& word : app->remaining()) {
             const std::string name = word.substr(0, word.find('='));
             if (const auto hint = find_hint(path_of(app), name))
-                return wrong(app, fmt::format("there is no option {}; {}", name, *hint));
+                return wrong(app, fmt::format("there is no {} {}; {}", name.starts_with('-') ? "option" : "argument",
+                                              name, *hint));
         }
         if (const auto unexpected = unexpected_argument(*app)) return wrong(app, *unexpected);
         if (app == last) break;
@@ -226,8 +228,11 @@ void add_output_option(CLI::App& command, Plan& plan) {
 }
 
 Result<> add_connect_defaults(ConnectOptions& connect, const Variables& variables) {
-    if (connect.profile.empty() && connect.command_config.empty())
-        connect.profile = trimmed(variables("MOLDAU_PROFILE").value_or(""));
+    const std::string chosen(trimmed(variables("MOLDAU_PROFILE").value_or("")));
+    if (!chosen.empty() && !connect.command_config.empty() && connect.bootstrap.empty())
+        return fail(Errc::invalid,
+                    "--command-config replaces the profile of MOLDAU_PROFILE, so --bootstrap must name the brokers");
+    if (connect.profile.empty() && connect.command_config.empty()) connect.profile = chosen;
     if (!connect.profile.empty()) {
         MOLDAU_TRY(path, profile_path(connect.profile, variables));
         connect.command_config = std::move(path);

@@ -1,11 +1,20 @@
 // The commands for the rules of topics.
 
+#include <moldau/client/admin/setting_units.h>
 #include <moldau/metadata/topic_rules.h>
 
 #include "arguments/definitions.h"
 
 namespace moldau::cli {
 namespace {
+
+Result<std::string> range_with_units(const std::string& key, const std::string& range) {
+    const std::size_t dots = range.find("..");
+    MOLDAU_TRY(first, apply_unit(key, range.substr(0, dots)));
+    if (dots == std::string::npos) return first;
+    MOLDAU_TRY(last, apply_unit(key, range.substr(dots + 2)));
+    return first + ".." + last;
+}
 
 void add_rule_parts(CLI::App& command, RuleCommand& asked) {
     namespace part = metadata::rule_part;
@@ -20,7 +29,7 @@ void add_rule_parts(CLI::App& command, RuleCommand& asked) {
     const auto take_settings = [&asked](const std::vector<std::string>& texts) {
         for (const std::string& text : texts) {
             const auto [key, value] = or_throw("--config", parse_key_value(text));
-            asked.parts[fmt::format("{}{}", part::config, key)] = value;
+            asked.parts[fmt::format("{}{}", part::config, key)] = or_throw("--config", range_with_units(key, value));
         }
     };
     command

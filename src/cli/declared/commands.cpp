@@ -1,6 +1,7 @@
 #include "declared/commands.h"
 
 #include <moldau/client/admin/acl_patterns.h>
+#include <moldau/client/admin/protection.h>
 #include <moldau/client/net_connector.h>
 #include <moldau/declared/broker_requests.h>
 #include <moldau/declared/present_state.h>
@@ -15,7 +16,7 @@
 namespace moldau::cli {
 namespace {
 
-constexpr std::string_view registry_advice = "name the registry with --registry or MOLDAU_REGISTRY";
+constexpr std::string_view registry_advice = "name the registry with --registry or MOLDAU_REGISTRY, or in the profile";
 
 bool is_registry_named(const Context& context) {
     return !context.connect->registry.empty() ||
@@ -25,8 +26,9 @@ bool is_registry_named(const Context& context) {
 /// The default registry belongs to the default broker. With another broker it may be that of another cluster.
 bool has_registry(const Context& context) {
     const std::vector<runtime::Endpoint>& brokers = context.session.bootstrap();
-    return is_registry_named(context) || (brokers.size() == 1 && brokers.front().port == 9092 &&
-                                          (brokers.front().host == "127.0.0.1" || brokers.front().host == "localhost"));
+    return is_registry_named(context) ||
+           (context.connect->profile.empty() && brokers.size() == 1 && brokers.front().port == 9092 &&
+            (brokers.front().host == "127.0.0.1" || brokers.front().host == "localhost"));
 }
 
 runtime::Task<bool> can_log_in(const Context& context, security::ScramMechanism mechanism, const std::string& user,
@@ -66,6 +68,8 @@ runtime::Task<std::vector<Failure>> find_refusals(const Context& context, const 
                                                   const declared::BrokerChanges& changes, bool executes) {
     std::vector<Failure> refusals;
     for (const std::string& problem : report.problems()) refusals.push_back({FailureKind::invalid, problem});
+    for (const auto& [topic, failure] : co_await find_protected(context.session, changes.deleted_topics))
+        refusals.push_back({FailureKind::invalid, failure.message + "; declare it, or remove that setting first"});
     if (!refusals.empty()) co_return refusals;
     Outcome<std::vector<Failure>> validated = co_await declared::validate_changes(context.session, changes);
     if (!validated) co_return std::vector{validated.error()};
@@ -116,6 +120,8 @@ CommandTask apply_declaration(const Context& context, const Apply& asked) {
         if (!has_registry(context))
             co_return context.report(
                 {FailureKind::invalid, fmt::format("the files have schemas; {}", registry_advice)});
+        if (const Outcome<> checked = co_await check_registry_of_cluster(context); !checked)
+            co_return context.report(checked.error());
         Outcome<RegistryClient> connected = connect_to_registry(*context.connect, context.security);
         if (!connected) co_return context.report(connected.error());
         const Outcome<> compared =
@@ -162,6 +168,8 @@ CommandTask export_state(const Context& context) {
 
     Outcome<declared::SchemaStates> schemas = failed(FailureKind::unreachable, "");
     if (has_registry(context)) {
+        if (const Outcome<> checked = co_await check_registry_of_cluster(context); !checked)
+            co_return context.report(checked.error());
         Outcome<RegistryClient> registry = connect_to_registry(*context.connect, context.security);
         if (!registry) co_return context.report(registry.error());
         schemas = declared::fetch_schema_states(*registry, notes);

@@ -80,7 +80,11 @@ std::string lag_summary(const Described& described) {
     }
     double total = 0;
     for (const auto& [partition, lag] : lags) total += static_cast<double>(lag);
-    std::string text = lags.empty() ? "" : fmt::format("Lag:         {:.0f}\n", total);
+    std::int64_t longest_ms = 0;
+    for (const auto& [partition, ms] : described.report.lag_ms) longest_ms = std::max(longest_ms, ms);
+    const std::string age =
+        longest_ms == 0 ? "" : fmt::format(" (the oldest has waited {})", time_span_text(longest_ms));
+    std::string text = lags.empty() ? "" : fmt::format("Lag:         {:.0f}{}\n", total, age);
     for (const LagCause& cause : described.report.causes)
         text += fmt::format("Cause:       {}\n             {}\n", one_line(cause.message), cause.remedy);
     if (has_uncommitted)
@@ -95,20 +99,20 @@ std::string offsets_table(const Described& described) {
                                 {described.group.type == "share" ? "START" : "COMMITTED", Align::right},
                                 {"LOG END", Align::right},
                                 {"LAG", Align::right}};
-    if (has_times) columns.push_back({"TIME LAG", Align::right});
     columns.insert(columns.end(), {{"MEMBER"}, {"HOST"}, {"CLIENT"}});
+    if (has_times) columns.push_back({"TIME LAG", Align::right});  // last, because scripts count columns
     Table table(std::move(columns));
     for (const LagRow& row : described.rows) {
         std::vector<std::string> cells{row.partition.topic, std::to_string(row.partition.partition),
                                        or_dash(row.committed), or_dash(row.log_end),
                                        or_dash(row.lag()) + (row.is_uncommitted ? "*" : "")};
+        cells.insert(cells.end(), {row.member == nullptr ? "-" : row.member->id,
+                                   row.member == nullptr ? "-" : or_dash(row.member->host),
+                                   row.member == nullptr ? "-" : or_dash(row.member->client_id)});
         if (has_times) {
             const std::optional<std::int64_t> ms = described.lag_ms_of(row);
             std::erase(cells.emplace_back(!ms ? "-" : *ms == 0 ? "0" : time_span_text(*ms)), ' ');
         }
-        cells.insert(cells.end(), {row.member == nullptr ? "-" : row.member->id,
-                                   row.member == nullptr ? "-" : or_dash(row.member->host),
-                                   row.member == nullptr ? "-" : or_dash(row.member->client_id)});
         table.add(std::move(cells));
     }
     return table.empty() ? "" : lag_summary(described) + "\n" + table.text();

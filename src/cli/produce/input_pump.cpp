@@ -1,5 +1,7 @@
 #include "produce/input_pump.h"
 
+#include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/base/utf8.h>
 
 #include "input/encoding.h"
@@ -45,6 +47,7 @@ InputPump::InputPump(const Context& context, const Produce& asked, Producer& pro
 Task<void> InputPump::run() {
     runtime::Shard& shard = context_.world.shard;
     Terminal& terminal = context_.world.terminal;
+    if (asked_.json) co_await read_retention();
     Bytes chunk(read_bytes);
     while (!at_end_ && !producer_.stopped()) {
         const MutableBytes into(chunk);
@@ -100,7 +103,35 @@ void InputPump::take(std::string_view line) {
     }
     const protocol::RecordToWrite record{Timestamp(record_.timestamp_ms.value_or(timestamp_.value())), record_.key,
                                          record_.value, record_.headers};
-    producer_.add(partition_of(record_), record);
+    const std::int32_t partition = partition_of(record_);
+    if (asked_.json) check_copy(record, partition);
+    producer_.add(partition, record);
+}
+
+Task<void> InputPump::read_retention() {
+    const std::vector<std::string> keys{"cleanup.policy", "message.timestamp.type", "retention.ms"};
+    const auto configs = co_await fetch_configs(context_.session, {ConfigEntity::Kind::topic, asked_.topic}, keys);
+    if (!configs || configs->size() != keys.size()) co_return;
+    const auto ms = parse_number<std::int64_t>(shown(configs->at(2)));
+    if (shown(configs->at(0)).contains("delete") && shown(configs->at(1)) == "CreateTime" && ms >= 0)
+        expired_before_ = context_.world.shard.clock().wall_time() - *ms;
+}
+
+void InputPump::check_copy(const protocol::RecordToWrite& record, std::int32_t partition) {
+    if (record_.timestamp_ms >= 0 && expired_before_ && record.timestamp < *expired_before_) {
+        expired_before_.reset();
+        context_.note(
+            "moldau: warning: line {} is older than the retention of the topic, which will soon delete such records; "
+            "'moldau topic alter {} --add retention.ms=-1' keeps them",
+            lines_, asked_.topic);
+    }
+    if (!are_keys_in_place_ || !record.key || asked_.partition) return;
+    are_keys_in_place_ = partition == partition_of_key(*record.key, static_cast<std::int32_t>(partitions_.size()));
+    if (!are_keys_in_place_)
+        context_.note(
+            "moldau: line {} keeps its partition, but Java's producers send its key to another one; --repartition "
+            "would place records by their keys",
+            lines_);
 }
 
 void InputPump::refuse(const std::string& reason) {
@@ -110,6 +141,12 @@ void InputPump::refuse(const std::string& reason) {
     }
     // The first few tell what is wrong with the rest. With a schema, each line may have another mistake.
     if (++refused_ <= 5 || encoder_.is_used()) context_.note("moldau: line {} is not sent: {}", lines_, reason);
+    // Other tools take the key itself with -k.
+    if (refused_ == 1 && asked_.key_separator && std::ranges::any_of(*asked_.key_separator, is_letter_or_digit))
+        context_.note(
+            "moldau: -k names a separator, and the key is part of the line: echo 'user-1:hello' | moldau produce {} -k "
+            ":",
+            asked_.topic);
 }
 
 void InputPump::take_last(std::string_view line) {

@@ -43,6 +43,9 @@ class InputPump {
     /// Takes the lines of `text`, as many at a time as the open transaction has room for.
     runtime::Task<void> take_text(std::string_view text);
     void take(std::string_view line);
+    runtime::Task<void> read_retention();
+    /// Warns once of each way in which the topic treats a copied record differently from its source.
+    void check_copy(const protocol::RecordToWrite& record, std::int32_t partition);
     /// The line that no line feed ends.
     void take_last(std::string_view line);
     void refuse(const std::string& reason);
@@ -67,6 +70,8 @@ class InputPump {
     std::int64_t refused_ = 0;
     std::string input_failure_;
     bool is_utf8_so_far_ = true;
+    std::optional<Timestamp> expired_before_;  ///< by the topic's retention, until a record was older
+    bool are_keys_in_place_ = true;
     bool has_all_partitions_ = true;  ///< that lines have named
     bool at_end_ = false;
     bool interrupted_ = false;

@@ -17,6 +17,7 @@ namespace {
 std::string_view written_member(std::string_view object, std::string_view name) {
     int depth = 0;
     std::string_view last_string;
+    std::string_view found;  // the last one counts, as for the parser
     std::size_t begin = 0;
     for (std::size_t at = 0; at < object.size(); ++at) {
         const char each = object[at];
@@ -26,11 +27,14 @@ std::string_view written_member(std::string_view object, std::string_view name) 
             last_string = object.substr(first, at - first);
         }
         if (depth == 1 && each == ':' && last_string == name) begin = at + 1;
-        if (depth == 1 && begin > 0 && (each == ',' || each == '}')) return trimmed(object.substr(begin, at - begin));
+        if (depth == 1 && begin > 0 && (each == ',' || each == '}')) {
+            found = trimmed(object.substr(begin, at - begin));
+            begin = 0;
+        }
         if (each == '{' || each == '[') ++depth;
         if (each == '}' || each == ']') --depth;
     }
-    return {};
+    return found;
 }
 
 Result<std::optional<std::int64_t>> read_line_number(const boost::json::object& object, const char* name,

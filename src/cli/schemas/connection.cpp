@@ -110,6 +110,10 @@ class RegistryNodes {
 Outcome<RegistryClient> connect_to_registry(const ConnectOptions& connect, const ClientSecurity* security) {
     const security::ClientSettings settings = security != nullptr ? security->settings : security::ClientSettings();
     std::string_view urls = connect.registry.empty() ? settings.registry.url : connect.registry;
+    if (urls.empty() && !connect.profile.empty())
+        return failed(FailureKind::invalid,
+                      fmt::format("the profile names no registry: add the line schema.registry.url=URL to {}",
+                                  connect.command_config));
     if (urls.empty()) urls = default_registry;
     std::vector<security::HttpRequest> nodes;
     while (!urls.empty()) {
@@ -149,7 +153,7 @@ runtime::Task<Outcome<>> check_registry_of_cluster(const Context& context) {
     co_return failed(
         FailureKind::invalid,
         fmt::format("the schema registry at {} belongs to another cluster, where the ids mean other schemas; "
-                    "--registry or MOLDAU_REGISTRY names the right one",
+                    "--registry names the right one",
                     is_in_file ? std::string_view(context.security->settings.registry.url) : default_registry));
 }
 

@@ -1,10 +1,8 @@
 #include <moldau/base/json.h>
-#include <moldau/client/admin/configs.h>
+#include <moldau/client/admin/protection.h>
 #include <moldau/client/admin/table_requests.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/client/schemas_topic.h>
-#include <moldau/config/config_def.h>
-#include <moldau/metadata/enforced_settings.h>
 
 #include "../commands.h"
 #include "topics/selection.h"
@@ -26,23 +24,38 @@ runtime::Task<Outcome<>> check_that_none_is_internal(Session& session, std::vect
     co_return Outcome<>();
 }
 
-/// The controller has no dry run, so the user's right to delete is not checked.
-runtime::Task<Outcome<>> check_deletion(Session& session, std::string name) {
-    const std::vector<std::string> keys{std::string(metadata::protected_key)};
-    const auto configs = co_await fetch_configs(session, {ConfigEntity::Kind::topic, name}, keys);
-    if (!configs && configs.error().code != FailureKind::denied) co_return std::unexpected(configs.error());
-    if (configs && !configs->empty() && metadata::parse_boolean(configs->front().value.value_or("")))
-        co_return failed(FailureKind::other,
-                         fmt::format("topic '{}' is protected by {}=true", name, metadata::protected_key));
-    co_return Outcome<>();
+/// With --if-exists, a pattern that matches nothing is only noted.
+runtime::Task<Outcome<std::vector<std::string>>> find_doomed_topics(const Context& context, const TopicDelete& asked) {
+    const InternalTopics internal = asked.internal ? InternalTopics::included : InternalTopics::excluded;
+    std::vector<std::string> names;
+    for (const std::string& each : asked.names) {
+        const std::vector<std::string> one{each};
+        const auto found = co_await find_topics(context.session, one, internal, Purpose::change);
+        if (found) {
+            names.insert(names.end(), found->begin(), found->end());
+        } else if (asked.if_exists && found.error().code == FailureKind::not_found) {
+            context.note("moldau: {}", found.error().message);
+        } else {
+            co_return std::unexpected(found.error());
+        }
+    }
+    co_return co_await find_topics(context.session, std::move(names), internal);  // removes the repeated ones
 }
 
+/// Does not check the user's right to delete.
 CommandTask rehearse_deletion(const Context& context, const TopicDelete& asked, std::vector<std::string> names) {
     ExitCode code = ExitCode::ok;
     Json json;
     json.begin_array();
+    const std::map<std::string, Failure> refused = co_await find_protected(context.session, names);
+    if (const Outcome<> known = co_await context.session.refresh(names); !known)
+        co_return context.report(known.error());
     for (const std::string& name : names) {
-        const Outcome<> checked = co_await check_deletion(context.session, name);
+        const TopicInfo* topic = context.session.topic(name);
+        const ErrorCode error = topic == nullptr ? ErrorCode::unknown_topic_or_partition : topic->error;
+        Outcome<> checked;
+        if (error != ErrorCode::none) checked = std::unexpected(failure_of(error, fmt::format("topic '{}'", name)));
+        if (refused.contains(name)) checked = std::unexpected(refused.at(name));
         if (!checked && (checked.error().code != FailureKind::not_found || !asked.if_exists)) {
             code = first_failure(code, context.report(checked.error()));
         } else if (context.json()) {
@@ -58,11 +71,8 @@ CommandTask rehearse_deletion(const Context& context, const TopicDelete& asked, 
 }  // namespace
 
 CommandTask topic_delete(const Context& context, const TopicDelete& asked) {
-    const auto names =
-        co_await find_topics(context.session, asked.names,
-                             asked.internal ? InternalTopics::included : InternalTopics::excluded, Purpose::change);
-    if (!names && asked.if_exists && names.error().code == FailureKind::not_found) {
-        context.note("moldau: {}", names.error().message);
+    const auto names = co_await find_doomed_topics(context, asked);
+    if (names && names->empty()) {
         if (context.json()) context.print("[]\n");
         co_return ExitCode::ok;
     }

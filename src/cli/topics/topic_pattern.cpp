@@ -77,15 +77,19 @@ bool is_pattern(std::string_view topic) {
 }
 
 std::optional<std::string> regex_of_glob(std::string_view text) {
-    if (!is_pattern(text) || !is_plain_name(text, "._-*?") || text.contains(".*") || text.contains(".?"))
-        return std::nullopt;
+    const bool is_plain = is_plain_name(text, "._-*?") && !text.contains(".*") && !text.contains(".?");
     std::string regex;
+    bool is_glob = false;
     for (const char each : text) {
-        if (each == '.') regex += '\\';
-        if (each == '*') regex += '.';
-        regex += each == '?' ? '.' : each;
+        // Nobody repeats a separator on purpose, whatever the rest of the expression is.
+        const bool is_wildcard =
+            (each == '*' && (is_plain || regex.ends_with('-') || regex.ends_with('_'))) || (each == '?' && is_plain);
+        is_glob |= is_wildcard;
+        if (each == '.' && is_plain) regex += '\\';
+        if (is_wildcard) regex += '.';
+        regex += is_wildcard && each == '?' ? std::string("{1}") : std::string(1, each);
     }
-    return regex;
+    return is_glob ? std::optional(regex) : std::nullopt;
 }
 
 Result<TopicMatcher> matcher_of(const std::string& topic) {

@@ -1,6 +1,7 @@
 #include <moldau/base/json.h>
 #include <moldau/client/admin/delete_records.h>
 #include <moldau/client/admin/log_offsets.h>
+#include <moldau/client/admin/protection.h>
 #include <moldau/client/admin/table_losses.h>
 #include <moldau/client/offsets.h>
 #include <moldau/runtime/disk.h>
@@ -122,6 +123,12 @@ CommandTask topic_trim(const Context& context, const TopicTrim& asked) {
     auto steps = co_await find_steps(context, asked, outage);
     if (!steps) co_return context.report(steps.error());
     ExitCode code = refuse_out_of_range(context, *steps);
+    std::set<std::string> topics;
+    for (const TrimStep& step : *steps)
+        if (!asked.execute) topics.insert(step.partition.topic);
+    const auto refused = co_await find_protected(context.session, {topics.begin(), topics.end()});
+    for (const auto& [topic, failure] : refused) code = first_failure(code, context.report(failure));
+    std::erase_if(*steps, [&refused](const TrimStep& step) { return refused.contains(step.partition.topic); });
     PartitionOffsets new_starts;
     for (const TrimStep& step : *steps)
         if (step.records() > 0) new_starts[step.partition] = step.new_start;

@@ -1,5 +1,6 @@
 #include <array>
 
+#include <moldau/base/utf8.h>
 #include <moldau/client/admin/clients.h>
 #include <moldau/protocol/messages/describe_clients.h>
 #include <moldau/runtime/all.h>
@@ -20,8 +21,8 @@ Task<Outcome<>> add_clients_of(Session& session, NodeId broker, ClientsByKey& cl
         co_return std::unexpected(
             failure_of(answer->error_code, "the list of clients, which needs Describe on the cluster"));
     for (const auto& each : answer->clients) {
-        const std::array key{each.principal.str(), each.host.str(), each.client_id.str(), each.software_name.str(),
-                             each.software_version.str()};
+        const std::array key{each.principal.str(), each.host.str(), as_utf8(each.client_id.view()),
+                             each.software_name.str(), each.software_version.str()};
         ConnectedClient& client =
             clients.try_emplace(key, ConnectedClient{key[0], key[1], key[2], key[3], key[4]}).first->second;
         client.connections += each.connections;

@@ -1,3 +1,4 @@
+#include <moldau/base/utf8.h>
 #include <moldau/client/admin/lag_causes.h>
 #include <moldau/client/admin/transaction_client.h>
 #include <moldau/client/time_span.h>
@@ -16,7 +17,8 @@ using TransactionOwners = std::map<ProducerId, TransactionInfo>;
 std::pair<std::string, std::string> sentences_of(const FoundCause& cause, const TransactionOwners& owners) {
     std::string_view host = cause.host.view();
     if (host.starts_with('/')) host.remove_prefix(1);
-    const std::string client = fmt::format("'{}' at {}", cause.client_id.view(), host);
+    const std::string client = host.empty() ? "that assigns its own partitions"
+                                            : fmt::format("'{}' at {}", as_utf8(cause.client_id.view()), host);
     const std::string place =
         fmt::format("offset {} of {}-{}{}", cause.offset, cause.topic.view(), cause.partition_index,
                     cause.partition_count > 1 ? fmt::format(" (one of {} partitions)", cause.partition_count) : "");
@@ -42,8 +44,8 @@ std::pair<std::string, std::string> sentences_of(const FoundCause& cause, const 
                 fmt::format("Raise retention.ms or retention.bytes with 'moldau topic alter {}', or add consumers.",
                             cause.topic.view())};
     if (cause.kind == "rebalances" && cause.departures > 0)
-        return {fmt::format("The group rebalances again and again: members left {} times within {}, last {} ({}).",
-                            cause.departures, time, client, cause.reason.view()),
+        return {fmt::format("Members have caused {} rebalances within {}, last {} ({}).", cause.departures, time,
+                            client, as_utf8(cause.reason.view())),
                 "Read that member's log. If it is slow, raise max.poll.interval.ms or lower max.poll.records."};
     if (cause.kind == "rebalances")
         return {fmt::format("A rebalance has waited {} for the member {}.", time, client),

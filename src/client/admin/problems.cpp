@@ -403,10 +403,13 @@ Problem future_timestamp_notice(const ClusterState& state) {
                                state.future_segments.size() > 1
                                    ? fmt::format(" {} partitions have such a record.", state.future_segments.size())
                                    : ""),
-        .remedy = fmt::format(
-            "Correct the producer's clock or unit; message.timestamp.after.max.ms rejects such records. "
-            "'moldau topic trim {}:{} --before {}' deletes its segment, whatever the age of the other records in it.",
-            first.topic, first.partition, segment.end)};
+        .remedy = "Correct the producer's clock or unit; message.timestamp.after.max.ms rejects such records. "};
+    // A trim leaves the active segment with its timestamp.
+    notice.remedy += segment.end == no_offset ? "Once its segment is full, this note names the command that deletes it."
+                                              : fmt::format(
+                                                    "'moldau topic trim {}:{} --before {} --execute' deletes its "
+                                                    "segment, whatever the age of the other records in it.",
+                                                    first.topic, first.partition, segment.end);
     for (const auto& [partition, each] : state.future_segments) notice.partitions.push_back(partition);
     return notice;
 }

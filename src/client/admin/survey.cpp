@@ -256,7 +256,7 @@ Task<Outcome<ClusterState>> survey_cluster(const Session& origin) {
     co_await compare_quorums(*session, origin.bootstrap(), state);
     const bool all_respond = co_await probe_brokers(*session, state);
     // Without a controller nobody fences a broker that has stopped, and it stays the leader of its partitions.
-    if (!state.quorum)
+    if (!state.quorum && state.quorum.error().code != FailureKind::denied)
         for (const auto& [broker, error] : state.unreachable) state.metadata.brokers.erase(broker);
     if (all_respond && state.quorum && !state.metadata.brokers.empty())
         co_await survey_moves_and_transactions(origin, state);

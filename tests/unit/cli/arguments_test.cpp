@@ -193,7 +193,7 @@ TEST(Arguments, TakeThePlacesWhereKafkasToolsHaveTheirFlags) {
 }
 
 TEST(Arguments, NameTheWordThatIsNoCommand) {
-    for (const auto* line : {"topics list", "helper", "topic ls", "storage version-mapping -b"})
+    for (const auto* line : {"topics list", "helper", "topic purge", "storage version-mapping -b"})
         EXPECT_NE(refusal_of(line).find("there is no command '"), std::string::npos) << line;
     EXPECT_NE(refusal_of("topic lst").find("'moldau topic lst'; did you mean 'list'?"), std::string::npos);
     EXPECT_NE(refusal_of("producer t").find("did you mean 'produce'?"), std::string::npos);
@@ -208,9 +208,9 @@ TEST(Arguments, NameTheOptionThatThereIsNot) {
     expect_refusal("consume --ofset=3 t", "there is no option --ofset; did you mean --offset?");
     expect_refusal("topic list --bootstap h:1", "there is no option --bootstap; did you mean --bootstrap?");
     expect_refusal("config describe --topc t", "there is no option --topc; did you mean --topic?");
-    expect_refusal("consume t -o json", "there is no option -o");
+    expect_refusal("produce t -o json", "there is no option -o");
     expect_refusal("--bootstrap h:1 topic list", "there is no option --bootstrap");
-    expect_refusal("consume t u", "unexpected argument 'u'");
+    expect_refusal("produce t u", "unexpected argument 'u'");
     expect_refusal("cluster id ---", "unexpected argument '---'");
 }
 
@@ -234,7 +234,7 @@ TEST(Arguments, TopicsFromAListOfWindowsAreTheSame) {
         if (const auto* deleted = std::get_if<TopicDelete>(&command)) EXPECT_EQ(deleted->names, names);
     }
     EXPECT_EQ(std::get<Produce>(std::get<Plan>(parse({"produce", "a\r"})).command).topic, "a");
-    const Parsed wrong = parse({"consume", "a", "b\r"});
+    const Parsed wrong = parse({"produce", "a", "b\r"});
     EXPECT_TRUE(std::get<Finished>(wrong).error.contains("unexpected argument 'b\\r'\n"));
 }
 
@@ -477,7 +477,7 @@ TEST(Arguments, PartitionsAreFilteredByTheFlagsOfKafkaTopics) {
 TEST(Arguments, NamesTheCommandWhoseHelpWouldTell) {
     EXPECT_NE(refusal_of("topic create").find("moldau topic create --help"), std::string::npos);
     EXPECT_NE(refusal_of("nonsense").find("moldau --help"), std::string::npos);
-    EXPECT_NE(refusal_of("topic ls").find("'moldau topic ls'\nSee 'moldau topic --help'"), std::string::npos);
+    EXPECT_NE(refusal_of("topic lst").find("did you mean 'list'?\nSee 'moldau topic --help'"), std::string::npos);
 }
 
 TEST(Arguments, EveryCommandHelpsWithExamples) {

@@ -306,12 +306,13 @@ TEST_F(GroupCommandsTest, DescribesLagAndReaders) {
     EXPECT_EQ(execute(GroupDescribe{{"g"}, Shown::offsets, false}), ExitCode::ok);
     EXPECT_EQ(terminal.output,
               "Group:       g\nType:        classic\nState:       Stable\nProtocol:    range\n"
-              "Coordinator: 1 (broker:9001)\nMembers:     2\n\n"
+              "Coordinator: 1 (broker:9001)\nMembers:     2\nLag:         110\n"
+              "Note:        * marks a partition without a commit, which counts from its first record.\n\n"
               "TOPIC  PARTITION  COMMITTED  LOG END  LAG  MEMBER  HOST        CLIENT\n"
               "gone           0          7        -    -  -       -           -\n"
               "t              0         20       50   30  m-1     /127.0.0.1  reader\n"
-              "t              1          -       50    -  m-1     /127.0.0.1  reader\n"
-              "t              2          -       50    -  m-2     /127.0.0.1  reader\n");
+              "t              1          -       50  40*  m-1     /127.0.0.1  reader\n"
+              "t              2          -       50  40*  m-2     /127.0.0.1  reader\n");
     terminal.output.clear();
     EXPECT_EQ(execute(GroupDescribe{{"g"}, Shown::members, true}), ExitCode::ok);
     EXPECT_TRUE(terminal.output.contains("m-1     -         /127.0.0.1  reader           2  t:0,1\n"))
@@ -363,7 +364,7 @@ TEST_F(GroupCommandsTest, DescribesAsJson) {
     EXPECT_EQ(terminal.output,
               R"([{"group":"g","type":"classic","state":"Stable","protocol_type":"consumer","protocol":"range",)"
               R"("epoch":null,"target_epoch":null,"coordinator":1,)"
-              R"("member_count":1,"partitions":[)"
+              R"("member_count":1,"causes":[],"partitions":[)"
               R"({"topic":"gone","partition":0,"committed_offset":7,"log_end_offset":null,"lag":null},)"
               R"({"topic":"t","partition":0,"committed_offset":20,"log_end_offset":50,"lag":30,"member":"m-1",)"
               R"("host":"/127.0.0.1","client":"reader"}]}])"

@@ -24,8 +24,17 @@ TEST(TopicPattern, MatchesWholeNames) {
     EXPECT_TRUE(matches("orders.v1", "orders.v1"));
     EXPECT_FALSE(matches("orders.v1", "orders-v1")) << "the dot of a name is one";
     EXPECT_TRUE(matches("orders\\.v1", "orders.v1"));
-    EXPECT_EQ(matcher_of("*").error().message,
-              "'*' is not a regular expression; 'logs-.*' is one, for all topics that begin with logs-");
+    EXPECT_EQ(matcher_of("(").error().message,
+              "'(' is not a regular expression; 'logs-.*' is one, for all topics that begin with logs-");
+}
+
+TEST(TopicPattern, RecognisesGlobs) {
+    EXPECT_EQ(regex_of_glob("*"), ".*");
+    EXPECT_EQ(regex_of_glob("a.v1-*"), "a\\.v1-.*");
+    EXPECT_EQ(regex_of_glob("w-?"), "w-.{1}");
+    EXPECT_EQ(regex_of_glob("^(a|b)-*"), "^(a|b)-.*");
+    for (const char* text : {"a", "a.*", "a[0-9]*", "(a-?b)", "a-.*"})
+        EXPECT_EQ(regex_of_glob(text), std::nullopt) << text;
 }
 
 TEST(TopicPattern, StandsInListsWithCommas) {
