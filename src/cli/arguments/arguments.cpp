@@ -30,6 +30,7 @@ constexpr const char* footer =
     "            6 not authorized, 7 timed out.\n"
     "\n--profile NAME or MOLDAU_PROFILE chooses a cluster. The file ~/.config/moldau/profiles/NAME.properties has\n"
     "the line bootstrap.servers=HOST:PORT, and may have schema.registry.url and the login of --command-config.\n"
+    "\nA bug report needs the nodes' logs, and the output of --version, 'cluster health' and 'export'.\n"
     "\nExamples:\n"
     "  moldau topic create squares --partitions 6\n"
     "  moldau topic describe squares -o json\n"

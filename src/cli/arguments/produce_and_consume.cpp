@@ -276,7 +276,7 @@ void define_consume(CLI::App& root, Plan& plan) {
                  "--format says what is printed, such as --format '%k\\t%v\\n' for keys and values; or --json");
     auto* group = command.add_option(
         "-g,--group", asked->group,
-        "Share the topic with the other members of this group, and go on behind what they have committed");
+        "Share one topic with the other members of this group, and go on behind what they have committed");
     auto* share_group = command.add_option(
         "--share-group", asked->share_group,
         "Use the topic as a queue: each record goes to one member of this share group, and is accepted once printed");

@@ -90,12 +90,13 @@ class RegistryNodes {
                 result = RegistryResponse{static_cast<int>(response->status), std::move(response->body)};
                 if (result->status < 500) break;
             } else if (!result || result->status == 0) {
-                result =
-                    failed(FailureKind::unreachable,
-                           fmt::format("cannot reach the schema registry: {}; --registry or MOLDAU_REGISTRY names it{}",
-                                       response.error().message,
-                                       request.url.starts_with("https") ? ", and --command-config its TLS settings"
-                                                                        : ", with https:// if the cluster has TLS"));
+                result = failed(
+                    FailureKind::unreachable,
+                    fmt::format("cannot reach the schema registry: {}; --registry or MOLDAU_REGISTRY names it{}. A "
+                                "broker runs one if it has a setting such as moldau.registry.listener=:8081",
+                                response.error().message,
+                                request.url.starts_with("https") ? ", and --command-config its TLS settings"
+                                                                 : ", with https:// if the cluster has TLS"));
             }
             std::ranges::rotate(nodes_, nodes_.begin() + 1);
         }
