@@ -58,6 +58,7 @@ def streams_join_body(group, topic):
 class Shop(contextlib.ExitStack):
     def __enter__(self):
         settings = {
+            "moldau.cluster.name": "production",
             "moldau.console.listener": console_api.ANY_PORT,
             "moldau.registry.listener": console_api.ANY_PORT,
             "offsets.topic.num.partitions": 3,

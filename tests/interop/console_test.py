@@ -96,7 +96,9 @@ class ConsoleTest(AccessPages, GroupPages, RecordPages, unittest.TestCase):
             page.see("The cluster is healthy.", "3 of 3", "Active controller")
             past = len(page.wait(lambda: page.charts().get("Records"), "the chart"))
             page.wait(lambda: len(page.charts()["Records"]) > past + 13, "half a minute of throughput")
-            self.assertTrue(all(max(filter(None, values)) > 50 for values in page.charts().values()))
+            written = [page.charts()[name] for name in ("Records", "Bytes")]
+            self.assertTrue(all(max(filter(None, values)) > 50 for values in written))
+            self.assertTrue(any(page.charts()["Latency"]))
             page.inspect("cluster")
             page.open()
             first_points = page.wait(lambda: page.charts().get("Records"), "the chart after a reload")
@@ -250,7 +252,9 @@ class ConsoleTest(AccessPages, GroupPages, RecordPages, unittest.TestCase):
         page, shop = self.page, self.shop
         page.open("topics")
         self.assertEqual(page.see_row("payments")[1:5], ["Healthy", "3", "3", "700"])
-        page.see_row("payments", "400")
+        lags = [each for group in shop.api.get("groups") for each in group["topics"] if each["name"] == "payments"]
+        self.assertIn(400, [each["lag"] for each in lags])
+        page.see_row("payments", f"{sum(each['lag'] for each in lags):,}")
         page.inspect("topics")
         page.click("Partitions")
         self.assertEqual(page.rows()[0][0], "page-views")

@@ -551,7 +551,7 @@ TEST_F(Authorization, EachApiAsksForWhatApacheKafkaAsksFor) {
     EXPECT_EQ(asked(), Asked{"describe group g"});
 
     EXPECT_EQ(ask(protocol::DescribePositionsRequest()).error_code, ErrorCode::cluster_authorization_failed);
-    EXPECT_EQ(asked(), Asked{"cluster_action cluster kafka-cluster"});
+    EXPECT_EQ(asked(), Asked{"cluster action cluster kafka-cluster"});
 
     EXPECT_EQ(ask(protocol::DescribeStandingRequest{.include_logs = true}).error_code,
               ErrorCode::cluster_authorization_failed);

@@ -162,7 +162,8 @@ export function groupPage({ parts: [name = '', tab = ''], signal }) {
       h('div', { hidden: offline === 0 }, notice('warn', `The lag is incomplete: it leaves out ${plural(offline, 'offline partition')}.`)),
       h('div', { class: 'problems', hidden: group.causes.length === 0 }, group.causes.map(causeNotice)),
       stats(['State', groupState({ state: group.state, cause: group.causes[0]?.kind })], ['Kind', groupKind(group)], ['Members', count(group.members.length)],
-        ['Lag', count(lagOf(group.partitions))], ['Time lag', timeLagText(longest)], ['Assignor', group.assignor || none], ['Coordinator', `Broker ${group.coordinator}`]),
+        ['Lag', [count(lagOf(group.partitions)), longest ? h('span', { class: 'muted small nowrap' }, ` ${timeLagText(longest)} old`) : null]],
+        ['Assignor', group.assignor || none], ['Coordinator', `Broker ${group.coordinator}`]),
       showTab(group),
     ];
   };

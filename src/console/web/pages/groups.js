@@ -32,9 +32,14 @@ const causeLabels = {
  */
 export function groupState({ state, cause = '' }) {
   const text = state.replace(/\B[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  if (state === 'Stable') return badge(text, causeLabels[cause] ? '' : 'good');
+  return badge(text, state === 'Empty' || state === 'Dead' ? '' : 'warn');
+}
+
+/** @param {GroupSummary} group */
+function causeCell({ cause }) {
   const label = causeLabels[cause];
-  if (label) return badge(label, cause === 'retention' ? 'bad' : 'warn');
-  return badge(text, state === 'Stable' ? 'good' : state === 'Empty' || state === 'Dead' ? '' : 'warn');
+  return label ? badge(label, cause === 'retention' ? 'bad' : 'warn') : none;
 }
 
 /** @param {number | null} ms */
@@ -71,6 +76,7 @@ export function groupTable(options) {
       numberColumn('Members', (group) => group.members),
       { ...numberColumn('Lag', totalLag), cell: (group) => [group.is_lag_partial && [badge('Incomplete', 'warn'), ' '], count(totalLag(group))] },
       { ...numberColumn('Time lag', (group) => group.lag_ms), cell: (group) => timeLagText(group.lag_ms) },
+      textColumn('Cause', ({ cause }) => causeLabels[cause] ?? '', causeCell),
     ],
   });
 }

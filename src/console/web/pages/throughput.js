@@ -72,8 +72,8 @@ export function throughputCharts(signal, topic) {
         const rates = ratesBetween(before, now);
         if (!span.value) records.add(now.time, new Map([['Records', rates.records]]), rates.records);
         volume.add(now.time, new Map([['Bytes', rates.bytes]]), rates.bytes);
-        reads.add(now.time, new Map([['Bytes', rates.readBytes]]), rates.readBytes);
-        latency.add(now.time, new Map([['Mean time until the commit', rates.latencyMs]]), rates.latencyMs);
+        reads.add(now.time, new Map([['Read', rates.readBytes]]), rates.readBytes);
+        latency.add(now.time, new Map([['Latency', rates.latencyMs]]), rates.latencyMs);
       }
       before = now;
     } catch (error) {
