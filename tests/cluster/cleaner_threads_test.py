@@ -75,19 +75,20 @@ class CleanerThreadsTest(unittest.TestCase):
         with moldau_broker.MoldauBroker(overrides=overrides) as node, wire.Connection(node.port) as connection:
             moldau_broker.run("topic", "create", rig.TOPIC, "-p", str(len(logs)), "--bootstrap", node.address)
             rig.produce(connection, rig.TOPIC, b"first")
+
+            def free_bytes():
+                status = os.statvfs(disk.mount)
+                return status.f_bavail * status.f_frsize
+
+            # It comes before the records, because the node measures the free space only once a second.
+            with (disk.mount / "ballast").open("wb") as ballast:
+                os.posix_fallocate(ballast.fileno(), 0, free_bytes() - (90 << 20) - len(logs) * 50 * 500_000)
             for key in range(50):
                 batch = wire.record_batch([bytes(500_000)], keys=[b"%d" % max(key, 1)])
                 for index in logs:
                     connection.produce(rig.TOPIC, batch, index)
             for index in logs:
                 close_segment(connection, index)
-
-            def free_bytes():
-                status = os.statvfs(disk.mount)
-                return status.f_bavail * status.f_frsize
-
-            with (disk.mount / "ballast").open("wb") as ballast:
-                os.posix_fallocate(ballast.fileno(), 0, free_bytes() - (90 << 20))
             start_compaction(node.address)
 
             def is_done():
