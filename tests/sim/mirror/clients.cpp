@@ -33,6 +33,7 @@ struct Write {
     protocol::BatchOptions batch{};
     std::optional<std::string> transactional_id{};
     std::int16_t max_version = 12;
+    std::optional<Timestamp> timestamp{};  ///< the same in each try; by default the time of sending
 };
 
 Write draw_write(MirrorWorld& mirror, SimRandom& random) {
@@ -47,8 +48,8 @@ Task<Outcome<std::vector<Acknowledgement>>> send(MirrorWorld& mirror, Sites& sit
     const std::size_t tenure = mirror.tenures.at(site);
     CLI_CO_TRY(leader, co_await find_leader(sites[site], write.partition));
     protocol::BatchBuilder builder(write.batch);
-    for (const std::string& value : write.values)
-        builder.append({.timestamp = sites[site].shard().clock().wall_time(), .value = bytes_of(value)});
+    const Timestamp time = write.timestamp.value_or(sites[site].shard().clock().wall_time());
+    for (const std::string& value : write.values) builder.append({.timestamp = time, .value = bytes_of(value)});
     const Bytes batch = builder.finish();
     protocol::ProduceRequest request;
     request.transactional_id = write.transactional_id;
@@ -76,7 +77,9 @@ Task<Outcome<std::vector<Acknowledgement>>> send(MirrorWorld& mirror, Sites& sit
 
 /// Repeats the batch as a producer does, while the site's tenure lasts.
 Task<Outcome<std::vector<Acknowledgement>>> deliver(MirrorWorld& mirror, Sites& sites, unsigned site, SimRandom& random,
-                                                    const Write& write) {
+                                                    Write write) {
+    // A first batch with another timestamp is no retry.
+    write.timestamp = sites[site].shard().clock().wall_time();
     const std::size_t tenure = mirror.tenures.at(site);
     for (int tries = 1;; ++tries) {
         auto sent = co_await send(mirror, sites, site, write);
