@@ -227,10 +227,15 @@ PartitionLedger restored_partition(const WrittenBackup& backup, const TopicLedge
     const Offset promised_end = promised != nullptr ? promised->end() : Offset(0);
     const bool is_whole = is_current(backup.content, source, index) && restored.end >= promised_end;
     const bool has_markers = is_whole && backup.content.defects.empty();
+    constexpr std::int64_t max_batch_records = 3;
+    // A restore keeps batches whole. After an unclean election, one may span the end that the backup saw.
+    const auto is_later = [&backup](Timestamp election) { return election >= backup.began; };
+    const std::int64_t overhang =
+        std::ranges::any_of(source.partition(index).unclean_elections, is_later) ? max_batch_records - 1 : 0;
     std::uint64_t last_transaction = 0;
     PartitionLedger partition;
     for (const auto& [serial, old] : source.partition(index).entries | std::views::reverse) {
-        if (is_exact && old.offset >= restored.end) continue;
+        if (is_exact && old.offset >= restored.end + overhang) continue;
         Entry& entry =
             partition.entries[serial] = {old.key, old.value, old.timestamp, old.transaction, old.fate, old.offset};
         if (old.superseded_at <= backup.time || old.offset >= promised_end) entry.superseded_at = old.superseded_at;
