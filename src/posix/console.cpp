@@ -87,6 +87,8 @@ Result<std::size_t> Console::read_input(MutableBytes into) {
         }
         if (waits[1].revents != 0 || waits[2].revents != 0) return fail(Errc::closed, "the input was ended");
         const ssize_t count = ::read(STDIN_FILENO, into.data(), into.size());
+        // A pipe of the usual size was full. With a larger one, its writer can work while this process does.
+        if (count == 64 << 10) ::fcntl(STDIN_FILENO, F_SETPIPE_SZ, 1 << 20);
         if (count >= 0) return static_cast<std::size_t>(count);
         if (errno != EINTR && errno != EAGAIN) return std::unexpected(failure_of(errno, "read", "standard input"));
     }

@@ -125,6 +125,8 @@ Task<Outcome<>> prepare_readings(const Context& context, const Consume& asked, s
         ConsumerOptions options;
         options.topic = topic;
         options.read_committed = asked.read_committed;
+        // The text of such a part about fits into the pipe of `produce --json`, so both commands work at once.
+        if (asked.json) options.max_partition_bytes = 512 << 10;
         options.max_bytes /= static_cast<std::int32_t>(topics.size());
         reading.consumer.emplace(session, std::move(options), range.starts, range.ends).on_notice(context.notices());
     }
