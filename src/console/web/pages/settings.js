@@ -69,6 +69,7 @@ export function settingsCard(signal, kind, name) {
   const table = new Table({
     filter: { label: 'Filter settings', text: (setting) => `${setting.name} ${setting.value ?? ''}` },
     tools: checkbox('Hide defaults', onlySet),
+    pageSize: 100,
     empty: emptyState('info', 'All settings have their defaults', ''),
     columns: [
       textColumn('Setting', (setting) => setting.name, (setting) => h('span', { class: 'mono', title: setting.help }, setting.name)),
