@@ -61,6 +61,7 @@ bool RowMapping::place(std::span<Value> values, std::span<Value> row) const {
     bool is_complete = true;
     std::size_t nulls = 0;
     for (std::size_t i = 0; i < values.size() && i < targets_.size(); ++i) {
+        if (targets_[i].other_columns == 0 && !targets_[i].is_spread) continue;
         const std::size_t added = count_added_nulls(targets_[i], values[i]);
         if (nulls + added <= max_added_nulls) {
             nulls += added;

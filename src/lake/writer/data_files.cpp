@@ -32,7 +32,8 @@ Result<> DataFiles::add(std::span<const parquet::Value> row) {
     open_bytes_ += file.measured_bytes + file.estimated_bytes;
     // Finishing a file copies it, so it counts twice.
     const std::size_t own_bytes = open_bytes_ + file.measured_bytes;
-    share_.resize(own_bytes);
+    // The budget is shared between threads, so small rows are reported together.
+    if (file.unmeasured_rows % 16 == 0) share_.resize(own_bytes);
     return must_close(own_bytes) ? close_files() : Result<>();
 }
 
