@@ -2,6 +2,7 @@
 """Who is connected, who may know it, and what commands say without a quorum."""
 
 import contextlib
+import json
 import subprocess
 import tempfile
 import unittest
@@ -72,15 +73,16 @@ class ClientsTest(unittest.TestCase):
         cluster.create_topic("t", 3)
         survivor = cluster.nodes[0]
         site = Site(f"{survivor.host}:{survivor.port}")
-        elsewhere = [
-            each for each in site.json("topic", "describe", "t")[0]["partitions"] if each["leader"] != survivor.id
-        ]
+        partitions = site.json("topic", "describe", "t")[0]["partitions"]
+        elsewhere = {each["partition"] for each in partitions if each["leader"] != survivor.id}
         for node in cluster.nodes[1:]:
             node.kill()
         creation = self.enterContext(running(moldau_broker.binary(), "topic", "create", "u", "-b", site.bootstrap))
         self.assertIn("quorum", creation.stderr.readline())
-        self.assertIn("quorum", site.attempt("topic", "list").stderr)
-        self.assertIn(f"{len(elsewhere)} partitions have no leader", site.attempt("cluster", "health").stdout)
+        processes.wait_until(lambda: "quorum" in site.attempt("topic", "list").stderr, "the warning")
+        problems = json.loads(site.attempt("cluster", "health", "-o", "json").stdout)["problems"]
+        (offline,) = (each["partitions"] for each in problems if each["kind"] == "partition-offline")
+        self.assertLessEqual(elsewhere, {each["partition"] for each in offline if each["topic"] == "t"})
 
 
 if __name__ == "__main__":

@@ -33,7 +33,8 @@ std::unexpected<Error> not_active() {
 }
 
 std::unexpected<Error> deposed() {
-    return fail(Errc::closed, "this node ceased to be the active controller");
+    return fail(Errc::closed,
+                "this node ceased to be the active controller; the quorum has lost its majority, or elected another");
 }
 
 /// Returns how many partitions the records create, change or delete.
