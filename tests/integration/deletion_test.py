@@ -135,10 +135,11 @@ class LeftoversTest(Deleting):
         for path, age_s in ((old, 25 * 3600), (young, 23 * 3600)):
             path.write_text("a part")
             os.utime(path, (time.time() - age_s,) * 2)
-        self.assertEqual(self.findings(), {old: "temporary", young: "temporary"})
+        # A backup that is being written has such a file for a moment.
+        processes.wait_until(lambda: self.findings() == {old: "temporary", young: "temporary"}, "both files")
         self.restart()
         integration.wait_for_log(self.node, "temporary files of killed writers are removed")
-        self.assertEqual(self.findings(), {young: "temporary"})
+        processes.wait_until(lambda: self.findings() == {young: "temporary"}, "only the young file")
 
 
 class ManySegmentsTest(Deleting):
