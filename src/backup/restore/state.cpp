@@ -228,11 +228,18 @@ Task<Outcome<>> create_restored_topics(const RestoreContext& context, const Rest
 Task<Outcome<>> restore_groups(const RestoreContext& context, const RestoreOptions& options, RestorePlan& plan) {
     MOLDAU_CO_CHECK(co_await drop_foreign_topics(context.session, plan));
     GroupClient groups(context.session, context.notice);
+    runtime::Shard& shard = context.session.shard();
+    const runtime::TimePoint known_by = context.session.deadline();
     for (const auto& [id, group] : plan.backup.groups) {
-        PartitionOffsets offsets = restored_offsets(options, plan, group);
+        const PartitionOffsets offsets = restored_offsets(options, plan, group);
         if (offsets.empty()) continue;
-        client::OffsetMetadata texts = restored_metadata(options, group, offsets);
-        Outcome<> restored = co_await restore_group(groups, id, group.is_share, std::move(offsets), std::move(texts));
+        const client::OffsetMetadata texts = restored_metadata(options, group, offsets);
+        Outcome<> restored = co_await restore_group(groups, id, group.is_share, offsets, texts);
+        // The group's coordinator may learn of the new topics a little later.
+        while (!restored && restored.error().code == client::FailureKind::not_found && shard.now() < known_by) {
+            co_await runtime::sleep_until(shard, shard.now() + std::chrono::milliseconds(100));
+            restored = co_await restore_group(groups, id, group.is_share, offsets, texts);
+        }
         if (restored) continue;
         if (options.accepts_loss || !options.new_name.empty()) {
             plan.notes.push_back(
