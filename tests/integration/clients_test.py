@@ -13,6 +13,7 @@ from integration import processes
 # isort: split
 import moldau_broker
 import secured
+import wire
 from cluster import Cluster
 from mirrors import Site
 
@@ -67,6 +68,23 @@ class ClientsTest(unittest.TestCase):
         self.assertNotIn("secret", tenant.run("group", "describe", "shared"))
         self.assertNotIn("secret", tenant.rejects("group", "describe", "other"))
         self.assertIn("Describe on the cluster", tenant.rejects("client", "list"))
+
+        # A member of the tenant's group that never fetches, and a throttled stranger with its address and client id.
+        admin.write("own", ["x" * 1000] * 100)
+        admin.run("quota", "set", "--user", "bob", "--consume", "1KiB")
+        member, stranger = (self.enterContext(wire.Connection(node.port)) for _ in range(2))
+        secured.log_in_by_token(member, provider.token(sub="alice", groups=[]))
+        secured.log_in_by_token(stranger, provider.token(sub="bob", groups=["admins"]))
+        member.call(wire.CONSUMER_GROUP_HEARTBEAT, 1, wire.consumer_group_heartbeat_body("shared", "m", 0, ["own"], {}))
+        stranger.fetch("own", 0, 0)
+
+        def has_quota_cause(site):
+            return any(cause["kind"] == "quota" for cause in site.json("group", "describe", "shared")[0]["causes"])
+
+        processes.wait_until(lambda: has_quota_cause(admin), "the stranger's quota")
+        self.assertFalse(has_quota_cause(tenant))
+        admin.run("quota", "set", "--user", "alice", "--consume", "1KiB")
+        processes.wait_until(lambda: has_quota_cause(tenant), "the tenant's own quota")
 
     def test_lost_quorum_is_named(self):
         cluster = self.enterContext(Cluster(3))

@@ -96,6 +96,22 @@ Meter Quotas::meter(std::string key, double rate, runtime::Duration burst, runti
     return {std::move(bucket), rate, burst};
 }
 
+bool has_any_quota(const metadata::Image& image, std::string_view principal, std::string_view client_id) {
+    using enum EntityMatch;
+    for (const std::string_view key : quota_keys) {
+        for (const EntityMatch user_match : {by_name, by_default, absent}) {
+            for (const EntityMatch client_match : {by_name, by_default, absent}) {
+                protocol::ClientQuotaRecord quota;
+                quota.key = protocol::Text::borrow(key);
+                add_entity(quota, "user", principal.substr(principal.find(':') + 1), user_match);
+                add_entity(quota, "client-id", client_id, client_match);
+                if (metadata::find_quota(image.client_quotas, quota)) return true;
+            }
+        }
+    }
+    return false;
+}
+
 std::optional<Meter> Quotas::resolve(const metadata::Image& image, const net::Request& request, QuotaKind kind,
                                      runtime::TimePoint now) {
     using enum EntityMatch;

@@ -63,4 +63,6 @@ class Quotas {
     runtime::Guarded<Counters> counters_;
 };
 
+bool has_any_quota(const metadata::Image& image, std::string_view principal, std::string_view client_id);
+
 }  // namespace moldau::api

@@ -13,6 +13,7 @@
 #include "api_entry.h"
 #include "handlers.h"
 #include "handlers/groups/group_call.h"
+#include "security/quotas.h"
 
 namespace moldau::api {
 namespace {
@@ -115,7 +116,13 @@ Answer<protocol::DescribeLagResponse> describe_lag(Call& call, protocol::Describ
     for (const coordinator::GroupStatus& group : groups) inspected.push_back(&group);
     std::vector<node::GroupLag> lags =
         co_await node::inspect_groups(call.shell.node, call.shard(), std::move(inspected));
+    // Leaders know a member only by its address and client id, which another tenant may share.
+    const auto is_foreign_quota = [&call](const auto& cause) {
+        return cause.kind == "quota" && !has_any_quota(call.image(), call.peer().principal, cause.client_id.view()) &&
+               !call.allows_quietly(Operation::describe, ResourceType::cluster, cluster_resource);
+    };
     for (node::GroupLag& lag : lags) {
+        std::erase_if(lag.causes, is_foreign_quota);
         for (auto& cause : lag.causes)
             if (cause.producer_id != no_producer_id &&
                 !call.allows_quietly(Operation::read, ResourceType::topic, cause.topic) &&
