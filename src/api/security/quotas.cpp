@@ -26,6 +26,33 @@ void add_entity(protocol::ClientQuotaRecord& quota, std::string_view type, std::
     part.entity_name = match == EntityMatch::by_name ? std::optional(protocol::Text::borrow(name)) : std::nullopt;
 }
 
+struct MatchedQuota {
+    double value = 0;
+    bool is_per_user = false;
+    bool is_per_client = false;
+};
+
+std::string_view user_of_principal(std::string_view principal) {
+    return principal.substr(principal.find(':') + 1);
+}
+
+/// Returns the most specific quota with that key.
+std::optional<MatchedQuota> match_quota(const metadata::Image& image, std::string_view key, std::string_view user,
+                                        std::string_view client_id) {
+    using enum EntityMatch;
+    for (const EntityMatch user_match : {by_name, by_default, absent}) {
+        for (const EntityMatch client_match : {by_name, by_default, absent}) {
+            protocol::ClientQuotaRecord quota;
+            quota.key = protocol::Text::borrow(key);
+            add_entity(quota, "user", user, user_match);
+            add_entity(quota, "client-id", client_id, client_match);
+            const std::optional<double> value = metadata::find_quota(image.client_quotas, quota);
+            if (value && *value > 0) return MatchedQuota{*value, user_match != absent, client_match != absent};
+        }
+    }
+    return std::nullopt;
+}
+
 /// Names of addresses may have any spelling.
 std::optional<double> find_address_quota(const metadata::Image& image, const std::string& address) {
     std::vector<std::string> spellings{address};
@@ -97,43 +124,22 @@ Meter Quotas::meter(std::string key, double rate, runtime::Duration burst, runti
 }
 
 bool has_any_quota(const metadata::Image& image, std::string_view principal, std::string_view client_id) {
-    using enum EntityMatch;
-    for (const std::string_view key : quota_keys) {
-        for (const EntityMatch user_match : {by_name, by_default, absent}) {
-            for (const EntityMatch client_match : {by_name, by_default, absent}) {
-                protocol::ClientQuotaRecord quota;
-                quota.key = protocol::Text::borrow(key);
-                add_entity(quota, "user", principal.substr(principal.find(':') + 1), user_match);
-                add_entity(quota, "client-id", client_id, client_match);
-                if (metadata::find_quota(image.client_quotas, quota)) return true;
-            }
-        }
-    }
-    return false;
+    return std::ranges::any_of(quota_keys, [&](std::string_view key) {
+        return match_quota(image, key, user_of_principal(principal), client_id).has_value();
+    });
 }
 
 std::optional<Meter> Quotas::resolve(const metadata::Image& image, const net::Request& request, QuotaKind kind,
                                      runtime::TimePoint now) {
-    using enum EntityMatch;
-    const std::string& principal = request.peer->principal;
-    const std::string_view user = std::string_view(principal).substr(principal.find(':') + 1);
-    for (const EntityMatch user_match : {by_name, by_default, absent}) {
-        for (const EntityMatch client_match : {by_name, by_default, absent}) {
-            protocol::ClientQuotaRecord quota;
-            quota.key = protocol::Text::borrow(quota_keys[static_cast<std::size_t>(kind)]);
-            add_entity(quota, "user", user, user_match);
-            add_entity(quota, "client-id", request.client_id, client_match);
-            const std::optional<double> value = metadata::find_quota(image.client_quotas, quota);
-            if (!value || !(*value > 0)) continue;
-            // A default gives each name a counter of its own.
-            const std::string user_part = user_match == absent ? "" : fmt::format("{}:{}", user.size(), user);
-            std::string key =
-                fmt::format("{}/{}/{}", quota.key, user_part, client_match == absent ? "" : "=" + request.client_id);
-            return meter(std::move(key), kind == QuotaKind::request_time ? *value / 100 : *value,
-                         kind == QuotaKind::mutations ? mutation_burst_ : burst_, now);
-        }
-    }
-    return std::nullopt;
+    const std::string_view name = quota_keys[static_cast<std::size_t>(kind)];
+    const std::string_view user = user_of_principal(request.peer->principal);
+    const std::optional<MatchedQuota> quota = match_quota(image, name, user, request.client_id);
+    if (!quota) return std::nullopt;
+    // A default gives each name a counter of its own.
+    const std::string user_part = quota->is_per_user ? fmt::format("{}:{}", user.size(), user) : "";
+    std::string key = fmt::format("{}/{}/{}", name, user_part, quota->is_per_client ? "=" + request.client_id : "");
+    return meter(std::move(key), kind == QuotaKind::request_time ? quota->value / 100 : quota->value,
+                 kind == QuotaKind::mutations ? mutation_burst_ : burst_, now);
 }
 
 std::optional<Meter> Quotas::find(const metadata::Image& image, const net::Request& request, QuotaKind kind,
