@@ -1,4 +1,4 @@
-# A driver file for the OpenMessaging Benchmark; see docs/operations/load-tests.md.
+# A driver file for the OpenMessaging Benchmark; see docs/operating/load-tests.md.
 name: Moldau
 driverClass: io.openmessaging.benchmark.driver.kafka.KafkaBenchmarkDriver
 replicationFactor: 3

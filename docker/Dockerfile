@@ -1,4 +1,4 @@
-# Builds Moldau from this tree and keeps the binary alone; docs/CONTAINERS.md says how to use it:
+# Builds Moldau from this tree and keeps the binary alone; docs/start/containers.md says how to use it:
 #   docker build -f docker/Dockerfile --build-arg MOLDAU_COMMIT=$(git rev-parse --short HEAD) -t moldau .
 # With `--build-context binary=DIR` nothing is compiled, and the image gets DIR/moldau, a build for Debian 12.
 

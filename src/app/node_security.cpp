@@ -50,11 +50,11 @@ void warn_of_open_node_listeners(BrokerOptions& options, const security::AclSett
     for (const ListenerOptions& listener : options.listeners.all) {
         const bool is_for_nodes = listener.controller || listener.name == options.node.inter_broker_listener;
         if (!is_for_nodes || with_login.contains(listener.name) || http::is_loopback(listener.bind.host)) continue;
-        options.warnings.push_back(
-            fmt::format("listener {} needs no login, although {} does: anybody who reaches port {} can change or "
-                        "delete topics. Give it "
-                        "SASL or ssl.client.auth=required (docs/SECURITY.md), or let only nodes reach that port",
-                        listener.name, *with_login.begin(), listener.bind.port));
+        options.warnings.push_back(fmt::format(
+            "listener {} needs no login, although {} does: anybody who reaches port {} can change or "
+            "delete topics. Give it "
+            "SASL or ssl.client.auth=required (docs/operating/security.md), or let only nodes reach that port",
+            listener.name, *with_login.begin(), listener.bind.port));
     }
 }
 

@@ -82,7 +82,7 @@ ApiError check_brokers_have_stores(const metadata::Image& image) {
             !announces(broker.features, metadata::tiering_feature))
             return {ErrorCode::invalid_config,
                     fmt::format("remote.storage.enable=true: broker {} has no remote storage; give it {}=true and a "
-                                "valid store, and restart it (docs/TIERING.md)",
+                                "valid store, and restart it (docs/operating/tiering.md)",
                                 id, metadata::remote_storage_key)};
     }
     return {};

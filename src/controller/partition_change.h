@@ -32,8 +32,8 @@ struct ElectionRules {
     Election election = Election::clean;
     /// min.insync.replicas, but no more than the topic has replicas. Matters only with eligible leader replicas.
     std::size_t min_in_sync = 1;
-    /// Applies Moldau's two additions to Kafka's rules for eligible leaders (docs/DEVIATIONS.md). The golden test of
-    /// Kafka's records runs without them.
+    /// Applies Moldau's two additions to Kafka's rules for eligible leaders (docs/reference/deviations.md). The golden
+    /// test of Kafka's records runs without them.
     bool extends_kafka = false;
 };
 

@@ -1,5 +1,5 @@
 #pragma once
-// Reads a document in Moldau's own format (docs/APPLY.md).
+// Reads a document in Moldau's own format (docs/operating/apply.md).
 
 #include <moldau/declared/declaration_reader.h>
 #include <moldau/declared/state.h>

@@ -1,5 +1,5 @@
 #pragma once
-// The properties in which a table remembers the field that each column holds (docs/formats/tables.md). Pure.
+// The properties in which a table remembers the field that each column holds (docs/internals/formats/tables.md). Pure.
 
 #include <map>
 #include <optional>

@@ -19,7 +19,7 @@ std::unexpected<Error> reject_tiered(const std::vector<std::string>& topics) {
     return fail(
         Errc::unsupported,
         fmt::format("this node has no tiered storage, which is enabled for {} '{}'. Give it {}=true and a store "
-                    "that Moldau supports (docs/TIERING.md), or move the replicas to other brokers",
+                    "that Moldau supports (docs/operating/tiering.md), or move the replicas to other brokers",
                     topics.size() == 1 ? "topic" : "topics", fmt::join(topics, "', '"), remote_storage_key));
 }
 

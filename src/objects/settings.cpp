@@ -40,7 +40,7 @@ class SettingsReader {
             const std::optional<std::string_view> meant = find_meant(key);
             warnings.push_back(fmt::format("{} has no effect; {}", key,
                                            meant ? fmt::format("did you mean {}{}?", prefix_, *meant)
-                                                 : "docs/TIERING.md lists the settings that Moldau applies"));
+                                                 : "docs/operating/tiering.md lists the settings that Moldau applies"));
         }
         return warnings;
     }
@@ -59,7 +59,7 @@ class SettingsReader {
     Result<StoreSettings> read_backend() const {
         MOLDAU_CHECK(check_format());
         const std::string backend_key = prefix_ + "storage.backend.class";
-        MOLDAU_TRY(backend, required(backend_key, "it names the kind of store, see docs/TIERING.md"));
+        MOLDAU_TRY(backend, required(backend_key, "it names the kind of store, see docs/operating/tiering.md"));
         const std::string key_prefix = text(prefix_ + "key.prefix");
         if (backend == directory_class) {
             MOLDAU_TRY(root, required(prefix_ + "storage.root", "it names the directory of the objects"));

@@ -49,7 +49,7 @@ std::string summary_of(const Jwt& token, bool is_id_token) {
                                                : fmt::format(" and the audience '{:.200}'", audience),
                        is_id_token ? ""
                                    : ". If it is not meant for the brokers, set moldau.console.oidc.token=id, or see "
-                                     "the provider's recipe in docs/TEAMS.md");
+                                     "the provider's recipe in docs/operating/teams.md");
 }
 
 }  // namespace

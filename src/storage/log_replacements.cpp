@@ -1,6 +1,6 @@
-// What LogLoader does with files that an interrupted compaction has left (docs/adr/0008). A result that is not complete
-// has files called `.cleaned`, and goes. One that is complete is called `.swap`: it takes the place of the segments
-// that it was made of, as far as they are still there.
+// What LogLoader does with files that an interrupted compaction has left (docs/internals/adr/0008). A result that is
+// not complete has files called `.cleaned`, and goes. One that is complete is called `.swap`: it takes the place of the
+// segments that it was made of, as far as they are still there.
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #pragma once
-// `.txnindex`: the aborted transactions whose markers a segment holds, in the markers' order (docs/formats). Searched
-// on the disk, in pieces. Owned by the segment, on the log's shard.
+// `.txnindex`: the aborted transactions whose markers a segment holds, in the markers' order (docs/internals/formats).
+// Searched on the disk, in pieces. Owned by the segment, on the log's shard.
 
 #include <memory>
 #include <span>

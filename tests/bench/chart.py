@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Draws the chart at the top of docs/BENCHMARKS.md from the ratios in its tables."""
+"""Draws the chart at the top of docs/reference/benchmarks.md from the ratios in its tables."""
 
 import math
 import pathlib
@@ -78,4 +78,4 @@ def write(document):
 
 
 if __name__ == "__main__":
-    write(pathlib.Path(__file__).resolve().parents[2] / "docs" / "BENCHMARKS.md")
+    write(pathlib.Path(__file__).resolve().parents[2] / "docs/reference/benchmarks.md")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the figures that other pages derive from the tables of docs/BENCHMARKS.md. It measures nothing."""
+"""Writes the figures that other pages derive from the tables of docs/reference/benchmarks.md. It measures nothing."""
 
 import argparse
 import pathlib
@@ -9,12 +9,12 @@ import headlines
 import sizing
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PAGES = {ROOT / "README.md": headlines.update, ROOT / "docs/operations/sizing.md": sizing.update}
+PAGES = {ROOT / "README.md": headlines.update, ROOT / "docs/operating/sizing.md": sizing.update}
 
 
 def derive():
     """Returns the up-to-date text of each page."""
-    results = (ROOT / "docs/BENCHMARKS.md").read_text()
+    results = (ROOT / "docs/reference/benchmarks.md").read_text()
     return {page: update(page.read_text(), results) for page, update in PAGES.items()}
 
 
@@ -29,7 +29,7 @@ def main():
     if not parser.parse_args().check:
         write()
     elif outdated := [page.name for page, text in derive().items() if text != page.read_text()]:
-        sys.exit(f"the figures in {' and '.join(outdated)} differ from BENCHMARKS.md; run tests/bench/figures.py")
+        sys.exit(f"the figures in {' and '.join(outdated)} differ from benchmarks.md; run tests/bench/figures.py")
 
 
 if __name__ == "__main__":

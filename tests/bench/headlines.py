@@ -1,4 +1,4 @@
-"""Derives the README's figures from the tables of docs/BENCHMARKS.md."""
+"""Derives the README's figures from the tables of docs/reference/benchmarks.md."""
 
 import re
 
@@ -44,7 +44,7 @@ def format_row(results, section, row, cpu_row, label):
 
 
 def update(readme, results):
-    """Returns the README's text with the figures of `results`, which is the text of BENCHMARKS.md."""
+    """Returns the README's text with the figures of `results`, which is the text of benchmarks.md."""
 
     def figure(section, row, column):
         return numbers_in(chart.read_cells(results, section, row)[column])[0]

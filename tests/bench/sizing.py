@@ -1,4 +1,4 @@
-"""Derives the measured rows of docs/operations/sizing.md from the tables of docs/BENCHMARKS.md."""
+"""Derives the measured rows of docs/operating/sizing.md from the tables of docs/reference/benchmarks.md."""
 
 import decimal
 import math
@@ -20,7 +20,7 @@ def round_up(value):
 
 
 def update(page, results):
-    """Returns the page's text with the figures of `results`, which is the text of BENCHMARKS.md."""
+    """Returns the page's text with the figures of `results`, which is the text of benchmarks.md."""
 
     def figure(section, row, column=MOLDAU):
         return numbers_in(chart.read_cells(results, section, row)[column])[0]

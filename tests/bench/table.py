@@ -1,4 +1,4 @@
-"""What the rounds gave: printed row by row, and written as a table into docs/BENCHMARKS.md."""
+"""What the rounds gave: printed row by row, and written as a table into docs/reference/benchmarks.md."""
 
 import statistics
 from dataclasses import dataclass

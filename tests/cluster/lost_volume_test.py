@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Volumes that are lost or restored from an old copy, and the repairs of docs/operations/recovery.md."""
+"""Volumes that are lost or restored from an old copy, and the repairs of docs/operating/recovery.md."""
 
 import json
 import shutil

@@ -129,7 +129,7 @@ class SecurityTest(rig.FaultTest):
         self.assertEqual(len(re.findall(r"topic own-\d+ created.* at 127.0.0.1 as User:alice", logs)), 2)
 
     def test_plaintext_cluster_is_secured_by_rolling_restarts(self):
-        """The steps of docs/SECURITY.md. Nodes log in by SCRAM, with sessions of a few seconds."""
+        """The steps of docs/operating/security.md. Nodes log in by SCRAM, with sessions of a few seconds."""
         with Cluster(overrides=rig.SHORT_SESSIONS, has_initial_controllers=True) as cluster:
             cluster.create_topic(rig.TOPIC, rig.PARTITIONS)
             authority = secured.Authority(cluster.directory)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The times that docs/GUARANTEES.md promises for the failure of one node. They are limits only in a soak run."""
+"""The times that docs/concepts/guarantees.md promises for one failed node. They are limits only in a soak run."""
 
 import time
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Clusters of Apache Kafka move to Moldau and back, node by node, by the steps of docs/MIGRATION.md.
+"""Clusters of Apache Kafka move to Moldau and back, node by node, by the steps of docs/start/migration.md.
 
 Meanwhile an idempotent producer, transactional copiers and groups of both protocols run. MOLDAU_KILLS sets the number
 of kill -9 while the cluster is mixed.

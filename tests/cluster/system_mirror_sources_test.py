@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Clients move from three releases of Apache Kafka to three Moldau nodes by a mirror, as docs/MIRRORING.md says."""
+"""Clients move from three releases of Apache Kafka to three Moldau nodes by a mirror (docs/operating/mirroring.md)."""
 
 import collections
 import json

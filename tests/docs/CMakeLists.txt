@@ -3,7 +3,7 @@ add_executable(configuration_reference configuration.cpp)
 target_link_libraries(configuration_reference PRIVATE moldau::metadata)
 moldau_precompiled(configuration_reference OFF)
 add_test(NAME docs.configuration
-  COMMAND configuration_reference --check "${CMAKE_SOURCE_DIR}/docs/CONFIGURATION.md")
+  COMMAND configuration_reference --check "${CMAKE_SOURCE_DIR}/docs/reference/configuration.md")
 add_test(NAME docs.settings COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/settings_test.py" -v)
 add_test(NAME docs.links COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/links_test.py" -v)
 add_test(NAME docs.figures COMMAND "${Python3_EXECUTABLE}" "${CMAKE_SOURCE_DIR}/tests/bench/figures.py" --check)

@@ -154,12 +154,12 @@ class CommandsTest(unittest.TestCase):
         self.follow((ROOT / "README.md").read_text())
 
     def test_tutorial(self):
-        self.follow((ROOT / "docs/TUTORIAL.md").read_text())
+        self.follow((ROOT / "docs/start/tutorial.md").read_text())
 
     def test_each_try_it(self):
         pages = sorted(ROOT.glob("docs/**/*.md"))
         sections = [(page.name, text) for page in pages for text in TRY_IT.findall(page.read_text())]
-        self.assertIn("TIERING.md", dict(sections))
+        self.assertIn("tiering.md", dict(sections))
         for name, text in sections:
             with self.subTest(name):
                 self.follow(text)

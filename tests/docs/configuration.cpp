@@ -1,6 +1,7 @@
-// Writes the tables of docs/CONFIGURATION.md from the definitions of settings, or checks that they are up to date.
+// Writes the tables of docs/reference/configuration.md from the definitions of settings, or checks that they are up to
+// date.
 //
-//   configuration_reference [--check] docs/CONFIGURATION.md
+//   configuration_reference [--check] docs/reference/configuration.md
 
 #include <algorithm>
 #include <cmath>
@@ -152,7 +153,7 @@ int run(bool check, const char* path) {
 int main(int argc, char** argv) {
     const bool check = argc == 3 && std::string_view(argv[1]) == "--check";
     if (argc != 2 && !check) {
-        fmt::print(stderr, "usage: {} [--check] docs/CONFIGURATION.md\n", argv[0]);
+        fmt::print(stderr, "usage: {} [--check] docs/reference/configuration.md\n", argv[0]);
         return 2;
     }
     return moldau::metadata::run(check, argv[argc - 1]);

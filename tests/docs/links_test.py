@@ -76,7 +76,7 @@ class LinksTest(unittest.TestCase):
     maxDiff = None
 
     def test_repository_has_no_broken_link(self) -> None:
-        self.assertIn(ROOT / "docs/adr/README.md", list(find_pages(ROOT)))
+        self.assertIn(ROOT / "docs/internals/adr/README.md", list(find_pages(ROOT)))
         self.assertEqual(list(broken_links(ROOT)), [])
 
     def test_missing_file_is_reported_in_each_syntax(self) -> None:

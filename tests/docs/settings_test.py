@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""CONFIGURATION.md lists a setting as effective if and only if code reads it.
+"""configuration.md lists a setting as effective if and only if code reads it.
 
 Code reads a setting if it has the setting's name as a string literal, outside of the tables and the validation. A copy
 into a field of BrokerConfig or TopicConfig counts only if other code uses the field.
@@ -54,7 +54,7 @@ class SettingsTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        page = (ROOT / "docs/CONFIGURATION.md").read_text().split("<!-- begin of the generated tables")[1]
+        page = (ROOT / "docs/reference/configuration.md").read_text().split("<!-- begin of the generated tables")[1]
         tables, lists = page.split("## Settings without effect yet")
         cls.effective = set(re.findall(rf"(?m)^\| `({NAME})`", tables))
         # Names without a dot, such as "metrics", are common words in code.

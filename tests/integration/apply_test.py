@@ -318,7 +318,7 @@ class SecuredApplyTest(unittest.TestCase):
         return self.cluster.run("produce", "orders", config=self.alice_file(password), stdin="x\n", check=False)
 
     def test_example_of_the_manual_is_applied_and_password_is_rotated(self):
-        example = re.search(r"(?s)```yaml\n(.*?)```", (integration.ROOT / "docs/APPLY.md").read_text())[1]
+        example = re.search(r"(?s)```yaml\n(.*?)```", (integration.ROOT / "docs/operating/apply.md").read_text())[1]
         example = example.replace("[compact, delete]", "delete")  # the CLI's records below have no keys
         self.assertNotIn("first", self.apply(example, "--execute", password="first").stdout)
         self.assertEqual(self.produce_as_alice("first").returncode, 0)

@@ -132,7 +132,7 @@ class KafkaNamesTest(unittest.TestCase):
         self.commit(self.start(), "readers", [0, 0])
         served = re.findall(r"(?m)^# TYPE (kafka_\w+)", prometheus.read_page(self.address))
         self.assertEqual(len(served), len(set(served)), "no two spellings share a name")
-        manual = (integration.ROOT / "docs/operations/kafka-metrics.md").read_text()
+        manual = (integration.ROOT / "docs/reference/kafka-metrics.md").read_text()
         listed = set()
         for prefixes, names in re.findall(r"(?m)^\| (`kafka_.*?) \| (.*?) \|", manual.partition("## Missing")[0]):
             strimzi, *confluent = re.findall(r"`(\w+)`", prefixes)

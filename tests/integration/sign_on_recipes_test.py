@@ -64,7 +64,7 @@ def okta(asked):
 
 
 def recipe_of(name):
-    manual = (integration.ROOT / "docs/TEAMS.md").read_text()
+    manual = (integration.ROOT / "docs/operating/teams.md").read_text()
     lines = re.search(rf"(?m)^# {name}.*\n(?:#.*\n)*((?:[a-z].*\n)+)", manual)[1]
     return dict(line.split("=", 1) for line in lines.replace("CLIENT_ID", "app").splitlines())
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The recipe of docs/RECIPES.md gives the rows that PostgreSQL has, from Debezium's records in a table."""
+"""The recipe of docs/start/recipes.md gives the rows that PostgreSQL has, from Debezium's records in a table."""
 
 import os
 import pathlib
@@ -31,7 +31,7 @@ CHANGES = (
 
 
 def recipe():
-    page = (moldau_broker.ROOT / "docs/RECIPES.md").read_text()
+    page = (moldau_broker.ROOT / "docs/start/recipes.md").read_text()
     section = re.search(r"(?ms)^## The current rows of a database\n(.*?)^## ", page)[1]
     return [textwrap.dedent(block) for block in re.findall(r"(?ms)^ +```\w+\n(.*?)^ +```", section)]
 

@@ -2,7 +2,7 @@
 """Compaction leaves what Apache Kafka's leaves.
 
 Both compact copies of one directory, and Apache Kafka's tool prints the same of each file. Exceptions are what depends
-on the clock or on a codec's library, and the batch without records at the end of a segment of ours (docs/adr/0008).
+on the clock or on a codec's library, and the batch without records at the end of a segment of ours (docs/internals/adr/0008).
 After transactions, consumers of both isolation levels get the same records from both.
 """
 

@@ -98,7 +98,7 @@ def in_one_order(found):
 
 def without_crashed_replicas(log):
     """Drops `lastKnownElr` of a partition from the first crash of an eligible replica on, since Moldau records that
-    replica there (docs/DEVIATIONS.md). Such a crash empties the eligible replicas and changes nothing else."""
+    replica there (docs/reference/deviations.md). Such a crash empties the eligible replicas and changes nothing else."""
     affected = set()
     for name, record in log:
         if name == "PARTITION_CHANGE_RECORD":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the code blocks of docs/RECIPES.md, except those for HTTP: the proxies are built from source."""
+"""Runs the code blocks of docs/start/recipes.md, except those for HTTP: the proxies are built from source."""
 
 import os
 import pathlib
@@ -17,7 +17,7 @@ import processes
 import prometheus
 from cluster import Cluster
 
-PAGE = moldau_broker.ROOT / "docs/RECIPES.md"
+PAGE = moldau_broker.ROOT / "docs/start/recipes.md"
 FLINK_SQL = apache_kafka.INTEROP / "flink_sql"
 SPARK = apache_kafka.INTEROP / "spark"
 ENGINE_TIMEOUT_S = 300

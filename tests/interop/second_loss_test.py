@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Three nodes on SeaweedFS are lost, tried in a spare, robbed of a topic and lost again, by docs/BACKUP.md."""
+"""Three nodes on SeaweedFS: a loss, a trial, a deleted topic and a second loss, by docs/operating/backup.md."""
 
 import json
 import pathlib

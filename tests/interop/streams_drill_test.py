@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""An exactly-once Kafka Streams application passes drills and switches between two clusters by docs/MIRRORING.md."""
+"""An exactly-once Kafka Streams application passes drills and switches clusters by docs/operating/mirroring.md."""
 
 import collections
 import pathlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A Kafka Streams application goes on after its lost cluster was restored from SeaweedFS by docs/BACKUP.md."""
+"""A Kafka Streams application goes on after its cluster was restored from SeaweedFS by docs/operating/backup.md."""
 
 import collections
 import json

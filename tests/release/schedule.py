@@ -12,7 +12,12 @@ import threading
 import time
 
 # The benchmarks write these. A change of them alone outdates no part.
-MEASURED_PAGES = ("README.md", "docs/BENCHMARKS.md", "docs/benchmarks.svg", "docs/operations/sizing.md")
+MEASURED_PAGES = (
+    "README.md",
+    "docs/reference/benchmarks.md",
+    "docs/reference/benchmarks.svg",
+    "docs/operating/sizing.md",
+)
 
 
 class Kind(enum.Enum):

@@ -12,7 +12,7 @@
 
 namespace moldau::sim {
 
-/// docs/TESTING.md describes them.
+/// docs/internals/testing.md describes them.
 enum class Feature : std::uint8_t {
     // The group "basic".
     kill,

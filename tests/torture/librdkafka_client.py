@@ -131,7 +131,7 @@ class Copier:
         name = f"{library}-copier-{member}"
         self._target = f"{library}-copy"
         self._records = []
-        # The end of an idle connection resumes a search for the group's coordinator (docs/GUARANTEES.md).
+        # The end of an idle connection resumes a search for the group's coordinator (docs/concepts/guarantees.md).
         timeouts = {"transaction_timeout_ms": 20_000, "connections_max_idle_ms": 10_000}
         self._producer = Producer(settings(bootstrap, transactional_id=name, **timeouts, **PRODUCER))
         self._retry(self._producer.init_transactions)

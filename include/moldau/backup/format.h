@@ -1,5 +1,6 @@
 #pragma once
-// A backup of topics, settings, group offsets and schemas, and where its records are (docs/formats/backups.md). Pure.
+// A backup of topics, settings, group offsets and schemas, and where its records are
+// (docs/internals/formats/backups.md). Pure.
 
 #include <cstdint>
 #include <map>

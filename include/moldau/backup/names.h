@@ -1,5 +1,5 @@
 #pragma once
-// The keys of backups and packs (docs/formats/backups.md). All keys lack the store's prefix. Pure.
+// The keys of backups and packs (docs/internals/formats/backups.md). All keys lack the store's prefix. Pure.
 
 #include <cstdint>
 #include <optional>

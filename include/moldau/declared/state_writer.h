@@ -1,5 +1,5 @@
 #pragma once
-// Writes a state in Moldau's own format (docs/APPLY.md). Pure.
+// Writes a state in Moldau's own format (docs/operating/apply.md). Pure.
 
 #include <moldau/declared/state.h>
 

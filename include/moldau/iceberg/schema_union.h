@@ -29,8 +29,9 @@ struct UnionOptions {
     bool has_lower_case_names = false;  ///< of new columns
 };
 
-/// A field keeps its column, and a type that does not fit gets another one beside it (docs/formats/tables.md). Only a
-/// field without a name gets none. Errc::unsupported, with a remedy, if a limit is passed or a column is required.
+/// A field keeps its column, and a type that does not fit gets another one beside it
+/// (docs/internals/formats/tables.md). Only a field without a name gets none. Errc::unsupported, with a remedy, if a
+/// limit is passed or a column is required.
 Result<SchemaUnion> unite(const TableMetadata& table, std::vector<parquet::Field> fields,
                           const UnionOptions& options = {});
 

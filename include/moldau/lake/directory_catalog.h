@@ -1,6 +1,6 @@
 #pragma once
-// Tables in a directory, in the layout of Iceberg's Hadoop catalog (docs/formats/tables.md). Several processes may
-// share the directory.
+// Tables in a directory, in the layout of Iceberg's Hadoop catalog (docs/internals/formats/tables.md). Several
+// processes may share the directory.
 //
 // `root` is an absolute path. It is never created, because a lost mount must look neither empty nor writable: calls
 // fail with Errc::invalid while it is missing. `disk` must outlive the results.

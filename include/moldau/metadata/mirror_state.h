@@ -1,5 +1,5 @@
 #pragma once
-// The states of a topic that takes part in a mirror (docs/MIRRORING.md).
+// The states of a topic that takes part in a mirror (docs/operating/mirroring.md).
 
 #include <cstdint>
 #include <optional>

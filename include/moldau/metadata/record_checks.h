@@ -1,5 +1,5 @@
 #pragma once
-// The checks that a topic applies to the schemas of its records (docs/TEAMS.md). Pure.
+// The checks that a topic applies to the schemas of its records (docs/operating/teams.md). Pure.
 
 #include <optional>
 #include <string>

@@ -1,5 +1,5 @@
 #pragma once
-// Rules for the names, sizes and settings of topics (docs/TEAMS.md). Pure.
+// Rules for the names, sizes and settings of topics (docs/operating/teams.md). Pure.
 
 #include <functional>
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
-// Finds the credentials for S3 in the order of docs/TIERING.md, and renews temporary ones and those of a file.
-// Thread-safe.
+// Finds the credentials for S3 in the order of docs/operating/tiering.md, and renews temporary ones and those of a
+// file. Thread-safe.
 
 #include <mutex>
 #include <optional>

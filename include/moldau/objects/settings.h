@@ -1,6 +1,6 @@
 #pragma once
-// The settings of a store, by the names of Aiven's plugin for Apache Kafka (docs/TIERING.md), and the store that they
-// describe.
+// The settings of a store, by the names of Aiven's plugin for Apache Kafka (docs/operating/tiering.md), and the store
+// that they describe.
 
 #include <memory>
 #include <string>

@@ -1,8 +1,8 @@
 #pragma once
 // What a partition's leader checks on a batch before it appends it, and the offsets and epoch that it writes into it:
-// the rules are Apache Kafka's for format v2 (docs/formats/record-batches.md). One a shard, owned by the shard: it
-// keeps a decompressor. What a batch holds goes by in pieces; only one that must be rebuilt is taken into memory whole.
-// Pure: the clock comes in as a number.
+// the rules are Apache Kafka's for format v2 (docs/internals/formats/record-batches.md). One a shard, owned by the
+// shard: it keeps a decompressor. What a batch holds goes by in pieces; only one that must be rebuilt is taken into
+// memory whole. Pure: the clock comes in as a number.
 
 #include <cstddef>
 #include <cstdint>

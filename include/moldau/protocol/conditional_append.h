@@ -1,5 +1,6 @@
 #pragma once
-// Moldau's extension of Produce: the tagged field ExpectedLogEnd (docs/adr/0016-schemas-are-appended-conditionally.md).
+// Moldau's extension of Produce: the tagged field ExpectedLogEnd
+// (docs/internals/adr/0016-schemas-are-appended-conditionally.md).
 
 #include <string_view>
 

@@ -1,5 +1,6 @@
 #pragma once
-// Turns the records of a schema into rows of typed values. docs/formats/table-columns.md has the mapping. Pure.
+// Turns the records of a schema into rows of typed values. docs/internals/formats/table-columns.md has the mapping.
+// Pure.
 
 #include <cstddef>
 #include <memory>

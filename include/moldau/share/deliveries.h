@@ -9,7 +9,8 @@
 //   acquired   -> archiving      reject with a dead-letter topic
 //   archiving  -> archived       the dead letter is written
 //
-// Nothing is rolled back (docs/adr/0015). Each change except an acquisition waits in take_changes() to be stored.
+// Nothing is rolled back (docs/internals/adr/0015). Each change except an acquisition waits in take_changes() to be
+// stored.
 
 #include <algorithm>
 #include <array>

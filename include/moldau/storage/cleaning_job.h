@@ -1,7 +1,7 @@
 #pragma once
 // Compacts one log: what later records of a key supersede goes. The log makes the job (Log::begin_cleaning), which then
 // works on closed, durable segments that nobody changes, by their files alone; and once it has written a segment that
-// replaces some of them, log and job take turns to put it in their place (docs/adr/0008):
+// replaces some of them, log and job take turns to put it in their place (docs/internals/adr/0008):
 //
 //   run() …, until it says `replace`        I/O pool
 //   Log::begin_replacement()                shard: still the same segments, and from now on they stay

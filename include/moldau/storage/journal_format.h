@@ -1,5 +1,5 @@
 #pragma once
-// The bytes and file names of the journal (docs/formats/journal.md).
+// The bytes and file names of the journal (docs/internals/formats/journal.md).
 
 #include <array>
 #include <cstddef>

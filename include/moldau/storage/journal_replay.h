@@ -1,6 +1,6 @@
 #pragma once
 // Reads the journal that a crash has left, and restores its bytes in the segments. All of it waits for the device.
-// Damage and a full disk concern only the logs that may lack records (docs/formats/journal.md).
+// Damage and a full disk concern only the logs that may lack records (docs/internals/formats/journal.md).
 
 #include <cstdint>
 #include <optional>

@@ -1,6 +1,6 @@
 #pragma once
-// One replica's log in one directory, in Apache Kafka's files (docs/formats). Opening recovers it and waits for the
-// device: do it on the I/O pool; afterwards the log is touched on one shard alone. Its partition owns it.
+// One replica's log in one directory, in Apache Kafka's files (docs/internals/formats). Opening recovers it and waits
+// for the device: do it on the I/O pool; afterwards the log is touched on one shard alone. Its partition owns it.
 //
 // A log has an end, behind the last batch appended, and a durable end, before which all survives a crash. What makes it
 // durable are flush jobs: begin_flush() on the shard, FlushJob::run() on the I/O pool, finish_flush() on the shard

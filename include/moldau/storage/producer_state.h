@@ -1,9 +1,9 @@
 #pragma once
 // What a log remembers of its idempotent and transactional producers: the last five batches of each, so that a retry is
 // answered as the duplicate that it is, and the transactions that are open. Owned by the Log, on its shard; pure.
-// The rules are Apache Kafka's; its `.snapshot` files are read and written, with all five batches (docs/formats).
-// For a while it also knows the batches that a former leader may not have acknowledged. A copy is cheap, and may be
-// read on any thread.
+// The rules are Apache Kafka's; its `.snapshot` files are read and written, with all five batches
+// (docs/internals/formats). For a while it also knows the batches that a former leader may not have acknowledged. A
+// copy is cheap, and may be read on any thread.
 
 #include <array>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
 // Committed records that a follower had to remove from its log, saved as files of the log directory until an operator
-// discards them (docs/formats/saved-tails.md). All functions wait for the device.
+// discards them (docs/internals/formats/saved-tails.md). All functions wait for the device.
 
 #include <cstdint>
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
 // Verifies batches before a Fetch sends them. Each process verifies a segment that an earlier one wrote once, as far as
-// it is read, and remembers it (docs/adr/0005). Log::read() says what is to be verified (LogSlice::check).
+// it is read, and remembers it (docs/internals/adr/0005). Log::read() says what is to be verified (LogSlice::check).
 
 #include <cstdint>
 #include <map>

@@ -1,5 +1,5 @@
 #pragma once
-// One entry of an index of aborted transactions (docs/formats/transaction-index.md). Pure.
+// One entry of an index of aborted transactions (docs/internals/formats/transaction-index.md). Pure.
 
 #include <optional>
 

@@ -1,5 +1,5 @@
 #pragma once
-// Empty files in a log directory that say how far its content can be trusted (docs/formats/checkpoints.md).
+// Empty files in a log directory that say how far its content can be trusted (docs/internals/formats/checkpoints.md).
 
 #include <string_view>
 

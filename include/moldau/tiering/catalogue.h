@@ -1,5 +1,6 @@
 #pragma once
-// The remote segments that the records of `__remote_log_metadata` describe (docs/formats/remote-segments.md). Pure.
+// The remote segments that the records of `__remote_log_metadata` describe (docs/internals/formats/remote-segments.md).
+// Pure.
 //
 //   state          may become
 //   (unknown)      copy_started

@@ -1,5 +1,6 @@
 #pragma once
-// The manifest of a remote segment (docs/formats/remote-segments.md), and the offsets that several cover. Pure.
+// The manifest of a remote segment (docs/internals/formats/remote-segments.md), and the offsets that several cover.
+// Pure.
 
 #include <array>
 #include <cstdint>

@@ -1,5 +1,6 @@
 #pragma once
-// The keys of a remote segment's objects, as Aiven's plugin makes them (docs/formats/remote-segments.md). Pure.
+// The keys of a remote segment's objects, as Aiven's plugin makes them (docs/internals/formats/remote-segments.md).
+// Pure.
 
 #include <array>
 #include <cstdint>

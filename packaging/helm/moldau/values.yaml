@@ -1,4 +1,4 @@
-# docs/KUBERNETES.md explains these values with examples.
+# docs/start/kubernetes.md explains these values with examples.
 
 image:
   repository: moldau
@@ -125,7 +125,7 @@ networkPolicy:
 # provider. After the installation, min.insync.replicas changes only by apply.config.
 config: {}
 
-# Default: requests of 250m and 512Mi, and no limits. docs/operations/sizing.md tells what a load needs.
+# Default: requests of 250m and 512Mi, and no limits. docs/operating/sizing.md tells what a load needs.
 resources: {}
 nodeSelector: {}
 tolerations: []

@@ -133,7 +133,7 @@ void AclAuthorizer::log_denial(const net::Peer& peer, const metadata::Access& ac
         line += peer.principal == "User:ANONYMOUS"
                     ? fmt::format(
                           "; if that is a node, listener {} needs a login by SASL or by certificate, whose user is "
-                          "in super.users (docs/SECURITY.md)",
+                          "in super.users (docs/operating/security.md)",
                           peer.listener)
                     : fmt::format("; if that is a node, add {} to super.users on all nodes", peer.principal);
     if (logged_.insert(line).second) log::info("{}", line);

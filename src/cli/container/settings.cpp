@@ -199,11 +199,11 @@ class SettingsReader {
                                 "That list needs the id and the service's name of each broker; correct it where this "
                                 "guess is wrong. A single broker lists only itself. The new cluster has no records, so "
                                 "keep the old volumes if they have any. With TLS, SASL or ACLs, also give the "
-                                "listener CONTROLLER a login (docs/CONTAINERS.md)",
+                                "listener CONTROLLER a login (docs/start/containers.md)",
                                 key, setting(key), guess_voters()));
         result_.warnings.emplace_back(
             "ZooKeeper is not used: this node forms a cluster of its own. Several brokers need "
-            "KAFKA_CONTROLLER_QUORUM_VOTERS (docs/CONTAINERS.md)");
+            "KAFKA_CONTROLLER_QUORUM_VOTERS (docs/start/containers.md)");
         return {};
     }
 

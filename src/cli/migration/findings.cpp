@@ -81,7 +81,7 @@ void judge_tiering(const MigrationFacts& facts, MigrationFindings& findings) {
     if (has_known_plugin) {
         findings.notes.push_back(fmt::format(
             "these topics use tiered storage: {}. Run 'moldau remote check --config FILE' with each broker's "
-            "file, because Moldau cannot use all settings of the plugin (docs/TIERING.md)",
+            "file, because Moldau cannot use all settings of the plugin (docs/operating/tiering.md)",
             some_of(facts.tiered_topics)));
     } else {
         findings.obstacles.push_back(
@@ -121,7 +121,7 @@ MigrationFindings judge_migration(const MigrationFacts& facts) {
     if (version == facts.features.end() || version->second.finalized == 0) {
         findings.obstacles.emplace_back(
             "the cluster uses ZooKeeper. Migrate it to KRaft with Apache Kafka 3.9 first, or copy it into a new "
-            "cluster with 'moldau mirror' (docs/MIRRORING.md)");
+            "cluster with 'moldau mirror' (docs/operating/mirroring.md)");
         return findings;
     }
     constexpr std::int16_t metadata_version_3_7 = 19;

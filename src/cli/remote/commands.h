@@ -1,5 +1,5 @@
 #pragma once
-// `moldau remote`: the commands for a store of tiered segments (docs/TIERING.md).
+// `moldau remote`: the commands for a store of tiered segments (docs/operating/tiering.md).
 
 #include "../commands.h"
 

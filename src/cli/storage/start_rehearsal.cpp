@@ -81,7 +81,7 @@ class StartRehearsal {
         const std::string conflict_path = runtime::join_path(options.directory, raft::conflict_file_name);
         if (disk_.exists(conflict_path).value_or(false))
             return fail(Errc::corrupt, fmt::format("the node does not start while {} exists. See 'Conflicting "
-                                                   "metadata' in docs/operations/recovery.md for the repair",
+                                                   "metadata' in docs/operating/recovery.md for the repair",
                                                    conflict_path));
         MOLDAU_CHECK(check_election_file(options.directory, raft::quorum_state_file_name, raft::decode_quorum_state));
         MOLDAU_CHECK(check_election_file(options.directory, raft::vote_file_name, raft::decode_vote));
@@ -100,7 +100,7 @@ class StartRehearsal {
         return fail(
             Errc::corrupt,
             fmt::format("{} holds the offsets {} to {}, but its newest whole snapshot ends at {} and its "
-                        "intact records at {}. See 'Damaged files' in docs/operations/recovery.md for the repair",
+                        "intact records at {}. See 'Damaged files' in docs/operating/recovery.md for the repair",
                         options.directory, log->log_start(), log->log_end(), stored_.snapshot_end, stored_.intact_end));
     }
 

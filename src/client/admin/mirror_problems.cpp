@@ -57,7 +57,8 @@ std::string remedy_for_rounds(const MirrorOverview& overview, const std::string&
         return each.second.mirror == mirror && is_copy(each.second.state);
     });
     return fmt::format(
-        "'moldau mirror describe {0}' lists them. {1}, keep the mirror and go back later (docs/MIRRORING.md). After a "
+        "'moldau mirror describe {0}' lists them. {1}, keep the mirror and go back later "
+        "(docs/operating/mirroring.md). After a "
         "move, run 'moldau mirror delete {0}'.",
         mirror,
         has_copy ? fmt::format("If the source is lost, run 'moldau mirror failover {}'", mirror)

@@ -353,7 +353,7 @@ class Search {
                 "keep its volume, and start it from a copy that has the partition. If the topic is tiered or backed "
                 "up, 'moldau remote restore "
                 "--topics TOPIC "
-                "--as NEW_NAME' brings its records back beside it (docs/BACKUP.md). If other "
+                "--as NEW_NAME' brings its records back beside it (docs/operating/backup.md). If other "
                 "replicas exist, unclean.leader.election.enable=true lets one lead, without the records that it lacks.",
                 named("broker", brokers));
         return fmt::format(

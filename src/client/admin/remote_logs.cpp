@@ -65,13 +65,14 @@ Task<RemoteOverview> fetch_remote_logs(Session& session, std::optional<std::vect
 std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
     Problem gaps{.kind = "remote-gap",
                  .message = "Some offsets of tiered partitions are neither local nor in a known remote segment.",
-                 .remedy = "Readers wait there. See 'When something fails' in docs/TIERING.md."};
-    Problem failing{.kind = "remote-failing",
-                    .message = "",
-                    .remedy = "Local segments may fill the disks. See 'When something fails' in docs/TIERING.md."};
+                 .remedy = "Readers wait there. See 'When something fails' in docs/operating/tiering.md."};
+    Problem failing{
+        .kind = "remote-failing",
+        .message = "",
+        .remedy = "Local segments may fill the disks. See 'When something fails' in docs/operating/tiering.md."};
     Problem ending{.kind = "remote-ending",
                    .message = "",
-                   .remedy = "All records stay readable meanwhile. See 'Topics' in docs/TIERING.md."};
+                   .remedy = "All records stay readable meanwhile. See 'Topics' in docs/operating/tiering.md."};
     std::int64_t backlog_bytes = 0;
     std::string reason;
     for (const auto& [name, replica] : overview.replicas) {
@@ -94,7 +95,7 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
         problems.push_back(
             {.kind = "remote-access",
              .message = fmt::format("Broker {} may lose its access to remote storage: {}.", broker, text),
-             .remedy = "Repair the source of its credentials. See 'Credentials' in docs/TIERING.md.",
+             .remedy = "Repair the source of its credentials. See 'Credentials' in docs/operating/tiering.md.",
              .nodes = {broker}});
     for (Problem* problem : {&gaps, &failing, &ending}) {
         std::ranges::sort(problem->nodes);

@@ -29,7 +29,7 @@ std::string describe_unknown_key(std::string_view key) {
         if (def.name.starts_with(catalog_key_prefix)) names.push_back(def.name.substr(catalog_key_prefix.size()));
     const auto nearest = nearest_name(names, lower_case(key.substr(catalog_key_prefix.size())));
     return nearest ? fmt::format("is unknown; did you mean {}{}?", catalog_key_prefix, *nearest)
-                   : "is unknown; docs/CONFIGURATION.md lists the settings of the catalog";
+                   : "is unknown; docs/reference/configuration.md lists the settings of the catalog";
 }
 
 /// No message shows a value that may hold a secret, which includes URLs.

@@ -97,8 +97,9 @@ void check_catalogue(const ConfigView& before, const ConfigView& after, const st
 void check_tiering(const ConfigView& before, const ConfigView& view, const std::string& topic, Errors& errors) {
     if (!parse_boolean(*view.broker_value("remote.log.storage.system.enable"))) {
         errors.push_back(
-            "remote.storage.enable=true: the controller has no remote storage; set remote.log.storage.system.enable=true "
-            "and a store on all nodes (docs/TIERING.md)");
+            "remote.storage.enable=true: the controller has no remote storage; set "
+            "remote.log.storage.system.enable=true "
+            "and a store on all nodes (docs/operating/tiering.md)");
         return;
     }
     if (is_broker_state(topic)) errors.emplace_back("remote.storage.enable=true: an internal topic cannot be tiered");
@@ -126,7 +127,7 @@ void check_record_backup(const ConfigView& view, Errors& errors) {
     if (!parse_boolean(*view.broker_value("remote.log.storage.system.enable"))) {
         errors.emplace_back(
             "moldau.remote.backup.records=true needs remote storage; set remote.log.storage.system.enable=true and a "
-            "store on all nodes (docs/BACKUP.md)");
+            "store on all nodes (docs/operating/backup.md)");
     } else if (number(view, "moldau.remote.backup.interval.ms") == 0) {
         errors.emplace_back("moldau.remote.backup.records=true needs backups, but moldau.remote.backup.interval.ms is 0");
     }

@@ -150,14 +150,15 @@ Result<> check_table_catalogs(const Image& image) {
         if (first->second != place)
             return fail(
                 Errc::unsupported,
-                fmt::format("brokers {} and {} do not share their moldau.tables.directory, or have different "
-                            "values of moldau.tables.namespace. Correct that, and restart them (docs/TABLES.md)",
-                            first->first, id));
+                fmt::format(
+                    "brokers {} and {} do not share their moldau.tables.directory, or have different "
+                    "values of moldau.tables.namespace. Correct that, and restart them (docs/concepts/tables.md)",
+                    first->first, id));
     }
     if (has_catalog) return {};
     return fail(Errc::unsupported,
                 "no broker has a catalog. Set moldau.tables.catalog.uri or moldau.tables.directory on one, and restart "
-                "it (docs/TABLES.md)");
+                "it (docs/concepts/tables.md)");
 }
 
 Result<> check_table_change(const Image& before, const Image& after, const std::string& topic) {

@@ -1,5 +1,5 @@
 #pragma once
-// Moldau's numbers under the names that Kafka's dashboards and alerts know (docs/operations/kafka-metrics.md).
+// Moldau's numbers under the names that Kafka's dashboards and alerts know (docs/reference/kafka-metrics.md).
 
 #include <memory>
 

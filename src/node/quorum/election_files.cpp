@@ -13,7 +13,7 @@ Error explain_conflict(std::string_view conflict, const std::string& path) {
     return {Errc::corrupt,
             fmt::format("{}. The cluster has two histories, probably because controllers started on lost or old "
                         "volumes. This node keeps its log, and does not start while {} exists. See 'Conflicting "
-                        "metadata' in docs/OPERATIONS.md for the repair",
+                        "metadata' in docs/operating/recovery.md for the repair",
                         conflict, path)};
 }
 

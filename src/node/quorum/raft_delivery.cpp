@@ -85,7 +85,7 @@ void RaftDriver::end_delivery(Result<> outcome) {
     }
     if (outcome.error().code == Errc::corrupt && !core_.voters().is_only_voter(options_.core.self))
         outcome.error().message +=
-            "; if volumes were lost or restored, see 'Conflicting metadata' in docs/OPERATIONS.md";
+            "; if volumes were lost or restored, see 'Conflicting metadata' in docs/operating/recovery.md";
     fail_with(std::move(outcome).error());
 }
 

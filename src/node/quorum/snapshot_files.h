@@ -50,7 +50,8 @@ Result<raft::StoredSnapshots> stored_snapshots(runtime::Disk& disk, const std::s
 Result<> give_snapshot(const LoadedSnapshot& snapshot, MetadataListener& listener);
 
 // A leader's snapshot replaces a log that has fallen behind, or went another way. A file says so until the log is
-// empty: after a crash in between, the old records must not follow the snapshot (docs/formats/checkpoints.md).
+// empty: after a crash in between, the old records must not follow the snapshot
+// (docs/internals/formats/checkpoints.md).
 
 /// Before the snapshot is written.
 Result<> begin_replacement(runtime::Disk& disk, const std::string& directory, raft::SnapshotId id);

@@ -1,5 +1,5 @@
 #pragma once
-// The keys of the records in _schemas (docs/formats/schemas-topic.md). Pure.
+// The keys of the records in _schemas (docs/internals/formats/schemas-topic.md). Pure.
 
 #include <cstdint>
 #include <optional>

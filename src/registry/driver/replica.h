@@ -1,6 +1,6 @@
 #pragma once
 // This node's copy of the registry's state: replays the topic, and writes to it without a lock or an election
-// (docs/adr/0016-schemas-are-appended-conditionally.md). Owned by the registry; on its shard.
+// (docs/internals/adr/0016-schemas-are-appended-conditionally.md). Owned by the registry; on its shard.
 
 #include <atomic>
 #include <functional>

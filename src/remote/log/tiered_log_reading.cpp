@@ -28,7 +28,7 @@ std::size_t begin_of(const Piece& piece, std::size_t batch) {
 
 std::unexpected<Error> TieredLog::missing(Offset offset) {
     return fail(Errc::io, fmt::format("offset {} of {}-{} is neither on this broker nor in a known remote segment; see "
-                                      "docs/TIERING.md",
+                                      "docs/operating/tiering.md",
                                       offset, log().name().topic, key_.second));
 }
 

@@ -1,4 +1,4 @@
-// How a leader finds out that it still is one (docs/adr/0017-followers-confirm-the-leader.md).
+// How a leader finds out that it still is one (docs/internals/adr/0017-followers-confirm-the-leader.md).
 
 #include <algorithm>
 #include <chrono>

@@ -1,5 +1,5 @@
 #pragma once
-// Avro's binary encoding to and from JSON, and to rows. docs/SCHEMAS.md describes the JSON. Pure.
+// Avro's binary encoding to and from JSON, and to rows. docs/concepts/schemas.md describes the JSON. Pure.
 //
 // If the whole schema is "bytes", the record is these bytes without a length, as Confluent's serializers write it.
 

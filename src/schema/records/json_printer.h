@@ -1,5 +1,5 @@
 #pragma once
-// Writes the values of a record as JSON on one line. docs/schemas/formats.md describes the forms. Pure.
+// Writes the values of a record as JSON on one line. docs/reference/schemas/formats.md describes the forms. Pure.
 
 #include <moldau/base/base64.h>
 #include <moldau/base/function_ref.h>

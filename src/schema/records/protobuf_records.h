@@ -1,5 +1,5 @@
 #pragma once
-// Protobuf's binary encoding to and from JSON, and to rows. docs/SCHEMAS.md describes the JSON. Pure.
+// Protobuf's binary encoding to and from JSON, and to rows. docs/concepts/schemas.md describes the JSON. Pure.
 //
 // libprotobuf's DynamicMessage is not used, because two bytes of a record can make it allocate a whole message.
 

@@ -1,4 +1,4 @@
-// Several clusters on one store, under an operator with second thoughts (docs/TESTING.md).
+// Several clusters on one store, under an operator with second thoughts (docs/internals/testing.md).
 
 #include "../scenario.h"
 

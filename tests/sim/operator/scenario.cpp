@@ -1,4 +1,4 @@
-// A cluster with a store and backups, under an operator who makes mistakes and undoes them (docs/TESTING.md).
+// A cluster with a store and backups, under an operator who makes mistakes and undoes them (docs/internals/testing.md).
 
 #include "../scenario.h"
 

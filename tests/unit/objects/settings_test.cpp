@@ -57,7 +57,7 @@ TEST(StoreSettings, EachOneWithoutEffectIsReportedWithoutItsValue) {
           "storage.s3.multipart.upload.part.size"})
         EXPECT_EQ(bucket_with({{key, "secret1"}})->warnings,
                   std::vector{"rsm.config." + key +
-                              " has no effect; docs/TIERING.md lists the settings that Moldau applies"});
+                              " has no effect; docs/operating/tiering.md lists the settings that Moldau applies"});
     EXPECT_TRUE(bucket_with({{"key.prefx", "a/"}})->warnings.at(0).ends_with("did you mean rsm.config.key.prefix?"));
 }
 

@@ -1,6 +1,7 @@
 #pragma once
-// The operations that change the states of a mirror's topics (docs/MIRRORING.md). Each reads the present state, takes
-// the next step and waits, until it is done or its time is over. So each may be repeated. On the session's shard.
+// The operations that change the states of a mirror's topics (docs/operating/mirroring.md). Each reads the present
+// state, takes the next step and waits, until it is done or its time is over. So each may be repeated. On the session's
+// shard.
 
 #include <functional>
 #include <map>

@@ -1,5 +1,6 @@
 #pragma once
-// The health check for committed records that a leader lacks (docs/formats/saved-tails.md). On the command's shard.
+// The health check for committed records that a leader lacks (docs/internals/formats/saved-tails.md). On the command's
+// shard.
 
 #include <moldau/client/admin/problems.h>
 #include <moldau/client/session.h>

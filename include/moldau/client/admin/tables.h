@@ -1,6 +1,6 @@
 #pragma once
 // The state of the tables of topics. A table's writer stores it with the offsets of the table's group, from where
-// brokers, commands and the console read it (docs/formats/tables.md). On the session's shard.
+// brokers, commands and the console read it (docs/internals/formats/tables.md). On the session's shard.
 
 #include <map>
 #include <optional>

@@ -1,5 +1,5 @@
 // DescribeLogDirs, versions 1 to 5: the size of each replica of this node, and the space of each log directory.
-// On request also the saved tails (docs/formats/saved-tails.md).
+// On request also the saved tails (docs/internals/formats/saved-tails.md).
 
 #include <algorithm>
 #include <iterator>

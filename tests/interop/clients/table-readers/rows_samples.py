@@ -1,4 +1,4 @@
-"""What the random records of the three formats share. The expectations follow docs/formats/table-columns.md."""
+"""What the random records of the three formats share. Expectations follow docs/internals/formats/table-columns.md."""
 
 import base64
 import dataclasses

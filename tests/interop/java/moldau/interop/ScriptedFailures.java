@@ -92,7 +92,7 @@ public final class ScriptedFailures {
         a.start(true);
         changeIsr(a, b);
         changeIsr(a, b, c);
-        // One that crashes is not eligible any more. The last one differs on purpose (docs/DEVIATIONS.md), so it stops.
+        // One that crashes is not eligible any more. The last one differs on purpose (docs/reference/deviations.md), so it stops.
         stop(c);
         crash(b);
         b.start(false);
