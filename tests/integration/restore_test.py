@@ -4,16 +4,22 @@
 import json
 import os
 import re
+import struct
 import unittest
 
+import integration
 from integration import processes
-from restoring import RECORDS, RestoringTest
+from restoring import RECORDS, SETTINGS, RestoringTest
 
 # isort: split
 import backups
 import tiers
+from cutting_proxy import CuttingProxy
+from mirrors import Site
 from object_stores import remote
 from schema_registry import avro_record
+
+OFFSET_COMMIT = 8
 
 
 class RestoreTest(RestoringTest):
@@ -44,6 +50,30 @@ class RestoreTest(RestoringTest):
         node.start()
         self.assertEqual(site.read("t"), [*RECORDS[100:], "new"])
         self.assertEqual(remote(self.directory, self.store, "orphans", "-b", node.address).returncode, 0)
+
+    def test_group_is_restored_although_its_coordinator_learns_of_the_topic_late(self):
+        self.fill("orders")
+        self.old.run("consume", "orders", "--group", "readers", "--from-beginning", "--max-messages", 400)
+        self.await_backup("[0,400]")
+        self.old_node.kill()
+        (port,) = processes.free_ports(1)
+        advertised = {"advertised.listeners": f"PLAINTEXT://127.0.0.1:{port}"}
+        node = self.enterContext(integration.broker(**SETTINGS | self.store | advertised))
+        hidden = []
+
+        def hide_topic_from_first_commits(frame):
+            if struct.unpack_from(">h", frame, 4)[0] != OFFSET_COMMIT or b"orders" not in frame or len(hidden) == 3:
+                return frame
+            hidden.append(frame)
+            return frame.replace(b"orders", b"absent")
+
+        proxy = CuttingProxy(port, node.port, seed=0)
+        self.addCleanup(proxy.close)
+        proxy.is_cutting, proxy.rewrite = False, hide_topic_from_first_commits
+        site = Site(node.address)
+        site.run(*self.restore, "--execute")
+        self.assertEqual(len(hidden), 3)
+        self.assertEqual(site.run("consume", "orders", "--group", "readers", "-e").split(), RECORDS[400:])
 
     def test_source_and_restored_topic_lose_nothing_to_each_other(self):
         for topic in ("a", "b", "unwanted"):
