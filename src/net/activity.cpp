@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <moldau/base/utf8.h>
 #include <moldau/net/activity.h>
 
 namespace moldau::net {
@@ -26,9 +27,7 @@ double RecentBytes::per_second(runtime::TimePoint since, runtime::TimePoint now)
 }
 
 std::string_view Activity::kept_part(std::string_view text) {
-    std::size_t size = std::min<std::size_t>(text.size(), 255);
-    while (size > 0 && size < text.size() && (static_cast<unsigned char>(text[size]) & 0xC0) == 0x80) --size;
-    return text.substr(0, size);
+    return utf8_prefix(text, 255);
 }
 
 TopicUse* Activity::use(const TopicId& topic, runtime::TimePoint now) {

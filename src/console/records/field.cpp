@@ -17,14 +17,6 @@ bool is_printable(std::string_view text) {
     return std::ranges::none_of(text, is_control) && is_utf8(text);
 }
 
-/// Does not cut a character in two.
-std::string_view prefix_of(std::string_view text, std::size_t max_bytes) {
-    if (text.size() <= max_bytes) return text;
-    for (int i = 0; i < 3 && max_bytes > 0 && (static_cast<unsigned char>(text[max_bytes]) & 0xC0) == 0x80; ++i)
-        --max_bytes;
-    return text.substr(0, max_bytes);
-}
-
 /// Returns an empty text for a size that no such number has.
 std::string number_text(ByteView bytes, Decoder decoder) {
     const std::uint8_t* data = bytes.data();
@@ -78,7 +70,7 @@ void Field::write(Json& json, std::size_t max_bytes) const {
         return;
     }
     json.begin_object().field("bytes", bytes_->size());
-    const std::string_view shown = prefix_of(*text(), max_bytes);
+    const std::string_view shown = utf8_prefix(*text(), max_bytes);
     if (!format_.empty() || (decoder_ == Decoder::text ? is_utf8(shown) : is_printable(shown))) {
         json.field("format", format_.empty() ? "text" : format_).field("text", shown);
         if (shown.size() < text()->size()) json.field("is_cut", true);

@@ -12,5 +12,12 @@ TEST(Utf8, TellsTextFromOtherBytes) {
         EXPECT_FALSE(is_utf8(bad));
 }
 
+TEST(Utf8, PrefixKeepsCharactersWhole) {
+    EXPECT_EQ(utf8_prefix("a€b", 3), "a");
+    EXPECT_EQ(utf8_prefix("a€b", 4), "a€");
+    EXPECT_EQ(utf8_prefix("a€b", 9), "a€b");
+    EXPECT_EQ(utf8_prefix("€", 2), "");
+}
+
 }  // namespace
 }  // namespace moldau

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <moldau/base/utf8.h>
+
 #include "consumer/consumer_group.h"
 #include "consumer/embedded_protocol.h"
 #include "machine_state.h"
@@ -15,15 +17,11 @@ constexpr std::int64_t departure_memory_ms = 3'600'000;
 /// The threads of one process leave together, and count once.
 constexpr std::int64_t one_departure_ms = 1000;
 
-/// Does not cut a character in two.
-std::string shortened(std::string_view text) {
-    std::size_t size = std::min<std::size_t>(text.size(), 255);
-    while (size > 0 && size < text.size() && (static_cast<unsigned char>(text[size]) & 0xC0) == 0x80) --size;
-    return std::string(text.substr(0, size));
-}
+constexpr std::size_t max_client_text_bytes = 255;
 
 GroupClient group_client(std::string_view client_id, std::string_view host) {
-    return {shortened(client_id), std::string(host.substr(host.starts_with('/') ? 1 : 0))};
+    return {std::string(utf8_prefix(client_id, max_client_text_bytes)),
+            std::string(host.substr(host.starts_with('/') ? 1 : 0))};
 }
 
 /// Adds the members and their partitions to a status that has the offsets.
@@ -113,7 +111,7 @@ void replace_offset(CommittedOffset& present, CommittedOffset next) {
 }
 
 void DepartureLog::add(std::string_view client_id, std::string_view host, std::string_view reason, Timestamp now) {
-    Departures entry{group_client(client_id, host), shortened(reason)};
+    Departures entry{group_client(client_id, host), std::string(utf8_prefix(reason, max_client_text_bytes))};
     const auto known =
         std::ranges::find_if(by_host_, [&](const Departures& each) { return each.last.host == entry.last.host; });
     if (known != by_host_.end()) {
