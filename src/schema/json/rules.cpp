@@ -68,13 +68,16 @@ bool is_multiple(const JsonNode& number, const JsonNode& divisor) {
 std::optional<bool> Pattern::matches(std::string_view subject, Findings& findings) const {
     constexpr std::int64_t max_memory_bytes = 256 << 10;
     constexpr std::size_t steps_to_compile = 4'000;  // with the above, this bounds the memory of one walk
-    std::shared_ptr<const RE2> compiled = compiled_.load();
-    if (!findings.step((compiled ? 4 : steps_to_compile) + subject.size() / 16)) return std::nullopt;
-    if (!compiled) {
+    const RE2* compiled = compiled_.load();
+    if (!findings.step((compiled != nullptr ? 4 : steps_to_compile) + subject.size() / 16)) return std::nullopt;
+    if (compiled == nullptr) {
         RE2::Options options(RE2::Quiet);
         options.set_max_mem(max_memory_bytes);
-        compiled = std::make_shared<RE2>(re2::StringPiece(text_.data(), text_.size()), options);
-        compiled_.store(compiled);
+        auto own = std::make_shared<const RE2>(re2::StringPiece(text_.data(), text_.size()), options);
+        if (compiled_.compare_exchange_strong(compiled, own.get())) {
+            compiled = own.get();
+            owner_ = std::move(own);
+        }
     }
     if (!compiled->ok()) return std::nullopt;
     return RE2::PartialMatch(re2::StringPiece(subject.data(), subject.size()), *compiled);

@@ -47,7 +47,9 @@ class Pattern {
 
  private:
     std::string_view text_;
-    mutable std::atomic<std::shared_ptr<const re2::RE2>> compiled_;
+    // Not an atomic shared_ptr: its load() in libstdc++ 12 unlocks with relaxed order, which is unsafe on Arm.
+    mutable std::atomic<const re2::RE2*> compiled_ = nullptr;  ///< set once
+    mutable std::shared_ptr<const re2::RE2> owner_;            ///< written only by the thread that sets compiled_
 };
 
 /// The quantities that can have a minimum and a maximum.
