@@ -145,7 +145,9 @@ class StumbleTest(NodeTest):
         self.site.write("t", ["x" * 600_000] * 2)
         (notice,) = self.site.json("cluster", "health")["notices"]
         self.assertIn("2100-01-01", notice["message"])
-        self.site.run(*shlex.split(notice["remedy"].split("'moldau ")[1].split("'")[0]))
+        advice = shlex.split(notice["remedy"].split("'moldau ")[1].split("'")[0])
+        self.assertNotIn("--execute", advice)
+        self.site.run(*advice, "--execute")
         processes.wait_until(lambda: not self.site.json("cluster", "health")["notices"], "the notice's end")
 
 

@@ -407,7 +407,7 @@ Problem future_timestamp_notice(const ClusterState& state) {
     // A trim leaves the active segment with its timestamp.
     notice.remedy += segment.end == no_offset ? "Once its segment is full, this note names the command that deletes it."
                                               : fmt::format(
-                                                    "'moldau topic trim {}:{} --before {} --execute' deletes its "
+                                                    "'moldau topic trim {}:{} --before {}' plans to delete its "
                                                     "segment, whatever the age of the other records in it.",
                                                     first.topic, first.partition, segment.end);
     for (const auto& [partition, each] : state.future_segments) notice.partitions.push_back(partition);
