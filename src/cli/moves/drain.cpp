@@ -95,9 +95,10 @@ MoveTask run_move_command(const Context& context, const ClusterDrain& asked) {
                             }).size();
     Json json;
     json.begin_object().field("broker", asked.broker.value()).field("drained", !asked.is_undone).field("leaders", led);
-    context.print(context.json() ? json.end_object().take() + "\n"
-                                 : fmt::format("Broker {} is {}drained. Partitions that it leads: {}.\n", asked.broker,
-                                               asked.is_undone ? "not " : "", led));
+    const std::string_view state = asked.is_undone ? "not drained" : left.empty() ? "drained" : "only partly drained";
+    context.print(context.json()
+                      ? json.end_object().take() + "\n"
+                      : fmt::format("Broker {} is {}. Partitions that it leads: {}.\n", asked.broker, state, led));
     if (left.empty()) co_return Outcome<>();
     if (asked.is_undone) {
         context.note(
@@ -106,10 +107,11 @@ MoveTask run_move_command(const Context& context, const ClusterDrain& asked) {
             left.size());
         co_return Outcome<>();
     }
-    co_return failed(FailureKind::other, fmt::format("it still leads {}, because no other replica is in sync and not "
+    const std::string others = left.size() > 1 ? fmt::format(" and {} more", left.size() - 1) : "";
+    co_return failed(FailureKind::other, fmt::format("it still leads {}{}, because no other replica is in sync and not "
                                                      "drained, or the next one has a new address; 'moldau "
                                                      "partition move' gives a partition other replicas",
-                                                     to_text(*left.begin())));
+                                                     to_text(*left.begin()), others));
 }
 
 }  // namespace moldau::cli

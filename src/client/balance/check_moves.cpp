@@ -8,7 +8,8 @@ namespace moldau::client {
 namespace {
 
 Result<> check_target(const Layout& layout, const Move& move, NodeId id) {
-    if (std::ranges::count(move.to, id) > 1) return fail(Errc::invalid, fmt::format("broker {} is named twice", id));
+    if (std::ranges::count(move.to, id) > 1)
+        return fail(Errc::invalid, fmt::format("broker {} would have two replicas of this partition", id));
     const auto broker = layout.brokers.find(id);
     if (broker == layout.brokers.end())
         return fail(Errc::invalid, fmt::format("there is no broker {}; 'moldau cluster describe' shows them", id));
