@@ -38,15 +38,15 @@ std::string summary_of(const ClusterState& state) {
 std::string report_of(const ClusterState& state, const std::vector<Problem>& problems) {
     std::string text = summary_of(state) + "\n";
     for (const Problem& notice : find_notices(state))
-        text += fmt::format("Note: {}\n      {}\n\n", notice.message, notice.remedy);
+        text += fmt::format("Note: {}\n      {} [{}]\n\n", notice.message, notice.remedy, notice.kind);
     if (problems.empty()) return text + "No problems found.\n";
     for (std::size_t i = 0; i < problems.size(); ++i) {
         const Problem& problem = problems[i];
         text += fmt::format("{}. {}\n", i + 1, problem.message);
         if (!problem.partitions.empty()) text += fmt::format("   {}\n", partitions_text(problem.partitions));
-        text += fmt::format("   {}\n", problem.remedy);
+        text += fmt::format("   {} [{}]\n", problem.remedy, problem.kind);
     }
-    return text;
+    return text + "\nThe runbook has an entry for each name in brackets (docs/operating/runbook.md).\n";
 }
 
 void write_problems(Json& json, const std::vector<Problem>& problems) {

@@ -180,6 +180,7 @@ TEST_F(ClusterCommandsTest, HealthFailsWithWhatIsWrong) {
     output_of(ClusterHealth{}, OutputFormat::table, ExitCode::failed);
     EXPECT_TRUE(shows("1. 2 of 3 controllers are left: the active one hears nothing from controller 9.\n"));
     EXPECT_TRUE(shows("2. Fenced: broker 1."));
+    EXPECT_TRUE(shows(" [broker-fenced]\n") && shows("docs/operating/runbook.md")) << terminal.output;
     output_of(ClusterHealth{}, OutputFormat::json, ExitCode::failed);
     EXPECT_TRUE(shows(R"("healthy":false,"problems":[{"kind":"controller-silent",)")) << terminal.output;
     quorum_error = ErrorCode::request_timed_out;
