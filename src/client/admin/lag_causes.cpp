@@ -57,7 +57,8 @@ std::pair<std::string, std::string> sentences_of(const FoundCause& cause, const 
                                       ? fmt::format(" of producer {}", cause.producer_id)
                                       : "";
         return {fmt::format("An open transaction{} has held the group at {} for {}.", whose, place, time),
-                "Its producer must end it. 'moldau txn fence' aborts it, and 'moldau txn find-hanging' finds one that "
+                "Its producer must end it. 'moldau txn force-terminate' aborts it, and 'moldau txn find-hanging' finds "
+                "one that "
                 "no coordinator knows."};
     }
     return {fmt::format("The broker names the cause '{}' at {}.", cause.kind.view(), place),
