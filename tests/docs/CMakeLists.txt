@@ -6,6 +6,7 @@ add_test(NAME docs.configuration
   COMMAND configuration_reference --check "${CMAKE_SOURCE_DIR}/docs/reference/configuration.md")
 add_test(NAME docs.settings COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/settings_test.py" -v)
 add_test(NAME docs.links COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/links_test.py" -v)
+add_test(NAME docs.runbook COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/runbook_test.py" -v)
 add_test(NAME docs.figures COMMAND "${Python3_EXECUTABLE}" "${CMAKE_SOURCE_DIR}/tests/bench/figures.py" --check)
 
 add_test(NAME docs.commands COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py" -v)
