@@ -138,7 +138,7 @@ class AlertsTest(unittest.TestCase):
     def test_alerts_and_dashboard_use_only_documented_metrics(self):
         text = RULES.read_text() + (RULES.parent / "grafana-dashboard.json").read_text()
         used = {re.sub("_(bucket|count|sum)$", "", name) for name in re.findall(r"\b(?:moldau|process)_\w+", text)}
-        manual = (integration.ROOT / "docs/operating/monitoring.md").read_text()
+        manual = (integration.ROOT / "docs/reference/metrics.md").read_text()
         self.assertEqual(used - set(re.findall(r"`(\w+)`", manual)), set())
 
 
