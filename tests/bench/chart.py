@@ -3,8 +3,9 @@
 
 import math
 import pathlib
-import re
 from xml.sax.saxutils import escape
+
+from table import RATIO, read_rows
 
 # Table, row, label, and whether a higher figure is better.
 BARS = (
@@ -31,19 +32,10 @@ TIMES = "\N{MULTIPLICATION SIGN}"
 BETTER, WORSE = "#1b7f5c", "#c2571a"
 
 
-def read_cells(text, section, row):
-    table = re.search(f"begin of the {section} table(.*?)end of the", text, re.DOTALL).group(1)
-    for line in table.splitlines():
-        cells = [cell.strip() for cell in line.split("|")[1:]]
-        if cells[:1] == [row]:
-            return cells
-    return None
-
-
 def read_ratio(text, section, row):
     """Returns Moldau's figure divided by Kafka's, or None if the table lacks the row."""
-    cells = read_cells(text, section, row)
-    return cells and float(cells[4].removesuffix(TIMES))
+    cells = read_rows(text, section).get(row)
+    return cells and float(cells[RATIO].removesuffix(TIMES))
 
 
 def draw_bar(index, label, advantage):

@@ -1,5 +1,11 @@
 #!/usr/bin/env python3
-"""Slow disks, many connections and many partitions. MOLDAU_BEFORE names another binary, which then takes turns."""
+"""Slow disks, many connections and many partitions. MOLDAU_BEFORE names another binary, which then takes turns.
+
+It needs root and perf.
+
+The producers are bare clients. In the row capped_disk, 48 of them write to 48 partitions on ext4. The start after the
+power cut reads the journal twice, and syncs the segments after the replay and again after their recovery.
+"""
 
 import contextlib
 import os

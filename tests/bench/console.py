@@ -2,6 +2,7 @@
 """Measures the web console on one broker: long lists in Chromium, searches, and the memory that they take.
 
 Fails if a list takes more than 1 s, or a search reads less than 100 MB/s.
+A page is timed from the start of the navigation. Chromium shares the cores with the broker.
 """
 
 import argparse

@@ -3,12 +3,17 @@
 import re
 
 import chart
+from table import KAFKA, KAFKA_CPU, MOLDAU, MOLDAU_CPU, RATIO, read_rows
 
 BEGIN, END = (f"<!-- {which} of the table written by ./dev bench -->\n" for which in ("begin", "end"))
-KAFKA, MOLDAU, RATIO, KAFKA_RANGE, MOLDAU_RANGE, KAFKA_CPU, MOLDAU_CPU = 1, 3, 4, 6, 7, 8, 9
 # Table, the rows of the rate and of its CPU, and label. Keep the worst rate among them.
 ROWS = (
-    ("keyed", "300 partitions: 1,000 in flight", "300 partitions: CPU", "3 nodes, Java's producer, random keys"),
+    (
+        "keyed",
+        "300 partitions: 1,000 in flight",
+        "300 partitions: CPU",
+        "3 nodes on the two cores, Java's producer, 300 partitions",
+    ),
     ("production", "small batches with TLS: rate", "small batches with TLS: CPU", "60 producers, 1 KiB batches, TLS"),
     ("production", "commits: rate", "commits: CPU", "100 clients commit offsets"),
     ("production", "lz4: rate", "lz4: CPU", "50 producers, 16 KiB batches, lz4"),
@@ -33,21 +38,22 @@ def replace_once(pattern, replacement, text):
 
 def format_row(results, section, row, cpu_row, label):
     """Without `cpu_row`, the row has its CPU in columns of its own."""
-    cells = chart.read_cells(results, section, row)
+    cells = read_rows(results, section)[row]
     own_cpu = None if cpu_row else float(cells[MOLDAU_CPU]) / float(cells[KAFKA_CPU])
     cpu = own_cpu or chart.read_ratio(results, section, cpu_row)
-    lows, highs = zip(*(numbers_in(cells[column]) or [0, 0] for column in (KAFKA_RANGE, MOLDAU_RANGE)), strict=True)
+    lows, highs = zip(*(numbers_in(cells[column])[1:] or [0, 0] for column in (KAFKA, MOLDAU)), strict=True)
     overlap = "\N{DAGGER}" if 0 < max(lows) <= min(highs) else ""
     verdict = ", **worse**" if numbers_in(cells[RATIO])[0] < 1 else ""
     rate = f"{cells[RATIO]}{overlap}{verdict}"
-    return f"| {label} | {cells[KAFKA]} | {cells[MOLDAU]} | {rate} | {cpu:.2f}{chart.TIMES} |\n"
+    kafka, moldau = (cells[column].partition(" (")[0] for column in (KAFKA, MOLDAU))
+    return f"| {label} | {kafka} | {moldau} | {rate} | {cpu:.2f}{chart.TIMES} |\n"
 
 
 def update(readme, results):
     """Returns the README's text with the figures of `results`, which is the text of benchmarks.md."""
 
     def figure(section, row, column):
-        return numbers_in(chart.read_cells(results, section, row)[column])[0]
+        return numbers_in(read_rows(results, section)[row][column])[0]
 
     table = "| load | Apache Kafka 4.4.0 | Moldau | rate | CPU |\n|---|---|---|---|---|\n"
     table += "".join(format_row(results, *row) for row in ROWS)

@@ -21,7 +21,7 @@ import secured
 import work
 from cluster import Cluster, KafkaProgram, MoldauProgram
 from clusters import LIKE_KAFKA, SETTINGS
-from table import Table
+from table import PAGE_CACHE, Table
 
 ROWS = {"production": 1, "production-3": 3}  # the nodes of each
 SHARDS = "shards-"  # and a number: Moldau with this value of moldau.shards
@@ -158,26 +158,23 @@ class Racer:
 
 
 def race(table: Table, load: Load, racers: list[Racer], rounds: int, seconds: float, page_cache: Any) -> None:
-    """Kafka never waits for the disk, so its rounds also count for the row with `page-cache`."""
-    configs = {"": "", ", page-cache": LIKE_KAFKA} if load.command == "crowd-produce" else {"": ""}
-    results: dict[str, dict[str, list[tuple[float, float]]]] = {suffix: {} for suffix in configs}
+    """Kafka never waits for the disk, so only Moldau has further rounds with `page-cache`."""
+    results: dict[str, list[tuple[float, float]]] = {}
     floors = []
     for _ in range(rounds):
         if load is LOADS[0] and len(racers[0].cluster.nodes) == 1:
             directory = racers[0].cluster.directory
             floors.append((machine.journaled_appends(directory, seconds, PARTITIONS, load.options["size"]), None))
         for racer in racers:
-            for suffix, config in configs.items():
-                is_same = racer.name == "kafka" and config
-                done = results[""][racer.name][-1] if is_same else racer.run(load, seconds, config, page_cache)
-                results[suffix].setdefault(racer.name, []).append(done)
+            results.setdefault(racer.name, []).append(racer.run(load, seconds, "", page_cache))
+            if load.command == "crowd-produce" and racer.name != "kafka":
+                results.setdefault(racer.name + PAGE_CACHE, []).append(racer.run(load, seconds, LIKE_KAFKA, page_cache))
     prefix = f"{len(racers[0].cluster.nodes)} nodes: " if len(racers[0].cluster.nodes) > 1 else ""
-    for suffix, by_name in results.items():
-        for index, (what, unit) in enumerate((("CPU", load.unit), ("rate", RATE_UNITS[load.unit]))):
-            figures = {name: [(each[index], None) for each in done] for name, done in by_name.items()}
-            if floors and what == "rate" and not suffix:
-                figures["machine"] = floors
-            table.row(f"{prefix}{load.name}{suffix}: {what}", unit, figures)
+    for index, (what, unit) in enumerate((("CPU", load.unit), ("rate", RATE_UNITS[load.unit]))):
+        figures = {name: [(each[index], None) for each in done] for name, done in results.items()}
+        if floors and what == "rate":
+            figures["machine"] = floors
+        table.row(f"{prefix}{load.name}: {what}", unit, figures)
 
 
 def measure(

@@ -12,7 +12,7 @@ def describe(values):
 def run_rows(description, *generators):
     """Each generator takes an ExitStack and the number of rounds."""
     rows = {row.__name__: row for row in generators}
-    parser = argparse.ArgumentParser(description=description.splitlines()[0])
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("rows", nargs="*", help=f"of {', '.join(rows)}; by default all")
     chosen = parser.parse_args()

@@ -1,5 +1,10 @@
 #!/usr/bin/env python3
-"""Large clusters, with all timeouts at their defaults. MOLDAU_PARTITIONS replaces the size of a row."""
+"""Large clusters, with all timeouts at their defaults. MOLDAU_PARTITIONS replaces the size of a row.
+
+All rows take about 35 minutes. Beside the stand-ins, one real broker shows when a change has arrived. The row zone
+measures three losses after one that warms the cluster, and Moldau's rounds run before Kafka's. In the row brokers, a
+producer and a group use 63 of the partitions at 300 records a second.
+"""
 
 import functools
 import os

@@ -4,13 +4,13 @@ import decimal
 import math
 import re
 
-import chart
-from headlines import MOLDAU, MOLDAU_CPU, numbers_in, replace_once
+from headlines import numbers_in, replace_once
+from table import MOLDAU, MOLDAU_CPU, read_rows
 
 # The loads of the benchmark's rows.
 STEADY_RECORDS_PER_S, RESIDENT_REPLICAS, STARTED_PARTITIONS = 2_000, 9_000, 3_000
-# The loads of the page's examples.
-GROUPS, SMALL_RECORDS_PER_S, SINGLE_RECORDS_PER_S = 2, 500_000, 100_000
+# The loads of the page's examples. Small records stay near the measured rate, because batches grow with the rate.
+GROUPS, SMALL_RECORDS_PER_S, SINGLE_RECORDS_PER_S = 2, 20_000, 100_000
 
 
 def round_up(value):
@@ -23,7 +23,7 @@ def update(page, results):
     """Returns the page's text with the figures of `results`, which is the text of benchmarks.md."""
 
     def figure(section, row, column=MOLDAU):
-        return numbers_in(chart.read_cells(results, section, row)[column])[0]
+        return numbers_in(read_rows(results, section)[row][column])[0]
 
     def record_cost(cpu_us, writes):
         return f"{round_up(cpu_us)} CPU us and {round_up(writes)} disk writes a record"
@@ -41,18 +41,17 @@ def update(page, results):
     # Each example's brokers, its GB/s, and the cores that its writes keep busy in the whole cluster.
     examples = (
         (3, 0.1, 0.1 * write_s_per_gb),
-        (3, 0.1, SMALL_RECORDS_PER_S * small_us / 1e6),
-        (6, 1, write_s_per_gb),
+        (3, 0.004, SMALL_RECORDS_PER_S * small_us / 1e6),
         (30, 0.1, SINGLE_RECORDS_PER_S * single_us / 1e6),
     )
     busy_cores = [(cores + GROUPS * gb_per_s * read_s_per_gb) / brokers for brokers, gb_per_s, cores in examples]
     rows = {
-        "write batches of 16 KiB, uncompressed · lz4 · gzip": [
-            " · ".join(round_up(on_three_nodes(codec)) for codec in ("uncompressed", "lz4", "gzip"))
-            + " CPU s/GB before compression"
-        ],
+        **{
+            f"write {codec} batches of 16 KiB": [f"{round_up(on_three_nodes(codec))} CPU s/GB"]
+            for codec in ("uncompressed", "lz4", "gzip")
+        },
         "write lz4 batches of 1 KiB with TLS": [f"{round_up(on_three_nodes('small batches with TLS'))} CPU us a batch"],
-        "write from Java's default producer at full load": [record_cost(small_us, small_writes)],
+        "write from Java's default producer, in tiny batches": [record_cost(small_us, small_writes)],
         "write single records at a low rate": [record_cost(single_us, single_writes)],
         "read from memory without TLS, for each group": [f"{round_up(read_s_per_gb)} CPU s/GB"],
         "write lz4 batches of 16 KiB, and five groups read them, all with TLS": [
@@ -65,12 +64,10 @@ def update(page, results):
         "disk writes a second": [
             "800 of 256 KiB, and the journal's syncs",
             round_up(SMALL_RECORDS_PER_S * small_writes / 3),
-            "4,000 of 256 KiB, and the journal's syncs",
             f"{round_up(SINGLE_RECORDS_PER_S * single_writes / 30)} of at least 4 KiB",
         ],
     }
     for label, cells in rows.items():
         first_cells = rf"(?m)^\| {re.escape(label)} \|" + r"[^|\n]*\|" * len(cells)
         page = replace_once(first_cells, f"| {' | '.join([label, *cells])} |", page)
-    excess = SMALL_RECORDS_PER_S / figure("keyed", "300 partitions: 1,000 in flight")
-    return replace_once(r"\w+ times the measured rate", f"{excess:.0f} times the measured rate", page)
+    return page

@@ -3,12 +3,21 @@
 import statistics
 from dataclasses import dataclass
 
-WIDTHS = (40, 12, 14, 9, 24, 10)
+WIDTHS = (40, 19, 14, 9, 24, 10)
+PAGE_CACHE = "-page-cache"  # after a contestant's name: its topic has moldau.durability=page-cache
+WORK, KAFKA, MOLDAU, RATIO, MACHINE = "work", "Kafka", "Moldau", "ratio", "machine"
+UNSYNCED, UNSYNCED_RATIO = "Moldau with page-cache", "ratio with page-cache"
+SYNCED, SYNCED_RATIO = "Kafka with fsync", "ratio with fsync"
+KAFKA_CPU, MOLDAU_CPU = "CPU s/GB, Kafka", "CPU s/GB, Moldau"
+COLUMNS = (WORK, KAFKA, MOLDAU, RATIO, UNSYNCED, UNSYNCED_RATIO, SYNCED, SYNCED_RATIO, KAFKA_CPU, MOLDAU_CPU, MACHINE)
 
 
 @dataclass
 class Figure:
-    """Of one contestant's rounds of a row. `spread` is the lowest and the highest value, None for one round; `cpu` in seconds per GB, or None."""
+    """Of one contestant's rounds of a row.
+
+    `spread` is the lowest and the highest value, None for one round; `cpu` in seconds per GB, or None.
+    """
 
     median: float
     spread: tuple
@@ -33,6 +42,9 @@ class Figure:
     def told(self, unit):
         return f"{self.number(self.median)} {unit.split()[-1]}"
 
+    def with_spread(self, unit):
+        return self.told(unit) + (f" ({self.spread_text()})" if self.spread else "")
+
     def told_cpu(self):
         return "" if self.cpu is None else f"{self.cpu:.2f}"
 
@@ -44,44 +56,71 @@ class Table:
 
     def _line(self, *cells):
         print("  ".join(str(cell).ljust(width) if i < 2 else str(cell).rjust(width)
-                        for i, (cell, width) in enumerate(zip(cells, WIDTHS))).rstrip(), flush=True)
+                        for i, (cell, width) in enumerate(zip(cells, WIDTHS, strict=True))).rstrip(), flush=True)
 
     def row(self, name, unit, results):
         """`results`: contestant's name to the rounds of Figure.of."""
         figures = {contestant: Figure.of(rounds) for contestant, rounds in results.items()}
         self.rows.append((name, unit, figures))
         for contestant, figure in figures.items():
-            self._line(name, contestant, figure.told(unit), ratio(figure, figures.get("kafka")), figure.spread_text(), figure.told_cpu())
+            to_kafka = ratio(figure, figures.get("kafka"))
+            self._line(name, contestant, figure.told(unit), to_kafka, figure.spread_text(), figure.told_cpu())
             name = ""
 
     def write(self, document, section):
         """Puts its rows between the section's two comments in the document. They replace those of the same name."""
-        begin, end = (f"<!-- {which} of the {section} table, written by ./dev bench -->\n" for which in ("begin", "end"))
         text = document.read_text()
-        before, _, rest = text.partition(begin)
-        old, found, after = rest.partition(end)
-        if not found:
-            raise ValueError(f"{document} has no place for the {section} table: {begin.strip()}")
-        lines = {line.split("|")[1]: line for line in (old + markdown(self.rows)).splitlines(keepends=True)}
-        document.write_text(before + begin + "".join(lines.values()) + end + after)
+        before, _, after = split_page(text, section)
+        rows = read_rows(text, section) | {row[0]: format_cells(*row) for row in self.rows}
+        document.write_text(before + markdown(rows.values()) + after)
 
 
 def ratio(figure, reference):
     if not figure or not reference or not reference.median:
         return ""
     of = figure.median / reference.median
-    return f"{of:.{3 if of < 0.1 else 2}f}×"
+    return f"{of:.{3 if of < 0.1 else 2}f}\N{MULTIPLICATION SIGN}"
+
+
+def format_cells(name, unit, figures):
+    """Returns the cells of a row by their columns. A cell without a figure is empty or None."""
+    kafka, synced, ours, unsynced, machine = map(
+        figures.get, ("kafka", "kafka-fsync", "moldau", f"moldau{PAGE_CACHE}", "machine")
+    )
+    return {
+        WORK: name,
+        KAFKA: kafka and kafka.with_spread(unit),
+        MOLDAU: ours and ours.with_spread(unit),
+        RATIO: ratio(ours, kafka),
+        UNSYNCED: unsynced and unsynced.with_spread(unit),
+        UNSYNCED_RATIO: ratio(unsynced, kafka),
+        SYNCED: synced and synced.told(unit),
+        SYNCED_RATIO: ratio(ours, synced),
+        KAFKA_CPU: kafka and kafka.told_cpu(),
+        MOLDAU_CPU: ours and ours.told_cpu(),
+        MACHINE: machine and machine.told(unit),
+    }
 
 
 def markdown(rows):
-    lines = ["| work | Kafka | with fsync | Moldau | to Kafka | to Kafka with fsync | "
-             "range, Kafka | range, Moldau | CPU s/GB, Kafka | CPU s/GB, Moldau | machine |",
-             "|---|---|---|---|---|---|---|---|---|---|---|"]
-    for name, unit, figures in rows:
-        kafka, synced, ours = (figures.get(contestant) for contestant in ("kafka", "kafka-fsync", "moldau"))
-        cells = [name, *(figure.told(unit) if figure else "" for figure in (kafka, synced, ours)), ratio(ours, kafka), ratio(ours, synced),
-                 *(figure.spread_text() if figure else "" for figure in (kafka, ours)),
-                 *(figure.told_cpu() if figure else "" for figure in (kafka, ours)),
-                 figures["machine"].told(unit) if "machine" in figures else ""]
-        lines.append(f"| {' | '.join(cells)} |")
+    """Returns the table, without the columns that are empty in all rows."""
+    columns = [column for column in COLUMNS if any(row.get(column) for row in rows)]
+    lines = [f"| {' | '.join(columns)} |", "|---" * len(columns) + "|"]
+    lines += [f"| {' | '.join(row.get(column) or '' for column in columns)} |" for row in rows]
     return "\n".join(lines) + "\n"
+
+
+def split_page(text, section):
+    """Returns the text before the section's table, the table, and the text after it."""
+    begin, end = (f"<!-- {which} of the {section} table, written by ./dev bench -->\n" for which in ("begin", "end"))
+    before, _, rest = text.partition(begin)
+    table, found, after = rest.partition(end)
+    if not found:
+        raise ValueError(f"the page has no place for the {section} table: {begin.strip()}")
+    return before + begin, table, end + after
+
+
+def read_rows(text, section):
+    """Returns the rows of the section's table by their names. Each has its cells by their columns."""
+    lines = [[cell.strip() for cell in line.split("|")[1:-1]] for line in split_page(text, section)[1].splitlines()]
+    return {cells[0]: dict(zip(lines[0], cells, strict=True)) for cells in lines[2:]}

@@ -1,5 +1,16 @@
 #!/usr/bin/env python3
-"""Measures Iceberg tables, also beside Iceberg's sink for Kafka Connect: `tables.py [--rounds N] [row …]`."""
+"""Measures Iceberg tables, also beside Iceberg's sink for Kafka Connect: `tables.py [--rounds N] [row …]`.
+
+The records are Avro orders with a nested record and a list, on four partitions. A rate is that of a table's first copy,
+from its creation to its last row.
+
+In the row beside_sink, Moldau and the sink take turns to copy these topics from one node through Iceberg's reference
+catalog into local Parquet files, with zstd at level 1 and a partition for each day. The sink has a warmed JVM with
+4 GiB, commits every 5 s, and writes no _kafka_ columns. It decodes with a small converter of ours, which uses a fixed
+schema, Avro's GenericDatumReader and Apicurio's AvroData. The sink is timed only while all its tasks write, without its
+start and last commit, whereas Moldau's time includes its commit. CPU is that of the node, plus the worker for the sink,
+without the catalog.
+"""
 
 import json
 import pathlib

@@ -1,5 +1,12 @@
 #!/usr/bin/env python3
-"""Measures the cost of checked records and of the balancer's moves: `teams.py [--rounds N] [row …]`."""
+"""Measures the cost of checked records and of the balancer's moves: `teams.py [--rounds N] [row …]`.
+
+checks     Prepared, uncompressed batches of 250 records go to one partition, with acks=1. A record has ten texts and
+           1 KiB. Bursts of 50 MB alternate with those for an unchecked topic, whose rate drifts between 300 and
+           1,200 MB/s with the page cache. The check of ids has 30 pairs of bursts, and each format has six bursts.
+neighbour  One user keeps a costly request on each of four connections. Another sends single checked records, one at a
+           time. Each is due 10 ms after the last, and its latency counts from then, so a backlog adds up.
+"""
 
 import json
 import pathlib

@@ -2,6 +2,22 @@
 """Measures tiered storage, beside Apache Kafka with Aiven's plugin: `tiered.py [--rounds N] [row …]`.
 
 The store is a directory in which opening an object takes 50 ms, because an S3 server would share the cores.
+Segments have 128 MiB. The plugin has a cache of 256 MiB that reads 32 MiB ahead, as Moldau's does.
+
+The rows of the backup use short intervals in place of the default minute. Their 1,000 slow partitions have three
+replicas on three nodes. Each gets one record of 200 bytes in an interval of 2 s on average, by random keys. Deletions
+are delayed by five intervals.
+
+backup_requests  A proxy between each broker and an S3 server counts requests of all kinds, over 35 intervals after the
+                 first 40. By then extents are merged, backups thinned and packs removed. The store has fewer than 1,000
+                 objects. The default delay keeps more, and each further 1,000 cost the writer one more request.
+backup_rate      One producer writes at full speed with acks=all, to a topic that is not backed up. Its rate is measured
+                 for three intervals with and without the backup of the slow partitions, in ten pairs of alternating
+                 order. The default interval has a thirtieth of these backups, so its share is derived with a thirtieth
+                 of the loss.
+backup_size      The size is sampled every 50 ms on one node, without a delay of deletions. All 10,000 keys get a value
+                 of 1 KB in each interval of 1 s. Segments have 2 MiB, and the cleaner pauses for a quarter of an
+                 interval, as by default.
 """
 
 import contextlib
