@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Checks every #include of src/ and include/ against include_edges.txt, and that clocks, threads and random devices
-stay in runtime and posix."""
+stay in runtime and posix. Also checks the table of layers in architecture.md against the same edges."""
 
+import itertools
 import pathlib
 import re
 import sys
@@ -15,6 +16,8 @@ CLOCK_USE = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock|rand
 # The client declares its oldest names in the namespace cli, so the include edges alone would allow these.
 CLI_NAME = re.compile(r"\bcli::|\busing namespace (moldau::)?cli\b|\bExitCode\b")
 WITHOUT_CLI_NAMES = {"console", "declared", "registry"}
+ARCHITECTURE = "docs/internals/architecture.md"
+LAYERS = ["foundation", "formats", "core", "client", "features", "programs"]
 
 
 def edges():
@@ -76,11 +79,41 @@ def problems_of(path, table):
             yield f"{number}: {module} may not include <{header}>"
 
 
+def documented_modules():
+    """Returns (layer, module) for each row of the page's table. Only the first row of a layer names it."""
+    section = (ROOT / ARCHITECTURE).read_text().partition("\n## Modules\n")[2].partition("\n## ")[0]
+    rows, layer = [], None
+    for line in [line for line in section.splitlines() if line.startswith("|")][2:]:
+        first, module = (cell.strip() for cell in line.split("|")[1:3])
+        layer = first or layer
+        rows.append((layer, module))
+    return rows
+
+
+def problems_of_layers(rows, table, folders):
+    layers = [layer for layer, _ in itertools.groupby(layer for layer, _ in rows)]
+    if layers != LAYERS:
+        yield f"the layers are {layers}, but must be {LAYERS}"
+    order = [module for _, module in rows]
+    for module in sorted(folders):
+        if order.count(module) != 1:
+            yield f"the table must name {module} once, not {order.count(module)} times"
+    for position, (layer, module) in enumerate(rows):
+        if module not in folders or module not in table:
+            yield f"{module} needs a folder in src/ and a line in include_edges.txt"
+            continue
+        for later_layer, later in rows[position + 1:]:
+            if later in table[module][0]:
+                yield f"{module} ({layer}) may include {later} ({later_layer}), so it must come after it"
+
+
 def main():
     table = edges()
     files = sorted(p for top in ("src", "include") for p in (ROOT / top).rglob("*") if p.suffix in (".h", ".cpp"))
     assert len(files) > 20, "the sources were not found"
     found = [f"{p.relative_to(ROOT)}:{problem}" for p in files for problem in problems_of(p, table)]
+    folders = {p.name for p in (ROOT / "src").iterdir() if p.is_dir()} - {"pch"}
+    found += [f"{ARCHITECTURE}: {problem}" for problem in problems_of_layers(documented_modules(), table, folders)]
     too_long = [f"{p.relative_to(ROOT)}: {n} lines; 800 are the most" for p in files
                 if (n := len(p.read_text().splitlines())) > 800]
     for line in found + too_long:
