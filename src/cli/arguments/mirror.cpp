@@ -127,7 +127,7 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
         row.verb == MirrorVerb::list || row.verb == MirrorVerb::describe || row.verb == MirrorVerb::verify;
     const bool is_for_topics = !defines && row.verb != MirrorVerb::list && row.verb != MirrorVerb::remove;
     if (row.verb != MirrorVerb::list && row.verb != MirrorVerb::tails)
-        command.add_option("name", asked->name, "The mirror")
+        command.add_option("NAME", asked->name, "The mirror")
             ->required()
             ->transform(without_carriage_return)
             ->option_text(" ");
