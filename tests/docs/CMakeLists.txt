@@ -12,3 +12,6 @@ add_test(NAME docs.figures COMMAND "${Python3_EXECUTABLE}" "${CMAKE_SOURCE_DIR}/
 add_test(NAME docs.commands COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py" -v)
 set_tests_properties(docs.commands PROPERTIES TIMEOUT 600 SKIP_REGULAR_EXPRESSION "OK \\(skipped="
   ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>;MOLDAU_SANITIZE=${MOLDAU_SANITIZE}")
+
+add_test(NAME docs.manual COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/manual_test.py" -v)
+set_tests_properties(docs.manual PROPERTIES ENVIRONMENT "MOLDAU=$<TARGET_FILE:moldau>")
