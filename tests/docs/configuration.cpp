@@ -87,15 +87,31 @@ bool has_effect(const ConfigDef& def) {
     return def.standing == Standing::works;
 }
 
-void add_table(std::string& text, std::string_view title, std::span<const ConfigDef> table, bool with_changes) {
-    if (std::ranges::none_of(table, has_effect)) return;
-    text += fmt::format("\n## {}\n\n| setting | default | values | {}meaning |\n|---|---|---|{}---|\n", title,
-                        with_changes ? "change | " : "", with_changes ? "---|" : "");
+/// `change`: only the settings that are changed in this way, if it is not empty.
+void add_table(std::string& text, std::span<const ConfigDef> table, std::string_view change = {}) {
+    text += "\n| setting | default | meaning |\n|---|---|---|\n";
     for (const ConfigDef& def : table) {
-        if (!has_effect(def)) continue;
-        text += fmt::format("| `{}` | {} | {} | {}{} |\n", def.name, default_of(def), in_table(values_of(def)),
-                            with_changes ? fmt::format("{} | ", changed_by(def)) : "", in_table(def.help));
+        if (!has_effect(def) || (!change.empty() && changed_by(def) != change)) continue;
+        const std::string values = values_of(def);
+        text += fmt::format("| `{}` | {} | {}{} |\n", def.name, default_of(def), in_table(def.help),
+                            values.empty() ? "" : fmt::format(" ({})", in_table(values)));
     }
+}
+
+void add_broker_tables(std::string& text) {
+    text +=
+        "\n## Broker settings\n\nEach can be set in `server.properties`. Some can also be changed while the broker "
+        "runs.\n";
+    text += "\n### Changeable for all brokers\n\nUse `moldau config alter --brokers`, or `--broker ID` for one.\n";
+    add_table(text, broker_configs(), "cluster");
+    text += "\n### Changeable for one broker\n\nUse `moldau config alter --broker ID`.\n";
+    add_table(text, broker_configs(), "broker");
+    text +=
+        "\n### Changeable for one listener\n\nUse `moldau config alter --broker ID`, with the prefix "
+        "`listener.name.<name>.`.\n";
+    add_table(text, broker_configs(), "listener");
+    text += "\n### Read at the start\n\nChange the file, and restart the node.\n";
+    add_table(text, broker_configs(), "restart");
 }
 
 void add_without_effect(std::string& text, std::string_view kind, std::span<const ConfigDef> table, Standing standing) {
@@ -109,9 +125,12 @@ void add_without_effect(std::string& text, std::string_view kind, std::span<cons
 
 std::string tables() {
     std::string text;
-    add_table(text, "Broker settings", broker_configs(), true);
-    add_table(text, "Topic settings", topic_configs(), false);
-    add_table(text, "Group settings", group_configs(), false);
+    text += "\n## Topic settings\n\nChange them at any time with `moldau config alter --topic NAME`.\n";
+    add_table(text, topic_configs());
+    add_broker_tables(text);
+    text +=
+        "\n## Group settings\n\nChange them with `moldau config alter --group NAME`, also before the group exists.\n";
+    add_table(text, group_configs());
     text +=
         "\n## Settings without effect yet\n\nMoldau lacks their feature, or its behaviour is fixed. It stores and "
         "describes them, and [reports](#overridden-and-unused-values) those that are set.\n";
