@@ -25,6 +25,10 @@ add_library(moldau_options INTERFACE)
 target_compile_options(moldau_options INTERFACE
   -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough
   -fno-omit-frame-pointer)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  # As on x86-64, where most tests run: char has a sign, and a product is rounded before it is added.
+  target_compile_options(moldau_options INTERFACE -fsigned-char -ffp-contract=off)
+endif()
 target_include_directories(moldau_options INTERFACE "${CMAKE_SOURCE_DIR}/include")
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")

@@ -9,8 +9,14 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
-find_package(Snappy REQUIRED CONFIG)
 find_package(OpenSSL 3.0 REQUIRED)
+
+# Not by find_package, because Debian's description has absolute paths, which are wrong for a cross-compiler.
+find_library(SNAPPY_LIBRARY snappy REQUIRED)
+find_path(SNAPPY_INCLUDE_DIRECTORY snappy.h REQUIRED)
+add_library(Snappy::snappy UNKNOWN IMPORTED)
+set_target_properties(Snappy::snappy PROPERTIES
+  IMPORTED_LOCATION "${SNAPPY_LIBRARY}" INTERFACE_INCLUDE_DIRECTORIES "${SNAPPY_INCLUDE_DIRECTORY}")
 
 # Loaded at first use, because few nodes need them and each start would wait for them.
 find_path(CURL_INCLUDE_DIRECTORY curl/curl.h REQUIRED)
