@@ -89,6 +89,17 @@ groups:
           summary: "{{ $labels.instance }} does not serve {{ $value }} partitions, because it reaches neither the controller nor their followers"
           runbook_url: docs/operating/runbook.md#a-broker-is-cut-off
 
+      # Such a broker keeps its partitions, and its followers stay in sync because no record arrives.
+      - alert: MoldauBrokerUnreachable
+        expr: >
+          group by (cluster_id, node_id) (moldau_broker_unreachable * on (job, instance) group_left (cluster_id) moldau_node_info)
+          and on (cluster_id, node_id) (moldau_node_info and on (job, instance) moldau_ready == 1)
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.node_id }} of cluster {{ $labels.cluster_id }} runs, but other nodes cannot connect to it; their logs name the cause"
+          runbook_url: docs/operating/runbook.md#clients-cannot-connect
+
       - alert: MoldauPartitionsBelowMinimum
         expr: moldau_under_min_isr_partitions > 0
         for: 1m

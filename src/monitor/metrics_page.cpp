@@ -94,6 +94,14 @@ void add_node_info(Page& page, const node::Node& node) {
              [labels](std::string& out, std::size_t /*at*/) { metrics::write_sample(out, name, labels, 1); });
 }
 
+void add_unreachable_brokers(Page& page, const std::vector<NodeId>& brokers) {
+    static constexpr std::string_view name = "moldau_broker_unreachable";
+    page.add(name, Type::gauge, "1 for each broker to which this node fails to connect.", brokers.size(),
+             [brokers](std::string& out, std::size_t at) {
+                 metrics::write_sample(out, name, metrics::label("node_id", std::to_string(brokers[at].value())), 1);
+             });
+}
+
 bool is_enabled(const metadata::ConfigView& config, std::string_view setting) {
     return metadata::parse_boolean(config.broker_value(setting).value_or("false"));
 }
@@ -124,6 +132,7 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
     page.add("moldau_cut_off_partitions", Type::gauge,
              "Partitions that this broker does not serve, because nobody confirms that it still leads them.",
              node.count_cut_off());
+    if (is_ready) add_unreachable_brokers(page, node.unreachable_brokers(home.now()));
 
     const std::vector<node::DirectoryReport> directories = co_await node.describe_directories(home);
     const SystemNumbers system = co_await runtime::run_blocking(world.disk, home, [&disk = world.disk, &directories] {

@@ -10,6 +10,7 @@ import rig
 import cluster_state
 import moldau_broker
 import processes
+import prometheus
 import wire
 from cluster import Cluster
 
@@ -152,6 +153,23 @@ class CutOffTest(rig.FaultTest):
         self.assertIn(f"Fenced: broker {victim.id}", health)
         self.assertNotIn("no active controller", health)
         network.heal()
+
+    def test_others_report_a_broker_whose_port_is_blocked(self):
+        network = self.make_hosts(3)
+        cluster = Cluster(overrides=SETTINGS, hosts=network)
+        for node in cluster.nodes:
+            node.own_settings = {"moldau.http.listener": f"{node.host}:9644"}
+        self.enterContext(cluster).create_topic(TOPIC, 3)
+        watcher, _, blocked = cluster.nodes
+
+        def read_reports():
+            return [series for series in prometheus.scrape(f"{watcher.host}:9644") if "unreachable" in series]
+
+        rule = f"add rule inet cuts input tcp dport {blocked.port} reject with tcp reset"
+        subprocess.run([*network.prefix(blocked.id), "nft", rule], check=True)
+        processes.wait_until(lambda: read_reports() == ['moldau_broker_unreachable{node_id="3"}'], "the report")
+        network.heal()
+        processes.wait_until(lambda: not read_reports(), "the end of the report")
 
     def test_brokers_serve_without_controllers(self):
         cluster = self.start(nodes=["broker", "broker", "broker", "controller"])

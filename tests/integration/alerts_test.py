@@ -62,6 +62,7 @@ CAUSES = {
     "MoldauVotersMissing": {"moldau_quorum_voters": "2x30"},
     "MoldauMetadataLags": {"moldau_quorum_lag_records": "0+120x30"},
     "MoldauPartitionsCutOff": {"moldau_cut_off_partitions": "61x30"},
+    "MoldauBrokerUnreachable": {"moldau_broker_unreachable": "1x30"},
     "MoldauNotReady": {"moldau_ready": "0x30"},
     "MoldauOfflinePartitions": {"moldau_offline_partitions": "1x30"},
     "MoldauNoActiveController": {"moldau_active_controller": "0x30"},
@@ -105,8 +106,10 @@ LAG_ALERTS = {
 
 
 def node_series(cluster_id, node, values, role="leader"):
-    labels = {"moldau_node_info": f', cluster_id="{cluster_id}"', "moldau_quorum_role": f', role="{role}"'}
+    node_id = f', node_id="{node}"'
+    labels = {"moldau_node_info": f', cluster_id="{cluster_id}"{node_id}', "moldau_quorum_role": f', role="{role}"'}
     all_labels = labels | {"moldau_balancer_state": ', state="blocked"', "moldau_table_state": ', state="paused"'}
+    all_labels["moldau_broker_unreachable"] = ', node_id="1"'
     target = f'job="moldau", instance="{cluster_id}-{node}"'
     return [
         {"series": f"{name}{{{target}{all_labels.get(name, '')}}}", "values": each}
@@ -153,6 +156,9 @@ class FiringTest(unittest.TestCase):
 
     def test_each_cause_fires_its_alert_and_no_other(self):
         self.check(make_case({}, []), *(make_case(changes, [name]) for name, changes in CAUSES.items()))
+
+    def test_broker_that_is_not_ready_does_not_count_as_unreachable(self):
+        self.check(make_case(CAUSES["MoldauBrokerUnreachable"] | CAUSES["MoldauNotReady"], ["MoldauNotReady"]))
 
     def test_lag_of_new_or_deleted_group_is_silent(self):
         for metric in LAG_ALERTS.values():

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <moldau/base/ids.h>
 #include <moldau/net/credentials.h>
@@ -48,9 +49,12 @@ class RemoteNodes {
     void report_unreachable(const RemoteNode& node, const Error& error, runtime::TimePoint now);
     /// Logs that the node is back, if a failure was logged.
     void report_reachable(const RemoteNode& node, runtime::TimePoint now);
+    /// Returns the brokers whose last connection has failed, unless this node has stopped trying.
+    std::vector<NodeId> unreachable_brokers(runtime::TimePoint now) const;
 
  private:
     struct Outage {
+        runtime::TimePoint unreachable_until = runtime::TimePoint::min();
         bool is_logged = false;
         runtime::TimePoint next_line_at = runtime::TimePoint::min();
     };

@@ -113,6 +113,8 @@ class Node {
     bool lacks_controller(runtime::Shard& shard) const;
     /// Returns the number of partitions that this broker does not serve because it is cut off. On every shard.
     std::size_t count_cut_off() const;
+    /// Returns the brokers to which this node fails to connect. On every shard. Requires: the node has been ready.
+    std::vector<NodeId> unreachable_brokers(runtime::TimePoint now) const;
     /// Whether the view of `shard` names this broker as the leader of a partition that it has or may have lost, because
     /// it is stalled or cut off.
     bool has_lost(const runtime::Shard& shard, const TopicId& topic, const metadata::Partition& partition,

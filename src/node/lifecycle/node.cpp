@@ -92,6 +92,10 @@ std::size_t Node::count_cut_off() const {
     return life_->count_cut_off();
 }
 
+std::vector<NodeId> Node::unreachable_brokers(runtime::TimePoint now) const {
+    return life_->control().remote_nodes()->unreachable_brokers(now);
+}
+
 Task<void> Node::await_view(runtime::Shard& home) {
     return life_->publisher().await_view(home);
 }
