@@ -57,7 +57,7 @@ class BalancerTest(rig.FaultTest):
         problems, notices = ([each["kind"] for each in report[key]] for key in ("problems", "notices"))
         shown = console_api.Console(console_api.url_of(cluster.node(1).server)).get("health")
         self.assertEqual([each["kind"] for each in shown], problems + notices)
-        return problems, notices
+        return problems, [kind for kind in notices if kind != "disk-almost-full"]
 
     def test_broker_without_room_blocks_the_balance(self):
         disk = self.mount("100m")

@@ -143,12 +143,12 @@ class StumbleTest(NodeTest):
         self.site.write("t", ['{"value":"a","timestamp":4102444800000}'], "--json")
         self.assertNotIn("trim", self.site.run("cluster", "health"))
         self.site.write("t", ["x" * 600_000] * 2)
-        (notice,) = self.site.json("cluster", "health")["notices"]
+        (notice,) = self.site.notices()
         self.assertIn("2100-01-01", notice["message"])
         advice = shlex.split(notice["remedy"].split("'moldau ")[1].split("'")[0])
         self.assertNotIn("--execute", advice)
         self.site.run(*advice, "--execute")
-        processes.wait_until(lambda: not self.site.json("cluster", "health")["notices"], "the notice's end")
+        processes.wait_until(lambda: not self.site.notices(), "the notice's end")
 
 
 class ProfileTest(NodeTest):

@@ -92,7 +92,7 @@ class OptionsTest(tables_test.NodeTest):
         self.assertEqual(tables.metadata(self.lake, "t")["properties"]["comment"], "Orders")
         self.site.run("topic", "alter", "t", "--add", "moldau.table.partitioning=day(craeted)")
         tables.wait_for(self.site, "t", state="running", lacks_partition_column=True)
-        notices = self.site.json("cluster", "health")["notices"]
+        notices = self.site.notices()
         self.assertEqual([each["kind"] for each in notices], ["table-partitioning"])
         plain = "moldau.table.partitioning=none,moldau.table.lower.case.names=false"
         self.site.run("topic", "alter", "t", "--add", plain)

@@ -130,7 +130,7 @@ class RowsTest(NodeTest):
         self.assertEqual([each["kind"] for each in json.loads(health.stdout)["problems"]], ["table-bad-records"])
         self.produce("t", infinity)
         tables.wait_for(self.site, "t", bad_records=10, inexact_records=1)
-        notices = self.site.json("cluster", "health")["notices"]
+        notices = self.site.notices()
         self.assertEqual([each["kind"] for each in notices], ["table-incomplete-rows"])
         processes.wait_until(lambda: integration.metric(self.port, 'moldau_table_inexact_records{topic="t"}'), "metric")
 
@@ -307,7 +307,7 @@ class HoldTest(NodeTest):
         self.lake.with_name("away").rename(self.lake)
         self.assertEqual(tables.catch_up(self.site, "t")["last_gap"], "offsets 0 to 3 of partition 0")
         self.assertEqual(tables.row_count(self.lake, "t"), 6)
-        self.assertEqual([each["kind"] for each in self.site.json("cluster", "health")["notices"]], ["table-gap"])
+        self.assertEqual([each["kind"] for each in self.site.notices()], ["table-gap"])
         self.assertEqual(self.site.attempt("topic", "trim", "t", "--before", 10).stderr, "")
 
     def test_lost_table_is_not_replaced_until_its_group_is_deleted(self):

@@ -36,6 +36,10 @@ class Site:
     def json(self, *words):
         return json.loads(self.run(*words, "-o", "json"))
 
+    def notices(self):
+        """Returns the notes of `cluster health`, except for the one that depends on this machine's disk."""
+        return [each for each in self.json("cluster", "health")["notices"] if each["kind"] != "disk-almost-full"]
+
     def write(self, topic, values, *flags):
         self.run("produce", topic, *flags, stdin="".join(f"{value}\n" for value in values))
 

@@ -29,9 +29,15 @@ std::string summary_of(const ClusterState& state) {
     // Without an active controller, brokers that have stopped still count as active.
     const std::string brokers = state.quorum ? fmt::format("{} of {} active", active, state.brokers.by_id.size())
                                              : fmt::format("{} registered", state.brokers.by_id.size());
+    std::string controller = "none";
+    if (state.quorum) {
+        controller = fmt::to_string(state.quorum->leader);
+    } else if (state.quorum.error().code == FailureKind::denied) {
+        controller = "unknown";
+    }
     return fmt::format("Cluster:     {}\nBrokers:     {}\nController:  {}\nPartitions:  {}\n",
                        state.brokers.cluster_id + (state.name.empty() ? "" : fmt::format(" ({})", visible(state.name))),
-                       brokers, state.quorum ? fmt::format("{}", state.quorum->leader) : "none",
+                       brokers, controller,
                        state.has_topics ? std::to_string(partitions) : "not checked: no broker could be asked");
 }
 

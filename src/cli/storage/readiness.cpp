@@ -59,7 +59,8 @@ class Check {
                                 directory));
         } else {
             std::string reason = inspected.exists
-                                     ? "the directory is not formatted"
+                                     ? "the directory is not formatted. If this node has run before, do not format it: "
+                                       "mount its volume or, if that is lost, see docs/operating/recovery.md"
                                      : "the directory does not exist; if a volume belongs there, mount it first";
             if (node_.has_other_nodes)
                 reason +=

@@ -17,7 +17,8 @@ runtime::Task<Outcome<std::vector<UnusableDisk>>> fetch_unusable_disks(Session& 
             disks.push_back({directory.log_dir.str(), 0, broker, true});
         if (directory.error_code != ErrorCode::none) continue;
         const Disk disk{directory.log_dir.str(), directory.total_bytes, directory.usable_bytes};
-        if (disk.is_full()) disks.push_back({disk.path, disk.free_bytes, broker});
+        if (disk.is_full() || disk.free_bytes < disk.total_bytes / 10)
+            disks.push_back({disk.path, disk.free_bytes, broker, false, !disk.is_full()});
     }
     co_return disks;
 }

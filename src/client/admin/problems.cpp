@@ -87,6 +87,7 @@ class Search {
 
     void check_disks() {
         for (const UnusableDisk& disk : state_.unusable_disks) {
+            if (disk.still_has_room) continue;
             if (disk.has_failed) {
                 problems_.push_back(
                     {.kind = "disk-failed",
@@ -109,6 +110,13 @@ class Search {
     }
 
     void check_controllers() {
+        if (!state_.quorum && state_.quorum.error().code == FailureKind::denied) {
+            problems_.push_back(
+                {.kind = "check-failed",
+                 .message = fmt::format("Could not check the controllers: {}", state_.quorum.error().message),
+                 .remedy = "Run the command as a user with Describe on the cluster."});
+            return;
+        }
         if (!state_.quorum) {
             problems_.push_back(
                 {.kind = "no-active-controller",
@@ -351,14 +359,13 @@ class Search {
                 "Running, but perhaps without the latest data: {}. If a node is cut off or has just started, check "
                 "again in a minute. Check that log.dirs names all its directories. Otherwise "
                 "keep its volume, and start it from a copy that has the partition. If the topic is tiered or backed "
-                "up, 'moldau remote restore "
-                "--topics TOPIC "
-                "--as NEW_NAME' brings its records back beside it (docs/operating/backup.md). If other "
-                "replicas exist, unclean.leader.election.enable=true lets one lead, without the records that it lacks.",
+                "up, 'moldau remote restore --topics TOPIC --as NEW_NAME' brings its records back beside it "
+                "(docs/operating/backup.md). If other replicas exist, 'moldau partition elect TOPIC:PARTITION "
+                "--unclean' lets one lead, without the records that it lacks.",
                 named("broker", brokers));
         return fmt::format(
-            "Start {}, where the data is whole. As a last resort, unclean.leader.election.enable=true lets "
-            "other replicas lead, and the records that they lack are lost.",
+            "Start {}, where the data is whole. Only if that data is lost for good, 'moldau partition elect "
+            "TOPIC:PARTITION --unclean' lets another replica lead, and the records that it lacks are lost.",
             named("broker", stopped));
     }
 
@@ -438,6 +445,14 @@ std::vector<Problem> find_notices(const ClusterState& state) {
                  fmt::format("After the maintenance, run 'moldau cluster drain {} --undo'.", *state.drained->begin()),
              .nodes = list_of(*state.drained)});
     }
+    for (const UnusableDisk& disk : state.unusable_disks)
+        if (disk.still_has_room)
+            notices.push_back(
+                {.kind = "disk-almost-full",
+                 .message = fmt::format("The disk of broker {} is more than 90 % full: {} MiB are free in {}.",
+                                        disk.broker, disk.free_bytes >> 20, disk.directory),
+                 .remedy = "Add space, or lower a retention. 'moldau topic sizes' shows the largest topics.",
+                 .nodes = {disk.broker}});
     if (!state.future_segments.empty()) notices.push_back(future_timestamp_notice(state));
     if (state.balancer && !*state.balancer) {
         add_unknown("the balancer", state.balancer->error());

@@ -39,7 +39,8 @@ Task<Result<>> StoreCheck::confirm(std::vector<tiering::SegmentPtr> earlier) {
     MOLDAU_CO_TRY(is_right, co_await has_any_of(earlier));
     if (is_right) co_return Result<>();
     co_return fail(Errc::not_found,
-                   fmt::format("there is no object '{}'; nothing is copied into a store that lacks the earlier copies",
+                   fmt::format("there is no object '{}'; nothing is copied into a store that lacks the earlier copies. "
+                               "Check its mount, bucket and prefix",
                                earlier.front()->key_of(tiering::ObjectKind::log, bucket_.options().key_prefix)));
 }
 

@@ -70,7 +70,7 @@ struct ClusterCommandsTest : CommandsTest {
                 auto& directory = response.results.emplace_back();
                 directory.log_dir = Text("/data");
                 directory.total_bytes = std::int64_t{1} << 40;
-                directory.usable_bytes = asked.endpoint.port == 9003 ? free_bytes : 1 << 30;
+                directory.usable_bytes = asked.endpoint.port == 9003 ? free_bytes : std::int64_t{1} << 39;
                 return response;
             });
         cluster.answer<protocol::DescribeProducersRequest>(
@@ -113,7 +113,7 @@ struct ClusterCommandsTest : CommandsTest {
     int unregistered = 0;  ///< a broker that the quorum remembers
     bool observer_is_controller = false;
     ErrorCode quorum_error = ErrorCode::none;
-    std::int64_t free_bytes = 1 << 30;
+    std::int64_t free_bytes = std::int64_t{1} << 39;
 };
 
 TEST_F(ClusterCommandsTest, DescribeShowsRolesAndTheActiveController) {
@@ -204,6 +204,20 @@ TEST_F(ClusterCommandsTest, HealthAsksForVotersWhereKraftVersionAllowsThem) {
     output_of(ClusterHealth{}, OutputFormat::table, ExitCode::failed);
     EXPECT_TRUE(shows("1. Running, but not a voter: controller 1. The cluster stops if it loses 2 of its 3 voters.\n"))
         << terminal.output;
+}
+
+TEST_F(ClusterCommandsTest, HealthNotesAnAlmostFullDiskAndSucceeds) {
+    free_bytes = 1 << 30;
+    output_of(ClusterHealth{});
+    EXPECT_TRUE(shows("Note: The disk of broker 3 is more than 90 % full: 1024 MiB are free in /data."))
+        << terminal.output;
+}
+
+TEST_F(ClusterCommandsTest, HealthWithoutTheRightClaimsNoOutage) {
+    quorum_error = ErrorCode::cluster_authorization_failed;
+    output_of(ClusterHealth{}, OutputFormat::table, ExitCode::failed);
+    EXPECT_TRUE(shows("Controller:  unknown\n") && shows("1. Could not check the controllers")) << terminal.output;
+    EXPECT_FALSE(shows("no active controller"));
 }
 
 TEST_F(ClusterCommandsTest, HealthNamesAFullDiskBeforeTheMissingController) {
