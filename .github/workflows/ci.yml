@@ -16,9 +16,11 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - {name: ci, command: .ci/run}
-          - {name: sanitizers, command: ./dev test asan}
-    runs-on: ubuntu-24.04
+          - {name: ci, command: .ci/run, runner: ubuntu-24.04}
+          - {name: sanitizers, command: ./dev test asan, runner: ubuntu-24.04}
+          # Emulation does not show Arm's weaker order of memory accesses.
+          - {name: arm64, command: ./dev test, runner: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     container:
       image: debian:12
@@ -51,13 +53,14 @@ jobs:
           path: /cache
           key: ${{ matrix.name }}-${{ github.run_id }}-${{ github.run_attempt }}
 
-  # These two run for each push, so that a tag needs no build that was never tried.
+  # The jobs below run for each push, so that a tag needs no step that was never tried, except for the uploads.
   packages:
     if: github.event_name == 'push'
-    runs-on: ubuntu-24.04
     strategy:
       matrix:
         debian: [12, 13]
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
     container: debian:${{ matrix.debian }}
     steps:
       - uses: actions/checkout@v7
@@ -76,7 +79,7 @@ jobs:
           cp build/archive/*.tar.gz dist
       - uses: actions/upload-artifact@v7
         with:
-          name: debian${{ matrix.debian }}
+          name: files-debian${{ matrix.debian }}-${{ matrix.runner }}
           path: dist
           retention-days: 3
 
@@ -90,22 +93,71 @@ jobs:
     runs-on: ${{ matrix.runner }}
     steps:
       - uses: actions/checkout@v7
-      - name: Build and start the image, and package the chart
+      - name: Build the image
         shell: bash
         env:
           SUFFIX: ${{ matrix.suffix }}
         run: |
           version=$(sed -n 's/^appVersion: "\(.*\)"/\1/p' packaging/helm/moldau/Chart.yaml)
-          docker build -f docker/Dockerfile --build-arg "MOLDAU_COMMIT=${GITHUB_SHA::8}" -t "moldau:$version" .
-          docker run --detach --name broker "moldau:$version"
-          docker exec broker moldau cluster health --wait 1m
-          echo hello | docker exec --interactive broker moldau produce greetings
-          docker exec broker moldau consume greetings --from-beginning --exit-at-end | grep -x hello
+          docker build -f docker/Dockerfile --build-arg "MOLDAU_COMMIT=${GITHUB_SHA::8}" -t "moldau:$version" \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
           mkdir dist
           docker save "moldau:$version" | gzip > "dist/moldau-image-$version$SUFFIX.tar.gz"
-          [ -n "$SUFFIX" ] || helm package packaging/helm/moldau --version "$version" --destination dist
       - uses: actions/upload-artifact@v7
         with:
-          name: image${{ matrix.suffix }}
+          name: files-image-${{ matrix.runner }}
           path: dist
+          retention-days: 3
+
+  # Installs the uploaded files, each in a system that has nothing of the build.
+  try:
+    needs: [packages, image]
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: files-*-${{ matrix.runner }}
+          path: dist
+          merge-multiple: true
+      - shell: bash
+        run: |
+          packaging/release/try dist/moldau-image-*.tar.gz
+          for debian in 12 13; do
+            for file in dist/moldau_*_debian"$debian".deb dist/moldau-*-linux-*.tar.gz; do
+              docker run --rm --volume "$PWD:/sources:ro" --workdir /sources "debian:$debian" packaging/release/try "$file"
+            done
+          done
+
+  chart:
+    if: github.event_name == 'push'
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v7
+      - name: Package the chart, and render the package
+        shell: bash
+        run: |
+          owner=${GITHUB_REPOSITORY_OWNER,,}
+          packaging/release/chart "ghcr.io/$owner" "https://$owner.github.io/${GITHUB_REPOSITORY#*/}" dist
+          helm template moldau dist/moldau-*.tgz > rendered.yaml
+          grep -F "ghcr.io/$owner/moldau:" rendered.yaml
+      - uses: actions/upload-artifact@v7
+        with:
+          name: files-chart
+          path: dist
+          retention-days: 3
+
+  site:
+    if: github.event_name == 'push'
+    runs-on: ubuntu-24.04
+    container: debian:12
+    steps:
+      - uses: actions/checkout@v7
+      - run: ./dev docs site
+      - uses: actions/upload-pages-artifact@v5
+        with:
+          path: build/site/html
           retention-days: 3

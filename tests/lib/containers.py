@@ -24,7 +24,8 @@ from apache_kafka import Unavailable
 from cache_lock import locked
 
 IMAGE = "localhost/moldau:latest"
-BASE = "localhost/debian:bookworm"
+BASES = {"amd64": "localhost/debian:bookworm", "arm64": "localhost/debian:bookworm-arm64"}
+NATIVE = "arm64" if platform.machine() == "aarch64" else "amd64"
 CACHE = apache_kafka.CACHE.parent / "containers"
 BUILD_TIMEOUT_S = 3600
 CLONE_NEWNS = 0x00020000
@@ -105,20 +106,38 @@ blocked = true
     }
 
 
-def _import_base(builder):
-    if _run("podman", "image", "exists", BASE, environment=builder, check=False).returncode == 0:
-        return
-    with tempfile.TemporaryDirectory(dir=CACHE) as scratch:
-        root = pathlib.Path(scratch, "root")
-        _run("debootstrap", "--variant=minbase", "bookworm", root, timeout_s=BUILD_TIMEOUT_S)
-        _run("tar", "-C", root, "--exclude=./var/cache/apt/archives/*.deb", "-cf", f"{scratch}/base.tar", ".")
-        _run("podman", "import", f"{scratch}/base.tar", BASE, environment=builder)
+def _base_archive(architecture):
+    """Returns the archive of a bare Debian 12. The first call creates it."""
+    archive = CACHE / f"base-{architecture}.tar"
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with locked(archive), tempfile.TemporaryDirectory(dir=CACHE) as scratch:
+        if not archive.exists():
+            root = pathlib.Path(scratch, "root")
+            flags = ("--variant=minbase", f"--arch={architecture}")
+            _run("debootstrap", *flags, "bookworm", root, timeout_s=BUILD_TIMEOUT_S)
+            _run("tar", "-C", root, "--exclude=./var/cache/apt/archives/*.deb", "-cf", f"{scratch}/base.tar", ".")
+            os.rename(f"{scratch}/base.tar", archive)
+    return archive
 
 
-def build_image(archive, name=IMAGE, sources=moldau_broker.ROOT, program=None):
+def unpack_base(root, architecture):
+    """Fills the directory with a bare Debian 12 that resolves names as this machine does."""
+    _run("tar", "-C", root, "-xf", _base_archive(architecture))
+    for name in ("etc/resolv.conf", "etc/hosts"):
+        shutil.copy(f"/{name}", f"{root}/{name}")
+
+
+def _import_base(builder, architecture):
+    base = BASES[architecture]
+    if _run("podman", "image", "exists", base, environment=builder, check=False).returncode != 0:
+        _run("podman", "import", f"--arch={architecture}", _base_archive(architecture), base, environment=builder)
+
+
+def build_image(archive, name=IMAGE, sources=moldau_broker.ROOT, program=None, architecture=NATIVE):
     """Builds the image and saves it as `archive`. Needs this machine's network, for Debian's packages.
 
-    `program` is a binary to use instead of the present build. Raises Unavailable.
+    `program` is a binary to use instead of the present build. On x86-64, one for arm64 runs under QEMU.
+    Raises Unavailable.
     """
     if os.geteuid() != 0:
         raise Unavailable("containers need root")
@@ -127,9 +146,10 @@ def build_image(archive, name=IMAGE, sources=moldau_broker.ROOT, program=None):
     builder = _configure(CACHE / "builder")
     is_debian_12 = platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm"
     with locked(CACHE / "builder"), tempfile.TemporaryDirectory() as binary:
-        _import_base(builder)
+        _import_base(builder, architecture)
         if program or (is_debian_12 and not os.environ.get("MOLDAU_IMAGE_FROM_SOURCES")):
-            _run("strip", "-o", f"{binary}/moldau", program or moldau_broker.binary())
+            strip = "strip" if architecture == NATIVE else "aarch64-linux-gnu-strip"
+            _run(strip, "-o", f"{binary}/moldau", program or moldau_broker.binary())
             flags = ["--build-context", f"binary={binary}"]
         else:
             ccache = _run("ccache", "--get-config", "cache_dir").stdout.strip()
@@ -142,7 +162,8 @@ def build_image(archive, name=IMAGE, sources=moldau_broker.ROOT, program=None):
             "--network=host",
             "--format=docker",
             "--build-arg",
-            f"BASE={BASE}",
+            f"BASE={BASES[architecture]}",
+            f"--arch={architecture}",
             *flags,
             "--tag",
             name,

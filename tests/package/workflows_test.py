@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """The workflows pass actionlint, and a push builds all that a release needs. Needs micromamba and PyYAML."""
 
+import fnmatch
+import itertools
 import pathlib
 import re
 import subprocess
@@ -16,7 +18,24 @@ from apache_kafka import Unavailable
 from moldau_broker import ROOT
 
 WORKFLOWS = ROOT / ".github/workflows"
-FIRST_ON_NODE_24 = {"checkout": 5, "cache": 5, "upload-artifact": 6, "download-artifact": 7}
+FIRST_ON_NODE_24 = {
+    "checkout": 5,
+    "cache": 5,
+    "upload-artifact": 6,
+    "download-artifact": 7,
+    "upload-pages-artifact": 5,
+    "deploy-pages": 5,
+}
+
+
+def artifacts_of(job, key):
+    """Returns the name or pattern of the job's artifact, for each entry of its matrix."""
+    (text,) = [step["with"][key] for step in job["steps"] if "-artifact@" in step.get("uses", "")]
+    matrix = job.get("strategy", {}).get("matrix", {})
+    entries = matrix.get("include") or [
+        dict(zip(matrix, row, strict=True)) for row in itertools.product(*matrix.values())
+    ]
+    return [re.sub(r"\$\{\{ matrix\.(\w+) \}\}", lambda name, e=entry: str(e[name[1]]), text) for entry in entries]
 
 
 class WorkflowsTest(unittest.TestCase):
@@ -43,6 +62,19 @@ class WorkflowsTest(unittest.TestCase):
         jobs = yaml.safe_load((WORKFLOWS / "ci.yml").read_text())["jobs"]
         self.assertIn(13, jobs["packages"]["strategy"]["matrix"]["debian"])
         self.assertIn("ubuntu-24.04-arm", [each["runner"] for each in jobs["image"]["strategy"]["matrix"]["include"]])
+        self.assertIn("ubuntu-24.04-arm", jobs["packages"]["strategy"]["matrix"]["runner"])
+
+    def test_each_program_is_tried_on_one_runner_and_published(self):
+        jobs = yaml.safe_load((WORKFLOWS / "ci.yml").read_text())["jobs"]
+        publish = yaml.safe_load((WORKFLOWS / "release.yml").read_text())["jobs"]["publish"]
+        tried = artifacts_of(jobs["try"], "pattern")
+        uploads = artifacts_of(jobs["packages"], "name") + artifacts_of(jobs["image"], "name")
+        self.assertEqual(len(set(uploads)), 6)
+        for name in uploads:
+            self.assertEqual(sum(fnmatch.fnmatch(name, pattern) for pattern in tried), 1, name)
+        (published,) = artifacts_of(publish, "pattern")
+        for name in uploads + artifacts_of(jobs["chart"], "name"):
+            self.assertTrue(fnmatch.fnmatch(name, published), name)
 
 
 if __name__ == "__main__":
