@@ -24,7 +24,7 @@ PARTS = (
     Part("asan-build", Kind.COMPUTES, "./dev build asan"),
     Part("lint", Kind.COMPUTES, "./dev lint full"),
     Part("sim", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=4 ./dev soak sim requests"),
-    Part("fuzz", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=2 ./dev soak fuzz arm64"),
+    Part("fuzz", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=2 ./dev soak fuzz"),
     Part("tests", Kind.QUIET, "./dev soak tests"),
     Part("bench", Kind.QUIET, "./dev bench readme"),
 )
