@@ -59,10 +59,15 @@ std::string identity_of(const JsonNode& value) {
 }
 
 bool is_multiple(const JsonNode& number, const JsonNode& divisor) {
-    const long double quotient = number_of(number) / number_of(divisor);
+    const long double dividend = number_of(number);
+    const long double step = number_of(divisor);
+    // The bounds are those of x86-64. A long double on Arm is more precise, but all nodes must agree.
+    constexpr long double exact_integers_end = 0x1p64L;
+    constexpr long double rounding_error = 0x1p-61L;
+    if (std::abs(dividend) < exact_integers_end && std::trunc(step) == step) return std::fmod(dividend, step) == 0;
     // Allows for the rounding of decimal fractions such as 0.01.
-    return std::abs(quotient - std::round(quotient)) <=
-           std::abs(quotient) * 4 * std::numeric_limits<long double>::epsilon();
+    const long double quotient = dividend / step;
+    return std::abs(quotient - std::round(quotient)) <= std::abs(quotient) * rounding_error;
 }
 
 std::optional<bool> Pattern::matches(std::string_view subject, Findings& findings) const {

@@ -215,6 +215,13 @@ TEST(JsonSchema, EncodingValidatesAndNamesTheField) {
     EXPECT_TRUE(has(round_trip(*parsed(Format::json, R"({"$ref":"#"})"), "1"), "limit of 600 levels"));
 }
 
+TEST(JsonSchema, MultipleOfIsExactForLargeIntegers) {
+    const SchemaPtr schema = parsed(Format::json, R"({"multipleOf":2})");
+    EXPECT_TRUE(has(round_trip(*schema, "9007199254740993001"), "is no multiple of 2"));
+    EXPECT_EQ(round_trip(*schema, "9007199254740993002"), "9007199254740993002");
+    EXPECT_EQ(round_trip(*parsed(Format::json, R"({"multipleOf":10})"), "1e30"), "1e30");
+}
+
 TEST(JsonSchema, DecodingKeepsTextsAndRejectsOtherData) {
     const SchemaPtr schema = parsed(Format::json, "{}");
     EXPECT_EQ(decoded(*schema, "{\n \"a b\": \"\\\\\" , \"c\": [1.10, \"\\\" \"]}"),
