@@ -37,9 +37,11 @@ ExitCode remote_verify(Environment& environment, const RemoteCommand& asked, Out
         bytes_of(output == OutputFormat::json ? json.end_array().end_object().take() + "\n" : text)));
     if (result->findings.empty()) return ExitCode::ok;
     for (const std::string& finding : result->findings) report_remote_problem(terminal, finding);
-    return report_remote_problem(terminal,
-                                 "put missing or damaged objects back from the bucket's versions. If the cluster still "
-                                 "runs, move a damaged .pack out of the store instead, and it is written again");
+    return report_remote_problem(
+        terminal,
+        "if the backup only lacks the newest records, repeat the command after the next one. Put objects that are "
+        "named as missing or damaged back from the bucket's versions. If the cluster still "
+        "runs, move a damaged .pack out of the store instead, and it is written again");
 }
 
 }  // namespace moldau::cli
