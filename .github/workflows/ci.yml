@@ -5,6 +5,10 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    outputs:
+      site:
+        description: The artifact with the manual's site
+        value: ${{ jobs.site.outputs.artifact }}
 
 permissions:
   contents: read
@@ -81,7 +85,8 @@ jobs:
         with:
           name: files-debian${{ matrix.debian }}-${{ matrix.runner }}
           path: dist
-          retention-days: 3
+          overwrite: true
+          retention-days: ${{ github.ref_type == 'tag' && 30 || 3 }}
 
   image:
     if: github.event_name == 'push'
@@ -107,7 +112,8 @@ jobs:
         with:
           name: files-image-${{ matrix.runner }}
           path: dist
-          retention-days: 3
+          overwrite: true
+          retention-days: ${{ github.ref_type == 'tag' && 30 || 3 }}
 
   # Installs the uploaded files, each in a system that has nothing of the build.
   try:
@@ -148,16 +154,20 @@ jobs:
         with:
           name: files-chart
           path: dist
-          retention-days: 3
+          overwrite: true
+          retention-days: ${{ github.ref_type == 'tag' && 30 || 3 }}
 
   site:
     if: github.event_name == 'push'
     runs-on: ubuntu-24.04
     container: debian:12
+    outputs:
+      artifact: site-${{ github.run_attempt }}  # The deployment rejects a name that an earlier attempt has used too.
     steps:
       - uses: actions/checkout@v7
       - run: ./dev docs site
       - uses: actions/upload-pages-artifact@v5
         with:
+          name: site-${{ github.run_attempt }}
           path: build/site/html
-          retention-days: 3
+          retention-days: ${{ github.ref_type == 'tag' && 30 || 3 }}

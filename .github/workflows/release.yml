@@ -10,13 +10,20 @@ permissions:
 jobs:
   version:
     runs-on: ubuntu-24.04
+    outputs:
+      is_latest: ${{ steps.tag.outputs.is_latest }}
     steps:
       - uses: actions/checkout@v7
-      - name: Compare the tag with the program and the chart
+        with:
+          fetch-depth: 0  # for the other tags
+      - name: Compare the tag with the program, the chart and the other tags
+        id: tag
+        run: packaging/release/check-tag "$GITHUB_REF_NAME" >> "$GITHUB_OUTPUT"
+      - name: Reject a version that is published
+        env:
+          GH_TOKEN: ${{ github.token }}
         run: |
-          grep -F "program_version = \"${GITHUB_REF_NAME#v}\"" include/moldau/base/version.h
-          grep -Fx "appVersion: \"${GITHUB_REF_NAME#v}\"" packaging/helm/moldau/Chart.yaml
-          grep -Fx "version: ${GITHUB_REF_NAME#v}" packaging/helm/moldau/Chart.yaml
+          if gh release view "$GITHUB_REF_NAME" > /dev/null; then echo "this release exists; choose a new version"; exit 1; fi
 
   # It also builds and tries the files of the release.
   test:
@@ -24,7 +31,7 @@ jobs:
     uses: ./.github/workflows/ci.yml
 
   site:
-    needs: test
+    needs: [version, test]
     runs-on: ubuntu-24.04
     permissions:
       pages: write
@@ -32,10 +39,13 @@ jobs:
     environment: github-pages
     steps:
       - uses: actions/deploy-pages@v5
+        if: needs.version.outputs.is_latest == 'true'
+        with:
+          artifact_name: ${{ needs.test.outputs.site }}
 
   # The release comes last, because its files refer to the image and to the site.
   publish:
-    needs: site
+    needs: [version, site]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
@@ -43,6 +53,7 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
       GH_REPO: ${{ github.repository }}
+      IS_LATEST: ${{ needs.version.outputs.is_latest }}
     steps:
       - uses: actions/checkout@v7
         with:
@@ -57,9 +68,9 @@ jobs:
         run: |
           podman login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          packaging/release/push "ghcr.io/$GITHUB_REPOSITORY_OWNER" dist
+          packaging/release/push "ghcr.io/$GITHUB_REPOSITORY_OWNER" dist "$IS_LATEST"
       - name: Publish the release with checksums
         working-directory: dist
         run: |
           sha256sum moldau* > SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes ./*
+          gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes --latest="$IS_LATEST" ./*

@@ -104,8 +104,10 @@ class RegistryTest(unittest.TestCase):
     def test_pushed_chart_names_an_image_that_runs_on_both_architectures(self):
         registry = self.start_registry()
         run(SCRIPTS / "chart", f"{registry}/Owner", SITE, self.files)
-        for _ in range(2):
-            run(SCRIPTS / "push", f"{registry}/Owner", self.files)
+        for is_latest in (False, True):
+            run(SCRIPTS / "push", f"{registry}/Owner", self.files, json.dumps(is_latest))
+            tags = run("podman", "search", "--list-tags", "--format={{.Tag}}", f"{registry}/owner/moldau").split()
+            self.assertEqual(set(tags), {VERSION, "latest"} if is_latest else {VERSION})
         chart = (f"oci://{registry}/owner/charts/moldau", "--version", VERSION, "--set", "monitoring.rules=true")
         rendered = run("helm", "template", "a", *chart)
         objects = {each["kind"]: each for each in yaml.safe_load_all(rendered[rendered.index("---") :]) if each}

@@ -7,6 +7,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import tempfile
 import unittest
 
 import yaml
@@ -75,6 +76,28 @@ class WorkflowsTest(unittest.TestCase):
         (published,) = artifacts_of(publish, "pattern")
         for name in uploads + artifacts_of(jobs["chart"], "name"):
             self.assertTrue(fnmatch.fnmatch(name, published), name)
+
+
+class TagTest(unittest.TestCase):
+    def check(self, tag, *other_tags):
+        """Returns the script's output in a repository with the versions of this checkout."""
+        repository = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in ("include", "packaging"):
+            (repository / name).symlink_to(ROOT / name)
+        git = ["git", "-C", repository, "-c", "user.name=a", "-c", "user.email=a@example.com"]
+        for words in (["init"], ["commit", "--allow-empty", "-m", "a"], *(["tag", each] for each in other_tags)):
+            subprocess.run([*git, *words], check=True, capture_output=True)
+        done = subprocess.run(
+            [ROOT / "packaging/release/check-tag", tag], cwd=repository, capture_output=True, text=True
+        )
+        return done.stdout if done.returncode == 0 else f"rejected: {done.stderr}"
+
+    def test_only_the_highest_release_is_the_latest(self):
+        tag = "v" + yaml.safe_load((ROOT / "packaging/helm/moldau/Chart.yaml").read_text())["version"]
+        self.assertEqual(self.check(tag, "v0.4.9", "v99.0.0-rc1", tag), "is_latest=true\n")
+        self.assertEqual(self.check(tag, "v99.0.0"), "is_latest=false\n")
+        self.assertRegex(self.check(f"{tag}-rc1"), "^rejected: .* form")
+        self.assertRegex(self.check("v99.0.0"), "^rejected: .* another version")
 
 
 if __name__ == "__main__":
