@@ -4,7 +4,7 @@ set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_CXX_COMPILER_TARGET aarch64-linux-gnu)
 set(CMAKE_EXE_LINKER_FLAGS_INIT -fuse-ld=lld)
 
-if(DEFINED ENV{XDG_CACHE_HOME})
+if(NOT "$ENV{XDG_CACHE_HOME}" STREQUAL "")
   set(CMAKE_SYSROOT "$ENV{XDG_CACHE_HOME}/moldau/arm64")
 else()
   set(CMAKE_SYSROOT "$ENV{HOME}/.cache/moldau/arm64")
