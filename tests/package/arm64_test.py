@@ -21,7 +21,7 @@ CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 
 
 def records_of(name):
-    return [f"{name}-žluť-{number}" for number in range(300)]
+    return [f"{name}-žluť-{number}" for number in range(1000)]
 
 
 class Arm64Test(unittest.TestCase):
@@ -53,7 +53,7 @@ class Arm64Test(unittest.TestCase):
         site = Site(node.address)
         # The broker compresses. The group's name has bytes above 127, and its hash chooses the coordinator.
         for codec in CODECS:
-            stored = f"compression.type={codec.replace('none', 'uncompressed')},internal.segment.bytes=5000"
+            stored = f"compression.type={codec.replace('none', 'uncompressed')},internal.segment.bytes=10000"
             site.run("topic", "create", codec, "--partitions", 1, "-c", stored)
             site.write(codec, records_of(codec), "--transactional", *tiers.SMALL_BATCHES)
         site.run("consume", "lz4", "--group", "čtenáři", "--from-beginning", "--max-messages", 100)
