@@ -12,6 +12,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
 
 import yaml
 
@@ -106,7 +107,8 @@ class RegistryTest(unittest.TestCase):
         run(SCRIPTS / "chart", f"{registry}/Owner", SITE, self.files)
         for is_latest in (False, True):
             run(SCRIPTS / "push", f"{registry}/Owner", self.files, json.dumps(is_latest))
-            tags = run("podman", "search", "--list-tags", "--format={{.Tag}}", f"{registry}/owner/moldau").split()
+            with urllib.request.urlopen(f"https://{registry}/v2/owner/moldau/tags/list") as response:
+                tags = json.load(response)["tags"]
             self.assertEqual(set(tags), {VERSION, "latest"} if is_latest else {VERSION})
         chart = (f"oci://{registry}/owner/charts/moldau", "--version", VERSION, "--set", "monitoring.rules=true")
         rendered = run("helm", "template", "a", *chart)
