@@ -168,7 +168,7 @@ class BalancerTest(rig.FaultTest):
             self.assertNotIn("drained", site.run("export"))
             cluster.node(3).stop()
             self.assertEqual(cluster.wait_for_leader("t").id, 2)
-            self.assertRegex(site.rejects("cluster", "drain", 2), r"it still leads \S+ and \d more")
+            self.assertRegex(site.rejects("cluster", "drain", 2), r"still leads partition \d of topic '\w+' and 1 more")
             self.assertEqual(site.json("cluster", "drain", 2, "--undo")["leaders"], 3)
 
 
