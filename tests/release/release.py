@@ -13,20 +13,37 @@ from schedule import Kind, Ledger, Part, Runner
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 PREREQUISITES = '[ "$EUID" = 0 ] || { echo needs root; exit 1; }; type go node npm micromamba'
+# The parts that run or import these scripts. A corrected script must not cost another three hours.
+SCRIPTS = {
+    "tests/bench/*.py": {"bench"},
+    "tests/bench/run": {"bench"},
+    "tests/cluster/*_test.py": {"system"},
+    "tests/integration/*_test.py": {"asan", "system"},
+    "tests/interop/*_test.*": {"interop"},
+    "tests/package/*": {"packages", "system"},
+    "tests/torture/*": {"torture"},
+}
+
+
+def narrow_part(name, kind, command):
+    """Returns a part whose result holds when the scripts of other parts change."""
+    return Part(name, kind, command, tuple(pattern for pattern, users in SCRIPTS.items() if name not in users))
+
+
 # The parts of a kind start in this order. An empty MOLDAU_SOAK drops the bounds on time, because other parts run too.
 PARTS = (
     Part("build", Kind.PREPARES, f"{PREREQUISITES}; ./dev setup --ci; ./dev build; tests/lib/last_release.py"),
-    Part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
-    Part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
-    Part("asan", Kind.WAITS, "./dev test asan; MOLDAU_SOAK_MINUTES=2 ./dev soak asan"),
-    Part("torture", Kind.WAITS, "./dev soak torture --minutes 5 --restarts 3"),
-    Part("packages", Kind.WAITS, "./dev package test; ./dev archive bookworm; ./dev docs site"),
-    Part("asan-build", Kind.COMPUTES, "./dev build asan"),
+    narrow_part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
+    narrow_part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
+    narrow_part("asan", Kind.WAITS, "./dev test asan; MOLDAU_SOAK_MINUTES=2 ./dev soak asan"),
+    narrow_part("torture", Kind.WAITS, "./dev soak torture --minutes 5 --restarts 3"),
+    narrow_part("packages", Kind.WAITS, "./dev package test; ./dev archive bookworm; ./dev docs site"),
+    narrow_part("asan-build", Kind.COMPUTES, "./dev build asan"),
     Part("lint", Kind.COMPUTES, "./dev lint full"),
-    Part("sim", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=4 ./dev soak sim requests"),
-    Part("fuzz", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=2 ./dev soak fuzz"),
+    narrow_part("sim", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=4 ./dev soak sim requests"),
+    narrow_part("fuzz", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=2 ./dev soak fuzz"),
     Part("tests", Kind.QUIET, "./dev soak tests"),
-    Part("bench", Kind.QUIET, "./dev bench readme"),
+    narrow_part("bench", Kind.QUIET, "./dev bench readme"),
 )
 
 

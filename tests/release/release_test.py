@@ -63,6 +63,16 @@ class ReleaseTest(unittest.TestCase):
         self.assertRegex(self.output, f"one +passed on {self.first} .*have changed since")
         self.assertEqual(self.release(parts), (0, ["one"]))
 
+    def test_corrected_script_outdates_only_the_parts_that_read_it(self):
+        parts = [release.narrow_part(name, Kind.QUIET, f"echo {name} >> build/ran") for name in ("interop", "sim")]
+        parts.append(part("lint", Kind.QUIET))
+        self.release(parts)
+        (self.root / "tests/interop").mkdir(parents=True)
+        self.commit("tests/interop/groups_test.py", "corrected")
+        self.assertEqual(self.release(parts), (0, ["interop", "lint"]))
+        self.commit("tests/interop/shared.py", "new")
+        self.assertEqual(self.release(parts), (0, ["interop", "sim", "lint"]))
+
     def test_uncommitted_file_is_refused(self):
         (self.root / "code").touch()
         with contextlib.redirect_stderr(io.StringIO()) as errors, self.assertRaises(SystemExit):

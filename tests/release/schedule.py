@@ -32,6 +32,7 @@ class Part:
     name: str
     kind: Kind
     command: str
+    unread: tuple[str, ...] = ()  # git's patterns of files whose change does not outdate the result
 
 
 class Ledger:
@@ -50,15 +51,15 @@ class Ledger:
     def head(self):
         return self._git("rev-parse", "HEAD").stdout.strip()
 
-    def differs_from(self, commit):
-        """Returns whether the files are not those of `commit`, or git does not know it."""
-        paths = ["--", ".", *(f":!{page}" for page in MEASURED_PAGES)]
+    def differs_from(self, commit, unread=()):
+        """Returns whether files other than `unread` are not those of `commit`, or git does not know it."""
+        paths = ["--", ".", *(f":!{pattern}" for pattern in (*MEASURED_PAGES, *unread))]
         untracked = self._git("ls-files", "--others", "--exclude-standard").stdout
         return bool(untracked) or self._git("diff", "--quiet", commit, *paths).returncode != 0
 
     def has_passed(self, part):
         result = self._results.get(part.name)
-        return bool(result) and result["outcome"] == "passed" and not self.differs_from(result["commit"])
+        return bool(result) and result["outcome"] == "passed" and not self.differs_from(result["commit"], part.unread)
 
     def record(self, part, outcome, commit, minutes):
         with self._lock:
@@ -144,7 +145,7 @@ class Runner:
             self._running.remove(process)
             if self._is_interrupted:
                 outcome = "interrupted"
-            elif self._ledger.differs_from(self._commit):
+            elif self._ledger.differs_from(self._commit, part.unread):
                 outcome = "invalid, because files changed while it ran"
             self._ledger.record(part, outcome, self._commit, (time.monotonic() - began) / 60)
             print(self._ledger.describe(part), flush=True)
