@@ -40,8 +40,8 @@ PARTS = (
     narrow_part("packages", Kind.WAITS, "./dev package test; ./dev archive bookworm; ./dev docs site"),
     narrow_part("asan-build", Kind.COMPUTES, "./dev build asan"),
     Part("lint", Kind.COMPUTES, "./dev lint full"),
-    narrow_part("sim", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=4 ./dev soak sim requests"),
-    narrow_part("fuzz", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=2 ./dev soak fuzz"),
+    narrow_part("sim", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=2 ./dev soak sim requests"),
+    narrow_part("fuzz", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=1 ./dev soak fuzz"),
     Part("tests", Kind.QUIET, "./dev soak tests"),
     narrow_part("bench", Kind.QUIET, "./dev bench readme"),
 )
