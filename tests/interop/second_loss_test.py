@@ -73,7 +73,8 @@ class SecondLossTest(unittest.TestCase):
     def state(self, site, registry):
         records = {topic: sorted(site.read(topic, "-f", "%p:%o:%k:%s\n")) for topic in TOPICS}
         described = "".join(site.run("group", "describe", f"of-{topic}") for topic in TOPICS)
-        groups = [line.split() for line in described.splitlines() if line.startswith(TOPICS)]
+        # Topic, partition and offsets. The time lag grows with the clock.
+        groups = [line.split()[:5] for line in described.splitlines() if line.startswith(TOPICS)]
         self.assertGreaterEqual(len(groups), len(TOPICS))
         return records, groups, registry.get("/schemas")
 
