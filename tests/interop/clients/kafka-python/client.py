@@ -76,6 +76,9 @@ def member(broker, topic, group, name):
 
     signal.signal(signal.SIGTERM, end)
     consumer.subscribe([topic], listener=Owned())
+    # A leader that assigns before it knows the partitions joins again. kafka-python 3.0.12 never completes that join if
+    # poll() times out during it, and sends no more heartbeats.
+    consumer.partitions_for_topic(topic)
     while not is_ended:
         ends = {}
         try:
