@@ -13,6 +13,8 @@ from schedule import Kind, Ledger, Part, Runner
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 PREREQUISITES = '[ "$EUID" = 0 ] || { echo needs root; exit 1; }; type go node npm micromamba'
+# The sanitizers' packages may upgrade the C library's headers. After the build, that would cause a second one.
+SETUP = "./dev setup --ci; ./dev setup --sanitizers"
 # The parts that run or import these scripts. A corrected script must not cost another three hours.
 SCRIPTS = {
     "tests/bench/*.py": {"bench"},
@@ -32,7 +34,7 @@ def narrow_part(name, kind, command):
 
 # The parts of a kind start in this order. An empty MOLDAU_SOAK drops the bounds on time, because other parts run too.
 PARTS = (
-    Part("build", Kind.PREPARES, f"{PREREQUISITES}; ./dev setup --ci; ./dev build; tests/lib/last_release.py"),
+    Part("build", Kind.PREPARES, f"{PREREQUISITES}; {SETUP}; ./dev build; tests/lib/last_release.py"),
     narrow_part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
     narrow_part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
     narrow_part("asan", Kind.WAITS, "./dev test asan; MOLDAU_SOAK_MINUTES=2 ./dev soak asan"),
