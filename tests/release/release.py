@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs all that a release must pass, in about three hours on two cores. A repeated call omits what has passed."""
+"""Runs all that a release must pass, on all cores. A repeated call omits what has passed."""
 
 import argparse
 import fcntl
@@ -15,8 +15,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PREREQUISITES = '[ "$EUID" = 0 ] || { echo needs root; exit 1; }; type go node npm micromamba'
 # The sanitizers' packages may upgrade the C library's headers. After the build, that would cause a second one.
 SETUP = "./dev setup --ci; ./dev setup --sanitizers"
-# The parts that run or import these scripts. A corrected script must not cost another three hours.
-SCRIPTS = {
+# The parts that read these files. A corrected script must not cost another three hours.
+READERS = {
+    "docs/internals/*": {"packages"},
     "tests/bench/*.py": {"bench"},
     "tests/bench/run": {"bench"},
     "tests/cluster/*_test.py": {"system"},
@@ -28,8 +29,8 @@ SCRIPTS = {
 
 
 def narrow_part(name, kind, command):
-    """Returns a part whose result holds when the scripts of other parts change."""
-    return Part(name, kind, command, tuple(pattern for pattern, users in SCRIPTS.items() if name not in users))
+    """Returns a part whose result holds when the files of other parts change."""
+    return Part(name, kind, command, tuple(pattern for pattern, names in READERS.items() if name not in names))
 
 
 # The parts of a kind start in this order. An empty MOLDAU_SOAK drops the bounds on time, because other parts run too.
