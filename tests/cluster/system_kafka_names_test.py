@@ -68,7 +68,9 @@ class KafkaNamesTest(unittest.TestCase):
         self.disk = Ext4Disk(directory)
         self.addCleanup(self.disk.remove)
         self.disk.insert_new()
-        self.cluster = Cluster(overrides={**rig.SHORT_SESSIONS, "moldau.metrics.kafka.names": "true"})
+        # A set number leaves no spare shards, which the idle share would omit.
+        settings = {"moldau.metrics.kafka.names": "true", "moldau.shards": 2}
+        self.cluster = Cluster(overrides={**rig.SHORT_SESSIONS, **settings})
         targets = {}
         for node, port in zip(self.cluster.nodes, processes.free_ports(3), strict=True):
             node.own_settings = {"moldau.http.listener": f"127.0.0.1:{port}"}
