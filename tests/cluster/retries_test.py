@@ -58,6 +58,15 @@ def trim_before(cluster, offset):
     moldau_broker.run("topic", "trim", rig.TOPIC, *options)
 
 
+def configure(cluster, *settings):
+    """Returns the only node, which has applied the settings, because it has restarted."""
+    options = [word for setting in settings for word in ("--add", setting)]
+    moldau_broker.run("config", "alter", "--topic", rig.TOPIC, *options, "--bootstrap", cluster.bootstrap)
+    cluster.node(1).stop()
+    cluster.node(1).start()
+    return cluster.wait_for_leader(rig.TOPIC)
+
+
 def compact_until(node, first_count):
     """Overwrites the key of keyed_batch() until the first batch has so many records."""
     times = itertools.count(1000, 1000)
@@ -113,6 +122,27 @@ class RetriesTest(unittest.TestCase):
                 self.assertEqual(connection.produce(rig.TOPIC, keyed_batch(0, more=[b"kept"])), 0)
             self.assert_refused(node, keyed_batch(0, more=[b"other"]))
             self.assert_refused(node, keyed_batch(0, b"other", more=[b"kept"]))
+
+    def test_retry_of_a_compacted_batch_is_recognised_after_the_topic_has_changed(self):
+        for kept in (1, 0):
+            with self.subTest(kept=kept), rig.Cluster(1, overrides={"log.cleaner.backoff.ms": 50}) as cluster:
+                node = create_compacted_topic(cluster)
+                more = [b"kept"] * kept
+                send(node, [0], more)
+                compact_until(node, first_count=kept)
+                for setting in ("message.timestamp.type=LogAppendTime", "compression.type=gzip"):
+                    self.assertEqual(send(configure(cluster, setting), [0], more), [0])
+                    self.assert_refused(node, keyed_batch(0, b"other", timestamp=1, more=more))
+
+    def test_retry_that_the_topic_compresses_with_another_level_ends_its_producer(self):
+        with rig.Cluster(1) as cluster:
+            cluster.create_topic(rig.TOPIC, 1)
+            node = configure(cluster, "compression.type=gzip", "compression.gzip.level=1")
+            more = [b"%d" % (number * number) for number in range(1000)]
+            send(node, [0], more)
+            trim_before(cluster, len(more) + 1)
+            send(configure(cluster, "compression.gzip.level=9"), [len(more) + 1])
+            self.assert_refused(node, keyed_batch(0, more=more), PRODUCER_FENCED)
 
     def test_without_a_checksum_a_first_batch_that_may_be_a_retry_ends_its_producer(self):
         """The node reads the compacted log, as a new replica would."""

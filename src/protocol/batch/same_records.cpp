@@ -59,7 +59,9 @@ bool has_records_of(const BatchView& sent, const BatchView& stored, Decompressor
     const std::optional<Bytes> sent_section = copy_records(sent, decompressor);
     const std::optional<Bytes> stored_section = copy_records(stored, decompressor);
     if (!sent_section || !stored_section) return false;
-    const bool compares_times = stored.count() < sent.count() && stored.timestamp_type() == TimestampType::create_time;
+    const bool compares_times = stored.count() < sent.count() &&
+                                stored.timestamp_type() == TimestampType::create_time &&
+                                sent.timestamp_type() == TimestampType::create_time;
     RecordIterator sent_records(*sent_section, sent.count());
     RecordIterator stored_records(*stored_section, stored.count());
     for (std::int32_t i = 0; i < stored.count(); ++i) {

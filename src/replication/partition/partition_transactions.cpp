@@ -1,6 +1,7 @@
 // What a partition's leader requires of producers: sequences, epochs and transactions.
 
 #include <algorithm>
+#include <optional>
 
 #include <fmt/format.h>
 
@@ -74,13 +75,39 @@ Likeness compare_remains(const BatchView& batch, const storage::ProducerBatch& o
     return has_other_times ? Likeness::other_records : Likeness::unknown;
 }
 
+/// Returns the codec of `original` if it had the header of `batch`, apart from the codec and the type of timestamps.
+/// The topic's settings determine these two, and may have changed since.
+std::optional<protocol::Codec> codec_if_same_header(const storage::ProducerBatch& original, const BatchView& batch) {
+    namespace layout = protocol::batch_layout;
+    constexpr unsigned set_by_topic = layout::codec_mask | layout::log_append_time_bit;
+    const ByteView sent = batch.bytes().first(layout::header_bytes);
+    Bytes header(sent.begin(), sent.end());
+    for (unsigned bits = 0; bits <= set_by_topic; ++bits) {
+        const auto attributes = static_cast<std::uint16_t>((batch.attributes() & ~set_by_topic) | bits);
+        store_big_endian(&header[layout::attributes], attributes);
+        const BatchView variant(header);
+        if (variant.codec() && protocol::has_header(variant, original.checksum, original.timestamp))
+            return variant.codec();
+    }
+    return std::nullopt;
+}
+
+/// Decides for a batch that lacks the checksum of `original`. The checksum covers the records as they were compressed.
+Likeness compare_headers(const storage::ProducerBatch& original, const BatchView& batch, bool recompresses) {
+    const std::optional<protocol::Codec> codec = codec_if_same_header(original, batch);
+    if (!codec) return Likeness::other_records;
+    if (codec != batch.codec()) return Likeness::retry;
+    // The topic's level of compression may have changed.
+    const bool may_be_retry = recompresses && codec != protocol::Codec::none && !batch.is_transactional();
+    return may_be_retry ? Likeness::unknown : Likeness::other_records;
+}
+
 // Clients that reuse sequences begin at 0, and a heartbeat differs from its predecessor only in its timestamp. In later
 // batches timestamps do not count, because sarama stamps a retry again.
 Likeness compare_with(const storage::ProducerBatch& original, const BatchView& batch, storage::Log& log,
-                      protocol::Decompressor& decompressor) {
+                      protocol::Decompressor& decompressor, bool recompresses) {
     const bool is_first = batch.base_sequence() == 0;
-    if (protocol::has_checksum(batch, original.checksum) &&
-        (!is_first || protocol::has_header(batch, original.checksum, original.timestamp)))
+    if (protocol::has_checksum(batch, original.checksum) && (!is_first || codec_if_same_header(original, batch)))
         return Likeness::retry;
     // A client may have stamped or compressed the same records again.
     const Bytes bytes = original.last_offset < log.log_start() ? Bytes() : read_batch(log, original.last_offset);
@@ -90,7 +117,7 @@ Likeness compare_with(const storage::ProducerBatch& original, const BatchView& b
     if (kept == batch.count() && !is_first) return Likeness::retry;
     if (kept == batch.count() && !stored.has_delete_horizon())
         return retry_if(batch.base_timestamp() == stored.base_timestamp());
-    if (original.checksum != protocol::RecordsChecksum::unknown) return Likeness::other_records;
+    if (original.checksum != protocol::RecordsChecksum::unknown) return compare_headers(original, batch, recompresses);
     if (kept == batch.count() && batch.timestamp_type() == protocol::TimestampType::create_time)
         return retry_if(batch.max_timestamp() == original.timestamp);
     return compare_remains(batch, original);
@@ -122,7 +149,7 @@ storage::ProducerCheck Partition::check_producer(const BatchView& batch, const A
     const bool compares = check.is_earlier || is_verified || !batch.is_transactional();
     if (check.verdict == ProducerVerdict::duplicate && compares &&
         ((is_verified && reuses_sequences(*known, batch)) ||
-         compare_with(check.original, batch, *log_, tools_.decompressor) != Likeness::retry))
+         compare_with(check.original, batch, *log_, tools_.decompressor, recompresses()) != Likeness::retry))
         return {ProducerVerdict::out_of_order_sequence};
     if (!batch.is_transactional()) return check;
     if (is_final(check.verdict) || is_in_transaction(known, batch)) return check;
@@ -186,11 +213,11 @@ AppendOutcome Partition::refuse_producer(ProducerVerdict verdict, const BatchVie
             // Success could lose the records. On the usual code, and on most others, clients would send them again.
             if (const auto check = log_->producers().check(batch, ProducerOrigin::client);
                 check.verdict == ProducerVerdict::duplicate &&
-                compare_with(check.original, batch, *log_, tools_.decompressor) == Likeness::unknown)
+                compare_with(check.original, batch, *log_, tools_.decompressor, recompresses()) == Likeness::unknown)
                 return refused(ErrorCode::producer_fenced,
-                               fmt::format("producer {} has sent its sequence 0 before, and too little is left of that "
-                                           "batch to tell whether this one repeats it; create a new producer",
-                                           batch.producer_id()));
+                               fmt::format("producer {} has sent its sequence {} before, and too little is left of "
+                                           "that batch to tell whether this one repeats it; create a new producer",
+                                           batch.producer_id(), batch.base_sequence()));
             // On this code librdkafka aborts and takes a new epoch. The usual one would end the producer.
             if (config_.verifies_transactions && batch.is_transactional() && known != nullptr &&
                 known->epoch == batch.producer_epoch() &&
