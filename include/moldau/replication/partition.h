@@ -69,6 +69,7 @@ class PartitionTools {
     /// The controllers were not heard of for so long that another broker may lead, with records that are not here.
     std::function<bool()> may_be_replaced = [] { return false; };
     bool confirms_leaders = true;  ///< moldau.leader.confirmation.enable
+    bool is_leaving = false;       ///< others are about to lead; replicated partitions refuse new records of clients
     /// Completes with true once the controller has answered a heartbeat, sent after `since`, without a fencing.
     std::function<runtime::Task<bool>(runtime::TimePoint since, runtime::TimePoint deadline)> confirm_session;
     std::shared_ptr<Throttles> throttles = std::make_shared<Throttles>();  ///< the node's, once it has set them

@@ -107,6 +107,8 @@ class Node::Life final {
     /// Why the node does not start: what broke it, if anything did, says more than `error`.
     Error not_started(const Error& error) const;
     protocol::BrokerHeartbeatRequest heartbeat() const;
+    /// Refuses new records on `shard`, and completes when its partitions have committed theirs, or at `deadline`.
+    runtime::Task<void> finish_appends(runtime::Shard& shard, runtime::TimePoint deadline);
     /// Sends heartbeats until the controller lets this broker go.
     runtime::Task<void> hand_over();
     void on_published(const Control::Update& update, const metadata::Image& before);
@@ -162,7 +164,7 @@ class Node::Life final {
     /// By shard: the partitions whose leader is cut off.
     std::vector<std::atomic<std::size_t>> cut_off_ = std::vector<std::atomic<std::size_t>>(world_.shards.size());
 
-    bool is_awaited_ = false;     ///< the next heartbeat is to be sent at once
+    bool is_awaited_ = false;                                            ///< the next heartbeat is to be sent at once
     std::atomic<runtime::TimePoint> unanswered_since_ = runtime::never;  ///< the first heartbeat without a response
     std::string foreign_member_;  ///< why members of another cluster refuse this node; empty: none did
 

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/log.h>
+#include <moldau/metadata/mirrors.h>
 #include <moldau/node/brokers.h>
 
 #include "life.h"
@@ -33,6 +34,24 @@ Result<protocol::BrokerHeartbeatResponse> check(Result<protocol::BrokerHeartbeat
     if (answer && answer->error_code != protocol::ErrorCode::none)
         return fail(Errc::invalid, fmt::format("the controller answers the heartbeat with {}", answer->error_code));
     return answer;
+}
+
+/// For the last records before a handover. It must not use up the time that service managers allow for a stop.
+constexpr runtime::Duration last_commit_patience = std::chrono::seconds(3);
+
+struct Countdown {
+    explicit Countdown(runtime::Shard& shard) : ended(shard) {}
+    std::size_t count = 0;
+    runtime::Signal ended;
+};
+
+/// Only Moldau's brokers register the feature of mirrors.
+bool has_active_kafka_broker(const metadata::Image& image) {
+    return std::ranges::any_of(image.brokers, [](const auto& entry) {
+        const auto& features = entry.second.features;
+        return entry.second.active() && std::ranges::find(features, metadata::mirror_feature,
+                                                          &metadata::SupportedFeature::name) == features.end();
+    });
 }
 
 }  // namespace
@@ -220,9 +239,31 @@ protocol::BrokerHeartbeatRequest Node::Life::heartbeat() const {
 }
 
 Task<void> Node::Life::leave() {
+    // A stored batch that gets an error is sent again. If a new leader of Apache Kafka then reports a later one as out
+    // of order, librdkafka repeats the first under a new epoch. Moldau's leaders avoid that report, and save the pause.
+    if (!failure_ && has_started() && has_active_kafka_broker(*views_[shard_.index()].image)) {
+        log::info("a broker of Apache Kafka may take over: committing the received records, and refusing new ones");
+        const auto deadline = runtime::after(shard_.now(), last_commit_patience);
+        for (runtime::Shard* shard : world_.shards)
+            co_await runtime::run_on(shard_, *shard, [=, this] { return finish_appends(*shard, deadline); });
+    }
     // Without another broker nobody could take over: then clients are served until their connections are drained.
     if (has_other_active_broker(*views_[shard_.index()].image, options_.id)) co_await hand_over();
     if (control_.is_open()) co_await control_.resign();
+}
+
+Task<void> Node::Life::finish_appends(runtime::Shard& shard, runtime::TimePoint deadline) {
+    for (NodeDirectory& directory : volumes_.directories().open) directory.tools[shard.index()]->is_leaving = true;
+    const auto uncommitted = std::make_shared<Countdown>(shard);
+    for (const auto& [key, partition] : PartitionTable(views_[shard.index()].partitions)) {
+        if (&partition->shard() != &shard) continue;
+        ++uncommitted->count;
+        partition->flush_unawaited();
+        partition->when_acknowledged(partition->log().log_end(), [uncommitted](protocol::ErrorCode) {
+            if (--uncommitted->count == 0) uncommitted->ended.notify_all();
+        });
+    }
+    if (uncommitted->count > 0) co_await uncommitted->ended.wait(deadline);
 }
 
 Task<void> Node::Life::hand_over() {

@@ -91,6 +91,8 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
                 .end = end};
     }
     if (request.veto != nullptr) return refuse_for_now(records, *request.veto);
+    if (tools_.is_leaving && request.origin == protocol::AppendOrigin::client && !followers_.is_alone())
+        return refuse_for_now(records, {.error = ErrorCode::not_leader_or_follower});
     if (config_.access.writer == Access::Writer::open_transactions && !batch.is_control()) return refuse_read_only();
     // Not for what is here already: producers would take it as not stored, and may send it again as new records.
     if (request.acks_all && !followers_.has_enough(config_.min_insync_replicas))

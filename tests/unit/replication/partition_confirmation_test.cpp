@@ -85,6 +85,14 @@ TEST_F(PartitionConfirmationTest, OnlyLaterFetchesOfAllInSyncFollowersConfirm) {
     EXPECT_EQ(heartbeats, 0);
 }
 
+TEST_F(PartitionConfirmationTest, LeavingLeaderTakesOnlyRetries) {
+    ASSERT_EQ(append(0), ErrorCode::none);
+    tools.is_leaving = true;
+    EXPECT_EQ(append(1), ErrorCode::not_leader_or_follower);
+    EXPECT_EQ(append(0), ErrorCode::none);
+    EXPECT_EQ(partition->log().log_end(), Offset(1));
+}
+
 TEST_F(PartitionConfirmationTest, SilentFollowerMayBeTheSuccessor) {
     confirm();
     fetch_as(second, shard.now());
