@@ -130,9 +130,18 @@ class RetriesTest(unittest.TestCase):
                 more = [b"kept"] * kept
                 send(node, [0], more)
                 compact_until(node, first_count=kept)
-                for setting in ("message.timestamp.type=LogAppendTime", "compression.type=gzip"):
-                    self.assertEqual(send(configure(cluster, setting), [0], more), [0])
-                    self.assert_refused(node, keyed_batch(0, b"other", timestamp=1, more=more))
+                self.assertEqual(send(configure(cluster, "message.timestamp.type=LogAppendTime"), [0], more), [0])
+                self.assert_refused(node, keyed_batch(0, b"other", timestamp=1, more=more))
+
+    def test_after_a_change_of_the_codec_an_equal_header_proves_no_retry_of_sequence_0(self):
+        with rig.Cluster(1) as cluster:
+            cluster.create_topic(rig.TOPIC, 1)
+            send(cluster.wait_for_leader(rig.TOPIC), [0, 1])
+            trim_before(cluster, 2)
+            node = configure(cluster, "compression.type=gzip")
+            self.assertEqual(send(node, [1]), [1])
+            self.assert_refused(node, keyed_batch(0, b"other"), PRODUCER_FENCED)
+            self.assert_refused(node, keyed_batch(0, b"other", timestamp=1))
 
     def test_retry_that_the_topic_compresses_with_another_level_ends_its_producer(self):
         with rig.Cluster(1) as cluster:

@@ -96,10 +96,11 @@ std::optional<protocol::Codec> codec_if_same_header(const storage::ProducerBatch
 Likeness compare_headers(const storage::ProducerBatch& original, const BatchView& batch, bool recompresses) {
     const std::optional<protocol::Codec> codec = codec_if_same_header(original, batch);
     if (!codec) return Likeness::other_records;
-    if (codec != batch.codec()) return Likeness::retry;
+    const bool has_other_codec = codec != batch.codec();
+    if (has_other_codec && batch.base_sequence() != 0) return Likeness::retry;
     // The topic's level of compression may have changed.
-    const bool may_be_retry = recompresses && codec != protocol::Codec::none && !batch.is_transactional();
-    return may_be_retry ? Likeness::unknown : Likeness::other_records;
+    const bool may_be_retry = has_other_codec || (recompresses && codec != protocol::Codec::none);
+    return may_be_retry && !batch.is_transactional() ? Likeness::unknown : Likeness::other_records;
 }
 
 // Clients that reuse sequences begin at 0, and a heartbeat differs from its predecessor only in its timestamp. In later

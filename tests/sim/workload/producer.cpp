@@ -24,6 +24,8 @@ struct Batch {
     bool sent = false;                ///< on the connection of now
     std::optional<ErrorCode> answer;  ///< network_exception: the connection failed
     std::set<Model::Life> sent_to;
+    bool has_first_sequence = false;
+    unsigned sendings = 0;
 };
 
 /// What is under way to one partition: its batches leave in order.
@@ -50,7 +52,7 @@ class Producer {
 
     Task<> run() {
         if (plan_.idempotent) co_await get_producer_id();
-        while (made_ < plan_.batches || !is_idle()) {
+        while (!is_fenced_ && (made_ < plan_.batches || !is_idle())) {
             const auto rpc = co_await session_.connect(plan_.partitions.front());
             if (plan_.overtakes) co_await overtake(rpc);
             fill();
@@ -60,6 +62,7 @@ class Producer {
                 if (!settle_front(lane)) co_await start_again(rpc, lane);
             if (session_.random().chance(300)) co_await session_.pause(milliseconds(0), plan_.longest_pause);
         }
+        while (open_requests_ > 0) co_await answered_.wait();
     }
 
  private:
@@ -100,6 +103,7 @@ class Producer {
             options.producer_id = producer_id_;
             options.producer_epoch = producer_epoch_;
             options.base_sequence = lane.next_sequence;
+            batch->has_first_sequence = lane.next_sequence == 0;
         }
         protocol::BatchBuilder builder(options);
         const std::uint64_t count = session_.random().between(1, plan_.largest_batch_records);
@@ -209,7 +213,10 @@ class Producer {
 
     static Task<> send(Producer& self, std::shared_ptr<Rpc> rpc, Request batches) {
         for (const auto& batch : batches) batch->sent_to.insert(rpc->peer_life());
+        for (const auto& batch : batches) ++batch->sendings;
+        ++self.open_requests_;
         const auto answer = co_await self.session_.ask(rpc, self.request_for(batches));
+        --self.open_requests_;
         for (const auto& batch : batches) {
             batch->answer = answer ? self.settle(answer->message, *batch, rpc->peer_life())
                                    : std::optional(ErrorCode::network_exception);
@@ -244,7 +251,10 @@ class Producer {
         // The response to a gap in the sequence, if the disk fails while the broker confirms that it leads.
         const bool is_unconfirmed =
             error == ErrorCode::not_leader_or_follower && plan_.idempotent && session_.workload().disk_refused(life);
-        if (is_unconfirmed || (is_too_large && error == ErrorCode::record_list_too_large))
+        // The topic's codec has changed and the original is gone, so the leader cannot tell a retry from new records.
+        const bool is_doubted = error == ErrorCode::producer_fenced && batch.has_first_sequence && batch.sendings > 1;
+        is_fenced_ = is_fenced_ || is_doubted;
+        if (is_unconfirmed || is_doubted || (is_too_large && error == ErrorCode::record_list_too_large))
             session_.judge("produce", error, life, {error});
         else if (plan_.idempotent && !plan_.is_like_librdkafka)  // that the front does not get it is seen to below
             session_.judge("produce", error, life,
@@ -295,6 +305,8 @@ class Producer {
     ProducerEpoch producer_epoch_ = no_producer_epoch;
     std::uint64_t next_number_ = 0;
     std::uint64_t made_ = 0;
+    unsigned open_requests_ = 0;
+    bool is_fenced_ = false;
     std::vector<Lane> lanes_;  ///< of each partition
 };
 
