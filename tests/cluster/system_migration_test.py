@@ -5,6 +5,7 @@ Meanwhile an idempotent producer, transactional copiers and groups of both proto
 of kill -9 while the cluster is mixed.
 """
 
+import concurrent.futures
 import json
 import os
 import socket
@@ -19,11 +20,14 @@ import moldau_broker
 import processes
 import secured
 import verifiable
+import wire
 from cluster import Cluster, KafkaProgram, MoldauProgram
 
 KILLS = int(os.environ.get("MOLDAU_KILLS", "10"))
 NUMBERS = "numbers"
 SETTINGS = {"group.min.session.timeout.ms": 1000}  # for the copiers
+# As the manual advises: with more requests in flight, librdkafka can fail between two brokers of Apache Kafka too.
+LIBRDKAFKA = "max.in.flight=1"
 
 
 def is_listening(node):
@@ -102,7 +106,7 @@ class MigrationTest(rig.FaultTest):
             rights = ("--producer", "--consumer", "--topic", "*", "--group", "*", "--transactional-id", "*")
             self.moldau("acl", "grant", "load", *rights)
             cluster.bootstrap = load_bootstrap
-        self.enterContext(unittest.mock.patch.dict(os.environ, CLUSTER_LOAD_SETTINGS=load_settings))
+        self.enterContext(unittest.mock.patch.dict(os.environ, CLUSTER_LOAD_SETTINGS=f"{LIBRDKAFKA} {load_settings}"))
         producer, group = rig.Load(cluster, "produce"), rig.Load(cluster, "consume", group="readers")
         copiers = exactly_once_test.Copiers(cluster)
         self.loads = (producer, group, copiers)
@@ -142,6 +146,34 @@ class MigrationTest(rig.FaultTest):
     def test_kafka_3_9(self):
         with Cluster(program=KafkaProgram(version="3.9.1"), overrides=SETTINGS) as cluster:
             self.migrate(cluster, protocol="classic")
+
+
+class HandoverTest(unittest.TestCase):
+    def test_stored_batch_is_acknowledged_before_kafka_takes_over(self):
+        with Cluster(["controller", "broker", "broker"], "mixed") as cluster:
+            follower, leader = cluster.brokers
+            cluster.create_topic(rig.TOPIC, 2)
+            index = next(index for index in range(2) if cluster.wait_for_leader(rig.TOPIC, index) is leader)
+
+            def send(value, acks=-1):
+                """Returns the error code."""
+                with wire.Connection(leader.port) as connection:
+                    try:
+                        connection.produce(rig.TOPIC, wire.record_batch([value]), index, acks)
+                    except wire.Refused as refusal:
+                        return refusal.code
+                return 0
+
+            processes.wait_until(lambda: send(b"first") == 0, "the leader")
+            segment = next(leader.find_replica(f"{rig.TOPIC}-{index}").glob("*.log"))
+            follower.pause()
+            with concurrent.futures.ThreadPoolExecutor() as threads:
+                waiting = threads.submit(send, b"waiting")
+                processes.wait_until(lambda: b"waiting" in segment.read_bytes(), "the append")
+                stopping = threads.submit(leader.stop)
+                processes.wait_until(lambda: send(b"late", acks=1) == rig.NOT_LEADER_OR_FOLLOWER, "a refusal")
+                follower.resume()
+                self.assertEqual((waiting.result(), stopping.result()), (0, 0))
 
 
 if __name__ == "__main__":
