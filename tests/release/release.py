@@ -36,15 +36,15 @@ def narrow_part(name, kind, command):
 # The parts of a kind start in this order. An empty MOLDAU_SOAK drops the bounds on time, because other parts run too.
 PARTS = (
     Part("build", Kind.PREPARES, f"{PREREQUISITES}; {SETUP}; ./dev build; tests/lib/last_release.py"),
-    narrow_part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
     narrow_part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
-    narrow_part("asan", Kind.WAITS, "./dev test asan; MOLDAU_SOAK_MINUTES=2 ./dev soak asan"),
     narrow_part("torture", Kind.WAITS, "./dev soak torture --minutes 5 --restarts 3"),
+    narrow_part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
+    narrow_part("asan", Kind.WAITS, "./dev test asan; MOLDAU_SOAK_MINUTES=2 ./dev soak asan"),
     narrow_part("packages", Kind.WAITS, "./dev package test; ./dev archive bookworm; ./dev docs site"),
-    narrow_part("asan-build", Kind.COMPUTES, "./dev build asan"),
-    Part("lint", Kind.COMPUTES, "./dev lint full"),
     narrow_part("sim", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=2 ./dev soak sim requests"),
+    narrow_part("asan-build", Kind.COMPUTES, "./dev build asan"),
     narrow_part("fuzz", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=1 ./dev soak fuzz"),
+    Part("lint", Kind.COMPUTES, "./dev lint full"),
     Part("tests", Kind.QUIET, "./dev soak tests"),
     narrow_part("bench", Kind.QUIET, "./dev bench readme"),
 )
