@@ -16,6 +16,19 @@ NODES = ["controller", "broker", "broker"]
 SETTINGS = {**rig.SHORT_SESSIONS, "min.insync.replicas": 1}
 
 
+class LoyalConsumer(verifiable.Consumer):
+    """Keeps its metadata while no broker is up. By default it would drop it, rejoin its group, and go on from its
+    committed offset. The tool commits no leader epoch, without which no broker can tell where the logs part."""
+
+    def __init__(self, cluster):
+        self.records = []
+        settings = cluster.directory / "consumer.properties"
+        settings.write_text("metadata.recovery.strategy=none\n")
+        arguments = ("--topic", TOPIC, "--group-id", "loyal", "--verbose", "--group-protocol", "classic")
+        main_class = apache_kafka.VERIFIABLE_CONSUMER
+        verifiable.Tool.__init__(self, cluster, "consumer", main_class, *arguments, "--command-config", settings)
+
+
 def elect_uncleanly(cluster):
     setting = ("--add", "unclean.leader.election.enable=true")
     moldau_broker.run("config", "alter", "--topic", TOPIC, *setting, "--bootstrap", cluster.bootstrap)
@@ -28,7 +41,7 @@ class TruncationTest(verifiable.VerifiableTest):
     def test_consumer_goes_on_behind_the_records_that_are_left(self):
         with Cluster(NODES, rig.target, SETTINGS) as cluster:
             cluster.create_topic(TOPIC, 1)
-            producer, consumer = verifiable.Producer(cluster, TOPIC), verifiable.Consumer(cluster, TOPIC)
+            producer, consumer = verifiable.Producer(cluster, TOPIC), LoyalConsumer(cluster)
             producer.wait_for_more()
             ahead = cluster.wait_for_leader(TOPIC)
             (behind,) = (node for node in cluster.brokers if node is not ahead)
