@@ -5,7 +5,7 @@ No broker takes part. MOLDAU_SCHEMAS names a directory of further schemas: *.avs
 latter are looked up below it.
 """
 
-import subprocess
+import os
 import sys
 
 import interop
@@ -24,4 +24,6 @@ if __name__ == "__main__":
         print(f"skipped: {reason}")
         sys.exit(interop.SKIPPED)
     checks = client_packages.CLIENTS / "table-readers" / "rows_checks.py"
-    sys.exit(subprocess.call([python, checks, WRITER, str(soak.choose_seed())]))
+    arguments = [python, checks, WRITER, str(soak.choose_seed())]
+    sys.stdout.flush()
+    os.execv(python, arguments)

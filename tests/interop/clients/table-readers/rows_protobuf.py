@@ -83,6 +83,11 @@ class Records:
         return data, samples.row_of(sample, bool(self.type.fields), is_exact)
 
 
+def depth_of(enclosing):
+    """Ends a recursion early, because a message with several fields of its own type grows exponentially."""
+    return samples.FULL_DEPTH if len(enclosing) - len(set(enclosing)) >= 3 else len(enclosing)
+
+
 def fill_message(dice, message, enclosing):
     kind = message.DESCRIPTOR
     if sample := fill_known(dice, message):
@@ -92,7 +97,7 @@ def fill_message(dice, message, enclosing):
     for field in kind.fields:
         if field.containing_oneof and chosen[field.containing_oneof.name] != field:
             continue
-        if field.has_presence and (dice.random() < 0.2 or len(enclosing) >= samples.FULL_DEPTH):
+        if field.has_presence and (dice.random() < 0.2 or depth_of(enclosing) >= samples.FULL_DEPTH):
             continue
         members[field.name] = fill_field(dice, message, field, (*enclosing, kind))
     # The canonical text has the members of oneofs last. `optional` makes a oneof too, whose name begins with _.
@@ -102,7 +107,7 @@ def fill_message(dice, message, enclosing):
 
 
 def fill_field(dice, message, field, enclosing):
-    target, count = getattr(message, field.name), samples.draw_count(dice, len(enclosing))
+    target, count = getattr(message, field.name), samples.draw_count(dice, depth_of(enclosing))
     if field.message_type and field.message_type.GetOptions().map_entry:
         key_field, value_field = field.message_type.fields
         keys = dict.fromkeys(draw_scalar(dice, key_field).datum for _ in range(count))
