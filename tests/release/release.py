@@ -27,10 +27,14 @@ READERS = {
     "tests/torture/*": {"torture"},
 }
 
+# The long suites. After a failure, only the failed and the changed scripts run again.
+SCRIPTS = {"interop": "tests/interop/*_test.*", "system": "tests/cluster/system_*_test.py"}
+
 
 def narrow_part(name, kind, command):
     """Returns a part whose result holds when the files of other parts change."""
-    return Part(name, kind, command, tuple(pattern for pattern, names in READERS.items() if name not in names))
+    unread = tuple(pattern for pattern, names in READERS.items() if name not in names)
+    return Part(name, kind, command, unread, SCRIPTS.get(name, ""))
 
 
 # The parts of a kind start in this order. An empty MOLDAU_SOAK drops the bounds on time, because other parts run too.
@@ -57,13 +61,15 @@ def environment_for(commit):
     return {**kept, "MOLDAU_NO_SKIPS": "1", "MOLDAU_SEED": str(int(commit[:7], 16))}
 
 
-def run(parser, ledger, parts):
+def run(parser, ledger, parts, repeats_all):
     ledger.folder.mkdir(parents=True, exist_ok=True)
     with open(ledger.folder / "lock", "w", encoding="ascii") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             parser.error("another ./dev release runs in this checkout; --status shows how far it is")
+        for part in parts if repeats_all else ():
+            ledger.forget_passes(part)
         try:
             Runner(ledger, len(os.sched_getaffinity(0)), environment_for(ledger.head())).run(parts)
         except KeyboardInterrupt:
@@ -87,7 +93,8 @@ def main(arguments, parts=PARTS, root=ROOT):
     if not chosen.status:
         if ledger.differs_from("HEAD"):
             parser.error("results belong to a commit; commit or remove the changes that `git status` shows")
-        run(parser, ledger, [part for part in wanted if chosen.names or not ledger.has_passed(part)])
+        pending = [part for part in wanted if chosen.names or not ledger.has_passed(part)]
+        run(parser, ledger, pending, repeats_all=bool(chosen.names))
         print()
     for part in parts:
         print(ledger.describe(part))

@@ -73,6 +73,22 @@ class ReleaseTest(unittest.TestCase):
         self.commit("tests/interop/shared.py", "new")
         self.assertEqual(self.release(parts), (0, ["interop", "sim", "lint"]))
 
+    def test_suite_repeats_only_its_failed_and_changed_scripts(self):
+        passes = release.ROOT / "tests/lib/passes.py"
+        step = f"{passes} has $s || {{ basename $s _test.sh >> build/ran; bash $s && {passes} add $s || status=1; }}"
+        command = f"status=0; for s in tests/interop/*; do {step}; done; exit $status"
+        parts = [release.narrow_part("interop", Kind.WAITS, command)]
+        (self.root / "tests/interop").mkdir(parents=True)
+        for name, text in {"a": "true", "b": "false", "c": "true  # reads b_test"}.items():
+            self.commit(f"tests/interop/{name}_test.sh", text)
+        self.assertEqual(self.release(parts), (1, ["a", "b", "c"]))
+        self.assertEqual(self.release(parts), (1, ["b"]))
+        self.commit("tests/interop/b_test.sh", "true")
+        self.assertEqual(self.release(parts), (0, ["b", "c"]))
+        self.assertEqual(self.release(parts, "interop"), (0, ["a", "b", "c"]))
+        self.commit("code", "new")
+        self.assertEqual(self.release(parts), (0, ["a", "b", "c"]))
+
     def test_uncommitted_file_is_refused(self):
         (self.root / "code").touch()
         with contextlib.redirect_stderr(io.StringIO()) as errors, self.assertRaises(SystemExit):

@@ -4,8 +4,10 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import enum
+import hashlib
 import json
 import os
+import shutil
 import signal
 import subprocess
 import threading
@@ -33,6 +35,11 @@ class Part:
     kind: Kind
     command: str
     unread: tuple[str, ...] = ()  # git's patterns of files whose change does not outdate the result
+    scripts: str = ""  # git's pattern of its tests, if each keeps its result when another one fails or changes
+
+
+def paths_without(unread):
+    return ["--", ".", *(f":!{pattern}" for pattern in (*MEASURED_PAGES, *unread))]
 
 
 class Ledger:
@@ -53,13 +60,21 @@ class Ledger:
 
     def differs_from(self, commit, unread=()):
         """Returns whether files other than `unread` are not those of `commit`, or git does not know it."""
-        paths = ["--", ".", *(f":!{pattern}" for pattern in (*MEASURED_PAGES, *unread))]
+        paths = paths_without(unread)
         untracked = self._git("ls-files", "--others", "--exclude-standard").stdout
         return bool(untracked) or self._git("diff", "--quiet", commit, *paths).returncode != 0
 
     def has_passed(self, part):
         result = self._results.get(part.name)
         return bool(result) and result["outcome"] == "passed" and not self.differs_from(result["commit"], part.unread)
+
+    def passes_of(self, part):
+        """Returns the folder for tests/lib/passes.py. Its name covers the files that all scripts of the part read."""
+        files = self._git("ls-files", "--stage", *paths_without((*part.unread, part.scripts))).stdout
+        return self.folder / f"{part.name}.passes" / hashlib.sha256(files.encode()).hexdigest()[:16]
+
+    def forget_passes(self, part):
+        shutil.rmtree(self.folder / f"{part.name}.passes", ignore_errors=True)
 
     def record(self, part, outcome, commit, minutes):
         with self._lock:
@@ -136,17 +151,19 @@ class Runner:
             with open(self._ledger.log_of(part), "ab") as log:
                 log.write(f"\n== {time.strftime('%F %T')}, commit {self._commit[:8]}: {part.command}\n".encode())
                 log.flush()
-                options = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, "env": self._environment}
+                passes = {"MOLDAU_PASSES": str(self._ledger.passes_of(part))} if part.scripts else {}
+                options = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, "env": self._environment | passes}
                 process = subprocess.Popen(command, cwd=self._ledger.root, process_group=0, **options)
             self._running.add(process)
             print(f"{part.name:<12}started", flush=True)
         outcome = "passed" if process.wait() == 0 else "failed"
         with self._lock:
             self._running.remove(process)
+            if self._ledger.differs_from(self._commit, part.unread):
+                outcome = "invalid, because files changed while it ran"
+                self._ledger.forget_passes(part)
             if self._is_interrupted:
                 outcome = "interrupted"
-            elif self._ledger.differs_from(self._commit, part.unread):
-                outcome = "invalid, because files changed while it ran"
             self._ledger.record(part, outcome, self._commit, (time.monotonic() - began) / 60)
             print(self._ledger.describe(part), flush=True)
         return outcome == "passed"
