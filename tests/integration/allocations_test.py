@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """Allocations on the hot path: bounds that do not depend on how fast the machine is."""
 
+import itertools
 import mmap
 import os
 import pathlib
+import statistics
 import struct
 import tempfile
 import unittest
@@ -42,14 +44,16 @@ class Allocations(unittest.TestCase):
         return struct.unpack_from("=Q", self.counter)[0]
 
     def for_each(self, work):
-        """Allocations a call of `work`, after as many that warm everything."""
+        """Returns the median of the allocations of a warm call. The mean would count the broker's timers too,
+        and so grow with the time that the calls take."""
         for _ in range(REQUESTS):
             work()
-        before = self.allocations()
-        self.assertGreater(before, 0, "allocations are counted")
+        totals = [self.allocations()]
         for _ in range(REQUESTS):
             work()
-        each = (self.allocations() - before) / REQUESTS
+            totals.append(self.allocations())
+        each = statistics.median(after - before for before, after in itertools.pairwise(totals))
+        self.assertGreater(each, 0, "allocations are counted")
         print(f"{self.id().rpartition('.')[2]}: {each:.2f}")
         return each
 
