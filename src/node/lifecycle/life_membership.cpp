@@ -37,7 +37,7 @@ Result<protocol::BrokerHeartbeatResponse> check(Result<protocol::BrokerHeartbeat
 }
 
 /// For the last records before a handover. It must not use up the time that service managers allow for a stop.
-constexpr runtime::Duration last_commit_patience = std::chrono::seconds(3);
+constexpr runtime::Duration last_commit_timeout = std::chrono::seconds(3);
 
 struct Countdown {
     explicit Countdown(runtime::Shard& shard) : ended(shard) {}
@@ -243,7 +243,7 @@ Task<void> Node::Life::leave() {
     // of order, librdkafka repeats the first under a new epoch. Moldau's leaders avoid that report, and save the pause.
     if (!failure_ && has_started() && has_active_kafka_broker(*views_[shard_.index()].image)) {
         log::info("a broker of Apache Kafka may take over: committing the received records, and refusing new ones");
-        const auto deadline = runtime::after(shard_.now(), last_commit_patience);
+        const auto deadline = runtime::after(shard_.now(), last_commit_timeout);
         for (runtime::Shard* shard : world_.shards)
             co_await runtime::run_on(shard_, *shard, [=, this] { return finish_appends(*shard, deadline); });
     }
