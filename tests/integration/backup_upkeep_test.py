@@ -51,15 +51,16 @@ class VerifyTest(WholeBackups):
     def test_damaged_pack_costs_only_its_damaged_batches(self):
         newest = self.back_up("t")
         self.old_node.kill()
-        time_ms = max(newest["packs"], key=lambda row: row[2])[0]
-        self.damage(min(self.root.glob(f"moldau/*/packs/{time_ms:020}-*")))
+        value = RECORDS[500].encode()
+        for path in self.root.glob("moldau/*/packs/*"):
+            path.write_bytes(path.read_bytes().replace(value, b"x" * len(value)))
         _, site, _ = self.start()
         chosen = (*self.restore, f"--backup={newest['name']}", "--execute")
         self.assertIn("--accept-loss", site.rejects(*chosen))
         site.run(*chosen, "--accept-loss")
         restored = site.read("t")
         self.assertEqual(restored, RECORDS[: len(restored)])
-        self.assertTrue(100 < len(restored) < len(RECORDS), len(restored))
+        self.assertTrue(460 < len(restored) <= 500, len(restored))  # A batch holds fewer than 40 records.
 
 
 class ExpiryTest(RestoringTest):

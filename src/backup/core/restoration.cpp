@@ -4,7 +4,7 @@
 #include <moldau/backup/restoration.h>
 #include <moldau/base/assert.h>
 #include <moldau/base/crc32c.h>
-#include <moldau/storage/stored_batch.h>
+#include <moldau/protocol/record_batch.h>
 #include <moldau/tiering/chain.h>
 
 namespace moldau::backup {
@@ -22,6 +22,36 @@ LeaderEpochCache join_epochs(std::span<const storage::EpochStart> earlier, const
     for (const auto& [epoch, start] : later.entries())
         if (joined.latest_epoch() != epoch) joined.assign(epoch, start);
     return joined;
+}
+
+struct CheckedBatch {
+    protocol::BatchView batch;
+    bool is_intact = false;
+};
+
+/// Returns the batches up to the first that cannot be parsed. A CRC covers neither the offset nor the epoch, so these
+/// must fit the extent and the previous batch. If two batches are out of order, either may be the damaged one.
+std::vector<CheckedBatch> check_batches(const Extent& extent, ByteView bytes) {
+    std::vector<CheckedBatch> checked;
+    std::vector<std::size_t> intact_indexes;
+    for (ByteView rest = bytes; !rest.empty();) {
+        const protocol::ParsedBatch parsed = protocol::parse_batch(rest);
+        if (parsed.status != protocol::BatchStatus::whole) break;
+        const protocol::BatchView& batch = parsed.batch;
+        bool is_intact = batch.crc_ok() && batch.base_offset() >= Offset(0) && batch.base_offset() < extent.end &&
+                         batch.next_offset() <= extent.end && batch.partition_leader_epoch() <= extent.last_epoch;
+        if (is_intact && !intact_indexes.empty()) {
+            CheckedBatch& before = checked[intact_indexes.back()];
+            is_intact = batch.base_offset() >= before.batch.next_offset() &&
+                        batch.partition_leader_epoch() >= before.batch.partition_leader_epoch();
+            before.is_intact = is_intact;
+            if (!is_intact) intact_indexes.pop_back();
+        }
+        if (is_intact) intact_indexes.push_back(checked.size());
+        checked.push_back({batch, is_intact});
+        rest = rest.subspan(parsed.size_bytes);
+    }
+    return checked;
 }
 
 /// Returns false if `epochs`, which end at `end`, have another epoch at the last record of the backup's remote segments
@@ -155,26 +185,21 @@ void cut_at(Restoration& restoration, Offset end) {
 }
 
 std::vector<Extent> salvage(const Extent& extent, ByteView bytes) {
+    const std::vector<CheckedBatch> batches = check_batches(extent, bytes);
     std::vector<Extent> runs;
-    bool has_found_damage = bytes.size() < extent.size_bytes;
+    bool has_found_damage = false;
     bool follows_damage = false;
     Offset next = extent.start;
-    for (ByteView rest = bytes; !rest.empty();) {
-        const protocol::ParsedBatch parsed = protocol::parse_batch(rest);
-        const bool is_whole = parsed.status == protocol::BatchStatus::whole;
-        if (!is_whole || !storage::StoredBatch(parsed.batch.bytes()).crc_ok()) {
+    std::uint64_t position = 0;
+    for (const auto& [batch, is_intact] : batches) {
+        if (!is_intact) {
             has_found_damage = follows_damage = true;
-            if (!is_whole) break;
-        } else if (const protocol::BatchView& batch = parsed.batch; batch.next_offset() > extent.start) {
-            // A batch's CRC does not cover its offset and epoch.
-            if (batch.next_offset() <= next || batch.next_offset() > extent.end ||
-                batch.partition_leader_epoch() > extent.last_epoch)
-                break;
+        } else if (batch.next_offset() > extent.start) {
             if (follows_damage || runs.empty())
                 runs.push_back({.start = follows_damage ? std::max(next, batch.base_offset()) : extent.start,
                                 .end = next,
                                 .pack = extent.pack,
-                                .position = extent.position + (bytes.size() - rest.size())});
+                                .position = extent.position + position});
             follows_damage = false;
             Extent& run = runs.back();
             next = run.end = batch.next_offset();
@@ -183,10 +208,10 @@ std::vector<Extent> salvage(const Extent& extent, ByteView bytes) {
             run.size_bytes += batch.size_bytes();
             run.crc = crc32c(batch.bytes(), run.crc);
         }
-        rest = rest.subspan(parsed.size_bytes);
+        position += batch.size_bytes();
     }
-    // Otherwise the damage is in an offset or epoch, of any batch.
-    if (!has_found_damage) runs.clear();
+    // Otherwise an offset or epoch has changed to another plausible one, in any batch.
+    if (!has_found_damage && position == extent.size_bytes) runs.clear();
     return runs;
 }
 

@@ -1,6 +1,8 @@
 #include <gtest/gtest.h>
 
 #include <moldau/backup/restoration.h>
+#include <moldau/base/crc32c.h>
+#include <moldau/protocol/batch_builder.h>
 
 #include "unit/tiering/copies.h"
 
@@ -110,6 +112,41 @@ TEST_F(RestorationTest, LostPackIsAGap) {
         Offset(5), Offset(5), no_leader_epoch, {extent_between(0, 10), extent_between(20, 30)}};
     EXPECT_EQ(choose(promised).offsets, range(5, 10));
     EXPECT_EQ(choose(promised, GapRule::begin_after_last).offsets, range(20, 30));
+}
+
+TEST(SalvageTest, FlippedBitCostsItsBatchAndAtMostOneNeighbour) {
+    constexpr std::int64_t batch_count = 5;
+    constexpr std::int64_t batch_records = 3;
+    Bytes whole;
+    for (std::int64_t index = 0; index < batch_count; ++index) {
+        protocol::BatchBuilder builder({.base_offset = Offset(index * batch_records), .leader_epoch = LeaderEpoch(5)});
+        for (std::int64_t record = 0; record < batch_records; ++record)
+            builder.append({.timestamp = Timestamp(1), .value = bytes_of("value")});
+        const Bytes batch = builder.finish();
+        whole.insert(whole.end(), batch.begin(), batch.end());
+    }
+    Extent extent = extent_between(0, batch_count * batch_records, 5);
+    extent.size_bytes = whole.size();
+    const std::size_t batch_bytes = whole.size() / batch_count;
+    for (std::size_t bit = 0; bit < batch_bytes * 8; ++bit) {
+        SCOPED_TRACE(bit);
+        const std::size_t byte = bit / 8;
+        Bytes damaged = whole;
+        damaged.at((2 * batch_bytes) + byte) ^= static_cast<std::uint8_t>(1U << (bit % 8));
+        std::uint64_t kept_bytes = 0;
+        for (const Extent& run : salvage(extent, damaged)) {
+            const auto first = static_cast<std::int64_t>(run.position / batch_bytes);
+            const auto end = first + static_cast<std::int64_t>(run.size_bytes / batch_bytes);
+            EXPECT_EQ(range(run.start.value(), run.end.value()), range(first * batch_records, end * batch_records));
+            EXPECT_EQ(run.crc, crc32c(ByteView(whole).subspan(run.position, run.size_bytes)));
+            kept_bytes += run.size_bytes;
+        }
+        // After a damaged length or format, the later batches cannot be found.
+        namespace layout = protocol::batch_layout;
+        const bool hides_later =
+            (byte >= layout::length && byte < layout::partition_leader_epoch) || byte == layout::magic;
+        EXPECT_GE(kept_bytes / batch_bytes, hides_later ? 2U : 3U);
+    }
 }
 
 }  // namespace
