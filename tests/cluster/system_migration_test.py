@@ -25,9 +25,12 @@ from cluster import Cluster, KafkaProgram, MoldauProgram
 
 KILLS = int(os.environ.get("MOLDAU_KILLS", "10"))
 NUMBERS = "numbers"
-SETTINGS = {"group.min.session.timeout.ms": 1000}  # for the copiers
 # As the manual advises: with more requests in flight, librdkafka can fail between two brokers of Apache Kafka too.
-LIBRDKAFKA = "max.in.flight=1"
+ONE_IN_FLIGHT = "max.in.flight=1"
+# With the load's short timeouts, a killed follower makes the copiers abort a batch that is stored. A leader of Apache
+# Kafka then loses their next batch, as interop/reused_sequences_test.py shows.
+DEFAULT_TIMEOUTS = "socket.timeout.ms=60000 transaction.timeout.ms=60000 session.timeout.ms=45000"
+LIBRDKAFKA = f"{ONE_IN_FLIGHT} {DEFAULT_TIMEOUTS}"
 
 
 def is_listening(node):
@@ -130,11 +133,11 @@ class MigrationTest(rig.FaultTest):
         print(f"{written['acknowledged']} records and copies, {len(java_consumer.records)} of Java's clients")
 
     def test_default_cluster_with_kills_while_it_is_mixed(self):
-        with Cluster(program=KafkaProgram(), overrides=SETTINGS) as cluster:
+        with Cluster(program=KafkaProgram()) as cluster:
             self.migrate(cluster, KILLS)
 
     def test_secured_cluster_with_separate_controllers_and_two_disks(self):
-        cluster = Cluster(["controller"] * 3 + ["broker"] * 3, program=KafkaProgram(), overrides=SETTINGS)
+        cluster = Cluster(["controller"] * 3 + ["broker"] * 3, program=KafkaProgram())
         for node in cluster.brokers:
             node.further_log_dirs = [node.directory / "second"]
         load_bootstrap, load_settings = secure(cluster)
@@ -144,7 +147,7 @@ class MigrationTest(rig.FaultTest):
                 self.assertTrue(list(node.further_log_dirs[0].glob("*/*.log")), "the second disk has replicas")
 
     def test_kafka_3_9(self):
-        with Cluster(program=KafkaProgram(version="3.9.1"), overrides=SETTINGS) as cluster:
+        with Cluster(program=KafkaProgram(version="3.9.1")) as cluster:
             self.migrate(cluster, protocol="classic")
 
 
