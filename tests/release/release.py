@@ -24,6 +24,7 @@ READERS = {
     "tests/integration/*_test.py": {"asan", "system"},
     "tests/interop/*_test.*": {"interop"},
     "tests/package/*": {"packages", "system"},
+    "tests/sim/mutants/*": set(),
     "tests/torture/*": {"torture"},
 }
 
