@@ -2,13 +2,13 @@
 """The settings of a table that are off by default, and the rarer ways to continue a table."""
 
 import json
-import shutil
 import unittest
 
 import tables_test
 
 # isort: split
 import iceberg_tables as tables
+import processes
 import wire
 from schema_registry import avro_record, framed
 
@@ -151,9 +151,12 @@ class OptionsTest(tables_test.NodeTest):
         tables.create(self.site, "t", "text")
         self.site.write("t", range(3))
         tables.catch_up(self.site, "t")
-        shutil.rmtree(tables.metadata_file(self.lake, "t").parents[1])
+        # In one step, because the writer puts a missing version-hint.text back.
+        (self.lake / "moldau/t").rename(self.lake.with_name("away"))
         self.site.run("topic", "alter", "t", "--add", "moldau.table.properties=comment=again")
-        tables.wait_for(self.site, "t", state="paused")
+        processes.wait_until(
+            lambda: "no longer has the table" in tables.wait_for(self.site, "t", state="paused")["reason"], "the loss"
+        )
         self.assertIn("no longer has the table", self.site.rejects("topic", "delete", "t"))
 
     def test_json_text_and_strings_share_no_column(self):
