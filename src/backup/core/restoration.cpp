@@ -24,34 +24,51 @@ LeaderEpochCache join_epochs(std::span<const storage::EpochStart> earlier, const
     return joined;
 }
 
-struct CheckedBatch {
+struct FoundBatch {
     protocol::BatchView batch;
-    bool is_intact = false;
+    std::size_t position = 0;
 };
 
-/// Returns the batches up to the first that cannot be parsed. A CRC covers neither the offset nor the epoch, so these
-/// must fit the extent and the previous batch. If two batches are out of order, either may be the damaged one.
-std::vector<CheckedBatch> check_batches(const Extent& extent, ByteView bytes) {
-    std::vector<CheckedBatch> checked;
-    std::vector<std::size_t> intact_indexes;
-    for (ByteView rest = bytes; !rest.empty();) {
-        const protocol::ParsedBatch parsed = protocol::parse_batch(rest);
-        if (parsed.status != protocol::BatchStatus::whole) break;
-        const protocol::BatchView& batch = parsed.batch;
-        bool is_intact = batch.crc_ok() && batch.base_offset() >= Offset(0) && batch.base_offset() < extent.end &&
-                         batch.next_offset() <= extent.end && batch.partition_leader_epoch() <= extent.last_epoch;
-        if (is_intact && !intact_indexes.empty()) {
-            CheckedBatch& before = checked[intact_indexes.back()];
-            is_intact = batch.base_offset() >= before.batch.next_offset() &&
-                        batch.partition_leader_epoch() >= before.batch.partition_leader_epoch();
-            before.is_intact = is_intact;
-            if (!is_intact) intact_indexes.pop_back();
+/// A CRC covers neither the offset nor the epoch. They are checked first, because they are cheap and rule out nearly
+/// all positions at which no batch begins.
+bool is_plausible(const protocol::BatchView& batch, const Extent& extent) {
+    return batch.base_offset() >= Offset(0) && batch.base_offset() < extent.end &&
+           batch.partition_leader_epoch() <= extent.last_epoch && batch.crc_ok() && batch.next_offset() <= extent.end;
+}
+
+/// Returns the position of the next batch after a damaged one, or the size. Its length is trusted if it leads to a
+/// batch or to the end, because a record's value may look like a batch.
+std::size_t skip_damage(const Extent& extent, ByteView bytes, std::size_t position) {
+    const auto can_resume_at = [&](std::size_t candidate) {
+        const protocol::ParsedBatch parsed = protocol::parse_batch(bytes.subspan(candidate));
+        return parsed.status == protocol::BatchStatus::whole && is_plausible(parsed.batch, extent);
+    };
+    const protocol::ParsedBatch damaged = protocol::parse_batch(bytes.subspan(position));
+    if (const std::size_t end = position + damaged.size_bytes;
+        damaged.status == protocol::BatchStatus::whole && (end == bytes.size() || can_resume_at(end)))
+        return end;
+    ++position;
+    while (position < bytes.size() && !can_resume_at(position)) ++position;
+    return position;
+}
+
+/// If two batches are out of order, either may be the damaged one, and both are left out.
+std::vector<FoundBatch> find_intact_batches(const Extent& extent, ByteView bytes) {
+    std::vector<FoundBatch> intact;
+    for (std::size_t position = 0; position < bytes.size();) {
+        protocol::BatchIterator batches(bytes.subspan(position));
+        for (protocol::BatchView batch; batches.next(batch) && is_plausible(batch, extent);) {
+            if (intact.empty() || (batch.base_offset() >= intact.back().batch.next_offset() &&
+                                   batch.partition_leader_epoch() >= intact.back().batch.partition_leader_epoch())) {
+                intact.push_back({batch, position});
+            } else {
+                intact.pop_back();
+            }
+            position += batch.size_bytes();
         }
-        if (is_intact) intact_indexes.push_back(checked.size());
-        checked.push_back({batch, is_intact});
-        rest = rest.subspan(parsed.size_bytes);
+        if (position < bytes.size()) position = skip_damage(extent, bytes, position);
     }
-    return checked;
+    return intact;
 }
 
 /// Returns false if `epochs`, which end at `end`, have another epoch at the last record of the backup's remote segments
@@ -185,33 +202,30 @@ void cut_at(Restoration& restoration, Offset end) {
 }
 
 std::vector<Extent> salvage(const Extent& extent, ByteView bytes) {
-    const std::vector<CheckedBatch> batches = check_batches(extent, bytes);
     std::vector<Extent> runs;
     bool has_found_damage = false;
     bool follows_damage = false;
     Offset next = extent.start;
-    std::uint64_t position = 0;
-    for (const auto& [batch, is_intact] : batches) {
-        if (!is_intact) {
-            has_found_damage = follows_damage = true;
-        } else if (batch.next_offset() > extent.start) {
-            if (follows_damage || runs.empty())
-                runs.push_back({.start = follows_damage ? std::max(next, batch.base_offset()) : extent.start,
-                                .end = next,
-                                .pack = extent.pack,
-                                .position = extent.position + position});
-            follows_damage = false;
-            Extent& run = runs.back();
-            next = run.end = batch.next_offset();
-            run.last_epoch = batch.partition_leader_epoch();
-            run.max_timestamp = std::max(run.max_timestamp, batch.max_timestamp());
-            run.size_bytes += batch.size_bytes();
-            run.crc = crc32c(batch.bytes(), run.crc);
-        }
-        position += batch.size_bytes();
+    std::size_t end_position = 0;
+    for (const auto& [batch, position] : find_intact_batches(extent, bytes)) {
+        if (position != end_position) has_found_damage = follows_damage = true;
+        end_position = position + batch.size_bytes();
+        if (batch.next_offset() <= extent.start) continue;
+        if (follows_damage || runs.empty())
+            runs.push_back({.start = follows_damage ? std::max(next, batch.base_offset()) : extent.start,
+                            .end = next,
+                            .pack = extent.pack,
+                            .position = extent.position + position});
+        follows_damage = false;
+        Extent& run = runs.back();
+        next = run.end = batch.next_offset();
+        run.last_epoch = batch.partition_leader_epoch();
+        run.max_timestamp = std::max(run.max_timestamp, batch.max_timestamp());
+        run.size_bytes += batch.size_bytes();
+        run.crc = crc32c(batch.bytes(), run.crc);
     }
     // Otherwise an offset or epoch has changed to another plausible one, in any batch.
-    if (!has_found_damage && position == extent.size_bytes) runs.clear();
+    if (!has_found_damage && end_position == extent.size_bytes) runs.clear();
     return runs;
 }
 

@@ -114,39 +114,67 @@ TEST_F(RestorationTest, LostPackIsAGap) {
     EXPECT_EQ(choose(promised, GapRule::begin_after_last).offsets, range(20, 30));
 }
 
-TEST(SalvageTest, FlippedBitCostsItsBatchAndAtMostOneNeighbour) {
-    constexpr std::int64_t batch_count = 5;
-    constexpr std::int64_t batch_records = 3;
-    Bytes whole;
-    for (std::int64_t index = 0; index < batch_count; ++index) {
-        protocol::BatchBuilder builder({.base_offset = Offset(index * batch_records), .leader_epoch = LeaderEpoch(5)});
+/// An extent of five batches of the same size.
+class SalvageTest : public testing::Test {
+ protected:
+    static constexpr std::int64_t batch_count = 5;
+    static constexpr std::int64_t batch_records = 3;
+
+    static Bytes batch_at(std::int64_t offset, ByteView value) {
+        protocol::BatchBuilder builder({.base_offset = Offset(offset), .leader_epoch = LeaderEpoch(5)});
         for (std::int64_t record = 0; record < batch_records; ++record)
-            builder.append({.timestamp = Timestamp(1), .value = bytes_of("value")});
-        const Bytes batch = builder.finish();
-        whole.insert(whole.end(), batch.begin(), batch.end());
+            builder.append({.timestamp = Timestamp(1), .value = value});
+        return builder.finish();
     }
-    Extent extent = extent_between(0, batch_count * batch_records, 5);
-    extent.size_bytes = whole.size();
-    const std::size_t batch_bytes = whole.size() / batch_count;
-    for (std::size_t bit = 0; bit < batch_bytes * 8; ++bit) {
-        SCOPED_TRACE(bit);
-        const std::size_t byte = bit / 8;
-        Bytes damaged = whole;
-        damaged.at((2 * batch_bytes) + byte) ^= static_cast<std::uint8_t>(1U << (bit % 8));
-        std::uint64_t kept_bytes = 0;
+
+    static Bytes batches_of(ByteView value) {
+        Bytes whole;
+        for (std::int64_t index = 0; index < batch_count; ++index)
+            std::ranges::copy(batch_at(index * batch_records, value), std::back_inserter(whole));
+        return whole;
+    }
+
+    /// Also checks that each salvaged run is a part of `whole`, with its offsets.
+    static std::size_t count_salvaged(ByteView whole, ByteView damaged) {
+        Extent extent = extent_between(0, batch_count * batch_records, 5);
+        extent.size_bytes = whole.size();
+        const std::size_t batch_bytes = whole.size() / batch_count;
+        std::size_t count = 0;
         for (const Extent& run : salvage(extent, damaged)) {
+            EXPECT_EQ(run.position % batch_bytes, 0U);
             const auto first = static_cast<std::int64_t>(run.position / batch_bytes);
             const auto end = first + static_cast<std::int64_t>(run.size_bytes / batch_bytes);
             EXPECT_EQ(range(run.start.value(), run.end.value()), range(first * batch_records, end * batch_records));
-            EXPECT_EQ(run.crc, crc32c(ByteView(whole).subspan(run.position, run.size_bytes)));
-            kept_bytes += run.size_bytes;
+            EXPECT_EQ(run.crc, crc32c(whole.subspan(run.position, run.size_bytes)));
+            count += run.size_bytes / batch_bytes;
         }
-        // After a damaged length or format, the later batches cannot be found.
-        namespace layout = protocol::batch_layout;
-        const bool hides_later =
-            (byte >= layout::length && byte < layout::partition_leader_epoch) || byte == layout::magic;
-        EXPECT_GE(kept_bytes / batch_bytes, hides_later ? 2U : 3U);
+        return count;
     }
+};
+
+TEST_F(SalvageTest, FlippedBitCostsItsBatchAndAtMostOneNeighbour) {
+    const Bytes whole = batches_of(bytes_of("value"));
+    const std::size_t batch_bytes = whole.size() / batch_count;
+    for (std::size_t bit = 0; bit < batch_bytes * 8; ++bit) {
+        Bytes damaged = whole;
+        damaged.at((2 * batch_bytes) + (bit / 8)) ^= static_cast<std::uint8_t>(1U << (bit % 8));
+        EXPECT_GE(count_salvaged(whole, damaged), 3U) << bit;
+    }
+}
+
+TEST_F(SalvageTest, BatchesAfterAZeroedSectorAreFound) {
+    const Bytes whole = batches_of(bytes_of("value"));
+    const std::size_t batch_bytes = whole.size() / batch_count;
+    Bytes damaged = whole;
+    std::ranges::fill(std::span(damaged).subspan(batch_bytes * 3 / 2, batch_bytes), 0);
+    EXPECT_EQ(count_salvaged(whole, damaged), 3U);
+}
+
+TEST_F(SalvageTest, ValueThatIsABatchStaysInItsDamagedBatch) {
+    const Bytes whole = batches_of(batch_at(2 * batch_records, bytes_of("inner")));
+    Bytes damaged = whole;
+    damaged.at((3 * whole.size() / batch_count) - 1) ^= 1U;
+    EXPECT_EQ(count_salvaged(whole, damaged), 4U);
 }
 
 }  // namespace
