@@ -20,9 +20,9 @@ set(data_path allocations compaction counts cut fetch_session hostile kcat kill 
 # These take long, and start first. `./dev soak asan` runs them under the address sanitizer.
 set(long_tests mirror_drill tiering store_access hung_share backup restore deletion undo second_thoughts backup_upkeep sign_on_recipes apply_strimzi)
 
-set(timeout 400)
+set(timeout 600)
 if(MOLDAU_SANITIZE)
-  set(timeout 600)
+  set(timeout 900)
 endif()
 
 if(TARGET moldau)

@@ -133,7 +133,10 @@ class LargeGroupsTest(WholeBackups):
         self.old_node.stop()
         self.old_node.start(**{"moldau.remote.backup.interval.ms": 60_000})
         metric = "moldau_remote_backup_omitted_entries"
-        processes.wait_until(lambda: integration.metric(self.metrics_port, metric), "a backup", poll_s=0.5)
+        # The round encodes more than 256 MiB, and may begin only after the interval.
+        processes.wait_until(
+            lambda: integration.metric(self.metrics_port, metric), "a backup", timeout_s=360, poll_s=0.5
+        )
         self.assertIn("the offsets of group", self.old.attempt("cluster", "health").stdout)
         self.old_node.kill()
         newest = backups.newest(self.root)
