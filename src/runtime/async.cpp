@@ -46,20 +46,21 @@ Signal::~Signal() {
 
 void Signal::add(TimePoint deadline, Handler<bool> handler) {
     const auto waiter = waiters_.emplace(waiters_.end());
-    waiter->timer = shard_.timers().add(deadline, [this, waiter, handler = std::move(handler)]() mutable {
-        const bool notified = waiter->notified;
-        waiters_.erase(waiter);
-        shard_.post([handler = std::move(handler), notified]() mutable { std::move(handler)(notified); });
-    });
+    waiter->timer =
+        shard_.timers().add(deadline, [this, &shard = shard_, waiter, handler = std::move(handler)]() mutable {
+            const bool notified = waiter->notified;
+            if (!notified) waiters_.erase(waiter);
+            shard.post([handler = std::move(handler), notified]() mutable { std::move(handler)(notified); });
+        });
 }
 
+// A shard that has ended destroys a woken coroutine at once. It may own this signal, so no member is used afterwards.
 void Signal::notify_all() {
-    while (!waiters_.empty()) {
-        waiters_.front().notified = true;
-        if (auto complete = shard_.timers().take(waiters_.front().timer))
-            complete();
-        else
-            waiters_.pop_front();  // its shard has ended
+    if (waiters_.empty()) return;
+    TimerQueue& timers = shard_.timers();
+    for (Waiter& waiter : std::exchange(waiters_, {})) {
+        waiter.notified = true;
+        if (auto complete = timers.take(waiter.timer)) complete();  // An ended shard may have dropped it.
     }
 }
 

@@ -98,6 +98,26 @@ TEST(Shards, EndingDropsWhatIsQueuedAndWhatSleeps) {
     EXPECT_EQ(*held, 0);
 }
 
+Task<void> keep_locked(Shard& shard, std::shared_ptr<runtime::Mutex> mutex) {
+    const runtime::Mutex::Lock lock = co_await mutex->lock();
+    while (lock) co_await runtime::yield(shard);
+}
+
+// The dropped holder wakes the next in line, which is dropped at once, with the signal that wakes it.
+TEST(Shards, EndingDropsThoseThatWaitForAMutex) {
+    std::weak_ptr<runtime::Mutex> watched;
+    {
+        Shards shards({.count = 2});
+        shards.start();
+        const auto mutex = std::make_shared<runtime::Mutex>(shards[1]);
+        watched = mutex;
+        for (int task = 0; task < 3; ++task) runtime::spawn(shards[1], keep_locked(shards[1], mutex));
+        run_to_end(shards[0], hop_around(shards[0], shards[1], 10));
+        EXPECT_EQ(watched.use_count(), 4);
+    }
+    EXPECT_TRUE(watched.expired());
+}
+
 TEST(Shards, AWorkThatKeepsAShardTooLongIsLogged) {
     std::promise<std::string> warned;
     std::once_flag first;
