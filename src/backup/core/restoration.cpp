@@ -36,8 +36,8 @@ bool is_plausible(const protocol::BatchView& batch, const Extent& extent) {
            batch.partition_leader_epoch() <= extent.last_epoch && batch.crc_ok() && batch.next_offset() <= extent.end;
 }
 
-/// Returns the position of the next batch after a damaged one, or the size. Its length is trusted if it leads to a
-/// batch or to the end, because a record's value may look like a batch.
+/// Returns the position of the next batch after a damaged one, or the size. A record's value may look like a batch, but
+/// the rest of its record follows it. So the lengths after a searched batch must lead to the end.
 std::size_t skip_damage(const Extent& extent, ByteView bytes, std::size_t position) {
     const auto can_resume_at = [&](std::size_t candidate) {
         const protocol::ParsedBatch parsed = protocol::parse_batch(bytes.subspan(candidate));
@@ -47,8 +47,14 @@ std::size_t skip_damage(const Extent& extent, ByteView bytes, std::size_t positi
     if (const std::size_t end = position + damaged.size_bytes;
         damaged.status == protocol::BatchStatus::whole && (end == bytes.size() || can_resume_at(end)))
         return end;
-    ++position;
-    while (position < bytes.size() && !can_resume_at(position)) ++position;
+    while (++position < bytes.size()) {
+        if (!can_resume_at(position)) continue;
+        protocol::BatchIterator later(bytes.subspan(position));
+        for (protocol::BatchView batch; later.next(batch);) {
+        }
+        if (later.at_end()) break;
+        position = bytes.size() - later.rest().size();
+    }
     return position;
 }
 

@@ -172,9 +172,12 @@ TEST_F(SalvageTest, BatchesAfterAZeroedSectorAreFound) {
 
 TEST_F(SalvageTest, ValueThatIsABatchStaysInItsDamagedBatch) {
     const Bytes whole = batches_of(batch_at(2 * batch_records, bytes_of("inner")));
-    Bytes damaged = whole;
-    damaged.at((3 * whole.size() / batch_count) - 1) ^= 1U;
-    EXPECT_EQ(count_salvaged(whole, damaged), 4U);
+    const std::size_t batch_bytes = whole.size() / batch_count;
+    for (const std::size_t byte : {std::size_t{protocol::batch_layout::length}, batch_bytes - 1}) {
+        Bytes damaged = whole;
+        damaged.at((2 * batch_bytes) + byte) ^= 1U;
+        EXPECT_EQ(count_salvaged(whole, damaged), 4U) << byte;
+    }
 }
 
 }  // namespace
