@@ -272,6 +272,18 @@ class Damage(unittest.TestCase):
         self.keep_whole()
         self.damage_all(SEED + DAMAGES)
 
+    def test_only_controller_with_another_directory_id_names_both_ids(self):
+        self.fill()
+        self.broker.stop()
+        path = pathlib.Path("meta.properties")
+        content = (self.broker.data / path).read_text()
+        known, other = re.search(r"directory\.id=(\S+)", content)[1], "KiFbcsTPTd64uFg-HHIubw"
+        (self.broker.data / path).write_text(content.replace(known, other))
+        self.assertEqual(self.start_on_damage(path), "")
+        self.assertIn(f"directory.id={known}, but {self.broker.data / path} has {other}", self.log())
+        (self.broker.data / path).write_text(content)
+        self.assertEqual(self.everything_is_there(), "")
+
 
 if __name__ == "__main__":
     unittest.main()

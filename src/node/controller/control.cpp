@@ -166,6 +166,17 @@ Task<bool> Control::depends_on_others() {
     });
 }
 
+Task<Result<>> Control::check_directory_id() {
+    return runtime::call_on(first_, shard_, [this, own = *directory_->meta()->directory_id]() -> Result<> {
+        const raft::VoterSet& voters = raft_->core().voters();
+        const raft::Voter* known = voters.find(options_.id);
+        if (known == nullptr || voters.contains({options_.id, own})) return {};
+        return fail(Errc::invalid, fmt::format("it knows node {} by directory.id={}, but {}/meta.properties has {}. "
+                                               "`moldau storage check` names the remedy",
+                                               options_.id, known->key.directory_id, options_.metadata_dir, own));
+    });
+}
+
 Task<void> Control::resign() {
     return runtime::call_on(first_, shard_, [this] {
         if (raft_->core().voters().size() > 1) raft_->resign();

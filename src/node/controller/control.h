@@ -67,6 +67,8 @@ class Control final : public MetadataListener {
     runtime::Task<metadata::Image> read_image();
     /// Returns whether this node knows another voter or a bootstrap server from which a leader may come.
     runtime::Task<bool> depends_on_others();
+    /// Fails if the quorum knows this node by another directory id, so that it cannot vote.
+    runtime::Task<Result<>> check_directory_id();
     /// Returns whether this controller has replayed its own registration, and so all that was committed before its
     /// start. Also true if the registration was rejected, as by an old metadata.version.
     runtime::Task<bool> has_replayed_registration();

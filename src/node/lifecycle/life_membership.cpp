@@ -112,7 +112,11 @@ Task<Result<>> Node::Life::find_controller() {
         if (auto going_on = check_going_on(); !going_on) co_return going_on;
         if (co_await changed_.wait(patience_ends)) continue;
         const std::string_view silence = "the metadata quorum has elected no leader within 30 seconds";
-        if (!co_await control_.depends_on_others()) co_return fail(Errc::timed_out, std::string(silence));
+        if (!co_await control_.depends_on_others()) {
+            const Result<> own = co_await control_.check_directory_id();
+            co_return fail(Errc::timed_out,
+                           own ? std::string(silence) : fmt::format("{}: {}", silence, own.error().message));
+        }
         if (foreign_member_.empty())
             log::warn("{}: a majority of the controllers must run, reach each other and have their data; waiting",
                       silence);
