@@ -9,7 +9,6 @@ moldau_module(protocol
     batch/record.cpp
     batch/record_batch.cpp
     batch/record_walk.cpp
-    batch/same_records.cpp
     compression/compression.cpp
     compression/gzip.cpp
     compression/gzip_shape.cpp

@@ -46,6 +46,7 @@ moldau_module(storage
     offset_index.cpp
     open_files.cpp
     partition_metadata.cpp
+    producer_rule.cpp
     producer_snapshot.cpp
     producer_state.cpp
     replica_copy.cpp

@@ -13,23 +13,12 @@ namespace moldau::storage {
 namespace {
 
 using protocol::ProducerSnapshot;
-using protocol::RecordsChecksum;
 
 constexpr std::int16_t version = 1;
 constexpr std::size_t crc_position = 2;
 constexpr std::size_t entries_position = 6;
 constexpr std::uint64_t without_entries_bytes = 10;
 constexpr std::uint64_t entry_bytes = 46;
-
-// Kafka's format has no field for a checksum, but every reader takes any negative offset for "no open transaction".
-Offset as_transaction_offset(RecordsChecksum checksum) {
-    return Offset(static_cast<std::int64_t>(~std::to_underlying(checksum)));
-}
-
-RecordsChecksum checksum_in(const ProducerSnapshot::ProducerEntry& stored) {
-    const std::int64_t offset = stored.current_txn_first_offset.value();
-    return offset < 0 ? RecordsChecksum{~static_cast<std::uint64_t>(offset)} : RecordsChecksum::unknown;
-}
 
 ProducerSnapshot::ProducerEntry base_entry(ProducerId id, const ProducerEntry& entry) {
     ProducerSnapshot::ProducerEntry out;
@@ -62,12 +51,7 @@ void add_entries(ProducerSnapshot& snapshot, ProducerId id, const ProducerEntry&
     if (batches.empty())
         snapshot.producer_entries.emplace_back(base_entry(id, entry)).offset_delta = foreign_span(entry);
     for (std::size_t i = 0; i < batches.size(); ++i) {
-        const Offset checksum = as_transaction_offset(batches[i].checksum);
-        const bool names_transaction = entry.in_transaction() && i + 1 == batches.size();
-        if (names_transaction && batches[i].checksum != RecordsChecksum::unknown)
-            snapshot.producer_entries.emplace_back(base_entry(id, entry)).current_txn_first_offset = checksum;
         ProducerSnapshot::ProducerEntry& out = snapshot.producer_entries.emplace_back(base_entry(id, entry));
-        if (!names_transaction) out.current_txn_first_offset = checksum;
         out.last_sequence = batches[i].last_sequence;
         out.last_offset = batches[i].last_offset;
         out.offset_delta = batches[i].offset_delta;
@@ -76,10 +60,11 @@ void add_entries(ProducerSnapshot& snapshot, ProducerId id, const ProducerEntry&
     }
 }
 
-void restore(ProducerEntry& entry, const ProducerSnapshot::ProducerEntry& from, RecordsChecksum checksum, Offset end) {
+void restore(ProducerEntry& entry, const ProducerSnapshot::ProducerEntry& from, Offset end) {
     entry.take_epoch(from.epoch);
     entry.coordinator_epoch = from.coordinator_epoch;
     entry.last_timestamp = entry.last_used = from.timestamp;
+    // Release 0.5.0 wrote checksums there, as negative numbers.
     entry.current_txn_first_offset =
         from.current_txn_first_offset.value() >= 0 ? from.current_txn_first_offset : no_offset;
     if (from.last_offset.value() < 0) {
@@ -93,19 +78,15 @@ void restore(ProducerEntry& entry, const ProducerSnapshot::ProducerEntry& from, 
     entry.add({.last_sequence = from.last_sequence,
                .offset_delta = from.offset_delta,
                .last_offset = from.last_offset,
-               .timestamp = from.timestamp,
-               .checksum = checksum});
+               .timestamp = from.timestamp});
 }
 
 }  // namespace
 
 Bytes ProducerState::encode_snapshot() const {
     ProducerSnapshot snapshot;
-    for (const auto& [id, entry] : producers_) {
-        if (set_aside_.contains(id)) continue;
-        const Earlier* earlier = earlier_.find(id);
-        add_entries(snapshot, id, entry, earlier != nullptr ? earlier->batches : std::span<const ProducerBatch>());
-    }
+    for (const auto& [id, entry] : producers_)
+        if (!set_aside_.contains(id)) add_entries(snapshot, id, entry, earlier_batches(id));
     for (const auto& [id, deleted] : set_aside_) {
         const ProducerEntry* later = find(id);
         ProducerEntry entry = later != nullptr ? *later : deleted;
@@ -123,7 +104,7 @@ Bytes ProducerState::encode_snapshot() const {
 std::uint64_t ProducerState::max_snapshot_bytes() const {
     return without_entries_bytes +
            (producers_.size() + set_aside_.size()) * ProducerEntry::retained_batches * entry_bytes +
-           (earlier_.size() * max_earlier_batches + open_transactions_.size() + set_aside_.size()) * entry_bytes;
+           earlier_.size() * max_earlier_batches * entry_bytes;
 }
 
 Result<> ProducerState::decode_snapshot(ByteView file, Offset end) {
@@ -137,12 +118,8 @@ Result<> ProducerState::decode_snapshot(ByteView file, Offset end) {
     if (snapshot.crc != crc32c(file.subspan(entries_position)))
         return fail(Errc::corrupt, "the CRC of a producer snapshot is wrong");
     clear(end);
-    RecordsChecksum announced = RecordsChecksum::unknown;  // by an entry without a batch, for the next entry
     for (const ProducerSnapshot::ProducerEntry& stored : snapshot.producer_entries) {
         const ProducerId id = stored.producer_id;
-        const bool names_transaction = stored.current_txn_first_offset >= Offset(0);
-        const RecordsChecksum checksum = names_transaction ? announced : checksum_in(stored);
-        announced = stored.last_offset < Offset(0) ? checksum_in(stored) : RecordsChecksum::unknown;
         if (!producers_.contains(id)) producers_.set(id, {});
         producers_.update(id, [&](ProducerEntry& entry) {
             if (entry.epoch != stored.epoch) {
@@ -150,7 +127,7 @@ Result<> ProducerState::decode_snapshot(ByteView file, Offset end) {
             } else if (entry.count == ProducerEntry::retained_batches && stored.last_offset >= Offset(0)) {
                 keep_earlier(id, entry.batch.front(), stored.timestamp);
             }
-            restore(entry, stored, checksum, end);
+            restore(entry, stored, end);
         });
     }
     for (const auto& [id, entry] : producers_)

@@ -10,29 +10,6 @@ namespace moldau::storage {
 namespace {
 
 using protocol::BatchView;
-using protocol::no_sequence;
-
-bool follows(std::int32_t last, std::int32_t next) {
-    return next == (last == no_sequence ? 0 : protocol::sequence_after(last, 1));
-}
-
-ProducerVerdict check_sequence(const ProducerEntry& entry, const BatchView& batch) {
-    if (entry.epoch == no_producer_epoch) return ProducerVerdict::ok;
-    const bool in_order = batch.producer_epoch() == entry.epoch ? follows(entry.last_sequence(), batch.base_sequence())
-                                                                : batch.base_sequence() == 0;
-    return in_order ? ProducerVerdict::ok : ProducerVerdict::out_of_order_sequence;
-}
-
-const ProducerBatch* find_in(std::span<const ProducerBatch> batches, const BatchView& batch) {
-    for (const ProducerBatch& known : batches)
-        if (known.first_sequence() == batch.base_sequence() && known.last_sequence == batch.last_sequence())
-            return &known;
-    return nullptr;
-}
-
-const ProducerBatch* find_duplicate(const ProducerEntry& entry, const BatchView& batch) {
-    return batch.producer_epoch() == entry.epoch ? find_in(entry.batches(), batch) : nullptr;
-}
 
 template <class Map, class Change>
 void change_all(Map& map, Change change) {
@@ -42,61 +19,13 @@ void change_all(Map& map, Change change) {
     for (const ProducerId id : ids) map.update(id, change);
 }
 
-struct Marker {
-    protocol::EndTransactionMarker content;
-    Timestamp timestamp;
-};
-
-std::optional<Marker> marker_in(const BatchView& batch) {
-    protocol::RecordIterator records(batch.records(), batch.count());
-    protocol::RecordView record;
-    if (!records.next(record)) return std::nullopt;
-    const auto content = protocol::end_transaction_marker_of(record);
-    if (!content) return std::nullopt;
-    return Marker{*content, protocol::timestamp_of(batch, record)};
-}
-
-ProducerVerdict check_marker(const ProducerEntry& entry, const BatchView& batch) {
-    const auto marker = marker_in(batch);
-    if (marker && entry.coordinator_epoch > marker->content.coordinator_epoch)
-        return ProducerVerdict::transaction_coordinator_fenced;
-    return ProducerVerdict::ok;
-}
-
-// From transaction version 2 on a marker's epoch is newer than that of its transaction; the same epoch is a marker
-// repeated, or the last epoch there is.
-bool is_fenced(const ProducerEntry& entry, const BatchView& batch, std::int16_t transaction_version) {
-    constexpr ProducerEpoch last_epoch{INT16_MAX};
-    const ProducerEpoch epoch = batch.producer_epoch();
-    if (!batch.is_control() || transaction_version < 2 || epoch != entry.epoch) return epoch < entry.epoch;
-    return entry.in_transaction() && epoch != last_epoch;
-}
-
-ProducerCheck check_against(const ProducerEntry& entry, const BatchView& batch, ProducerOrigin origin,
-                            std::int16_t transaction_version) {
-    if (origin == ProducerOrigin::replication) return {};
-    if (origin == ProducerOrigin::client) {
-        if (const ProducerBatch* original = find_duplicate(entry, batch))
-            return {ProducerVerdict::duplicate, *original};
-    }
-    if (is_fenced(entry, batch, transaction_version)) return {ProducerVerdict::invalid_producer_epoch};
-    if (batch.is_control()) return {check_marker(entry, batch)};
-    if (origin == ProducerOrigin::client) {
-        const ProducerVerdict verdict = check_sequence(entry, batch);
-        if (verdict != ProducerVerdict::ok) return {verdict};
-    }
-    if (entry.in_transaction() && !batch.is_transactional()) return {ProducerVerdict::invalid_txn_state};
-    return {};
-}
-
 // True when it begins a transaction.
 bool note_data(ProducerEntry& entry, const BatchView& batch) {
     entry.take_epoch(batch.producer_epoch());
     entry.add({.last_sequence = batch.last_sequence(),
                .offset_delta = static_cast<std::int32_t>(batch.last_offset() - batch.base_offset()),
                .last_offset = batch.last_offset(),
-               .timestamp = batch.max_timestamp(),
-               .checksum = protocol::records_checksum(batch)});
+               .timestamp = batch.max_timestamp()});
     entry.last_timestamp = batch.max_timestamp();
     entry.foreign_last_offset = no_offset;
     if (!batch.is_transactional() || entry.in_transaction()) return false;
@@ -104,14 +33,23 @@ bool note_data(ProducerEntry& entry, const BatchView& batch) {
     return true;
 }
 
-void note_marker(ProducerEntry& entry, const BatchView& batch, const Marker& marker) {
+void note_marker(ProducerEntry& entry, const BatchView& batch, const StoredMarker& marker) {
     entry.take_epoch(batch.producer_epoch());
-    entry.coordinator_epoch = marker.content.coordinator_epoch;
+    entry.coordinator_epoch = marker.coordinator_epoch;
     entry.last_timestamp = marker.timestamp;
     entry.current_txn_first_offset = entry.foreign_last_offset = no_offset;
 }
 
 }  // namespace
+
+std::optional<StoredMarker> marker_in(const BatchView& batch) {
+    protocol::RecordIterator records(batch.records(), batch.count());
+    protocol::RecordView record;
+    if (!records.next(record)) return std::nullopt;
+    const auto content = protocol::end_transaction_marker_of(record);
+    if (!content) return std::nullopt;
+    return StoredMarker{content->commit, content->coordinator_epoch, protocol::timestamp_of(batch, record)};
+}
 
 std::int32_t ProducerBatch::first_sequence() const {
     // Back over the wrap from the largest sequence to 0.
@@ -131,29 +69,6 @@ void ProducerEntry::add(const ProducerBatch& added) {
         --count;
     }
     batch[count++] = added;
-}
-
-ProducerCheck ProducerState::check(const BatchView& batch, ProducerOrigin origin,
-                                   std::int16_t transaction_version) const {
-    if (!batch.has_producer_id()) return {};
-    const ProducerEntry* entry = find(batch.producer_id());
-    const ProducerCheck check =
-        check_against(entry == nullptr ? ProducerEntry{} : *entry, batch, origin, transaction_version);
-    if (check.verdict != ProducerVerdict::out_of_order_sequence) return check;
-    return find_earlier(*entry, batch).value_or(check);
-}
-
-std::optional<ProducerCheck> ProducerState::find_earlier(const ProducerEntry& entry, const BatchView& batch) const {
-    const Earlier* earlier = earlier_.find(batch.producer_id());
-    if (earlier == nullptr || entry.count == 0 || entry.epoch != batch.producer_epoch()) return std::nullopt;
-    const ProducerBatch* original = find_in(earlier->batches, batch);
-    if (original == nullptr) return std::nullopt;
-    // No batch of an ended transaction is retried, but librdkafka gives its sequences to new records.
-    const bool is_open = entry.in_transaction() && original->last_offset >= entry.current_txn_first_offset;
-    if (batch.is_transactional() && !is_open) return std::nullopt;
-    if (batch.timestamp_type() == protocol::TimestampType::create_time && batch.max_timestamp() != original->timestamp)
-        return std::nullopt;
-    return ProducerCheck{ProducerVerdict::duplicate, *original, true};
 }
 
 void ProducerState::change_entry(ProducerId id, auto change) {
@@ -240,11 +155,16 @@ std::optional<CompletedTransaction> ProducerState::end_transaction(const BatchVi
     // A search for aborted transactions ends at an entry whose stable offset is beyond its range.
     Offset stable = open_transactions_.empty() ? batch.base_offset() + 1 : open_transactions_.begin()->first;
     for (const auto& [other, deleted] : set_aside_) stable = std::min(stable, deleted.current_txn_first_offset);
-    return CompletedTransaction{id, first, batch.base_offset(), stable, !marker->content.commit};
+    return CompletedTransaction{id, first, batch.base_offset(), stable, !marker->commit};
 }
 
 const ProducerEntry* ProducerState::find(ProducerId id) const {
     return producers_.find(id);
+}
+
+std::span<const ProducerBatch> ProducerState::earlier_batches(ProducerId id) const {
+    const Earlier* earlier = earlier_.find(id);
+    return earlier != nullptr ? earlier->batches : std::span<const ProducerBatch>();
 }
 
 Producers ProducerState::producers_in_transaction() const {

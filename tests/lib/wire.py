@@ -89,7 +89,11 @@ def record_batch(values, first_timestamp=0, timestamp_step=0, keys=None):
 
 
 def idempotent_batch(value, producer_id, sequence):
-    batch = bytearray(record_batch([value]))
+    return with_producer(record_batch([value]), producer_id, sequence)
+
+
+def with_producer(plain_batch, producer_id, sequence):
+    batch = bytearray(plain_batch)
     struct.pack_into(">qhi", batch, 43, producer_id, 0, sequence)
     struct.pack_into(">I", batch, 17, crc32c(batch[21:]))
     return bytes(batch)

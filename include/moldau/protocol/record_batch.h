@@ -89,6 +89,8 @@ class BatchView {
     bool is_transactional() const { return has(batch_layout::transactional_bit); }
     bool is_control() const { return has(batch_layout::control_bit); }
     bool has_delete_horizon() const { return has(batch_layout::delete_horizon_bit); }
+    /// Returns whether compaction may have rewritten the batch, so that its CRC differs from the produced one.
+    bool may_be_compacted() const { return has_delete_horizon() || count() <= last_offset_delta(); }
     bool has_producer_id() const { return producer_id().value() > no_producer_id.value(); }
     /// Returns whether it only occupies its offsets: it has neither records nor a producer.
     bool is_placeholder() const { return count() == 0 && !has_producer_id(); }

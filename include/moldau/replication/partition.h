@@ -487,11 +487,11 @@ class Partition {
     runtime::Task<Result<bool>> release_one_segment(Offset end, std::uint64_t truncations);
     /// The log's rules for producers, and those for the first batch of a transaction.
     storage::ProducerCheck check_producer(const protocol::BatchView& batch, const AppendRequest& request) const;
-    /// Whether `batch` is ahead of one that its producer is about to send again.
-    bool comes_early(const protocol::BatchView& batch);
+    /// Returns whether the producer is about to send the batches again that are missing before `batch`.
+    bool expects_gap(const protocol::BatchView& batch);
     /// Returns `outcome` after on_refusal().
     AppendOutcome refuse_for_now(ByteView records, AppendOutcome outcome);
-    AppendOutcome refuse_producer(storage::ProducerVerdict verdict, const protocol::BatchView& batch,
+    AppendOutcome refuse_producer(const storage::ProducerCheck& check, const protocol::BatchView& batch,
                                   Offset log_start) const;
     void refuse_all(protocol::ErrorCode reason);
     void answer_waiters(protocol::ErrorCode reason);

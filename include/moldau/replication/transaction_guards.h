@@ -9,7 +9,7 @@
 
 #include <moldau/base/ids.h>
 #include <moldau/protocol/record_batch.h>
-#include <moldau/storage/producer_state.h>
+#include <moldau/storage/producer_rule.h>
 
 namespace moldau::replication {
 

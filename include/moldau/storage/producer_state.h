@@ -1,9 +1,9 @@
 #pragma once
 // What a log remembers of its idempotent and transactional producers: the last five batches of each, so that a retry is
 // answered as the duplicate that it is, and the transactions that are open. Owned by the Log, on its shard; pure.
-// The rules are Apache Kafka's; its `.snapshot` files are read and written, with all five batches
-// (docs/internals/formats). For a while it also knows the batches that a former leader may not have acknowledged. A
-// copy is cheap, and may be read on any thread.
+// producer_rule.h judges new batches by it. Apache Kafka's `.snapshot` files are read and written, with all five
+// batches (docs/internals/formats). For a while it also knows the batches that a former leader may not have
+// acknowledged. A copy is cheap, and may be read on any thread.
 
 #include <array>
 #include <cstdint>
@@ -17,7 +17,6 @@
 #include <moldau/base/persistent_map.h>
 #include <moldau/base/result.h>
 #include <moldau/protocol/record_batch.h>
-#include <moldau/protocol/same_records.h>
 
 namespace moldau::storage {
 
@@ -26,7 +25,6 @@ struct ProducerBatch {
     std::int32_t offset_delta = 0;  ///< last offset − first offset
     Offset last_offset = no_offset;
     Timestamp timestamp = no_timestamp;  ///< the batch's largest
-    protocol::RecordsChecksum checksum = protocol::RecordsChecksum::unknown;
 
     Offset first_offset() const { return last_offset - offset_delta; }
     std::int32_t first_sequence() const;
@@ -56,24 +54,14 @@ struct ProducerEntry {
 
 using Producers = PersistentMap<ProducerId, ProducerEntry>;
 
-/// Who appends: sequences are checked for clients alone, epochs for all but replicas.
-enum class ProducerOrigin : std::uint8_t { client, coordinator, replication };
-
-enum class ProducerVerdict : std::uint8_t {
-    ok,
-    duplicate,              ///< `original` is the batch that it repeats
-    out_of_order_sequence,  ///< OUT_OF_ORDER_SEQUENCE_NUMBER
-    invalid_producer_epoch,
-    invalid_txn_state,              ///< not transactional inside a transaction
-    transaction_coordinator_fenced  ///< a marker of an older coordinator
+struct StoredMarker {
+    bool commit = false;
+    std::int32_t coordinator_epoch = 0;
+    Timestamp timestamp;
 };
 
-struct ProducerCheck {
-    ProducerVerdict verdict = ProducerVerdict::ok;
-    ProducerBatch original = {};
-    /// `original` is not among the last five. It has the same sequences, but the caller must compare the records.
-    bool is_earlier = false;
-};
+/// Returns the marker in a whole control batch; `nullopt` if it has another record, or compaction has removed it.
+std::optional<StoredMarker> marker_in(const protocol::BatchView& batch);
 
 struct CompletedTransaction {
     ProducerId producer_id;
@@ -92,11 +80,6 @@ struct AbortedTransaction {
 
 class ProducerState {
  public:
-    /// What would become of `batch`, whose offsets are assigned, if it were appended now. `transaction_version`: of the
-    /// coordinator that sends a marker; from 2 on (KIP-890) a marker's epoch is newer than its transaction's.
-    ProducerCheck check(const protocol::BatchView& batch, ProducerOrigin origin,
-                        std::int16_t transaction_version = 0) const;
-
     /// Notes a batch that was appended; one without producer moves end_offset() alone. `batch` must be whole where it
     /// is a control batch, its header is enough otherwise. `used_at`: when its producer sent it, by the broker's clock.
     /// A batch with a leader epoch below `foreign_end` comes from another cluster, whose producer ids mean nothing
@@ -105,6 +88,8 @@ class ProducerState {
                                               LeaderEpoch foreign_end = LeaderEpoch(0));
 
     const ProducerEntry* find(ProducerId id) const;
+    /// Returns the batches of the producer's current epoch that it may still retry, although its entry lacks them.
+    std::span<const ProducerBatch> earlier_batches(ProducerId id) const;
     const Producers& producers() const { return producers_; }
     Producers producers_in_transaction() const;
 
@@ -165,7 +150,6 @@ class ProducerState {
     void keep_earlier(ProducerId id, const ProducerBatch& batch, Timestamp now);
     /// Call it before `batch` enters `entry`.
     void track_earlier(const ProducerEntry& entry, const protocol::BatchView& batch, Timestamp used_at);
-    std::optional<ProducerCheck> find_earlier(const ProducerEntry& entry, const protocol::BatchView& batch) const;
     std::optional<CompletedTransaction> apply_own(const protocol::BatchView& batch, Timestamp used_at);
     std::optional<CompletedTransaction> end_transaction(const protocol::BatchView& batch, Timestamp used_at);
 

@@ -140,7 +140,7 @@ class TailProduction {
     static BatchFacts facts_of(const protocol::BatchView& batch, bool is_committed) {
         return {batch.count(),       is_committed,
                 batch.crc(),         std::min(batch.base_timestamp(), batch.max_timestamp()),
-                batch.last_offset(), batch.has_delete_horizon() || batch.count() <= batch.last_offset_delta()};
+                batch.last_offset(), batch.may_be_compacted()};
     }
 
     /// Gives the batches of each epoch a producer whose id follows from them, so that the tails of a later drill do not

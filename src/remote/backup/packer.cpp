@@ -4,7 +4,6 @@
 
 #include <moldau/backup/names.h>
 #include <moldau/base/crc32c.h>
-#include <moldau/protocol/same_records.h>
 #include <moldau/runtime/by_shard.h>
 #include <moldau/storage/stored_batch.h>
 
@@ -31,17 +30,13 @@ struct Pack {
     Bytes bytes{};
 };
 
-bool is_as_produced(const protocol::BatchView& batch) {
-    return protocol::records_checksum(batch) != protocol::RecordsChecksum::unknown;
-}
-
 /// Returns true if the first batch of `slice` shows that the log has other records before `wanted.end` than the backup.
 /// Waits for the device.
 bool has_other_batch(const storage::LogSlice& slice, const Wanted& wanted) {
     Bytes read(slice.size_bytes);
     if (!slice.file->read_at(read, slice.position)) return false;
     const protocol::ParsedBatch parsed = protocol::parse_batch(read);
-    if (parsed.status != protocol::BatchStatus::whole || !is_as_produced(parsed.batch) ||
+    if (parsed.status != protocol::BatchStatus::whole || parsed.batch.may_be_compacted() ||
         parsed.batch.base_offset() >= wanted.end || !storage::StoredBatch(parsed.batch.bytes()).crc_ok())
         return false;
     return parsed.batch.next_offset() != wanted.end || parsed.batch.crc() != wanted.last_crc;
@@ -62,7 +57,7 @@ Result<> append_slice(storage::LogSlice slice, Bytes& pack, PackResponse::Run& r
         run.has_holes = run.has_holes || batch.base_offset() > run.end || batch.count() <= batch.last_offset_delta();
         run.end = batch.next_offset();
         run.last_epoch = batch.partition_leader_epoch();
-        run.last_crc = is_as_produced(batch) ? std::int64_t{batch.crc()} : -1;
+        run.last_crc = batch.may_be_compacted() ? -1 : std::int64_t{batch.crc()};
         run.max_timestamp = std::max(run.max_timestamp, batch.max_timestamp());
         run.size_bytes += std::ssize(stored.bytes());
         run.crc = crc32c(stored.bytes(), run.crc);

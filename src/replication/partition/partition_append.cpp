@@ -101,14 +101,15 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
                                                           config_.min_insync_replicas),
                                               log_start));
     // Producers take this for the loss of records, and end. They may have sent those to the next leader.
-    if (check.verdict == storage::ProducerVerdict::out_of_order_sequence && !followers_.is_alone() &&
-        tools_.may_be_replaced())
+    const bool has_wrong_sequence = check.verdict == storage::ProducerVerdict::out_of_order_sequence ||
+                                    check.verdict == storage::ProducerVerdict::reused_sequence;
+    if (has_wrong_sequence && !followers_.is_alone() && tools_.may_be_replaced())
         return {.error = ErrorCode::not_leader_or_follower};
     // All clients retry this code, and do not ask for metadata before.
-    if (request.origin == protocol::AppendOrigin::client && comes_early(batch))
+    if (check.leaves_gap && expects_gap(batch))
         return refuse(ErrorCode::not_enough_replicas, "an earlier batch of this producer must be sent again first",
                       log_start);
-    if (check.verdict != storage::ProducerVerdict::ok) return refuse_producer(check.verdict, batch, log_start);
+    if (check.verdict != storage::ProducerVerdict::ok) return refuse_producer(check, batch, log_start);
 
     followers_.on_append(first);
     const ByteView batches[] = {batch.bytes()};

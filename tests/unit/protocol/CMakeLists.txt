@@ -6,7 +6,6 @@ moldau_unit_test(protocol
     batch/record_batch_test.cpp
     batch/record_test.cpp
     batch/record_walk_test.cpp
-    batch/same_records_test.cpp
     compression/compression_test.cpp
     message_test.cpp
     metadata_record_test.cpp

@@ -140,15 +140,15 @@ TEST_F(PartitionProducersTest, RepeatedMarkerLeavesTheGuardOfTheNextTransaction)
     EXPECT_EQ(end(marker(5, version_two)), ErrorCode::none);
 }
 
-TEST_F(PartitionProducersTest, LateBatchOfAnAbortedTransactionDoesNotReplaceNewRecords) {
-    ASSERT_EQ(append_verified({.sequence = 0, .age_ms = 9}), ErrorCode::none);
-    EXPECT_EQ(append({.sequence = 0, .age_ms = 9}), ErrorCode::none) << "a retry";
-    EXPECT_EQ(append({.sequence = 0}), ErrorCode::unknown_producer_id) << "at sequence 0 the timestamp counts";
-    ASSERT_EQ(end(marker(0, version_one)), ErrorCode::none);
-    ASSERT_EQ(append_verified({.sequence = 1, .age_ms = 5}), ErrorCode::none);
-    EXPECT_EQ(append({.sequence = 1, .age_ms = 4}), ErrorCode::none) << "a retry with a new timestamp";
-    EXPECT_EQ(append({.sequence = 1, .age_ms = 5, .value = "w"}), ErrorCode::unknown_producer_id);
-    EXPECT_EQ(partition->log().log_end(), Offset(3));
+TEST_F(PartitionProducersTest, RetryIsRecognisedWithoutReadingItsOriginal) {
+    for (const bool transactional : {false, true}) {
+        const std::int16_t epoch = transactional ? 1 : 0;
+        ASSERT_EQ(append_verified({.epoch = epoch, .transactional = transactional, .age_ms = 9}), ErrorCode::none);
+        const auto reads = disk.reads;
+        EXPECT_EQ(append({.epoch = epoch, .transactional = transactional, .value = "w"}), ErrorCode::none);
+        EXPECT_EQ(disk.reads, reads);
+    }
+    EXPECT_EQ(partition->log().log_end(), Offset(2));
 }
 
 TEST_F(PartitionProducersTest, BatchThatOvertookAnEarlierOneIsRefused) {

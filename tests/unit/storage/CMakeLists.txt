@@ -24,6 +24,7 @@ moldau_unit_test(storage
     log_transactions_test.cpp
     log_truncation_test.cpp
     open_files_test.cpp
+    producer_rule_test.cpp
     producer_state_test.cpp
     replica_copy_test.cpp
     spare_file_test.cpp

@@ -1,5 +1,7 @@
 // How a log's producers get to disk, and that none is forgotten.
 
+#include <moldau/storage/producer_rule.h>
+
 #include "log_fixture.h"
 
 namespace moldau::storage {
@@ -103,11 +105,11 @@ TEST_P(ProducerRestartTest, FiveDuplicatesAreKnownAfterwards) {
     }
     for (int i = 2; i < 7; ++i) {
         const auto check =
-            log->producers().check(protocol::BatchView(batches[static_cast<std::size_t>(i)]), ProducerOrigin::client);
+            check_client_batch(log->producers(), protocol::BatchView(batches[static_cast<std::size_t>(i)]));
         EXPECT_EQ(check.verdict, ProducerVerdict::duplicate) << i;
         EXPECT_EQ(check.original.first_offset(), Offset(2 * i));
     }
-    const auto forgotten = log->producers().check(protocol::BatchView(batches[1]), ProducerOrigin::client);
+    const auto forgotten = check_client_batch(log->producers(), protocol::BatchView(batches[1]));
     // The batches of a snapshot count as those of a former leader.
     EXPECT_EQ(forgotten.verdict, GetParam() ? ProducerVerdict::out_of_order_sequence : ProducerVerdict::duplicate);
 }
@@ -123,7 +125,7 @@ TEST_P(ProducerRestartTest, RetriesOfOldRecordsAreStillKnown) {
         crash_and_reopen();
     }
     log->remove_expired_producers(wall_now + 1000);
-    EXPECT_EQ(log->producers().check(protocol::BatchView(batch), ProducerOrigin::client).verdict,
+    EXPECT_EQ(check_client_batch(log->producers(), protocol::BatchView(batch)).verdict,
               ProducerVerdict::duplicate);
 }
 INSTANTIATE_TEST_SUITE_P(CleanOrKilled, ProducerRestartTest, testing::Bool());
@@ -161,7 +163,7 @@ TEST_P(RetainedProducersTest, AreKnownAfterAPowerFailureWhenTheirRecordsAreGone)
     crash_without_what_was_not_synced();
     ASSERT_EQ(log->log_end(), Offset(60));
     for (const Bytes& batch : batches)
-        EXPECT_EQ(log->producers().check(protocol::BatchView(batch), ProducerOrigin::client).verdict,
+        EXPECT_EQ(check_client_batch(log->producers(), protocol::BatchView(batch)).verdict,
                   ProducerVerdict::duplicate);
 }
 INSTANTIATE_TEST_SUITE_P(SomeOrAll, RetainedProducersTest, testing::Values(40, 60));

@@ -1,3 +1,6 @@
+#include <fstream>
+
+#include <moldau/storage/producer_rule.h>
 #include <moldau/storage/producer_state.h>
 
 #include "log_fixture.h"
@@ -16,9 +19,8 @@ class ProducerStateTest : public testing::Test {
                 .base_sequence = sequence,
                 .transactional = transactional};
     }
-    ProducerVerdict check(const Produced& produced, std::int32_t count = 1,
-                          ProducerOrigin origin = ProducerOrigin::client) {
-        return state.check(BatchView(make_batch(state.end_offset(), count, produced)), origin).verdict;
+    ProducerVerdict check(const Produced& produced, std::int32_t count = 1) {
+        return check_client_batch(state, BatchView(make_batch(state.end_offset(), count, produced))).verdict;
     }
     void apply(const Produced& produced, std::int32_t count = 1) {
         EXPECT_FALSE(state.apply(BatchView(make_batch(state.end_offset(), count, produced)), wall_now));
@@ -32,18 +34,6 @@ class ProducerStateTest : public testing::Test {
     ProducerId id{5};
     ProducerState state;
 };
-
-TEST_F(ProducerStateTest, UnknownProducersMayBeginAnywhere) {
-    EXPECT_EQ(check(by(17)), ok);
-}
-
-TEST_F(ProducerStateTest, SequencesFollowEachOther) {
-    apply(by(0), 3);
-    EXPECT_EQ(check(by(3)), ok);
-    EXPECT_EQ(check(by(4)), out_of_order_sequence);
-    EXPECT_EQ(check(by(2)), out_of_order_sequence);
-    EXPECT_EQ(check(by(4), 1, ProducerOrigin::replication), ok);
-}
 
 TEST_F(ProducerStateTest, SequencesWrapToZero) {
     apply(by(INT32_MAX - 1), 2);
@@ -69,17 +59,6 @@ TEST_F(ProducerStateTest, BatchesOfAFormerLeaderStayKnownAfterFiveOfTheNextAndIn
         EXPECT_EQ(check(by(i)), (i >= 2 && i < 7) || i >= 11 ? duplicate : out_of_order_sequence) << i;
     apply(by(0, 1));
     EXPECT_EQ(check(by(3, 1)), out_of_order_sequence) << "another epoch";
-}
-
-TEST_F(ProducerStateTest, TheLastFiveBatchesAreKnownAsDuplicates) {
-    for (int i = 0; i < 6; ++i) apply(by(i * 2), 2);
-    EXPECT_EQ(check(by(0), 2), out_of_order_sequence);
-    for (int i = 1; i < 6; ++i) {
-        const auto found = state.check(BatchView(make_batch(Offset(99), 2, by(i * 2))), ProducerOrigin::client);
-        EXPECT_EQ(found.verdict, duplicate);
-        EXPECT_EQ(found.original.first_offset(), Offset(i * 2));
-        EXPECT_EQ(found.original.last_offset, Offset(i * 2 + 1));
-    }
 }
 
 TEST_F(ProducerStateTest, NewEpochsBeginAtZeroAndFenceTheOld) {
@@ -115,20 +94,20 @@ TEST_F(ProducerStateTest, OpenTransactionsBoundTheStableOffset) {
 TEST_F(ProducerStateTest, MarkersOfOlderCoordinatorsAreFenced) {
     apply(by(0, 0, true));
     static_cast<void>(state.apply(BatchView(marker(true, 0, 4)), wall_now));
-    EXPECT_EQ(state.check(BatchView(marker(true, 0, 3)), ProducerOrigin::coordinator).verdict,
+    EXPECT_EQ(check_coordinator_batch(state, BatchView(marker(true, 0, 3)), 0),
               transaction_coordinator_fenced);
-    EXPECT_EQ(state.check(BatchView(marker(true, 0, 4)), ProducerOrigin::coordinator).verdict, ok);
+    EXPECT_EQ(check_coordinator_batch(state, BatchView(marker(true, 0, 4)), 0), ok);
 }
 
 TEST_F(ProducerStateTest, MarkersOfTransactionVersionTwoCarryANewerEpoch) {
     apply(by(0, 3, true));
-    EXPECT_EQ(state.check(BatchView(marker(true, 3, 0)), ProducerOrigin::coordinator, 1).verdict, ok);
-    EXPECT_EQ(state.check(BatchView(marker(true, 3, 0)), ProducerOrigin::coordinator, 2).verdict,
+    EXPECT_EQ(check_coordinator_batch(state, BatchView(marker(true, 3, 0)), 1), ok);
+    EXPECT_EQ(check_coordinator_batch(state, BatchView(marker(true, 3, 0)), 2),
               invalid_producer_epoch);
-    EXPECT_EQ(state.check(BatchView(marker(true, 4, 0)), ProducerOrigin::coordinator, 2).verdict, ok);
+    EXPECT_EQ(check_coordinator_batch(state, BatchView(marker(true, 4, 0)), 2), ok);
     static_cast<void>(state.apply(BatchView(marker(true, 4, 0)), wall_now));
     // Sent again.
-    EXPECT_EQ(state.check(BatchView(marker(true, 4, 0)), ProducerOrigin::coordinator, 2).verdict, ok);
+    EXPECT_EQ(check_coordinator_batch(state, BatchView(marker(true, 4, 0)), 2), ok);
 }
 
 TEST_F(ProducerStateTest, SnapshotsKeepAllFiveBatchesAndOpenTransactions) {
@@ -143,20 +122,18 @@ TEST_F(ProducerStateTest, SnapshotsKeepAllFiveBatchesAndOpenTransactions) {
     EXPECT_EQ(copy.encode_snapshot(), file);
 }
 
-TEST_F(ProducerStateTest, SnapshotsKeepTheChecksumOfEachBatch) {
-    for (const bool is_transactional : {false, true}) {
-        state.clear(Offset(0));
-        const Bytes batches[] = {make_batch(Offset(0), 1, by(0, 0, is_transactional)),
-                                 make_batch(Offset(1), 2, by(1, 0, is_transactional))};
-        for (const Bytes& each : batches) EXPECT_FALSE(state.apply(BatchView(each), wall_now));
-        ProducerState copy;
-        ASSERT_TRUE(copy.decode_snapshot(state.encode_snapshot(), state.end_offset()));
-        EXPECT_EQ(copy.find(id)->in_transaction(), is_transactional);
-        for (const Bytes& each : batches) {
-            const BatchView batch(each);
-            EXPECT_TRUE(protocol::has_checksum(batch, copy.check(batch, ProducerOrigin::client).original.checksum));
-        }
-    }
+// That release stored a checksum of each batch as a negative transaction offset, and an entry without a batch before
+// the last one of an open transaction.
+TEST_F(ProducerStateTest, SnapshotWithTheChecksumsOfRelease050Opens) {
+    std::ifstream stream(MOLDAU_GOLDEN_DIRECTORY "/log/release-0.5.0.snapshot", std::ios::binary);
+    const Bytes file(std::istreambuf_iterator<char>(stream), {});
+    for (int i = 0; i < 2; ++i) apply(by(i));
+    id = ProducerId(6);
+    for (int i = 0; i < 2; ++i) apply(by(i, 0, true));
+    ProducerState opened;
+    ASSERT_TRUE(opened.decode_snapshot(file, state.end_offset()));
+    EXPECT_EQ(opened.producers(), state.producers());
+    EXPECT_EQ(opened.first_unstable_offset(), Offset(2));
 }
 
 TEST_F(ProducerStateTest, TransactionThatWasSetAsideEndsWithItsFirstOffset) {
