@@ -110,6 +110,9 @@ runtime::Task<> operate(Workload& workload, runtime::World world, OperatorPlan p
 /// Deletes records from the beginning of partitions; counts `done` up.
 runtime::Task<> trim(Workload& workload, runtime::World world, TrimmerPlan plan, unsigned& done);
 
+/// Moves the timestamps of a batch so that the largest is `now`.
+void stamp_again(Bytes& batch, Timestamp now);
+
 /// Produces all of its batches; counts `done` up.
 runtime::Task<> produce(Workload& workload, runtime::World world, ProducerPlan plan, unsigned& done);
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/crc32c.h>
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/messages/init_producer_id.h>
 #include <moldau/protocol/messages/produce.h>
@@ -24,8 +25,6 @@ struct Batch {
     bool sent = false;                ///< on the connection of now
     std::optional<ErrorCode> answer;  ///< network_exception: the connection failed
     std::set<Model::Life> sent_to;
-    bool has_first_sequence = false;
-    unsigned sendings = 0;
 };
 
 /// What is under way to one partition: its batches leave in order.
@@ -38,8 +37,9 @@ struct Lane {
     bool waits() const { return !window.empty() && !window.front()->answer; }
 };
 
-/// One producer of the partitions of one topic. A request takes at most one batch of each. Batches are tried again, the
-/// very same bytes, until they are acknowledged; without idempotence one that failed is either tried again or given up.
+/// One producer of the partitions of one topic. A request takes at most one batch of each. Batches are tried again
+/// until they are acknowledged; without idempotence one that failed is either tried again or given up. A retry gets new
+/// timestamps, as in KafkaJS and sarama, unless the producer is like librdkafka.
 class Producer {
  public:
     Producer(Workload& workload, runtime::World world, ProducerPlan plan)
@@ -52,7 +52,7 @@ class Producer {
 
     Task<> run() {
         if (plan_.idempotent) co_await get_producer_id();
-        while (!is_fenced_ && (made_ < plan_.batches || !is_idle())) {
+        while (made_ < plan_.batches || !is_idle()) {
             const auto rpc = co_await session_.connect(plan_.partitions.front());
             if (plan_.overtakes) co_await overtake(rpc);
             fill();
@@ -103,7 +103,6 @@ class Producer {
             options.producer_id = producer_id_;
             options.producer_epoch = producer_epoch_;
             options.base_sequence = lane.next_sequence;
-            batch->has_first_sequence = lane.next_sequence == 0;
         }
         protocol::BatchBuilder builder(options);
         const std::uint64_t count = session_.random().between(1, plan_.largest_batch_records);
@@ -212,8 +211,11 @@ class Producer {
     }
 
     static Task<> send(Producer& self, std::shared_ptr<Rpc> rpc, Request batches) {
-        for (const auto& batch : batches) batch->sent_to.insert(rpc->peer_life());
-        for (const auto& batch : batches) ++batch->sendings;
+        for (const auto& batch : batches) {
+            if (!batch->sent_to.empty() && !self.plan_.is_like_librdkafka)
+                stamp_again(batch->bytes, self.session_.shard().clock().wall_time());
+            batch->sent_to.insert(rpc->peer_life());
+        }
         ++self.open_requests_;
         const auto answer = co_await self.session_.ask(rpc, self.request_for(batches));
         --self.open_requests_;
@@ -251,10 +253,7 @@ class Producer {
         // The response to a gap in the sequence, if the disk fails while the broker confirms that it leads.
         const bool is_unconfirmed =
             error == ErrorCode::not_leader_or_follower && plan_.idempotent && session_.workload().disk_refused(life);
-        // The topic's codec has changed and the original is gone, so the leader cannot tell a retry from new records.
-        const bool is_doubted = error == ErrorCode::producer_fenced && batch.has_first_sequence && batch.sendings > 1;
-        is_fenced_ = is_fenced_ || is_doubted;
-        if (is_unconfirmed || is_doubted || (is_too_large && error == ErrorCode::record_list_too_large))
+        if (is_unconfirmed || (is_too_large && error == ErrorCode::record_list_too_large))
             session_.judge("produce", error, life, {error});
         else if (plan_.idempotent && !plan_.is_like_librdkafka)  // that the front does not get it is seen to below
             session_.judge("produce", error, life,
@@ -306,11 +305,19 @@ class Producer {
     std::uint64_t next_number_ = 0;
     std::uint64_t made_ = 0;
     unsigned open_requests_ = 0;
-    bool is_fenced_ = false;
     std::vector<Lane> lanes_;  ///< of each partition
 };
 
 }  // namespace
+
+void stamp_again(Bytes& batch, Timestamp now) {
+    namespace layout = protocol::batch_layout;
+    const protocol::BatchView view(batch);
+    const std::int64_t span_ms = view.max_timestamp() - view.base_timestamp();
+    store_big_endian(&batch[layout::base_timestamp], now.value() - span_ms);
+    store_big_endian(&batch[layout::max_timestamp], now.value());
+    store_big_endian(&batch[layout::crc], crc32c(ByteView(batch).subspan(layout::attributes)));
+}
 
 Task<> produce(Workload& workload, runtime::World world, ProducerPlan plan, unsigned& done) {
     Producer producer(workload, world, std::move(plan));

@@ -236,9 +236,11 @@ class Transactor {
                                         .base_sequence = sequences_[index],
                                         .transactional = true});
         builder.append({.timestamp = coordinator_.shard().clock().wall_time(), .value = payload});
-        const Bytes batch = builder.finish();
-        const bool is_written =
-            co_await repeat("transactional produce", [&] { return write_once(index, ByteView(batch)); });
+        Bytes batch = builder.finish();
+        const bool is_written = co_await repeat("transactional produce", [&] {
+            stamp_again(batch, coordinator_.shard().clock().wall_time());
+            return write_once(index, ByteView(batch));
+        });
         if (is_written) ++sequences_[index];
         co_return is_written;
     }
