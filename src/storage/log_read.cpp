@@ -161,18 +161,18 @@ Result<std::vector<AbortedTransaction>> Log::aborted_in(const LogSlice& slice, c
     return found;
 }
 
-Result<std::optional<TimestampAndOffset>> Log::search_segment(Segment& segment, Timestamp target,
+Result<std::optional<TimestampAndOffset>> Log::search_segment(Segment& segment, Offset from, Timestamp target,
                                                               protocol::Decompressor& decompressor) {
     MOLDAU_TRY(lower, segment.time_index().floor(target));
-    MOLDAU_TRY(entry, segment.offset_index().floor(std::max(lower.offset, log_start_)));
+    MOLDAU_TRY(entry, segment.offset_index().floor(std::max(lower.offset, from)));
     MOLDAU_TRY(file, segment.file());
     BatchScanner scanner(*file, entry.position, segment.size_bytes(), BatchScanner::Depth::headers, scratch_);
     while (scanner.next()) {
-        if (scanner.batch().max_timestamp() < target || scanner.batch().last_offset() < log_start_) continue;
+        if (scanner.batch().max_timestamp() < target || scanner.batch().last_offset() < from) continue;
         Bytes whole(scanner.size_bytes());
         MOLDAU_TRY(read, file->read_at(whole, scanner.position()));
         if (read != whole.size()) return fail(Errc::corrupt, segment.path(suffix::log) + " became shorter");
-        auto found = find_in_batch(whole, log_start_, target, decompressor);
+        auto found = find_in_batch(whole, from, target, decompressor);
         if (!found) return std::unexpected(std::move(found).error().within(segment.path(suffix::log)));
         if (*found) return found;
     }
@@ -186,7 +186,7 @@ Result<std::optional<TimestampAndOffset>> Log::find_by_timestamp(Timestamp targe
         if (segment->size_bytes() == 0) continue;
         MOLDAU_TRY(largest, segment->largest_timestamp());
         if (largest.timestamp < target) continue;
-        MOLDAU_TRY(found, search_segment(*segment, target, decompressor));
+        MOLDAU_TRY(found, search_segment(*segment, log_start_, target, decompressor));
         if (found) return found;
     }
     return std::nullopt;
@@ -203,7 +203,8 @@ Result<std::optional<TimestampAndOffset>> Log::find_max_timestamp(protocol::Deco
         best = largest;
     }
     if (latest == nullptr || best.timestamp == no_timestamp) return std::nullopt;
-    return search_segment(*latest, best.timestamp, decompressor);
+    // As in Apache Kafka, a deleted record counts until its segment is removed.
+    return search_segment(*latest, latest->base(), best.timestamp, decompressor);
 }
 
 }  // namespace moldau::storage

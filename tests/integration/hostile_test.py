@@ -29,6 +29,7 @@ MEMORY_BOUND = 60 << 20
 # A frame of 15 MiB, its arrays (at most 32 MiB), what is made of them; several shards may each keep a part for a while.
 QUESTION_BOUND = 120 << 20
 AT_ONCE = 50
+MOST_RESULTS_OF_A_NAME = 101
 # Processor time for one question; quadratic work would take far more. Sanitizers make the broker ten times slower.
 QUESTION_CPU_S = 60 if os.environ.get("MOLDAU_SANITIZE") else 15
 
@@ -272,10 +273,10 @@ class Hostile(unittest.TestCase):
 
         def one_group_fetched(connection):
             group = wire.compact_text("one") + b"\0" + flexible  # all topics
-            once, often = (connection.call(wire.OFFSET_FETCH, 8, flexible + wire.compact_array([group] * count) + b"\0" + flexible)
-                           for count in (1, 400_000))
-            self.assertGreater(len(once), 4096)
-            self.assertEqual(once, often)
+            most, often = (connection.call(wire.OFFSET_FETCH, 8, flexible + wire.compact_array([group] * count) + b"\0" + flexible)
+                           for count in (MOST_RESULTS_OF_A_NAME, 400_000))
+            self.assertGreater(len(most), 4096 * MOST_RESULTS_OF_A_NAME)
+            self.assertEqual(most, often)
 
         def one_partition_fetched(connection):
             for count in (30_000, 1_000_000):
@@ -284,8 +285,9 @@ class Hostile(unittest.TestCase):
                 self.assertEqual(answer, struct.pack(">iih", 0, 0, invalid_request), "no topics, and the error")
 
         def one_group_described(connection):
-            once, often = (connection.call(wire.DESCRIBE_GROUPS, 0, wire.array([wire.text("one")] * count)) for count in (1, 1_000_000))
-            self.assertEqual(once, often)
+            most, often = (connection.call(wire.DESCRIBE_GROUPS, 0, wire.array([wire.text("one")] * count))
+                           for count in (MOST_RESULTS_OF_A_NAME, 1_000_000))
+            self.assertEqual(most, often)
 
         def filtered(connection):
             states, types = (wire.compact_array([wire.compact_text(name)] * 1_000_000) for name in (" nothing", "classic"))
@@ -408,13 +410,13 @@ class Hostile(unittest.TestCase):
                     self.assertTrue(connection.call(keys[what], version, body), what)
                 self.assertTrue(connection.call(wire.METADATA, wire.METADATA_VERSION, wire.metadata_body(["n" * 32767])))
 
-    def test_describes_a_resource_once_however_often_it_is_named(self):
+    def test_limits_the_results_of_a_repeated_resource(self):
         named = b"\x04" + wire.text("1") + struct.pack(">i", -1)  # the broker, all settings
         with broker() as under_test, wire.Connection(under_test.port) as connection:
             idle = under_test.server.resident_bytes()
-            once = connection.call(32, 3, wire.array([named]) + b"\x01\x01")
+            most = connection.call(32, 3, wire.array([named] * MOST_RESULTS_OF_A_NAME) + b"\x01\x01")
             often = connection.call(32, 3, wire.array([named] * 20_000) + b"\x01\x01")
-            self.assertEqual(often, once)
+            self.assertEqual(often, most)
             self.assert_grown_by(MEMORY_BOUND, under_test, idle, "a broker described 20,000 times")
 
     def test_closes_on_requests_that_would_take_many_times_their_size(self):

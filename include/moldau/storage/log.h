@@ -354,7 +354,7 @@ class Log {
     /// No offset in the slice, which is of that segment, is there or behind it. May be too much: the index tells.
     Result<Offset> offset_behind(std::size_t segment, const LogSlice& slice);
     Result<> add_check(LogSlice& slice, std::size_t segment, Offset from);
-    Result<std::optional<TimestampAndOffset>> search_segment(Segment& segment, Timestamp target,
+    Result<std::optional<TimestampAndOffset>> search_segment(Segment& segment, Offset from, Timestamp target,
                                                              protocol::Decompressor& decompressor);
 
     Result<std::optional<std::int64_t>> time_until_deletion(std::size_t segment, Timestamp now);

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <set>
+#include <string_view>
 
 namespace moldau::api {
 
@@ -18,6 +20,21 @@ class AnswerRoom {
 
  private:
     std::size_t left_bytes_ = max_answer_bytes;
+};
+
+/// A name that a request repeats gets a result each time, as in Apache Kafka, but only within a limit. Otherwise a
+/// small request with one name could take all the room.
+template <class Name = std::string_view>
+class RepeatedNames {
+ public:
+    static constexpr unsigned max_repeats = 100;
+
+    /// Returns whether this mention of `name` gets a result.
+    bool admit(const Name& name) { return seen_.insert(name).second || ++repeats_ <= max_repeats; }
+
+ private:
+    std::set<Name> seen_;
+    unsigned repeats_ = 0;
 };
 
 /// So many groups of a request are asked about before others have their turn.

@@ -98,9 +98,6 @@ Refusal check_client_header(BatchView batch) {
                        fmt::format("the batch's last offset delta {} does not fit its count {}",
                                    batch.last_offset_delta(), batch.count()));
     if (batch.is_control()) return refused(batch_error::invalid_record, "clients may not write control records");
-    if (batch.delete_horizon())
-        return refused(batch_error::invalid_record,
-                       "the batch says when its tombstones go, which compaction alone decides");
     if (batch.has_producer_id() && batch.base_sequence() < 0)
         return refused(batch_error::invalid_record,
                        fmt::format("the batch of producer id {} has the sequence {}; it must not be negative",

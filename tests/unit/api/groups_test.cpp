@@ -336,15 +336,15 @@ TEST_F(Groups, AMemberThatOffersTooMuchIsRefused) {
     EXPECT_EQ(ask(join).error_code, ErrorCode::invalid_request) << "no member id would have room for it";
 }
 
-TEST_F(Groups, EachIsToldOfOnceHoweverOftenItIsNamed) {
+TEST_F(Groups, RepeatedNameGetsAResultEachTime) {
     find("g");
     commit("there", 0, 7);
     protocol::DescribeGroupsRequest describe;
     describe.groups = {"g", "nobody", "g", "g", "nobody"};
     const auto described = ask(describe);
-    ASSERT_EQ(described.groups.size(), 2U);
-    EXPECT_EQ(described.groups[0].group_id, "g");
-    EXPECT_EQ(described.groups[1].group_id, "nobody");
+    ASSERT_EQ(described.groups.size(), 5U);
+    for (std::size_t i = 0; i < describe.groups.size(); ++i)
+        EXPECT_EQ(described.groups[i].group_id, describe.groups[i]);
 
     protocol::OffsetFetchRequest fetch;
     for (const char* group : {"g", "nobody", "g"}) {
@@ -353,8 +353,9 @@ TEST_F(Groups, EachIsToldOfOnceHoweverOftenItIsNamed) {
         wanted.topics.reset();
     }
     const auto fetched = ask(fetch, 9);
-    ASSERT_EQ(fetched.groups.size(), 2U);
+    ASSERT_EQ(fetched.groups.size(), 3U);
     EXPECT_EQ(fetched.groups[0].topics.size(), 1U);
+    EXPECT_EQ(fetched.groups[2].topics.size(), 1U);
     EXPECT_EQ(fetched.groups[1].group_id, "nobody");
 }
 

@@ -145,11 +145,11 @@ std::size_t size_of(const Told& result) {
 Answer<DescribeConfigsResponse> describe_configs(Call& call, DescribeConfigsRequest& request) {
     const auto image = call.shell.node.view(call.shard()).image;
     DescribeConfigsResponse response;
-    std::set<std::pair<std::int8_t, std::string_view>> known;
+    RepeatedNames<std::pair<std::int8_t, std::string_view>> names;
     AnswerRoom room;
     unsigned described_count = 0;
     for (const auto& resource : request.resources) {
-        if (!known.emplace(resource.resource_type, resource.resource_name.view()).second) continue;
+        if (!names.admit({resource.resource_type, resource.resource_name.view()})) continue;
         if (++described_count % resources_a_turn == 0) co_await runtime::yield(call.shard());
         const Described described = room.is_spent() ? no_room() : describe(call, *image, resource);
         auto& result = response.results.emplace_back();

@@ -1,7 +1,6 @@
 // ConsumerGroupDescribe: epochs, members and their partitions in groups of the consumer protocol.
 
 #include <algorithm>
-#include <set>
 #include <string_view>
 
 #include "authorized_operations.h"
@@ -68,10 +67,11 @@ Answer<protocol::ConsumerGroupDescribeResponse> consumer_group_describe(
     Call& call, protocol::ConsumerGroupDescribeRequest& request) {
     protocol::ConsumerGroupDescribeResponse response;
     AnswerRoom room;
-    std::set<std::string_view> seen;
+    RepeatedNames names;
+    unsigned asked_count = 0;
     for (const protocol::Text& id : request.group_ids) {
-        if (!seen.insert(id).second) continue;
-        if (seen.size() % groups_a_turn == 0) co_await runtime::yield(call.shard());
+        if (!names.admit(id)) continue;
+        if (++asked_count % groups_a_turn == 0) co_await runtime::yield(call.shard());
         DescribedConsumerGroup group = co_await describe(call, id, room.left_bytes());
         room.take(size_of(group));
         const bool tells_operations = request.include_authorized_operations && group.error_code == ErrorCode::none;

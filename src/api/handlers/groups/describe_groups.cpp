@@ -1,6 +1,5 @@
 // DescribeGroups: state and members of groups of the classic protocol.
 
-#include <set>
 #include <string_view>
 
 #include "authorized_operations.h"
@@ -39,11 +38,11 @@ Answer<protocol::DescribeGroupsResponse> describe_groups(Call& call, protocol::D
         refused.error_code = error;
         refused.authorized_operations = operations_not_asked;
     };
-    std::set<std::string_view> seen;
+    RepeatedNames names;
     std::vector<std::string_view> allowed;
     for (const auto& id : request.groups) {
-        if (seen.size() == max_described_groups) break;
-        if (!seen.insert(id).second) continue;
+        if (allowed.size() + response.groups.size() == max_described_groups) break;
+        if (!names.admit(id)) continue;
         if (call.allows(Operation::describe, ResourceType::group, id)) {
             allowed.push_back(id);
         } else {

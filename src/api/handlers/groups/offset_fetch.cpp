@@ -1,7 +1,6 @@
 // OffsetFetch: how far groups have come; one group in old versions, several from 8 on.
 
 #include <algorithm>
-#include <set>
 #include <string_view>
 
 #include "group_call.h"
@@ -192,10 +191,11 @@ Answer<OffsetFetchResponse> offset_fetch(Call& call, OffsetFetchRequest& request
         tell_only_group(response, group, co_await fetch_group(call, group, request.require_stable, room), call.version());
         co_return response;
     }
-    std::set<std::string_view> seen;
+    RepeatedNames names;
+    unsigned asked_count = 0;
     for (GroupRequest& group : request.groups) {
-        if (!seen.insert(group.group_id).second) continue;
-        if (seen.size() % groups_a_turn == 0) co_await runtime::yield(call.shard());
+        if (!names.admit(group.group_id)) continue;
+        if (++asked_count % groups_a_turn == 0) co_await runtime::yield(call.shard());
         response.groups.push_back(co_await fetch_group(call, std::move(group), request.require_stable, room));
     }
     co_return response;

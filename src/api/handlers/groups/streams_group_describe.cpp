@@ -2,7 +2,6 @@
 // descriptions, the broker has none stored.
 
 #include <algorithm>
-#include <set>
 #include <string_view>
 
 #include "authorized_operations.h"
@@ -54,10 +53,11 @@ Answer<protocol::StreamsGroupDescribeResponse> streams_group_describe(Call& call
     protocol::StreamsGroupDescribeResponse response;
     const bool is_off = !why_streams_groups_are_off(call).empty();
     AnswerRoom room;
-    std::set<std::string_view> seen;
+    RepeatedNames names;
+    unsigned asked_count = 0;
     for (const protocol::Text& id : request.group_ids) {
-        if (!seen.insert(id).second) continue;
-        if (seen.size() % groups_a_turn == 0) co_await runtime::yield(call.shard());
+        if (!names.admit(id)) continue;
+        if (++asked_count % groups_a_turn == 0) co_await runtime::yield(call.shard());
         DescribedStreamsGroup group = undescribed(id, ErrorCode::unsupported_version);
         if (!is_off) group = co_await describe_streams_group(call, id, room);
         if (group.error_code == ErrorCode::none && request.include_authorized_operations)

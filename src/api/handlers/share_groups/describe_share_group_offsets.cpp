@@ -7,6 +7,7 @@
 #include <moldau/node/high_watermarks.h>
 #include <moldau/node/shares.h>
 
+#include "handlers/answer_room.h"
 #include "share_handlers.h"
 #include "share_work.h"
 
@@ -104,9 +105,9 @@ Task<GroupOffsets> describe_offsets(Call& call, const GroupQuery& query) {
 Answer<protocol::DescribeShareGroupOffsetsResponse> describe_share_group_offsets(
     Call& call, protocol::DescribeShareGroupOffsetsRequest& request) {
     protocol::DescribeShareGroupOffsetsResponse response;
-    std::set<std::string_view> seen;
+    RepeatedNames names;
     for (const GroupQuery& query : request.groups) {
-        if (!seen.insert(query.group_id).second) continue;
+        if (!names.admit(query.group_id)) continue;
         response.groups.push_back(co_await describe_offsets(call, query));
         co_await runtime::yield(call.shard());
     }

@@ -1,7 +1,5 @@
 // ShareGroupDescribe, version 1: epochs, members and their partitions in share groups.
 
-#include <set>
-
 #include "authorized_operations.h"
 #include "handlers/answer_room.h"
 #include "share_handlers.h"
@@ -36,10 +34,11 @@ Answer<protocol::ShareGroupDescribeResponse> share_group_describe(Call& call,
                                                                   protocol::ShareGroupDescribeRequest& request) {
     protocol::ShareGroupDescribeResponse response;
     AnswerRoom room;
-    std::set<std::string_view> seen;
+    RepeatedNames names;
+    unsigned asked_count = 0;
     for (const protocol::Text& id : request.group_ids) {
-        if (!seen.insert(id).second) continue;
-        if (seen.size() % groups_a_turn == 0) co_await runtime::yield(call.shard());
+        if (!names.admit(id)) continue;
+        if (++asked_count % groups_a_turn == 0) co_await runtime::yield(call.shard());
         DescribedShareGroup group = co_await describe_share_group(call, id, room.left_bytes());
         room.take(coordinator::size_in_memory(group));
         if (request.include_authorized_operations && group.error_code == ErrorCode::none)

@@ -148,12 +148,8 @@ TEST(BatchValidator, ControlBatchesComeFromCoordinatorsAlone) {
     EXPECT_EQ(valid->last_offset, Offset(100));
 }
 
-TEST(BatchValidator, WhenTombstonesGoIsNotForClientsToSay) {
-    const Bytes bytes = batch_of(1, {.delete_horizon = Timestamp(1)});
-    AppendContext context = at_offset_100;
-    EXPECT_EQ(error_of(bytes, {}, context), batch_error::invalid_record);
-    context.origin = AppendOrigin::coordinator;
-    EXPECT_EQ(error_of(bytes, {}, context), 0);
+TEST(BatchValidator, ProducedBatchMayHaveADeleteHorizon) {
+    EXPECT_EQ(error_of(batch_of(1, {.delete_horizon = Timestamp(1)}), {}, at_offset_100), 0);
 }
 
 TEST(BatchValidator, ARaftLeaderMustHaveSetItsEpoch) {
