@@ -32,7 +32,7 @@ std::string doubt_about(const ListenerOptions& listener, const ListenerAddress& 
 
 std::string doubt_about_port(const ListenerOptions& listener) {
     const std::string& host = listener.advertised.host;
-    if (!listener.controller && listener.bind.port != 0 && listener.advertised.port != listener.bind.port)
+    if (!listener.controller && listener.advertised.port != listener.bind.port)
         return fmt::format(
             "listener {} is on port {}, but clients are told to connect to {}:{}: that port must lead here, as by a "
             "port "
@@ -52,8 +52,14 @@ Result<Listeners> listeners_of(const metadata::Properties& properties, const std
         ListenerOptions listener;
         listener.name = each.name;
         listener.bind = {each.host, each.port};
+        if (each.port == 0) {
+            MOLDAU_TRY(port, posix::ReservedPort::reserve());
+            listener.bind.port = port.number();
+            listener.reserved_port = std::make_shared<posix::ReservedPort>(std::move(port));
+        }
         listener.controller = settings.is_controller(each.name);
         ListenerAddress advertised = settings.told(each);
+        if (advertised.port == 0) advertised.port = listener.bind.port;
         if (voter != nullptr && voter->name == each.name && is_every_address(advertised.host))
             advertised.host = voter->host;
         if (is_every_address(advertised.host) && own_name.empty()) own_name = host_name();

@@ -102,7 +102,7 @@ const std::array<ConfigDef, 96> server_config_table{{
      "SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT", any, low, per_broker, works,
      "Security protocol of each listener by its name."},
     {"listeners", list, "PLAINTEXT://:9092", non_empty_elements(), high, per_broker, works,
-     "Addresses to listen on, as NAME://host:port."},
+     "Addresses to listen on, as NAME://host:port. Port 0 takes a free port at each start."},
     {"max.connection.creation.rate", integer, "2147483647", at_least(0), medium, cluster_wide, works,
      "New connections a second."},
     {"max.connections", integer, "2147483647", at_least(0), medium, cluster_wide, works,
