@@ -109,11 +109,18 @@ class RegistryTest(Case):
         resolved = self.registry.get(f"/schemas/ids/{machine_id}?format=resolved")["schema"]
         self.assertEqual(json.loads(resolved), json.loads(machine(part)))
 
+    def test_invalid_schema_is_called_so_in_each_format(self):
+        """The tests of Confluent's Python client look for these words."""
+        for schema_type in ("AVRO", "JSON", "PROTOBUF"):
+            rejected = self.rejection(self.registry.register, "s", "{", schemaType=schema_type)
+            self.assertEqual(rejected.code, 42201)
+            self.assertIn("Invalid schema", rejected.message)
+
     def test_invalid_default_is_rejected_until_the_config_allows_it(self):
         schema = json.dumps({"type": "record", "name": "R", "fields": [{"name": "n", "type": "int", "default": None}]})
         rejected = self.rejection(self.registry.register, "s", schema)
         self.assertEqual(rejected.code, 42201)
-        self.assertIn("validateNewSchemas", rejected.message)
+        self.assertRegex(rejected.message, "Invalid schema.*validateNewSchemas")
         self.registry.call("PUT", "/config/s", {"validateNewSchemas": False})
         self.assertEqual(self.registry.register("s", schema), 1)
 

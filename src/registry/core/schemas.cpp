@@ -63,8 +63,8 @@ Outcome<schema::SchemaPtr> Schemas::parse_within(const Definition& definition, s
     }
     auto parsed = schema::parse(*format, definition.text, std::move(references), origin);
     if (parsed) return std::move(*parsed);
-    return problem(Code::invalid_schema,
-                   fmt::format("Invalid {} schema. Error: {}", schema::format_name(*format), parsed.error().message));
+    return problem(Code::invalid_schema, fmt::format("Invalid schema of type {}. Error: {}",
+                                                     schema::format_name(*format), parsed.error().message));
 }
 
 bool Schemas::has_identity(const StoredPtr& stored, const std::string& identity, std::size_t identity_hash) {

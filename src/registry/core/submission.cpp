@@ -111,8 +111,8 @@ Outcome<> Submission::check_defaults() const {
     for (const std::string& mistake : mistakes)
         if (!std::ranges::binary_search(inherited, mistake))
             return problem(Code::invalid_schema,
-                           fmt::format("Invalid {} schema. Error: {}. To accept it as it is, set validateNewSchemas to "
-                                       "false in the config.",
+                           fmt::format("Invalid schema of type {}. Error: {}. To accept it as it is, set "
+                                       "validateNewSchemas to false in the config.",
                                        definition_.type, mistake));
     return {};
 }
