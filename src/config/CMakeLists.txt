@@ -7,6 +7,7 @@ moldau_module(config
     coordinator_configs.cpp
     directory_path.cpp
     hints.cpp
+    java_classes.cpp
     lake_configs.cpp
     listeners.cpp
     log_configs.cpp

@@ -227,8 +227,8 @@ const std::array<ConfigDef, 111> coordinator_config_table{{
      "Replicas of the transaction topic."},
     {"transaction.state.log.segment.bytes", integer, "104857600", at_least(1), high, read_only, works,
      "Segment size of the transaction topic."},
-    {"transaction.two.phase.commit.enable", boolean, "false", any, low, read_only, later,
-     "Whether producers may keep transactions open without timeout."},
+    {"transaction.two.phase.commit.enable", boolean, "false", any, low, read_only, ignored,
+     "Prepares two-phase commit, which Apache Kafka 4.4 does not serve either."},
     {"transactional.id.expiration.ms", integer, "604800000", at_least(1), high, read_only, works,
      "An idle transactional id is forgotten after this time."},
 }};

@@ -4,6 +4,7 @@
 
 #include <moldau/config/config_def.h>
 #include <moldau/config/directory_path.h>
+#include <moldau/config/java_classes.h>
 #include <moldau/config/listeners.h>
 #include <moldau/config/quorum_settings.h>
 #include <moldau/config/supported.h>
@@ -22,32 +23,6 @@ Result<Roles> roles_of(const Properties& properties) {
     if (names.empty()) return fail(Errc::unsupported, advice_on_missing_roles(properties));
     const auto has = [&names](std::string_view role) { return std::ranges::count(names, role) > 0; };
     return Roles{.broker = has("broker"), .controller = has("controller")};
-}
-
-/// A broker that lets everybody do everything must not stand in for one that does not.
-struct Guard {
-    std::string_view key;
-    std::string_view without_it;
-};
-constexpr Guard guards[] = {
-    {"create.topic.policy.class.name",
-     "policies in Java are not supported, and every topic would be created until 'moldau rule set' replaces it"},
-    {"alter.config.policy.class.name",
-     "policies in Java are not supported, and every setting could be changed until 'moldau rule set' replaces it"}};
-
-Result<> check_guard(const Properties& properties, const Guard& guard) {
-    const std::string value = property_of(properties, guard.key);
-    if (value.empty()) return {};
-    return fail(Errc::unsupported,
-                fmt::format("{}={}: {}; leave it empty to start all the same", guard.key, value, guard.without_it));
-}
-
-Result<> check_authorizer(const Properties& properties) {
-    const std::string value = property_of(properties, "authorizer.class.name");
-    if (value.empty() || value == standard_authorizer) return {};
-    return fail(Errc::unsupported, fmt::format("authorizer.class.name={}: authorizers in Java are not supported; {} "
-                                               "enforces the cluster's ACLs",
-                                               value, standard_authorizer));
 }
 
 /// Returns the listener over which nodes reach the controllers.
@@ -171,8 +146,8 @@ std::vector<Error> unsupported_settings(const Properties& properties) {
     const Result<Roles> roles = roles_of(properties);
     note(roles);
     if (!roles) return reasons;  // the other checks depend on the roles
-    note(check_authorizer(properties));
-    for (const Guard& guard : guards) note(check_guard(properties, guard));
+    for (const ForeignClass& each : find_foreign_classes(properties))
+        if (each.role == ForeignClass::Role::decides) reasons.push_back(fail(Errc::unsupported, each.message).error());
     note(check_quorum(properties, *roles));
     note(check_listeners(properties, *roles));
     return reasons;

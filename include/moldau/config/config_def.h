@@ -77,6 +77,11 @@ struct ConfigDef {
     bool is_internal = false;  ///< DescribeConfigs shows it only when it is set
 
     bool sensitive() const { return type == ConfigType::password; }
+    /// Returns whether DescribeConfigs lists it while nobody has set it. Moldau's own settings need a default for that,
+    /// because programs expect a value wherever Apache Kafka returns no null.
+    bool is_described_unset() const {
+        return !is_internal && (default_value != nullptr || !name.starts_with("moldau."));
+    }
 };
 
 /// Each in order of name.

@@ -14,22 +14,12 @@ namespace {
 /// DescribeConfigs says what Kafka says. That some of it can still not be altered is known here: by the rules for
 /// security settings, and of a broker of Moldau, which tells settings of its own, by what it reads at its start.
 void mark_read_only(std::vector<ConfigEntry>& configs) {
-    const bool is_moldau =
-        std::ranges::any_of(configs, [](const ConfigEntry& config) { return config.name.starts_with("moldau."); });
+    const bool is_moldau = has_own_settings(configs);
     for (ConfigEntry& config : configs) {
         const metadata::ConfigDef* def = metadata::find_config(metadata::broker_configs(), config.name);
         if (def != nullptr && metadata::is_altered_per_listener(*def)) config.read_only = true;
         if (is_moldau && metadata::is_read_at_start(config.name)) config.read_only = true;
     }
-}
-
-/// Returns the default of a setting that brokers describe only when it is set, such as a throttle rate.
-ConfigEntry default_entry(const metadata::ConfigDef& def) {
-    return {.name = std::string(def.name),
-            .value = def.default_value == nullptr ? std::nullopt : std::optional<std::string>(def.default_value),
-            .source = "default",
-            .read_only = def.dynamic == metadata::Dynamic::read_only,
-            .is_default = true};
 }
 
 }  // namespace
@@ -44,7 +34,7 @@ CommandTask config_describe(const Context& context, const ConfigDescribe& asked)
     for (const std::string& key : asked.keys) {
         if (std::ranges::find(*configs, key, &ConfigEntry::name) != configs->end()) continue;
         const auto* def = metadata::find_config(static_cast<metadata::ResourceType>(asked.entity.kind), key);
-        if (def != nullptr && def->is_internal) {
+        if (def != nullptr && !def->is_described_unset()) {
             configs->push_back(default_entry(*def));
             continue;
         }

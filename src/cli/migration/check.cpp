@@ -19,7 +19,7 @@ Task<Outcome<>> read_broker_files(Session& session, MigrationFacts& facts) {
     for (const auto& [id, broker] : facts.cluster.brokers) {
         const ConfigEntity entity{ConfigEntity::Kind::broker, fmt::to_string(id)};
         CLI_CO_TRY(entries, co_await fetch_configs(session, entity, {}));
-        if (std::ranges::any_of(entries, [](const auto& each) { return each.name.starts_with("moldau."); })) continue;
+        if (has_own_settings(entries)) continue;
         Properties& file = facts.broker_files[id];
         for (const ConfigEntry& entry : entries)
             if (!entry.is_default && entry.value) file[entry.name] = *entry.value;

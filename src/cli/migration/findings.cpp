@@ -5,6 +5,7 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/config/java_classes.h>
 #include <moldau/config/supported.h>
 #include <moldau/metadata/configs.h>
 #include <moldau/metadata/feature_levels.h>
@@ -37,27 +38,20 @@ void judge_features(const MigrationFacts& facts, MigrationFindings& findings) {
     }
 }
 
-/// Policies and authorizers are left to unsupported_settings().
-bool is_foreign_plugin(std::string_view key, std::string_view value) {
-    const bool is_security = key.contains("sasl.") || key.contains("ssl.") || key.contains("principal.builder") ||
-                             key.contains("quota.callback");
-    return is_security && key.ends_with(".class") && !value.empty() && !value.starts_with("org.apache.kafka.");
-}
-
 void judge_files(const MigrationFacts& facts, MigrationFindings& findings) {
     std::map<std::string, std::vector<NodeId>> obstacles;
     std::set<std::string> without_effect;
+    std::set<std::string> skipped_classes;
     for (auto [id, file] : facts.broker_files) {
-        for (const auto& [key, value] : file)
-            if (is_foreign_plugin(key, value))
-                obstacles[fmt::format(
-                              "{}={} is a Java class, which does not run in Moldau. Replace it by one of Apache "
-                              "Kafka's own",
-                              key, value)]
-                    .push_back(id);
         const metadata::PropertiesReview review = metadata::review_properties(file);
         without_effect.insert(review.ignored.begin(), review.ignored.end());
         without_effect.insert(review.later.begin(), review.later.end());
+        for (const metadata::ForeignClass& each : metadata::find_foreign_classes(file)) {
+            without_effect.erase(each.key);
+            // unsupported_settings() reports the classes that decide.
+            if (each.role == metadata::ForeignClass::Role::secures) obstacles[each.message].push_back(id);
+            if (each.role == metadata::ForeignClass::Role::optional) skipped_classes.insert(each.message);
+        }
         for (const std::string& error : review.errors) obstacles[error].push_back(id);
         if (!review.errors.empty()) continue;
         file.insert_or_assign("node.id", fmt::to_string(id));
@@ -67,6 +61,7 @@ void judge_files(const MigrationFacts& facts, MigrationFindings& findings) {
     for (const auto& [message, brokers] : obstacles)
         findings.obstacles.push_back(
             fmt::format("broker{} {}: {}", brokers.size() > 1 ? "s" : "", fmt::join(brokers, ", "), message));
+    findings.notes.insert(findings.notes.end(), skipped_classes.begin(), skipped_classes.end());
     if (!without_effect.empty())
         findings.notes.push_back(fmt::format("these settings have no effect in Moldau and may stay in the files: {}",
                                              fmt::join(without_effect, ", ")));

@@ -135,6 +135,19 @@ protocol::DescribeConfigsRequest configs_request(ConfigEntity::Kind kind, const 
     return request;
 }
 
+ConfigEntry default_entry(const metadata::ConfigDef& def) {
+    return {.name = std::string(def.name),
+            .value = def.default_value == nullptr ? std::nullopt : std::optional<std::string>(def.default_value),
+            .source = "default",
+            .read_only = def.dynamic == metadata::Dynamic::read_only,
+            .is_default = true,
+            .is_sensitive = def.sensitive()};
+}
+
+bool has_own_settings(const std::vector<ConfigEntry>& entries) {
+    return std::ranges::any_of(entries, [](const ConfigEntry& entry) { return entry.name.starts_with("moldau."); });
+}
+
 Task<Outcome<std::vector<ConfigEntry>>> fetch_configs(Session& session, ConfigEntity entity,
                                                       std::vector<std::string> keys) {
     if (Outcome<> found = co_await find_broker(session, entity); !found)
@@ -157,6 +170,12 @@ Task<Outcome<std::vector<ConfigEntry>>> fetch_configs(Session& session, ConfigEn
             entries.push_back(std::move(entry));
         }
     }
+    // People should see all settings that they can set.
+    if (keys.empty() && !entity.name.empty() && has_own_settings(entries))
+        for (const metadata::ConfigDef& def : metadata::config_table(static_cast<metadata::ResourceType>(entity.kind)))
+            if (!def.is_internal && !def.is_described_unset() &&
+                std::ranges::count(entries, def.name, &ConfigEntry::name) == 0)
+                entries.push_back(default_entry(def));
     std::ranges::sort(entries, {}, &ConfigEntry::name);
     co_return entries;
 }

@@ -5,6 +5,7 @@
 #include <moldau/base/assert.h>
 #include <moldau/config/character_doubts.h>
 #include <moldau/config/hints.h>
+#include <moldau/config/java_classes.h>
 #include <moldau/metadata/configs.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/setting_warnings.h>
@@ -282,7 +283,7 @@ DescribedConfig ConfigView::described_broker_key(std::string_view name, const Co
 std::vector<DescribedConfig> ConfigView::describe_broker() const {
     std::set<std::string, std::less<>> names;
     for (const ConfigDef& def : broker_configs()) {
-        if (!def.is_internal) names.emplace(def.name);
+        if (def.is_described_unset()) names.emplace(def.name);
     }
     for (const auto& [name, value] : file_) names.insert(name);
     for (const auto& [name, value] : image_.configs_of(all_brokers())) names.insert(name);
@@ -315,7 +316,7 @@ std::vector<DescribedConfig> ConfigView::describe_topic(const ConfigMap& own) co
     std::vector<DescribedConfig> result;
     for (const ConfigDef& def : topic_configs()) {
         const std::string* value = usable(&def, own.find(def.name));
-        if (def.is_internal && value == nullptr) continue;
+        if (value == nullptr && !def.is_described_unset()) continue;
         DescribedConfig config;
         config.name = std::string(def.name);
         config.type = def.type;
@@ -336,7 +337,7 @@ std::vector<DescribedConfig> ConfigView::describe_group(std::string_view name) c
     std::vector<DescribedConfig> result;
     for (const ConfigDef& def : group_configs()) {
         const std::string* set = own.find(def.name);
-        if (def.is_internal && set == nullptr) continue;
+        if (set == nullptr && !def.is_described_unset()) continue;
         DescribedConfig config;
         config.name = std::string(def.name);
         config.type = def.type;
@@ -414,6 +415,8 @@ PropertiesReview review_properties(const Properties& file) {
             (def->standing == Standing::ignored ? review.ignored : review.later).push_back(name);
         if (const auto checked = check_value(*def, value); !checked) review.errors.push_back(checked.error().message);
     }
+    for (const ForeignClass& each : find_foreign_classes(file))
+        if (each.role != ForeignClass::Role::decides) review.warnings.push_back(each.message);
     const auto several = file.find("log.dirs");
     const auto single = file.find("log.dir");
     if (several != file.end() && single != file.end())

@@ -49,6 +49,16 @@ TEST_F(MigrationFindingsTest, EachObstacleIsListed) {
     EXPECT_EQ(judge_migration(facts).obstacles.size(), 4U);
 }
 
+TEST_F(MigrationFindingsTest, AssignorInJavaIsAnObstacleAndAReporterIsANote) {
+    facts.broker_files[NodeId(1)]["group.consumer.assignors"] = "uniform,com.example.Assignor";
+    facts.broker_files[NodeId(1)]["metric.reporters"] = "com.example.Reporter";
+    const MigrationFindings findings = judge_migration(facts);
+    ASSERT_EQ(findings.obstacles.size(), 1U);
+    EXPECT_TRUE(obstacles().starts_with("broker 1: group.consumer.assignors=com.example.Assignor")) << obstacles();
+    ASSERT_EQ(findings.notes.size(), 1U);
+    EXPECT_TRUE(findings.notes.front().starts_with("metric.reporters=com.example.Reporter"));
+}
+
 TEST_F(MigrationFindingsTest, TieringByAivensPluginIsNoObstacle) {
     facts.tiered_topics = {"archive"};
     for (const NodeId id : all)

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <moldau/client/session.h>
+#include <moldau/config/config_def.h>
 #include <moldau/protocol/messages/describe_configs.h>
 
 namespace moldau::cli {
@@ -28,6 +29,12 @@ struct ConfigEntry {
     bool is_default = false;
     bool is_sensitive = false;
 };
+
+/// Returns the entry of a setting that brokers describe only when it is set, such as a throttle rate.
+ConfigEntry default_entry(const metadata::ConfigDef& def);
+
+/// Returns whether all settings of a topic or broker come from a broker of Moldau.
+bool has_own_settings(const std::vector<ConfigEntry>& entries);
 
 /// Its value for people.
 std::string shown(const ConfigEntry& config);
