@@ -9,7 +9,6 @@ import unittest
 from integration import broker, create_topic, kcat, told
 
 # isort: split
-import moldau_broker
 import wire
 
 DESCRIBE_CONFIGS = 32
@@ -93,8 +92,8 @@ class FreePorts(unittest.TestCase):
                     self.assertIn(f"broker 1 at {host}:{ports[name]}", kcat(under_test, "-L").stdout.decode())
                 kcat(under_test, "-P", "-t", "events", stdin=b"record\n")
                 self.assertEqual(kcat(under_test, "-C", "-t", "events", "-e").stdout, b"record\n" * (run + 1))
-                quorum = moldau_broker.run("quorum", "describe", "--bootstrap", under_test.address)
-                self.assertIn(f"127.0.0.1:{ports['CONTROLLER']}", quorum.stdout)
+                voter = told(under_test, "cluster", "quorum")["replicas"][0]
+                self.assertEqual(voter["listeners"][0]["port"], int(ports["CONTROLLER"]))
                 under_test.stop()
                 under_test.start()
 
