@@ -57,7 +57,7 @@ bool reuses_sequences(const ProducerEntry& producer, const BatchView& batch) {
 
 }  // namespace
 
-ProducerCheck check_client_batch(const ProducerState& state, const BatchView& batch, bool verifies_transactions) {
+ProducerCheck check_client_batch(const ProducerState& state, const BatchView& batch, bool guards_transactions) {
     using enum ProducerVerdict;
     if (!batch.has_producer_id()) return {};
     const ProducerEntry& producer = producer_of(state, batch);
@@ -66,7 +66,7 @@ ProducerCheck check_client_batch(const ProducerState& state, const BatchView& ba
 
     // At an abort, librdkafka drops the batches that wait for a retry, even stored ones, and gives their sequences to
     // new records. No client retries a batch of an ended transaction.
-    const bool rejects_reuse = continues && batch.is_transactional() && verifies_transactions;
+    const bool rejects_reuse = continues && batch.is_transactional() && guards_transactions;
     const ProducerBatch* original = continues ? find_original(state, producer, batch) : nullptr;
     if (original != nullptr && (!rejects_reuse || is_in_open_transaction(producer, *original)))
         return {.verdict = duplicate, .original = *original};

@@ -83,6 +83,12 @@ class RetriesTest(unittest.TestCase):
                 send(new, [0], value=b"other")
             self.assertEqual(refusal.exception.code, OUT_OF_ORDER_SEQUENCE_NUMBER)
 
+    def test_forgotten_producer_of_an_old_client_is_not_refused(self):
+        """KafkaJS names no software. In a retry it would choose other partitions, and lose records."""
+        with rig.Cluster() as cluster:
+            cluster.create_topic(rig.TOPIC, 1)
+            self.assertEqual(send(cluster.wait_for_leader(rig.TOPIC), [5, 6]), [0, 1])
+
     def test_compaction_leaves_one_empty_batch_and_forgets_no_retry(self):
         """kafka-go 0.4.51 panics at two empty batches in a row."""
         with rig.Cluster(1, overrides={"log.cleaner.backoff.ms": 50}) as cluster:

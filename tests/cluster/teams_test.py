@@ -106,6 +106,7 @@ class TeamsTest(unittest.TestCase):
         cluster.node(2).kill()
         self.assertEqual(rig.produce(connection, "t", framed(1)), 20)
         # The second batch must not overtake the first.
+        connection.name_software()
         for sequence, schema_id in enumerate((known + 1, known)):
             with self.assertRaises(wire.Refused) as refusal:
                 connection.produce("t", wire.idempotent_batch(framed(schema_id), 7, sequence))

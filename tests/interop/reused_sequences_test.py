@@ -38,14 +38,10 @@ class DelayingProxy(CuttingProxy):
         self.held = None
 
 
-class ReusedSequences(interop.BrokerTest):
-    def command(self, topic):
-        script = client_packages.CLIENTS / "librdkafka/abort_after_timeout.py"
-        return [script, self.broker.address, topic, str(self.broker.server.process.pid)]
-
-    def check(self, topic, count, *topic_flags):
+class ReusedSequences:
+    def check(self, topic, count):
         address = self.broker.address
-        moldau_broker.run("topic", "create", topic, *topic_flags, "--bootstrap", address)
+        moldau_broker.run("topic", "create", topic, "--bootstrap", address)
         command = [client_packages.python("librdkafka"), *self.command(topic), str(count)]
         errors = subprocess.check_output(command, text=True, timeout=processes.DEADLINE_S)
         flags = ("--from-beginning", "--read-committed", "--idle-timeout", "10s", "-n", str(count))
@@ -53,14 +49,22 @@ class ReusedSequences(interop.BrokerTest):
         self.assertEqual(records.stdout.split(), ["committed"] * count, records.stderr)
         self.assertEqual(errors.split(), ["UNKNOWN_PRODUCER_ID"])
 
-    def test_batch_of_the_same_size_is_not_lost(self):
-        self.check("same", 1)
-
     def test_batch_of_another_size_does_not_end_the_producer(self):
         self.check("larger", 2)
 
 
-class ReusedSequencesOfALateBatch(ReusedSequences):
+class ReusedSequencesOfAStoredBatch(ReusedSequences, interop.BrokerTest):
+    def command(self, topic):
+        script = client_packages.CLIENTS / "librdkafka/abort_after_timeout.py"
+        return [script, self.broker.address, topic, str(self.broker.server.process.pid)]
+
+    def test_batch_of_the_same_size_is_not_lost(self):
+        self.check("same", 1)
+
+
+class ReusedSequencesOfALateBatch(ReusedSequences, interop.BrokerTest):
+    """The late batch joins the next transaction. So one of its size counts as its retry, as in Apache Kafka."""
+
     @classmethod
     def setUpClass(cls):
         cls.port = processes.free_ports(1)[0]
@@ -70,9 +74,6 @@ class ReusedSequencesOfALateBatch(ReusedSequences):
 
     def command(self, topic):
         return [client_packages.CLIENTS / "librdkafka/abort_before_arrival.py", f"127.0.0.1:{self.port}", topic]
-
-    def test_timestamps_of_the_broker(self):
-        self.check("stamped", 1, "--config", "message.timestamp.type=LogAppendTime")
 
 
 if __name__ == "__main__":

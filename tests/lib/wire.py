@@ -249,6 +249,10 @@ class Connection:
         self.socket.sendall(request(api_key, version, correlation_id, body))
         return self.answer(correlation_id)
 
+    def name_software(self):
+        """Sends ApiVersions as recent clients do."""
+        self.call(API_VERSIONS, 3, b"\0" + compact_text("wire") + compact_text("1") + b"\0")
+
     def produce(self, topic, batches, partition=0, acks=-1):
         """The base offset of what was appended."""
         return produced(self.call(PRODUCE, PRODUCE_VERSION, produce_body(topic, [(partition, batches)], acks)))

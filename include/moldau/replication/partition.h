@@ -96,6 +96,9 @@ struct AppendRequest {
     protocol::AppendOrigin origin = protocol::AppendOrigin::client;
     VerificationGuard guard = no_guard;    ///< of begin_verification(), once the coordinator has confirmed it
     std::int16_t transaction_version = 0;  ///< of the coordinator that sends a marker
+    /// False for a client that does not name its software in ApiVersions, such as KafkaJS. These take no new epoch
+    /// after an error, and may lose records in a retry. So they get no error for a batch that Apache Kafka accepts.
+    bool client_recovers = true;
     /// The result for a batch that is not stored yet. The retry of a stored one must succeed, or its producer sends
     /// later batches again under new sequences.
     const AppendOutcome* veto = nullptr;

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 
 #include <moldau/base/ids.h>
@@ -18,26 +19,32 @@ class SequenceGaps {
     /// A gap that outlasts these times is real.
     static constexpr runtime::Duration after_election = std::chrono::seconds(10);
     static constexpr runtime::Duration after_refusal = std::chrono::seconds(30);
-    /// Short, because a producer whose state has expired rightly continues with any sequence.
-    static constexpr runtime::Duration of_unknown_producer = std::chrono::seconds(1);
     static constexpr std::size_t max_producers = 10'000;
 
     /// This replica begins to lead. The last leader, or this broker a moment ago, may have refused any batch.
     void on_election(Offset log_end, runtime::TimePoint now);
-    /// A batch of `producer` got a retriable error.
-    void on_refusal(ProducerId producer, runtime::TimePoint now);
+    /// The batch of `producer` that begins at `sequence` got a retriable error.
+    void on_refusal(ProducerId producer, std::int32_t sequence, runtime::TimePoint now);
 
-    /// Returns whether a gap that `producer` shows now is expected. `last_offset`: of its last batch in the log, or
-    /// no_offset. A quiet producer meets the former leader late, so its time begins with its first gap.
-    bool admit(ProducerId producer, Offset last_offset, runtime::TimePoint now);
+    /// Returns whether the gap before `sequence` is expected. `last_offset`: of the producer's last batch in the log,
+    /// or no_offset. A quiet producer meets the former leader late, so its time begins with its first gap.
+    ///
+    /// Clients retry their batches in order. So an unknown producer that repeats its lowest refused sequence has no
+    /// earlier batch: its state has expired, and it rightly continues there.
+    bool admit(ProducerId producer, std::int32_t sequence, Offset last_offset, runtime::TimePoint now);
     void remove_expired(runtime::TimePoint now);
 
  private:
+    struct Wait {
+        runtime::TimePoint until;
+        std::int32_t lowest_refused = INT32_MAX;
+    };
+
     void make_room(runtime::TimePoint now);
 
     Offset epoch_start_ = no_offset;  ///< no_offset: there was no election
     runtime::TimePoint all_until_ = runtime::TimePoint::min();
-    std::map<ProducerId, runtime::TimePoint> until_;
+    std::map<ProducerId, Wait> waits_;
 };
 
 }  // namespace moldau::replication

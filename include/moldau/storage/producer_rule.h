@@ -30,9 +30,9 @@ struct ProducerCheck {
     bool leaves_gap = false;
 };
 
-/// Judges a client's batch by its header. `verifies_transactions`: transaction.partition.verification.enable.
+/// Judges a client's batch by its header. Without `guards_transactions` there is no `reused_sequence`.
 ProducerCheck check_client_batch(const ProducerState& state, const protocol::BatchView& batch,
-                                 bool verifies_transactions = true);
+                                 bool guards_transactions = true);
 
 /// Judges a marker, or a group's transactional offsets. Neither has sequences. `transaction_version`: of the
 /// coordinator that sends a marker. Requires: a marker is whole.

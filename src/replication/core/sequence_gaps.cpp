@@ -7,33 +7,35 @@ namespace moldau::replication {
 void SequenceGaps::on_election(Offset log_end, runtime::TimePoint now) {
     epoch_start_ = log_end;
     all_until_ = std::max(all_until_, runtime::after(now, after_election));
-    std::erase_if(until_, [now](const auto& each) { return each.second <= now; });
+    std::erase_if(waits_, [now](const auto& each) { return each.second.until <= now; });
 }
 
 void SequenceGaps::make_room(runtime::TimePoint now) {
-    if (until_.size() < max_producers) return;
-    until_.clear();
+    if (waits_.size() < max_producers) return;
+    waits_.clear();
     all_until_ = runtime::after(now, after_refusal);
 }
 
-void SequenceGaps::on_refusal(ProducerId producer, runtime::TimePoint now) {
+void SequenceGaps::on_refusal(ProducerId producer, std::int32_t sequence, runtime::TimePoint now) {
     make_room(now);
-    until_[producer] = runtime::after(now, after_refusal);
+    Wait& wait = waits_[producer];
+    wait = {runtime::after(now, after_refusal), std::min(wait.lowest_refused, sequence)};
 }
 
-bool SequenceGaps::admit(ProducerId producer, Offset last_offset, runtime::TimePoint now) {
-    if (last_offset < epoch_start_) {
-        make_room(now);
-        const bool is_known = last_offset != no_offset;
-        until_.try_emplace(producer, runtime::after(now, is_known ? after_election : of_unknown_producer));
-    }
-    const auto found = until_.find(producer);
-    return now < all_until_ || (found != until_.end() && now < found->second);
+bool SequenceGaps::admit(ProducerId producer, std::int32_t sequence, Offset last_offset, runtime::TimePoint now) {
+    make_room(now);
+    if (last_offset < epoch_start_) waits_.try_emplace(producer, runtime::after(now, after_election));
+    const auto found = waits_.find(producer);
+    if (found == waits_.end()) return now < all_until_;
+    Wait& wait = found->second;
+    if (last_offset == no_offset && sequence == wait.lowest_refused) return false;
+    wait.lowest_refused = std::min(wait.lowest_refused, sequence);
+    return now < std::max(all_until_, wait.until);
 }
 
 // A producer that was forgotten before its next retry would begin to wait again.
 void SequenceGaps::remove_expired(runtime::TimePoint now) {
-    std::erase_if(until_, [now](const auto& each) { return runtime::after(each.second, after_election) <= now; });
+    std::erase_if(waits_, [now](const auto& each) { return runtime::after(each.second.until, after_election) <= now; });
 }
 
 }  // namespace moldau::replication

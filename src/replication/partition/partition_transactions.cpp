@@ -34,8 +34,7 @@ VerificationGuard Partition::begin_verification(ByteView records, std::int16_t t
     if (parsed.status != protocol::BatchStatus::whole || !parsed.batch.is_transactional()) return no_guard;
     const BatchView& batch = parsed.batch;
     if (is_in_transaction(log_->producers().find(batch.producer_id()), batch)) return no_guard;
-    const auto check = storage::check_client_batch(log_->producers(), batch, config_.verifies_transactions);
-    if (is_final(check.verdict)) return no_guard;
+    if (is_final(storage::check_client_batch(log_->producers(), batch).verdict)) return no_guard;
     return guards_.begin(batch, transaction_version, tools_.shard.clock().wall_time());
 }
 
@@ -43,7 +42,9 @@ storage::ProducerCheck Partition::check_producer(const BatchView& batch, const A
     const storage::ProducerState& producers = log_->producers();
     if (request.origin != AppendOrigin::client)
         return {.verdict = storage::check_coordinator_batch(producers, batch, request.transaction_version)};
-    storage::ProducerCheck check = storage::check_client_batch(producers, batch, config_.verifies_transactions);
+    const bool rejects_reuse = config_.verifies_transactions && request.client_recovers;
+    storage::ProducerCheck check = storage::check_client_batch(producers, batch, rejects_reuse);
+    if (check.verdict == ProducerVerdict::ok && !request.client_recovers) check.leaves_gap = false;
     if (!batch.is_transactional() || is_final(check.verdict)) return check;
     const ProducerEntry* known = producers.find(batch.producer_id());
     if (is_in_transaction(known, batch)) return check;
@@ -56,7 +57,7 @@ void Partition::on_refusal(ByteView records, ErrorCode error) {
     if (!protocol::is_retriable(error)) return;
     const protocol::ParsedBatch parsed = protocol::parse_batch(records);
     if (parsed.status == protocol::BatchStatus::whole && parsed.batch.has_producer_id())
-        gaps_.on_refusal(parsed.batch.producer_id(), tools_.shard.now());
+        gaps_.on_refusal(parsed.batch.producer_id(), parsed.batch.base_sequence(), tools_.shard.now());
 }
 
 AppendOutcome Partition::refuse_for_now(ByteView records, AppendOutcome outcome) {
@@ -67,8 +68,8 @@ AppendOutcome Partition::refuse_for_now(ByteView records, AppendOutcome outcome)
 bool Partition::expects_gap(const BatchView& batch) {
     const ProducerEntry* known = log_->producers().find(batch.producer_id());
     const bool continues = known != nullptr && known->epoch == batch.producer_epoch() && known->count > 0;
-    return gaps_.admit(batch.producer_id(), continues ? known->batches().back().last_offset : no_offset,
-                       tools_.shard.now());
+    const Offset last_offset = continues ? known->batches().back().last_offset : no_offset;
+    return gaps_.admit(batch.producer_id(), batch.base_sequence(), last_offset, tools_.shard.now());
 }
 
 AppendOutcome Partition::append_marker(const TransactionEnd& end) {

@@ -177,11 +177,20 @@ TEST_F(PartitionConfirmationTest, QuietProducerGetsItsTimeLongAfterTheElection) 
     EXPECT_EQ(append(2), ErrorCode::out_of_order_sequence_number);
 }
 
-TEST_F(PartitionConfirmationTest, ForgottenProducerContinuesAfterAMoment) {
+TEST_F(PartitionConfirmationTest, ForgottenProducerContinuesWithItsFirstRetry) {
     pass(1h);
     EXPECT_EQ(append(7), ErrorCode::not_enough_replicas);
-    pass(SequenceGaps::of_unknown_producer);
+    EXPECT_EQ(append(8), ErrorCode::not_enough_replicas);
+    EXPECT_EQ(append(8), ErrorCode::not_enough_replicas) << "it would pass the refused batch";
     EXPECT_EQ(append(7), ErrorCode::none);
+    EXPECT_EQ(append(8), ErrorCode::none);
+}
+
+TEST_F(PartitionConfirmationTest, ForgottenProducerContinuesOnceTheCauseOfARefusalIsGone) {
+    lead({self});
+    EXPECT_EQ(append(7, true), ErrorCode::not_enough_replicas);
+    lead({self, second});
+    EXPECT_EQ(append(7, true), ErrorCode::none);
 }
 
 TEST_F(PartitionConfirmationTest, GapAfterARefusalIsRetriableForAWhile) {

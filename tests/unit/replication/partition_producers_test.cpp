@@ -120,6 +120,14 @@ TEST_F(PartitionProducersTest, SequenceOfAnEndedTransactionIsNoDuplicate) {
     EXPECT_EQ(partition->log().log_end(), Offset(3));
 }
 
+TEST_F(PartitionProducersTest, ClientThatCannotRecoverMayReuseSequencesAsInKafka) {
+    ASSERT_EQ(append_verified({.sequence = 0}), ErrorCode::none);
+    ASSERT_EQ(end(marker(0, version_one)), ErrorCode::none);
+    Bytes reused = batch({.sequence = 0});
+    EXPECT_EQ(partition->append(reused, {.client_recovers = false}).base_offset, Offset(0));
+    EXPECT_EQ(append_verified({.sequence = 1}), ErrorCode::none);
+}
+
 TEST_F(PartitionProducersTest, ConfirmationOfAnEndedTransactionIsRefused) {
     const VerificationGuard early = begin({.sequence = 0});
     ASSERT_EQ(end(marker(0, version_one)), ErrorCode::none);

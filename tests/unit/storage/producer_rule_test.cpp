@@ -55,14 +55,14 @@ Bytes bytes_of_step(const RuleStep& step, Offset offset, Timestamp timestamp) {
 }
 
 /// The sent batch has other timestamps than the stored ones, and the rule gets only its header.
-ProducerCheck judge_after(const RuleSteps& stored, const RuleStep& sent, bool verifies_transactions = true) {
+ProducerCheck judge_after(const RuleSteps& stored, const RuleStep& sent, bool guards_transactions = true) {
     ProducerState state;
     for (const RuleStep& step : stored)
         static_cast<void>(
             state.apply(protocol::BatchView(bytes_of_step(step, state.end_offset(), wall_now)), wall_now));
     const Bytes batch = bytes_of_step(sent, state.end_offset(), wall_now + 1000);
     const Bytes header(batch.begin(), batch.begin() + protocol::batch_layout::header_bytes);
-    return check_client_batch(state, protocol::BatchView(header), verifies_transactions);
+    return check_client_batch(state, protocol::BatchView(header), guards_transactions);
 }
 
 struct RuleCase {
@@ -133,7 +133,7 @@ TEST(ProducerRule, RejectsTheSequencesOfAnEndedTransaction) {
         {"a part of a batch of the open transaction is reused too", next, in_transaction(3, 3), reused_sequence},
         {"a gap is no reuse", ended, in_transaction(4, 4), out_of_order_sequence, true},
     });
-    EXPECT_EQ(judge_after(ended, in_transaction(0, 2), false).verdict, duplicate) << "without verification";
+    EXPECT_EQ(judge_after(ended, in_transaction(0, 2), false).verdict, duplicate) << "unguarded, as in Kafka";
 }
 
 TEST(ProducerRule, NamesTheOriginalAndTheExpectedSequence) {

@@ -168,6 +168,7 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
     std::optional<runtime::TimePoint> waits_since_;  ///< when the first part began to wait for its commit
     runtime::TimerQueue::Id timer_;
     bool answered_ = false;
+    const bool names_software_ = !raw_.peer->client_software_name.empty();
     const bool is_small_ = raw_.frame.size() <= max_held_request_bytes;
 };
 
@@ -373,6 +374,7 @@ void ProduceOperation::append_here(const std::vector<Order>& orders, replication
             protocol::RequestAllowance::usual_compression * parts_[order.part].records.size();
     replication::AppendRequest how{
         .acks_all = acks_ == acks_of_all, .produce_version = raw_.api_version, .allowance = &allowance, .guard = guard};
+    how.client_recovers = names_software_;
     for (const Order& order : orders) {
         Part& part = parts_[order.part];
         how.veto = part.outcome.error != ErrorCode::none ? &part.outcome : nullptr;
