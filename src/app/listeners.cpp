@@ -21,7 +21,7 @@ std::string doubt_about(const ListenerOptions& listener, const ListenerAddress& 
         return fmt::format(
             "clients are told to connect to {}:{} ({}); if they cannot reach that name, set "
             "advertised.listeners={}://<an address that they reach>:{}",
-            host, listener.advertised.port, listener.name, listener.name, listener.advertised.port);
+            host, listener.advertised.port, listener.name, listener.name, told.port);
     if (is_every_address(listener.bind.host) && (host == "localhost" || host == "127.0.0.1"))
         return fmt::format(
             "listener {} takes connections from other machines, but tells them to connect to {}: only "
@@ -53,18 +53,17 @@ Result<Listeners> listeners_of(const metadata::Properties& properties, const std
         listener.name = each.name;
         listener.bind = {each.host, each.port};
         if (each.port == 0) {
-            MOLDAU_TRY(port, posix::ReservedPort::reserve());
-            listener.bind.port = port.number();
-            listener.reserved_port = std::make_shared<posix::ReservedPort>(std::move(port));
+            MOLDAU_TRY(port, posix::reserve_port(listener.bind));
+            listener.bind.port = port.number;
+            listener.reserved_port = std::move(port);
         }
         listener.controller = settings.is_controller(each.name);
         ListenerAddress advertised = settings.told(each);
-        if (advertised.port == 0) advertised.port = listener.bind.port;
         if (voter != nullptr && voter->name == each.name && is_every_address(advertised.host))
             advertised.host = voter->host;
         if (is_every_address(advertised.host) && own_name.empty()) own_name = host_name();
         listener.advertised = {each.name, is_every_address(advertised.host) ? own_name : advertised.host,
-                               advertised.port, 0};
+                               advertised.port == 0 ? listener.bind.port : advertised.port, 0};
         for (const std::string& doubt : {doubt_about(listener, advertised), doubt_about_port(listener)})
             if (!doubt.empty()) result.warnings.push_back(doubt);
         result.all.push_back(std::move(listener));

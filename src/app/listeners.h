@@ -2,15 +2,13 @@
 // The listeners of server.properties: where we listen and what we tell clients.
 
 #include <functional>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include <moldau/base/result.h>
 #include <moldau/config/properties.h>
 #include <moldau/metadata/image.h>
-#include <moldau/posix/reserved_port.h>
-#include <moldau/runtime/transport.h>
+#include <moldau/posix/transport.h>
 
 namespace moldau::app {
 
@@ -20,7 +18,7 @@ struct ListenerOptions {
     metadata::Endpoint advertised;  ///< a host that clients can reach, as far as anyone can know
     bool controller = false;
     /// Set if the settings name port 0. The node registers before it listens, so it must know the port early.
-    std::shared_ptr<posix::ReservedPort> reserved_port;
+    posix::ReservedPort reserved_port;
 };
 
 struct Listeners {

@@ -64,6 +64,8 @@ Result<std::map<NodeId, Endpoint>> parse_quorum_voters(std::string_view value, c
 Result<std::vector<Endpoint>> parse_bootstrap_servers(std::string_view value, const std::string& listener) {
     std::vector<Endpoint> servers;
     for (const std::string& entry : parse_list(value)) {
+        // A single node may name its own listener on port 0, and never connects to it.
+        if (entry.ends_with(":0")) continue;
         const auto endpoint = parse_controller_address(entry, listener);
         if (!endpoint)
             return fail(Errc::invalid, fmt::format("controller.quorum.bootstrap.servers: '{}' is not host:port, e.g. "

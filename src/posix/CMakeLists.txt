@@ -18,7 +18,6 @@ moldau_module(posix
     shards.cpp
     private_files.cpp
     process_usage.cpp
-    reserved_port.cpp
     signals.cpp
     system_error.cpp
     transport.cpp

@@ -1,4 +1,5 @@
 #include <csignal>
+#include <fcntl.h>
 
 #include <boost/asio/basic_socket_acceptor.hpp>
 #include <boost/asio/ip/v6_only.hpp>
@@ -56,9 +57,10 @@ class PosixListener final : public runtime::Listener {
     Endpoint local_;
 };
 
-Result<Acceptor> open_acceptor(PosixShard& shard, const SocketOptions& options, const tcp::endpoint& endpoint,
+/// Without `backlog` the socket does not listen.
+Result<Acceptor> open_acceptor(boost::asio::io_context& io, std::optional<int> backlog, const tcp::endpoint& endpoint,
                                bool both_families) {
-    Acceptor acceptor(shard.io());
+    Acceptor acceptor(io);
     error_code error;
     acceptor.open(endpoint.protocol(), error);
     if (!error) acceptor.set_option(boost::asio::socket_base::reuse_address(true), error);
@@ -66,7 +68,7 @@ Result<Acceptor> open_acceptor(PosixShard& shard, const SocketOptions& options, 
         acceptor.set_option(boost::asio::ip::v6_only(!both_families), error);
     }
     if (!error) acceptor.bind(endpoint, error);
-    if (!error) acceptor.listen(options.backlog, error);
+    if (!error && backlog) acceptor.listen(*backlog, error);
     if (error) {
         return fail(error == boost::asio::error::address_in_use ? Errc::exists : Errc::io,
                     fmt::format("cannot listen on {}:{}: {}", endpoint.address().to_string(), endpoint.port(),
@@ -80,16 +82,16 @@ bool is_wildcard(const std::string& host) {
     return host.empty() || host == "0.0.0.0" || host == "::";
 }
 
-Result<Acceptor> open_for(PosixShard& shard, const SocketOptions& options, const Endpoint& endpoint) {
+Result<Acceptor> open_for(boost::asio::io_context& io, std::optional<int> backlog, const Endpoint& endpoint) {
     if (is_wildcard(endpoint.host)) {
-        auto acceptor = open_acceptor(shard, options, tcp::endpoint(tcp::v6(), endpoint.port), true);
+        auto acceptor = open_acceptor(io, backlog, tcp::endpoint(tcp::v6(), endpoint.port), true);
         if (acceptor || acceptor.error().code == Errc::exists) return acceptor;
         // A machine without IPv6.
-        return open_acceptor(shard, options, tcp::endpoint(tcp::v4(), endpoint.port), false);
+        return open_acceptor(io, backlog, tcp::endpoint(tcp::v4(), endpoint.port), false);
     }
     auto addresses = resolve_host(endpoint.host);
     if (!addresses) return std::unexpected(std::move(addresses).error().within("a listener"));
-    return open_acceptor(shard, options, tcp::endpoint(addresses->front(), endpoint.port), false);
+    return open_acceptor(io, backlog, tcp::endpoint(addresses->front(), endpoint.port), false);
 }
 
 }  // namespace
@@ -99,13 +101,21 @@ Result<std::string> address_of(const std::string& host) {
     return to_endpoint(tcp::endpoint(addresses.front(), 0)).host;
 }
 
+Result<ReservedPort> reserve_port(const Endpoint& endpoint) {
+    boost::asio::io_context io(1);
+    MOLDAU_TRY(acceptor, open_for(io, std::nullopt, endpoint));
+    ::fcntl(acceptor.native_handle(), F_SETFD, FD_CLOEXEC);
+    const auto close = [](const int* socket) { ::close(*std::unique_ptr<const int>(socket)); };
+    return ReservedPort{acceptor.local_endpoint().port(), {new int(acceptor.release()), close}};
+}
+
 PosixTransport::PosixTransport(const SocketOptions& options) : options_(options) {
     std::signal(SIGPIPE, SIG_IGN);
 }
 
 Result<std::unique_ptr<runtime::Listener>> PosixTransport::listen(Shard& shard, const Endpoint& endpoint) {
     auto& posix_shard = static_cast<PosixShard&>(shard);
-    MOLDAU_TRY(acceptor, open_for(posix_shard, options_, endpoint));
+    MOLDAU_TRY(acceptor, open_for(posix_shard.io(), options_.backlog, endpoint));
     return std::make_unique<PosixListener>(posix_shard, std::move(acceptor), options_);
 }
 

@@ -82,7 +82,7 @@ class FreePorts(unittest.TestCase):
             "listeners": "PLAINTEXT://127.0.0.1:0,OUTSIDE://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
             "advertised.listeners": "OUTSIDE://localhost:0",
             "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,OUTSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT",
-            "controller.quorum.bootstrap.servers": "",
+            "controller.quorum.bootstrap.servers": "localhost:0",
         }
         with broker(**settings) as under_test:
             for run in range(2):

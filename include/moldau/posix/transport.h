@@ -17,6 +17,16 @@ struct SocketOptions {
 /// for the start alone. Errc::invalid when it has none.
 Result<std::string> address_of(const std::string& host);
 
+/// A socket that is bound but does not listen. The system gives its port to nobody who asks for a free one, and refuses
+/// connections to it. A listener of any process may still bind that port, because both sockets have SO_REUSEADDR.
+struct ReservedPort {
+    std::uint16_t number = 0;
+    std::shared_ptr<const int> socket{};  ///< the last copy closes it
+};
+
+/// Port 0 takes a free one. Errors: exists if somebody listens on the port; invalid; io.
+Result<ReservedPort> reserve_port(const runtime::Endpoint& endpoint);
+
 /// Requires: every Shard given to it is one of posix::Shards.
 class PosixTransport final : public runtime::Transport {
  public:
