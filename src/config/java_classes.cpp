@@ -4,6 +4,7 @@
 
 #include <moldau/config/config_def.h>
 #include <moldau/config/java_classes.h>
+#include <moldau/config/listeners.h>
 #include <moldau/config/supported.h>
 
 namespace moldau::metadata {
@@ -43,12 +44,20 @@ constexpr ClassSetting class_settings[] = {
 /// All other settings of the type CLASS belong to SASL, TLS, principals and quotas.
 constexpr ClassSetting security_class_setting{"", ForeignClass::Role::secures, "*", use_own_class};
 
-const ClassSetting* find_class_setting(std::string_view key) {
-    const ConfigDef* def = find_broker_config(key);
-    if (def == nullptr) return nullptr;
-    const auto* found = std::ranges::find(class_settings, def->name, &ClassSetting::key);
+const ClassSetting* find_class_setting(const ConfigDef& def) {
+    const auto* found = std::ranges::find(class_settings, def.name, &ClassSetting::key);
     if (found != std::end(class_settings)) return found;
-    return def->type == ConfigType::class_name ? &security_class_setting : nullptr;
+    return def.type == ConfigType::class_name ? &security_class_setting : nullptr;
+}
+
+bool has_security(const Properties& properties) {
+    const Result<ListenerSettings> listeners = parse_listeners(properties);
+    if (!listeners || !property_of(properties, "authorizer.class.name").empty()) return true;
+    const auto is_secured = [&](const std::string& name) {
+        return protocol_of(properties, *listeners, name) != SecurityProtocol::plaintext;
+    };
+    return std::ranges::any_of(listeners->bound, is_secured, &ListenerAddress::name) ||
+           std::ranges::any_of(listeners->controllers, is_secured) || properties.contains("moldau.http.security");
 }
 
 bool is_built_in(const ClassSetting& setting, std::string_view name) {
@@ -62,11 +71,13 @@ bool is_built_in(const ClassSetting& setting, std::string_view name) {
 std::vector<ForeignClass> find_foreign_classes(const Properties& properties) {
     std::vector<ForeignClass> found;
     for (const auto& [key, value] : properties) {
-        const ClassSetting* setting = find_class_setting(key);
+        const ConfigDef* def = find_broker_config(key);
+        const ClassSetting* setting = def == nullptr ? nullptr : find_class_setting(*def);
         if (setting == nullptr) continue;
-        for (const std::string& name : parse_list(value)) {
-            if (name.empty() || is_built_in(*setting, name)) continue;
-            found.push_back({key, setting->role,
+        for (const std::string& name : def->type == ConfigType::list ? parse_list(value) : std::vector{value}) {
+            if (trimmed(name).empty() || is_built_in(*setting, trimmed(name))) continue;
+            const bool is_needed = setting->role == ForeignClass::Role::secures && has_security(properties);
+            found.push_back({key, is_needed ? ForeignClass::Role::decides : setting->role,
                              fmt::format("{}={}: Moldau does not run Java classes; {}", key, name, setting->remedy)});
         }
     }

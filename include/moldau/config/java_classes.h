@@ -12,7 +12,7 @@ namespace moldau::metadata {
 struct ForeignClass {
     enum class Role : std::uint8_t {
         decides,   ///< The node would behave differently without it, so it does not start.
-        secures,   ///< The node does not start if a listener, a login or the ACLs use it. Otherwise it warns.
+        secures,   ///< It belongs to security, but the node has none. The node warns.
         optional,  ///< Clients notice no difference. The node warns.
     };
 

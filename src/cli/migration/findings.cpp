@@ -39,7 +39,7 @@ void judge_features(const MigrationFacts& facts, MigrationFindings& findings) {
 }
 
 void judge_files(const MigrationFacts& facts, MigrationFindings& findings) {
-    std::map<std::string, std::vector<NodeId>> obstacles;
+    std::map<std::string, std::set<NodeId>> obstacles;
     std::set<std::string> without_effect;
     std::set<std::string> skipped_classes;
     for (auto [id, file] : facts.broker_files) {
@@ -48,15 +48,17 @@ void judge_files(const MigrationFacts& facts, MigrationFindings& findings) {
         without_effect.insert(review.later.begin(), review.later.end());
         for (const metadata::ForeignClass& each : metadata::find_foreign_classes(file)) {
             without_effect.erase(each.key);
-            // unsupported_settings() reports the classes that decide.
-            if (each.role == metadata::ForeignClass::Role::secures) obstacles[each.message].push_back(id);
-            if (each.role == metadata::ForeignClass::Role::optional) skipped_classes.insert(each.message);
+            if (each.role == metadata::ForeignClass::Role::optional) {
+                skipped_classes.insert(each.message);
+            } else {
+                obstacles[each.message].insert(id);
+            }
         }
-        for (const std::string& error : review.errors) obstacles[error].push_back(id);
+        for (const std::string& error : review.errors) obstacles[error].insert(id);
         if (!review.errors.empty()) continue;
         file.insert_or_assign("node.id", fmt::to_string(id));
         metadata::normalise(file);
-        for (const Error& error : metadata::unsupported_settings(file)) obstacles[error.message].push_back(id);
+        for (const Error& error : metadata::unsupported_settings(file)) obstacles[error.message].insert(id);
     }
     for (const auto& [message, brokers] : obstacles)
         findings.obstacles.push_back(

@@ -35,9 +35,16 @@ TEST(JavaClasses, AssignorsAreKafkasOwnByNameOrClass) {
 }
 
 TEST(JavaClasses, ListenersOwnSettingIsChecked) {
-    const auto found = classes_in("listener.name.outside.plain.sasl.server.callback.handler.class", "com.example.A");
-    ASSERT_EQ(found.size(), 1U);
-    EXPECT_EQ(found.front().role, ForeignClass::Role::secures);
+    Properties file{{"listeners", "PLAINTEXT://:9092,CONTROLLER://:9093"},
+                    {"controller.listener.names", "CONTROLLER"},
+                    {"listener.name.sasl_ssl.plain.sasl.server.callback.handler.class", "com.example.A"}};
+    EXPECT_EQ(find_foreign_classes(file).at(0).role, ForeignClass::Role::secures);
+    file["listener.security.protocol.map"] = "PLAINTEXT:SASL_SSL,CONTROLLER:PLAINTEXT";
+    EXPECT_EQ(find_foreign_classes(file).at(0).role, ForeignClass::Role::decides);
+}
+
+TEST(JavaClasses, SettingOfOneClassIsNoList) {
+    EXPECT_EQ(classes_in("authorizer.class.name", ",").size(), 1U);
 }
 
 }  // namespace
