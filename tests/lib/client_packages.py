@@ -17,14 +17,14 @@ CLIENTS = INTEROP / "clients"
 INSTALL_TIMEOUT_S = 600
 
 
-def command(name):
-    """The words before a subcommand."""
+def command(name, script="client"):
+    """The words before a subcommand. `script` chooses among the programs of a folder in Python or JavaScript."""
     folder = CLIENTS / name
     if (folder / "go.mod").exists():
         return [_go(folder)]
     if (folder / "package.json").exists():
-        return _node(folder)
-    return [python(name), str(folder / "client.py")]
+        return _node(folder, script)
+    return [python(name), str(folder / f"{script}.py")]
 
 
 def python(name):
@@ -57,7 +57,7 @@ def _go_version(source):
     return next(line.split()[1] for line in (source / "go.mod").read_text().splitlines() if line.startswith("go "))
 
 
-def _node(source):
+def _node(source, script):
     for tool in ("node", "npm"):
         if not shutil.which(tool):
             raise Unavailable(f"{tool} is not installed; {source.name} needs Node.js of 18 or later and npm")
@@ -72,7 +72,7 @@ def _node(source):
 
     # Node looks for packages beside the program, so the program moves to its packages.
     files = sorted(file for file in source.iterdir() if file.is_file())
-    return ["node", str(_once("node", files, version, install) / "client.js")]
+    return ["node", str(_once("node", files, version, install) / f"{script}.js")]
 
 
 def _once(kind, files, version, install):

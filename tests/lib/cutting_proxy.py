@@ -1,7 +1,6 @@
-"""A proxy between clients and a broker that cuts connections where it hurts: a Produce has reached the broker, its answer
-does not reach the client.
-"""
+"""Proxies between clients and a broker. Proxy passes whole frames on, and its subclasses lose or hold some of them."""
 
+import contextlib
 import random
 import socket
 import struct
@@ -27,35 +26,71 @@ def receive_frame(connection):
     return size + receive(connection, struct.unpack(">i", size)[0])
 
 
-class CuttingProxy:
-    """Listens on `port`; `cuts` counts. Of every ten Produces one, at random, is the last of its connection."""
+class Proxy:
+    """Listens on `port`. Each direction of each connection has a thread. Subclasses override the `_on_…` methods."""
 
-    def __init__(self, port, broker_port, seed):
+    def __init__(self, port, broker_port):
         self._broker_port = broker_port
-        self._draw = random.Random(seed)
-        self._lock = threading.Lock()
-        self.cuts = 0
-        self.is_cutting = True
-        self.rewrite = bytes  # gets each request, and returns what the broker receives
-        self._listener = socket.create_server(("127.0.0.1", port), backlog=64)
+        self._listener = socket.create_server(("127.0.0.1", port), backlog=1024)
         threading.Thread(target=self._accept, daemon=True).start()
 
     def close(self):
+        with contextlib.suppress(OSError):
+            self._listener.shutdown(socket.SHUT_RDWR)  # wakes the accepting thread, which keeps the port open
         self._listener.close()
+
+    def _on_request(self, pair, frame):
+        pair.broker.sendall(frame)
+
+    def _on_response(self, pair, frame):
+        pair.client.sendall(frame)
+
+    def _on_client_end(self, pair):
+        pair.end()
 
     def _accept(self):
         while True:
             try:
                 client, _ = self._listener.accept()
-                broker = socket.create_connection(("127.0.0.1", self._broker_port), processes.DEADLINE_S)
             except OSError:
                 return
+            try:
+                broker = socket.create_connection(("127.0.0.1", self._broker_port), processes.DEADLINE_S)
+            except OSError:
+                client.close()
+                continue
             for each in (client, broker):
                 each.settimeout(processes.DEADLINE_S)
                 each.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             pair = _Pair(client, broker)
             threading.Thread(target=self._forward_requests, args=(pair,), daemon=True).start()
-            threading.Thread(target=self._forward_answers, args=(pair,), daemon=True).start()
+            threading.Thread(target=self._forward_responses, args=(pair,), daemon=True).start()
+
+    def _forward_requests(self, pair):
+        try:
+            while True:
+                self._on_request(pair, receive_frame(pair.client))
+        except OSError:
+            self._on_client_end(pair)
+
+    def _forward_responses(self, pair):
+        try:
+            while True:
+                self._on_response(pair, receive_frame(pair.broker))
+        except OSError:
+            pair.end()
+
+
+class CuttingProxy(Proxy):
+    """Of every ten Produces one, at random, reaches the broker and is the last of its connection. `cuts` counts."""
+
+    def __init__(self, port, broker_port, seed):
+        self._draw = random.Random(seed)
+        self._lock = threading.Lock()
+        self.cuts = 0
+        self.is_cutting = True
+        self.rewrite = bytes  # gets each request, and returns what the broker receives
+        super().__init__(port, broker_port)
 
     def _draw_cut(self):
         """Nothing, or when to cut: "at once" or with the "answer" at hand."""
@@ -69,29 +104,20 @@ class CuttingProxy:
             self.cuts += 1
         pair.end()
 
-    def _forward_requests(self, pair):
-        try:
-            while True:
-                frame = receive_frame(pair.client)
-                key, _, correlation_id = struct.unpack_from(">hhi", frame, 4)
-                cut = self._draw_cut() if key == PRODUCE else None
-                if cut == "answer":
-                    pair.swallow = correlation_id
-                pair.broker.sendall(self.rewrite(frame))
-                if cut == "at once":
-                    return self._cut(pair)
-        except OSError:
-            pair.end()
+    def _on_request(self, pair, frame):
+        key, _, correlation_id = struct.unpack_from(">hhi", frame, 4)
+        cut = self._draw_cut() if key == PRODUCE else None
+        if cut == "answer":
+            pair.swallow = correlation_id
+        pair.broker.sendall(self.rewrite(frame))
+        if cut == "at once":
+            self._cut(pair)
 
-    def _forward_answers(self, pair):
-        try:
-            while True:
-                frame = receive_frame(pair.broker)
-                if struct.unpack_from(">i", frame, 4)[0] == pair.swallow:
-                    return self._cut(pair)
-                pair.client.sendall(frame)
-        except OSError:
-            pair.end()
+    def _on_response(self, pair, frame):
+        if struct.unpack_from(">i", frame, 4)[0] == pair.swallow:
+            self._cut(pair)
+        else:
+            pair.client.sendall(frame)
 
 
 class _Pair:
@@ -101,8 +127,6 @@ class _Pair:
 
     def end(self):
         for each in (self.client, self.broker):
-            try:
+            with contextlib.suppress(OSError):
                 each.shutdown(socket.SHUT_RDWR)  # wakes the other direction's thread
-            except OSError:
-                pass
             each.close()
