@@ -1,0 +1,1 @@
+../sarama-faults/session.go

@@ -1,0 +1,1 @@
+"""Real clients under faults. README.md in this folder describes the test."""
