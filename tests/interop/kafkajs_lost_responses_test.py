@@ -34,16 +34,18 @@ TIMEOUTS = drivers.Timeouts(request_s=30, session_s=45)
 
 
 class LosingProxy(Proxy):
-    """Ends a connection in place of every twentieth response to the client `name`."""
+    """Ends a connection in place of every twentieth response to the client `name`, from its first Produce on."""
 
     def __init__(self, port, broker_port, name):
         self._name = name
-        self._responses = itertools.count(1)
+        self._responses = itertools.count()
+        self._has_produced = False
         self.losses = 0
         super().__init__(port, broker_port)
 
     def _on_request(self, pair, frame):
-        pair.is_lossy = client_id(frame) == self._name
+        self._has_produced |= struct.unpack_from(">h", frame, 4)[0] == wire.PRODUCE
+        pair.is_lossy = self._has_produced and client_id(frame) == self._name
         super()._on_request(pair, frame)
 
     def _on_response(self, pair, frame):
