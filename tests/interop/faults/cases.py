@@ -60,7 +60,8 @@ CLIENTS = {
     "librdkafka": set(),
     "franz-go": _ADDITIONS,
     "sarama": {"consumer"},
-    "sarama-1.47": {"consumer"},
+    # It regroups batches in flight for their retry, and then fails on any broker unless timing has merged them before.
+    "sarama-1.47": {"consumer", "first-batches", "later-batches"},
     "kafkajs": {"consumer"},
     "kafka-python": {"consumer"},
     "aiokafka": {"consumer"},

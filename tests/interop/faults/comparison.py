@@ -59,7 +59,7 @@ def find_worse(cluster, chosen, timeouts):
         fired = sum(play.trap.has_fired for play in plays)
         known = expectations.of_mode(on_kafka, first.case)
         line = f"{describe(first)}; {len(plays)} runs, {fired} with the fault, worse than Kafka: {dict(counts)}"
-        if not fired or any(is_worse(kind, count, len(plays), known) for kind, count in counts.items()):
+        if not fired or all(map(excess, plays)) or has_new_harm(counts, known):
             failures.append(line)
         else:
             print(f"by chance: {line}")
@@ -70,14 +70,13 @@ def find_worse(cluster, chosen, timeouts):
     return failures
 
 
-def is_worse(kind, count, runs, known):
-    """Decides on harm that Kafka has not shown in a case, and that `count` of the `runs` have shown.
+def has_new_harm(counts, known):
+    """Returns whether runs have shown harm that no race in the client explains.
 
-    `known`: the harm that this client has shown in this mode on Kafka. A race in the client can cause it anywhere.
+    `counts`: the number of runs for each kind of harm that Kafka has not shown in this case.
+    `known`: the harm that the client has shown on Kafka in the same mode. A race can cause that in any case.
     """
-    if kind in known:
-        return count == runs
-    return kind in RECORD_HARM or count > 1
+    return any(kind in RECORD_HARM or count > 1 for kind, count in counts.items() if kind not in known)
 
 
 def check(target, chosen, timeouts, session_s):

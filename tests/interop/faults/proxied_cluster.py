@@ -37,6 +37,7 @@ class ProxiedCluster(cluster.Cluster):
         }
         super().__init__(3, target, settings)
         self.traps = {}
+        self.successor = self.nodes[0]  # the second replica of the partitions that are created or moved from now on
         self._ports, self._proxies = {}, {}
         addresses = []
         for node in self.nodes:
@@ -109,7 +110,8 @@ class ProxiedCluster(cluster.Cluster):
         self._proxies[node] = TrapProxy(*self._ports[node], node.id, self.traps)
 
     def _replicas(self, leader):
-        return numbers([leader.id, *(node.id for node in self.nodes if node is not leader)])
+        others = [node.id for node in self.nodes if node is not leader]
+        return numbers([leader.id, *sorted(others, key=lambda node_id: node_id != self.successor.id)])
 
     def _call(self, api, version, body):
         with wire.Connection(next(node for node in self.nodes if node.is_running).port) as connection:

@@ -61,6 +61,7 @@ class Scenario:
         while response is None:
             with contextlib.suppress(queue.Empty):
                 response = responses.get(timeout=1)
+            self._driver.check()
             if self.trap.is_holding:
                 self._extend_deadline()
             if time.monotonic() > self._deadline:

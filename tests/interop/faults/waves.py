@@ -19,10 +19,11 @@ from faults.traps import Gate, Trap
 HOLD_TIMEOUTS = Timeouts(request_s=4, session_s=8)
 # Only a pause lets requests time out. The other timeouts outlast the wait until all cases have reached their steps.
 NODE_TIMEOUTS = {"move": Timeouts(20, 12), "pause": Timeouts(8, 12), "kill": Timeouts(20, 12)}
-# So many cases are on the way to their step at once, which adapts the pace to the machine.
-STARTING_CASES = 24
-# A case that is slower to reach its step no longer delays the others. It may miss a node fault, and is then repeated.
-START_S = 5
+# So many cases are on the way to their step at once, which adapts the pace to the machine. With a node
+# fault it is twice as many, because their requests wait for the last case.
+STARTING_CASES = 12
+# With a node fault, the other cases wait only so long for a slow one. If that misses the fault, it is repeated.
+NODE_START_S = 6
 MARKER_TIMEOUT_S = 15
 
 _wave_numbers, _session_numbers = itertools.count(1), itertools.count(1)
@@ -50,14 +51,15 @@ def run(cluster, chosen, timeouts=HOLD_TIMEOUTS):
 class Wave:
     """The victim coordinates all groups and transactions, and leads three of the four partitions of its topics.
 
-    It is never the active controller, so that the length of an outage does not depend on that choice.
+    It is never the active controller, so that the length of an outage does not depend on that choice. The active
+    controller is always its successor, because KafkaJS drops a retry to the node that leads the fourth partition.
     """
 
     def __init__(self, cluster, node_fault, timeouts):
         self._cluster, self._node_fault, self._timeouts = cluster, node_fault, timeouts
         self._number = next(_wave_numbers)
         cluster.restore()
-        self._controller = cluster.wait_for_controller()
+        self._controller = cluster.successor = cluster.wait_for_controller()
         self._victim, self._other = (node for node in cluster.nodes if node is not self._controller)
         self._topics = {True: f"keys-{self._number}", False: f"no-keys-{self._number}"}
         self._led_topics = [*COORDINATOR_TOPICS, *self._topics.values()]
@@ -109,34 +111,32 @@ class Wave:
         return scenarios.BY_MODE[case.step.mode](case, name, topic, driver, trap, self._timeouts.stall_s)
 
     def _play(self, plays):
-        if self._node_fault:
-            plays = sorted(plays, key=_start_order)
-        with concurrent.futures.ThreadPoolExecutor(len(plays)) as threads:
-            futures, starting = [], {}
+        # Without `with`, because after a failure the threads must not delay the end of the drivers and nodes.
+        threads = concurrent.futures.ThreadPoolExecutor(len(plays))
+        futures, starting = {}, {}
 
-            def wait_until_fewer_start(limit):
-                while len(starting) >= limit:
-                    time.sleep(0.02)
-                    for trap, started_at in list(starting.items()):
-                        if trap.has_fired or time.monotonic() > started_at + START_S:
-                            del starting[trap]
+        def wait_until_fewer_start(limit):
+            while len(starting) >= limit:
+                time.sleep(0.02)
+                for play, started_at in list(starting.items()):
+                    is_slow = self._node_fault and time.monotonic() > started_at + NODE_START_S
+                    if play.trap.has_fired or futures[play].done() or is_slow:
+                        del starting[play]
 
-            for play in plays:
-                wait_until_fewer_start(STARTING_CASES)
-                starting[play.trap] = time.monotonic()
-                futures.append(threads.submit(play.run))
-            wait_until_fewer_start(1)
-            try:
-                self._apply_node_fault()
-            finally:
-                self._gate.opened.set()
-                self._gate.is_fault_over = True
-            for future in futures:
-                future.result()
+        for play in sorted(plays, key=_start_order) if self._node_fault else plays:
+            wait_until_fewer_start(2 * STARTING_CASES if self._node_fault else STARTING_CASES)
+            starting[play], futures[play] = time.monotonic(), threads.submit(play.run)
+        wait_until_fewer_start(1)
+        self._apply_node_fault()
+        self._gate.opened.set()
+        self._gate.is_fault_over = True
+        for future in futures.values():
+            future.result()
+        threads.shutdown()
 
     def _apply_node_fault(self):
         if self._node_fault == "move":
-            self._cluster.move_leaders(self._led_topics, self._other)
+            self._cluster.move_leaders(self._led_topics, self._controller)
         elif self._node_fault == "kill":
             self._cluster.kill(self._victim)
         elif self._node_fault == "pause":
