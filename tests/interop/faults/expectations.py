@@ -37,6 +37,10 @@ def write(harm):
 
 
 def of_mode(harm, case):
-    """Returns the kinds of harm that the case's client has shown in any case of the same mode."""
+    """Returns the kinds of harm that the case's client has shown in any case of the same mode.
+
+    Any member gets records again if it has to rejoin before its commit.
+    """
+    redelivery = {"repeated"} if case.step.mode in cases.GROUP_MODES else set()
     prefix = f"{case.client}:{case.step.mode}:"
-    return {kind for name, kinds in harm.items() if name.startswith(prefix) for kind in kinds}
+    return redelivery | {kind for name, kinds in harm.items() if name.startswith(prefix) for kind in kinds}
