@@ -12,7 +12,7 @@ import (
 
 const (
 	linger     = 20 * time.Millisecond
-	batchPause = 50 * time.Millisecond
+	batchPause = 300 * time.Millisecond // Longer than a slow AddPartitionsToTxn, during which batches would merge.
 	pollTime   = 500 * time.Millisecond
 )
 

@@ -60,8 +60,7 @@ CLIENTS = {
     "librdkafka": set(),
     "franz-go": _ADDITIONS,
     "sarama": {"consumer"},
-    # It regroups batches in flight for their retry, and then fails on any broker unless timing has merged them before.
-    "sarama-1.47": {"consumer", "first-batches", "later-batches"},
+    "sarama-1.47": {"consumer"},
     "kafkajs": {"consumer"},
     "kafka-python": {"consumer"},
     "aiokafka": {"consumer"},
