@@ -36,7 +36,7 @@ class SlipsTest(unittest.TestCase):
 
     def test_protection_needs_every_node(self):
         cluster = Cluster(3)
-        cluster.nodes[2].program = MoldauProgram(last_release.binary())
+        cluster.nodes[2].program = MoldauProgram(last_release.binary_of(last_release.RELEASE_0_4))
         site = Site(self.enterContext(cluster).bootstrap)
         cluster.wait_until_complete()
         self.assertIn("moldau.protected", site.rejects("topic", "create", "t", "-c", "moldau.protected=true"))

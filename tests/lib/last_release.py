@@ -13,30 +13,34 @@ from cache_lock import locked
 from moldau_broker import ROOT
 
 COMMIT = (ROOT / "packaging/last-release").read_text().strip()
+RELEASE_0_4 = "e77ae277"
 
 
 def binary():
-    """Returns $MOLDAU_BEFORE. Without it, builds the release once and keeps it in the user's cache."""
-    if given := os.environ.get("MOLDAU_BEFORE"):
-        return given
-    folder = CACHE.parent / f"release-{COMMIT}"
+    """Returns $MOLDAU_BEFORE, or without it the last release."""
+    return os.environ.get("MOLDAU_BEFORE") or binary_of(COMMIT)
+
+
+def binary_of(commit):
+    """Builds a release once, and keeps it in the user's cache."""
+    folder = CACHE.parent / f"release-{commit}"
     with locked(folder):
         if not folder.is_dir():
-            _build(folder)
+            _build(commit, folder)
     return str(folder / "moldau")
 
 
-def _build(folder):
-    archive = subprocess.run(["git", "-C", ROOT, "archive", COMMIT], capture_output=True)
+def _build(commit, folder):
+    archive = subprocess.run(["git", "-C", ROOT, "archive", commit], capture_output=True)
     if archive.returncode != 0:
-        raise RuntimeError(f"this checkout lacks the last release, commit {COMMIT}; run git fetch --unshallow")
-    print(f"Building the last release, commit {COMMIT}", file=sys.stderr, flush=True)
+        raise RuntimeError(f"this checkout lacks the release of commit {commit}; run git fetch --unshallow")
+    print(f"Building the release of commit {commit}", file=sys.stderr, flush=True)
     with tempfile.TemporaryDirectory(dir=folder.parent) as scratch:
         sources, built = pathlib.Path(scratch, "sources"), pathlib.Path(scratch, "built")
         sources.mkdir()
         built.mkdir()
         subprocess.run(["tar", "-x", "-C", sources], input=archive.stdout, check=True)
-        environment = {**os.environ, "MOLDAU_COMMIT": COMMIT}
+        environment = {**os.environ, "MOLDAU_COMMIT": commit}
         subprocess.run([sources / "dev", "build", "release", "moldau"], env=environment, stdout=sys.stderr, check=True)
         shutil.copy(sources / "build/release/moldau", built)
         built.rename(folder)
