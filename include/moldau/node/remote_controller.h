@@ -70,8 +70,7 @@ class RemoteController {
     static Line line_of(std::int16_t api_key);
     std::shared_ptr<net::Channel> channel(Line line);
     static runtime::TimePoint end_of_attempt(runtime::TimePoint now, runtime::TimePoint deadline);
-    /// Waits for news of the leader, but not long: it may have been gone for a moment only.
-    runtime::Task<void> pause(runtime::TimePoint deadline);
+    /// Returns the error of a call that has reached its deadline.
     /// `reason`: why the leader has not answered; empty if there is none that runs.
     std::unexpected<Error> in_vain(const std::string& reason) const;
 

@@ -5,13 +5,15 @@
 #include <moldau/node/remote_controller.h>
 #include <moldau/protocol/messages/alter_partition.h>
 #include <moldau/protocol/messages/broker_heartbeat.h>
+#include <moldau/runtime/backoff.h>
 
 namespace moldau::node {
 namespace {
 
 /// An attempt that takes longer is given up, since the controller may be gone without a word.
 constexpr runtime::Duration attempt_time = std::chrono::seconds(5);
-constexpr runtime::Duration controller_retry_interval = std::chrono::milliseconds(50);
+/// The first pause is short, because a controller becomes active a few milliseconds after its election.
+constexpr runtime::Backoff controller_retries(std::chrono::milliseconds(5), std::chrono::milliseconds(50));
 
 }  // namespace
 
@@ -26,6 +28,7 @@ void RemoteController::on_leader(Leader leader) {
 runtime::Task<Result<>> RemoteController::ask(RemoteCall call, runtime::TimePoint deadline, const net::Origin* origin) {
     const auto hold = gate_.enter();
     std::string reason;
+    runtime::Backoff backoff = controller_retries;
     while (hold && !closed_) {
         reason.clear();
         if (leader_.id == self_) co_return fail(Errc::would_block, "this node is the active controller");
@@ -42,7 +45,7 @@ runtime::Task<Result<>> RemoteController::ask(RemoteCall call, runtime::TimePoin
             if (!is_gone) reason = reply ? "it is not the active controller any more" : reply.error().message;
         }
         if (closed_ || shard_.now() >= deadline) break;
-        co_await pause(deadline);
+        co_await changed_.wait(std::min(deadline, runtime::after(shard_.now(), backoff.next())));
     }
     if (!hold || closed_) co_return fail(Errc::closed, "this node stops");
     co_return in_vain(reason);
@@ -63,10 +66,6 @@ std::shared_ptr<net::Channel> RemoteController::channel(Line line) {
 
 runtime::TimePoint RemoteController::end_of_attempt(runtime::TimePoint now, runtime::TimePoint deadline) {
     return std::min(deadline, runtime::after(now, attempt_time));
-}
-
-runtime::Task<void> RemoteController::pause(runtime::TimePoint deadline) {
-    co_await changed_.wait(std::min(deadline, runtime::after(shard_.now(), controller_retry_interval)));
 }
 
 std::unexpected<Error> RemoteController::in_vain(const std::string& reason) const {
