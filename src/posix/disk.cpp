@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <moldau/posix/descriptor.h>
 #include <moldau/posix/disk.h>
 #include <moldau/runtime/wakeup.h>
 
@@ -26,21 +27,6 @@ namespace {
 constexpr mode_t file_mode = 0644;  // less the process's umask
 /// syncfs also waits for what other programs have written, so it pays only for many files.
 constexpr std::size_t min_paths_for_syncfs = 128;
-
-class Descriptor {
- public:
-    explicit Descriptor(int number) : number_(number) {}
-    Descriptor(const Descriptor&) = delete;
-    Descriptor& operator=(const Descriptor&) = delete;
-    ~Descriptor() {
-        if (number_ >= 0) ::close(number_);
-    }
-    int get() const { return number_; }
-    int release() { return std::exchange(number_, -1); }
-
- private:
-    int number_;
-};
 
 int flags_of(OpenMode mode) {
     switch (mode) {
