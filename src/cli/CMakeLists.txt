@@ -20,6 +20,7 @@ moldau_module(cli
     arguments/profiles.cpp
     arguments/remote.cpp
     arguments/rule.cpp
+    arguments/sandbox.cpp
     arguments/schema.cpp
     arguments/security.cpp
     arguments/setting_values.cpp
@@ -132,6 +133,17 @@ moldau_module(cli
     remote/store.cpp
     remote/verify.cpp
     run.cpp
+    sandbox/addresses.cpp
+    sandbox/contents.cpp
+    sandbox/control.cpp
+    sandbox/files.cpp
+    sandbox/nodes.cpp
+    sandbox/ports.cpp
+    sandbox/protocol.cpp
+    sandbox/settings.cpp
+    sandbox/settling.cpp
+    sandbox/state.cpp
+    sandbox/supervisor.cpp
     schemas/commands.cpp
     schemas/connection.cpp
     schemas/record_encoder.cpp
@@ -178,6 +190,6 @@ moldau_module(cli
     transactions/txn_list.cpp
   USES moldau::client moldau::declared moldau::protocol_json moldau::metadata moldau::raft moldau::storage moldau::posix moldau_commit
     moldau::tls moldau::objects moldau::tiering moldau::backup CLI11::CLI11 moldau_re2
-  COLD "^(arguments|cluster|completion|container|declared|groups|kafka_tools|migration|mirrors|moves|remote|schemas|security|storage|topics|transactions)/|^(advice|run)"
-  APART arguments
+  COLD "^(arguments|cluster|completion|container|declared|groups|kafka_tools|migration|mirrors|moves|remote|sandbox|schemas|security|storage|topics|transactions)/|^(advice|run)"
+  APART arguments sandbox
   PRECOMPILED client)

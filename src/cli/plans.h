@@ -29,6 +29,7 @@
 #include "moment.h"
 #include "moves/plans.h"
 #include "remote/plans.h"
+#include "sandbox/plans.h"
 #include "schemas/plans.h"
 #include "security/plans.h"
 #include "topics/partition_filter.h"
@@ -419,7 +420,7 @@ using Command =
                  StorageRandomUuid, StorageInfo, StorageCheck, StorageFormat, StorageTails, StorageDeclare,
                  UpgradeFeatures, Produce, Consume, SecurityCommand, SecurityInit, SecurityRenew, MoveCommand,
                  ClusterApiVersions, Perf, ContainerSetup, MigrateCheck, MigrateStatus, SchemaCommand, Apply, Export,
-                 MirrorCommand, RemoteCommand, RuleCommand, TableCommand, ClientList>;
+                 MirrorCommand, RemoteCommand, RuleCommand, TableCommand, ClientList, SandboxRun, SandboxControl>;
 
 struct Plan {
     ConnectOptions connect;

@@ -15,6 +15,7 @@
 #include "mirrors/commands.h"
 #include "moves/commands.h"
 #include "remote/commands.h"
+#include "sandbox/commands.h"
 #include "schemas/commands.h"
 #include "security/commands.h"
 #include "storage/storage.h"
@@ -157,6 +158,10 @@ ExitCode execute(std::variant<Plan, Finished> parsed, Environment& environment, 
     }
     Plan& plan = std::get<Plan>(parsed);
     if (is_kafka_tool) plan.connect.output = OutputFormat::kafka;
+    if (const auto* asked = std::get_if<SandboxRun>(&plan.command))
+        return sandbox_run(environment, *asked, plan.connect.output);
+    if (const auto* asked = std::get_if<SandboxControl>(&plan.command))
+        return sandbox_control(environment, *asked, plan.connect);
     if (const auto code = execute_offline(plan.command, environment)) return *code;
     const Outcome<ClientSecurity> security = prepare(plan, environment);
     if (!security) {

@@ -79,6 +79,8 @@ std::string suggestion_for(const UnknownCommand& unknown) {
     for (const CLI::App* each : commands_of(*unknown.group)) names.push_back(each->get_name());
     const auto nearest = nearest_name(names, unknown.word);
     if (nearest) return fmt::format("; did you mean '{}'?", *nearest);
+    if (unknown.group->get_name() == "sandbox")
+        return fmt::format("; to run a program, write 'moldau sandbox -- {}'", unknown.word);
     return unknown.group->get_parent() == nullptr ? "" : fmt::format("; there are {}", fmt::join(names, ", "));
 }
 
@@ -259,6 +261,8 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
     root.require_subcommand(1);
     root.footer(footer);
     define_broker(root);
+    const std::vector<std::string> sandbox_command = take_sandbox_command(arguments);
+    define_sandbox(root, plan, sandbox_command);
     define_topic(root, plan);
     define_partition(root, plan);
     define_config(root, plan);
@@ -287,7 +291,7 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
     define_completion(root, generated);
 
     for (CLI::App* group : root.get_subcommands([](const CLI::App* each) { return !commands_of(*each).empty(); }))
-        group->footer(group_footer);
+        if (group->get_name() != "sandbox") group->footer(group_footer);
 
     take_synonyms(arguments);
     // Names go into requests, which hold no longer ones.
@@ -308,6 +312,8 @@ std::variant<Plan, Finished> parse_arguments(std::vector<std::string> arguments,
         return refusal(root, error);
     }
     if (!generated.empty()) return Finished{ExitCode::ok, std::move(generated), {}};
+    // A sandbox has its own addresses, so a profile or a variable must not matter.
+    if (deepest(&root)->get_name() == "sandbox" || std::holds_alternative<SandboxControl>(plan.command)) return plan;
     if (const Result<> added = add_connect_defaults(plan.connect, variables); !added)
         return wrong(deepest(&root), added.error().message);
     return plan;

@@ -43,6 +43,11 @@ void define_schema(CLI::App& root, Plan& plan);
 void define_produce(CLI::App& root, Plan& plan);
 void define_consume(CLI::App& root, Plan& plan);
 
+/// Removes `--` and the words after it from the arguments of `moldau sandbox`, and returns them.
+std::vector<std::string> take_sandbox_command(std::vector<std::string>& arguments);
+/// `command_words`: from take_sandbox_command(). They must outlive the parsing.
+void define_sandbox(CLI::App& root, Plan& plan, const std::vector<std::string>& command_words);
+
 /// Its commands leave what is to be printed in `generated`.
 void define_completion(CLI::App& root, std::string& generated);
 
