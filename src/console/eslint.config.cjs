@@ -1,10 +1,10 @@
-// ESLint's rules for web/. tsc checks names and types.
+// ESLint's rules for web/ and for the npm package. tsc checks names and types.
 const { recommended } = require('@eslint/js').configs;
 
 const parsesMarkup = ['innerHTML', 'outerHTML', 'insertAdjacentHTML', 'setHTMLUnsafe', 'createContextualFragment', 'srcdoc'];
 
 module.exports = [{
-  files: ['**/*.js'],
+  files: ['**/*.js', '**/*.mjs'],
   rules: {
     ...recommended.rules,
     'no-undef': 'off',

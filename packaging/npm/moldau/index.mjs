@@ -1,0 +1,3 @@
+import moldau from './index.js';
+
+export const { Sandbox, SandboxError } = moldau;
