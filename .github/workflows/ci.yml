@@ -75,12 +75,12 @@ jobs:
           mkdir dist
           cd build/package
           for file in *.deb *.ddeb; do cp "$file" "../../dist/${file%.*}_debian${{ matrix.debian }}.${file##*.}"; done
-      - name: Build the archive
+      - name: Build the archive, the wheel and the npm packages
         if: matrix.debian == 12
         shell: bash
         run: |
-          MOLDAU_COMMIT=${GITHUB_SHA::8} ./dev archive
-          cp build/archive/*.tar.gz dist
+          MOLDAU_COMMIT=${GITHUB_SHA::8} ./dev sandbox-packages
+          cp build/archive/*.tar.gz build/sandbox/* dist
       - uses: actions/upload-artifact@v7
         with:
           name: files-debian${{ matrix.debian }}-${{ matrix.runner }}
@@ -133,7 +133,7 @@ jobs:
         run: |
           packaging/release/try dist/moldau-image-*.tar.gz
           for debian in 12 13; do
-            for file in dist/moldau_*_debian"$debian".deb dist/moldau-*-linux-*.tar.gz; do
+            for file in dist/moldau_*_debian"$debian".deb dist/moldau-*-linux-*.tar.gz dist/*.whl dist/moldau-npm-linux-*.tgz; do
               docker run --rm --volume "$PWD:/sources:ro" --workdir /sources "debian:$debian" packaging/release/try "$file"
             done
           done

@@ -74,3 +74,23 @@ jobs:
         run: |
           sha256sum moldau* > SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes --latest="$IS_LATEST" ./*
+
+  # A job of its own, so that a failed upload can be repeated although the release exists.
+  registries:
+    needs: [version, publish]
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: files-debian12-*
+          path: dist
+          merge-multiple: true
+      - name: Upload the wheels and the npm packages
+        env:
+          PYPI_TOKEN: ${{ secrets.PYPI_TOKEN }}
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+          IS_LATEST: ${{ needs.version.outputs.is_latest }}
+        run: packaging/release/upload dist "$IS_LATEST"

@@ -15,6 +15,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PREREQUISITES = '[ "$EUID" = 0 ] || { echo needs root; exit 1; }; type go node npm micromamba'
 # The sanitizers' packages may upgrade the C library's headers. After the build, that would cause a second one.
 SETUP = "./dev setup --ci; ./dev setup --sanitizers"
+PACKAGES = "./dev package test; ./dev archive bookworm; ./dev sandbox-packages test; ./dev docs site"
 # The parts that read these files. A corrected script must not cost another three hours.
 READERS = {
     "docs/internals/*": {"packages"},
@@ -45,7 +46,7 @@ PARTS = (
     narrow_part("torture", Kind.WAITS, "./dev soak torture --minutes 5 --restarts 3"),
     narrow_part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
     narrow_part("asan", Kind.WAITS, "./dev test asan; MOLDAU_SOAK_MINUTES=2 ./dev soak asan"),
-    narrow_part("packages", Kind.WAITS, "./dev package test; ./dev archive bookworm; ./dev docs site"),
+    narrow_part("packages", Kind.WAITS, PACKAGES),
     narrow_part("sim", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=2 ./dev soak sim requests"),
     narrow_part("asan-build", Kind.COMPUTES, "./dev build asan"),
     narrow_part("fuzz", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=1 ./dev soak fuzz"),
