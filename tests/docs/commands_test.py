@@ -29,7 +29,7 @@ from moldau_broker import ROOT
 
 BLOCK = re.compile(r"(?ms)^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?")
 TRY_IT = re.compile(r"(?ms)^##+ Try it\n(.*?)(?=^##+ |\Z)")
-SERVER = re.compile(r"\./dev (run|cluster)\b|\S*moldau broker\b")
+SERVER = re.compile(r"\./dev (run|cluster)\b|\S*moldau broker\b|moldau sandbox(?!.* -- ) --")
 READY_LINES = ("moldau ready on", "Data, logs and configurations are in")
 INSPECTION = re.compile(r"moldau \w+ (describe|list|sizes)\b")
 # The clients report a slow cluster in such lines.
@@ -38,11 +38,11 @@ STATUS = "exit status of the command: "
 DEV_DISPATCH = "\ncommand=${1:-help}\n"
 DEV_STUBS = "".join(f"\n{name}() {{ :; }}" for name in ("install_packages", "build_program", "build", "run_tests"))
 # Otherwise a loaded machine or a sanitizer causes failovers that the page does not show.
-LONG_TIMEOUTS = """
-broker.session.timeout.ms=30000
-controller.quorum.fetch.timeout.ms=10000
-moldau.disk.timeout.ms=60000
-"""
+LONG_TIMEOUTS = {
+    "broker.session.timeout.ms": 30000,
+    "controller.quorum.fetch.timeout.ms": 10000,
+    "moldau.disk.timeout.ms": 60000,
+}
 
 
 @dataclasses.dataclass
@@ -77,10 +77,13 @@ def make_checkout(directory):
     (directory / "dev").write_text(definitions + DEV_STUBS + DEV_DISPATCH + dispatch)
     (directory / "dev").chmod(0o755)
     shutil.copytree(ROOT / "config", directory / "config")
-    for settings in directory.glob("config/cluster/*.properties"):
-        settings.write_text(settings.read_text() + LONG_TIMEOUTS)
     (directory / "build/release").mkdir(parents=True)
-    (directory / "build/release/moldau").symlink_to(pathlib.Path(moldau_broker.binary()).resolve())
+    overrides = " ".join(f"--override={key}={value}" for key, value in LONG_TIMEOUTS.items())
+    (directory / "build/release/moldau").write_text(
+        f'#!/bin/bash\n[[ "$1 $2" != "sandbox --"* ]] || set -- sandbox {overrides} "${{@:2}}"\n'
+        f'exec {pathlib.Path(moldau_broker.binary()).resolve()} "$@"\n'
+    )
+    (directory / "build/release/moldau").chmod(0o755)
 
 
 def kill_group(server):
@@ -92,7 +95,8 @@ def kill_group(server):
 class Terminals:
     """A reader's shell and servers. `cleanup` ends them with their children."""
 
-    def __init__(self, cleanup):
+    def __init__(self, cleanup, is_installed):
+        self._is_installed = is_installed
         self._cleanup = cleanup
         self._directory = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="moldau-manual-")))
         make_checkout(self._directory)
@@ -102,7 +106,9 @@ class Terminals:
     def _start(self, name, *arguments):
         unset = [f"--unset={variable}" for variable in os.environ if variable.startswith("MOLDAU")]
         command = ["setsid", "env", f"--chdir={self._directory}", *unset, "bash", *arguments]
-        environment = {"XDG_DATA_HOME": str(self._directory / "data")}
+        environment = {"XDG_DATA_HOME": str(self._directory / "data"), "TMPDIR": str(self._directory)}
+        if self._is_installed:
+            environment["PATH"] = f"{self._directory}/build/release:{os.environ['PATH']}"
         server = processes.Server(name, command, self._directory / "log", environment, has_input=True)
         self._cleanup.callback(kill_group, server)
         return server
@@ -138,23 +144,23 @@ class Terminals:
 
 
 class CommandsTest(unittest.TestCase):
-    def follow(self, text):
+    def follow(self, text, is_installed=False):
         try:
             hosts.Hosts(0)
         except hosts.NotPermitted as reason:
             self.skipTest(str(reason))
         with contextlib.ExitStack() as cleanup:
-            terminals = Terminals(cleanup)
+            terminals = Terminals(cleanup, is_installed)
             for block in read_blocks(text):
                 terminals.run(block)
             for server in reversed(terminals.servers):
                 self.assertEqual(server.stop(), 0, server.tail())
 
     def test_readme(self):
-        self.follow((ROOT / "README.md").read_text())
+        self.follow((ROOT / "README.md").read_text(), is_installed=True)
 
     def test_tutorial(self):
-        self.follow((ROOT / "docs/start/tutorial.md").read_text())
+        self.follow((ROOT / "docs/start/tutorial.md").read_text(), is_installed=True)
 
     def test_each_try_it(self):
         pages = sorted(ROOT.glob("docs/**/*.md"))

@@ -16,7 +16,7 @@ import moldau_broker
 
 DOCS = ROOT / "docs"
 FOLDERS = ["start", "concepts", "operating", "reference", "internals"]
-MAX_MANUAL_WORDS = 74_000
+MAX_MANUAL_WORDS = 75_500
 MAX_README_WORDS = 600
 SOURCE_FOLDERS = (".ci", ".github", "cmake", "config", "docker", "examples", "include", "packaging", "src", "tests")
 PATH = re.compile(r"(?<![\w/.}-])docs/[\w/-]+(?:\.(?:md|svg|png))?")

@@ -43,6 +43,10 @@ class Examples(unittest.TestCase):
         flags += ("--from-beginning", "--exit-at-end", "--bootstrap", self.broker.address)
         return moldau_broker.run("consume", topic, *flags).stdout.splitlines()
 
+    def test_all_programs_run_in_a_sandbox_if_no_broker_is_named(self):
+        output = subprocess.check_output([RUN, "python"], text=True, timeout=client_packages.INSTALL_TIMEOUT_S)
+        self.assertEqual(len(output.splitlines()), 3 * ORDERS)
+
     def test_each_language_handles_the_orders_of_the_others(self):
         all_orders = []
         for shop, billing, mail in (("python", "java", "go"), ("java", "go", "python"), ("go", "python", "java")):
