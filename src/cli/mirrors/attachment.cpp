@@ -6,6 +6,7 @@
 
 #include <fmt/ranges.h>
 
+#include "../output/shell_word.h"
 #include "../output/table.h"
 #include "commands.h"
 
@@ -16,13 +17,6 @@ using client::AttachmentPreview;
 
 std::string previewed_offset_text(Offset offset) {
     return offset == no_offset ? "none" : fmt::to_string(offset);
-}
-
-/// Quotes it for a shell.
-std::string shell_word(std::string_view text) {
-    std::string word = "'";
-    for (const char each : text) word += each == '\'' ? "'\\''" : std::string(1, each);
-    return word + "'";
 }
 
 /// Topics that an earlier run has attached know their diverged records themselves.
