@@ -3,9 +3,11 @@
 #include <cstdlib>
 #include <fcntl.h>
 #include <filesystem>
+#include <fstream>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <poll.h>
+#include <ranges>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/syscall.h>
@@ -15,6 +17,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/number.h>
 #include <moldau/posix/child_processes.h>
 #include <moldau/posix/signals.h>
 
@@ -40,6 +43,12 @@ Result<> detach_to_log(const std::string& path) {
     return {};
 }
 
+void unblock_signals() {
+    sigset_t none;
+    ::sigemptyset(&none);
+    ::sigprocmask(SIG_SETMASK, &none, nullptr);
+}
+
 int run_as_child(ProcessId parent, const ChildOptions& options, const std::function<int()>& main) {
     const bool is_detached = !options.log_file.empty();
     // The parent may have ended before this call.
@@ -51,9 +60,7 @@ int run_as_child(ProcessId parent, const ChildOptions& options, const std::funct
     for (const auto& [name, value] : options.variables)
         value.empty() ? ::unsetenv(name.c_str()) : ::setenv(name.c_str(), value.c_str(), 1);
     std::signal(SIGPIPE, SIG_DFL);
-    sigset_t none;
-    ::sigemptyset(&none);
-    ::sigprocmask(SIG_SETMASK, &none, nullptr);
+    unblock_signals();
     return main();
 }
 
@@ -64,6 +71,20 @@ std::optional<ProcessEvent> reap_child() {
     return ProcessEvent{.kind = ProcessEvent::Kind::child_ended,
                         .child = child,
                         .number = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status)};
+}
+
+std::multimap<ProcessId, ProcessId> list_processes_by_parent() {
+    std::multimap<ProcessId, ProcessId> processes;
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry("/proc", error), end; entry != end; entry.increment(error)) {
+        const auto process = parse_number<ProcessId>(entry->path().filename().string());
+        if (!process) continue;
+        std::ifstream status(entry->path() / "status");
+        for (std::string line; std::getline(status, line);)
+            if (line.starts_with("PPid:\t"))
+                processes.emplace(parse_number<ProcessId>(line.substr(6)).value_or(0), *process);
+    }
+    return processes;
 }
 
 }  // namespace
@@ -79,6 +100,7 @@ Result<ChildProcesses> ChildProcesses::create() {
     ::sigprocmask(SIG_BLOCK, &taken, nullptr);
     Descriptor signals(::signalfd(-1, &taken, SFD_CLOEXEC | SFD_NONBLOCK));
     if (signals.get() < 0) return system_failure(errno, "wait for", "signals");
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     return ChildProcesses(std::move(signals), ::getppid());
 }
 
@@ -131,6 +153,7 @@ ProcessEvent ChildProcesses::wait(int watched, std::optional<std::chrono::steady
         signalfd_siginfo signal{};
         if (::read(signals_.get(), &signal, sizeof signal) == sizeof signal) {
             if (signal.ssi_signo == SIGCHLD) continue;
+            if (signal.ssi_signo == SIGINT && signal.ssi_code == SI_KERNEL) saw_ctrl_c_ = true;
             // At a hangup, the terminal signals only the leader of its session, which may be this process.
             return {.kind = Kind::signal,
                     .number = static_cast<int>(signal.ssi_signo),
@@ -138,6 +161,22 @@ ProcessEvent ChildProcesses::wait(int watched, std::optional<std::chrono::steady
         }
         if (sources[1].revents != 0) return {.kind = Kind::readable};
     }
+}
+
+void ChildProcesses::pass_on_interrupt(int exit_code) const {
+    if (!saw_ctrl_c_ || exit_code != 128 + SIGINT) return;
+    std::signal(SIGINT, SIG_DFL);
+    unblock_signals();
+    std::raise(SIGINT);
+}
+
+void terminate_descendants() {
+    // All are listed first, because the children of a process that ends get another parent.
+    const std::multimap<ProcessId, ProcessId> children = list_processes_by_parent();
+    std::vector<ProcessId> found{::getpid()};
+    for (std::size_t i = 0; i < found.size() && found.size() <= children.size(); ++i)
+        for (auto [child, end] = children.equal_range(found[i]); child != end; ++child) found.push_back(child->second);
+    for (const ProcessId descendant : found | std::views::drop(1)) ::kill(descendant, SIGTERM);
 }
 
 int execute_program(const std::vector<std::string>& words) {

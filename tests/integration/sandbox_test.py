@@ -55,7 +55,7 @@ class Command(SandboxCase):
         self.assertEqual(sandbox.wait(), 3)
 
     def test_ctrl_c_reaches_the_command_once_and_no_node(self):
-        script = "trap 'echo caught' INT; echo started; read line; moldau topic create last"
+        script = "trap 'echo caught; go=1' INT; echo started; until [ $go ]; do sleep 0.05; done; moldau topic create x"
         child, terminal = pty.fork()
         if child == 0:
             os.execvpe("moldau", ["moldau", "sandbox", "--", "sh", "-c", script], self.environment)
@@ -66,6 +66,29 @@ class Command(SandboxCase):
                 lines.append(screen.readline())
             self.assertEqual(os.waitpid(child, 0)[1], 0)
         self.assertEqual(b"".join(lines).count(b"caught"), 1)
+
+    def test_ctrl_c_ends_a_loop_of_sandboxes(self):
+        script = "for lap in 1 2; do moldau sandbox -- sh -c 'echo started; read line'; done"
+        child, terminal = pty.fork()
+        if child == 0:
+            os.execvpe("bash", ["bash", "-c", script], self.environment)
+        with os.fdopen(terminal, "r+b", buffering=0) as screen:
+            screen.readline()
+            screen.write(b"\x03")
+            processes.wait_until(lambda: not is_alive(child), "the end of the loop")
+            self.assertEqual(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), -signal.SIGINT)
+
+    def test_children_of_a_cancelled_command_end(self):
+        sandbox = self.spawn("sandbox", "--", "sh", "-c", "sh -c 'echo $$; exec sleep 600'; true")
+        child = int(sandbox.stdout.readline())
+        sandbox.terminate()
+        processes.wait_until(lambda: not is_alive(child), "the end of the command's child")
+
+    def test_printed_variables_are_enough_for_commands(self):
+        sandbox = self.spawn("sandbox", "--secure", "--data-dir", self.home / "ann's data")
+        line = next(line for line in sandbox.stdout if line.startswith("For commands: "))
+        script = line.removeprefix("For commands: ") + "moldau topic list; moldau schema list"
+        subprocess.run(["sh", "-ec", script], env=self.environment, check=True, capture_output=True)
 
 
 class Readiness(SandboxCase):
@@ -108,6 +131,9 @@ class Mistakes(SandboxCase):
         self.assert_rejected(["--override", "num.partitions=many"], 2, "num.partitions")
         self.assert_rejected(["--override", "log.dirs=/tmp"], 2, "--data-dir")
         self.assert_rejected(["--override", "group.consumer.assignors=my.Assignor"], 1, "my.Assignor")
+        self.assert_rejected(["--override", "offsets.topic.replication.factor=3"], 2, "--nodes")
+        authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+        self.assert_rejected(["--override", authorizer], 2, "__consumer_offsets")
         self.assert_rejected(["--topic", "orders:0"], 2, "orders:6")
         self.assert_rejected(["--apply", wrong], 2, "topcs")
         self.assert_rejected(["npm", "test"], 2, "moldau sandbox -- npm")
@@ -116,6 +142,7 @@ class Mistakes(SandboxCase):
 
     def test_misspelled_setting_gives_a_warning(self):
         self.assertIn("num.partitions", self.run_script("true", "--override", "num.partition=3").stderr)
+        self.assertEqual(self.run_script("true", "--nodes", 2).stderr, "")
 
     def test_taken_port_is_left_alone(self):
         with socket.create_server(("127.0.0.1", 0)) as other:
@@ -138,6 +165,12 @@ class Nodes(SandboxCase):
                 self.moldau("produce", "orders", "-b", address, input=written[-1])
         read = self.moldau("consume", "orders", "--from-beginning", "-e", "-b", sandbox["bootstrap_servers"])
         self.assertEqual(sorted(read.stdout.split()), sorted(written))
+
+    def test_commands_at_the_same_time_all_succeed(self):
+        self.start("--nodes", 5)
+        for commands in ((("kill", 1), ("stop", 4), ("kill", 5)), (("start", 1), ("start", 4), ("start", 5))):
+            running = [self.spawn("sandbox", *words) for words in commands]
+            self.assertEqual([each.wait() for each in running], [0, 0, 0], commands)
 
     def test_killed_cluster_keeps_its_ports_and_records(self):
         sandbox = self.start("--nodes", 3, "--topic", "orders")

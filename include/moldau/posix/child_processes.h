@@ -38,7 +38,7 @@ struct ProcessEvent {
 };
 
 /// Requires: the process has one thread, and only one of these. From its creation on, the signals that end a process
-/// arrive as events.
+/// arrive as events, and it adopts the orphans of its children.
 class ChildProcesses {
  public:
     static Result<ChildProcesses> create();
@@ -53,12 +53,20 @@ class ChildProcesses {
     /// Returns the next event. The end of the parent is reported once. `watched`: a descriptor, or -1.
     ProcessEvent wait(int watched, std::optional<std::chrono::steady_clock::time_point> deadline = std::nullopt);
 
+    /// Ends this process by SIGINT if Ctrl-C was typed and `exit_code` stands for that. Only then does a shell end its
+    /// loop too.
+    void pass_on_interrupt(int exit_code) const;
+
  private:
     ChildProcesses(Descriptor signals, ProcessId parent) : signals_(std::move(signals)), parent_(parent) {}
 
     Descriptor signals_;
     std::optional<ProcessId> parent_;  ///< until its end is reported
+    bool saw_ctrl_c_ = false;
 };
+
+/// Sends SIGTERM to all processes below this one.
+void terminate_descendants();
 
 /// Replaces this process by a program, which is searched in PATH. If that fails, it prints the cause and returns a
 /// shell's exit code: 127 if the program does not exist, otherwise 126.

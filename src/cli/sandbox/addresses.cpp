@@ -4,6 +4,7 @@
 #include <moldau/runtime/endpoint_text.h>
 #include <moldau/security/jaas.h>
 
+#include "output/shell_word.h"
 #include "sandbox/files.h"
 
 namespace moldau::cli {
@@ -24,12 +25,16 @@ std::string sandbox_text(const SandboxState& state) {
         if (node.state != SandboxNode::State::running) text += fmt::format(", {}", name_of(node.state));
         text += '\n';
     }
-    text += state.is_secure
-                ? fmt::format(
-                      "For commands: export MOLDAU_COMMAND_CONFIG={}\nConsole and registry take the user admin with "
-                      "the password in that file. Their certificates are signed by {}.\nA user without rights: {}\n",
-                      state.client_file_of("admin"), state.security_file("ca.pem"), state.client_file_of(sandbox_guest))
-                : fmt::format("For commands: export MOLDAU_BOOTSTRAP={}\n", state.bootstrap_servers());
+    const auto variables = state.variables();
+    text += "For commands: export";
+    for (const char* name : {"MOLDAU_COMMAND_CONFIG", "MOLDAU_BOOTSTRAP", "MOLDAU_REGISTRY"})
+        if (!variables.at(name).empty()) text += fmt::format(" {}={}", name, shell_word(variables.at(name)));
+    text += '\n';
+    if (state.is_secure)
+        text += fmt::format(
+            "Console and registry take the user admin with the password in that file. Their certificates are signed "
+            "by {}.\nA user without rights: {}\n",
+            state.security_file("ca.pem"), state.client_file_of(sandbox_guest));
     return text + fmt::format("Data, logs and configurations are in {}.\n", state.directory);
 }
 
@@ -53,8 +58,8 @@ std::string sandbox_json(const SandboxState& state) {
     Json json;
     json.begin_object()
         .field("bootstrap_servers", state.bootstrap_servers())
-        .field("schema_registry_url", url(state.nodes.front().registry_port))
-        .field("console_url", url(state.nodes.front().console_port))
+        .field("schema_registry_url", url(state.first_running_node().registry_port))
+        .field("console_url", url(state.first_running_node().console_port))
         .field("directory", state.directory);
     json.key("nodes").begin_array();
     for (const SandboxNode& node : state.nodes)

@@ -55,7 +55,7 @@ class SandboxCaller {
         const Result<std::string> response = posix::ask_control_socket(directory_, encode_sandbox_request(request));
         if (!response && response.error().code == Errc::not_found)
             return failed(FailureKind::not_found, fmt::format("no sandbox is running in {}", directory_));
-        if (!response) return std::unexpected(failure_of(response.error()));
+        if (!response) return failed(FailureKind::other, response.error().message);
         Result<SandboxState> state = decode_sandbox_response(*response);
         if (state) return std::move(*state);
         Failure failure = failure_of(state.error());
@@ -76,23 +76,26 @@ class SandboxCaller {
     const std::chrono::steady_clock::time_point deadline_;
 };
 
-/// Fails if a node is no longer in the state that the cluster should settle on.
-Outcome<> check_unchanged(const SandboxCaller& caller, const SandboxState& expected) {
-    MOLDAU_TRY(state, caller.ask(status_request));
-    const auto changed =
-        std::ranges::mismatch(state.nodes, expected.nodes, {}, &SandboxNode::state, &SandboxNode::state);
-    if (changed.in1 == state.nodes.end()) return {};
-    const SandboxNode& node = *changed.in1;
-    return failed(FailureKind::other,
-                  fmt::format("node {} is {} now. Its log ends with:\n{}", node.id, name_of(node.state),
-                              trimmed(last_lines_of(state.file_of(node.id, ".log")))));
+bool have_same_states(const SandboxState& one, const SandboxState& other) {
+    return std::ranges::equal(one.nodes, other.nodes, {}, &SandboxNode::state, &SandboxNode::state);
+}
+
+bool is_asked_for(const SandboxControl& asked, const SandboxNode& node) {
+    return asked.nodes.empty() || std::ranges::count(asked.nodes, node.id) > 0;
+}
+
+Outcome<> check_started(const SandboxControl& asked, const SandboxState& state) {
+    for (const SandboxNode& node : state.nodes)
+        if (asked.verb == "start" && is_asked_for(asked, node) && node.state == SandboxNode::State::stopped)
+            return failed(FailureKind::other, fmt::format("node {} has ended again. Its log ends with:\n{}", node.id,
+                                                          trimmed(last_lines_of(state.file_of(node.id, ".log")))));
+    return {};
 }
 
 std::string outcome_of_control(const SandboxControl& asked, const SandboxState& state) {
     std::string text;
     for (const SandboxNode& node : state.nodes)
-        if (asked.nodes.empty() || std::ranges::count(asked.nodes, node.id) > 0)
-            text += fmt::format("Node {} is {}.\n", node.id, name_of(node.state));
+        if (is_asked_for(asked, node)) text += fmt::format("Node {} is {}.\n", node.id, name_of(node.state));
     if (!state.has_quorum()) text += "Most controllers are down, so the cluster elects no leaders until they return.\n";
     return text;
 }
@@ -103,14 +106,24 @@ ExitCode sandbox_control(Environment& environment, const SandboxControl& asked, 
     const Outcome<std::string> directory = find_sandbox(environment);
     if (!directory) return report_sandbox_failure(environment, directory.error());
     const SandboxCaller caller(*directory, options.timeout);
-    const Outcome<SandboxState> state = caller.ask_when_quiet(asked);
+    Outcome<SandboxState> state = caller.ask_when_quiet(asked);
     if (!state) return report_sandbox_failure(environment, state.error());
     const bool is_status = asked.verb == status_request.verb;
-    if (!is_status && state->has_quorum()) {
-        const ExitCode code = wait_until_settled({.state = *state, .timeout = options.timeout, .check_nodes = [&] {
-                                                      return check_unchanged(caller, *state);
-                                                  }});
+    // Another command or a crash may change a node meanwhile. The wait then begins again.
+    for (bool must_wait = !is_status; must_wait && state->has_quorum();) {
+        must_wait = false;
+        const auto is_outdated = [&] {
+            const Outcome<SandboxState> now = caller.ask(status_request);
+            must_wait = !now || !have_same_states(*now, *state);
+            return must_wait;
+        };
+        const ExitCode code =
+            wait_until_settled({.state = *state, .timeout = options.timeout, .is_outdated = is_outdated});
         if (code != ExitCode::ok) return code;
+        state = caller.ask_when_quiet(status_request);
+        if (!state) return report_sandbox_failure(environment, state.error());
+        if (const Outcome<> started = check_started(asked, *state); !started)
+            return report_sandbox_failure(environment, started.error());
     }
     const std::string text = is_status || options.output == OutputFormat::json
                                  ? describe_sandbox(*state, options.output)

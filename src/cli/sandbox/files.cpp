@@ -110,8 +110,12 @@ Result<std::vector<std::string>> write_sandbox_settings(const SandboxRun& asked,
         files.push_back(sandbox_settings(asked, state, node, std::move(secured)));
         metadata::PropertiesReview review = metadata::review_properties(files.back());
         if (!review.errors.empty()) return fail(Errc::invalid, fmt::to_string(fmt::join(review.errors, "\n")));
-        warnings = std::move(review.warnings);
+        if (node.id == 1) warnings = std::move(review.warnings);
     }
+    // The user can do nothing about the sandbox's own settings.
+    std::erase_if(warnings, [&asked](const std::string& warning) {
+        return std::ranges::none_of(asked.overrides, [&](const auto& each) { return warning.contains(each.first); });
+    });
     for (const SandboxNode& node : state.nodes)
         MOLDAU_CHECK(write_sandbox_properties(asked, state.file_of(node.id, ".properties"),
                                               files.at(static_cast<std::size_t>(node.id) - 1)));

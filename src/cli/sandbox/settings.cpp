@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <moldau/base/number.h>
+
 namespace moldau::cli {
 namespace {
 
@@ -105,6 +107,9 @@ Result<> check_sandbox_overrides(const SandboxRun& asked) {
     };
     for (const auto& [key, reason] : owned)
         if (asked.overrides.contains(key)) return fail(Errc::invalid, fmt::format("--override {}: {}", key, reason));
+    for (const char* key : {"offsets.topic.replication.factor", "transaction.state.log.replication.factor"})
+        if (parse_number<int>(property_of(asked.overrides, key)).value_or(0) > asked.nodes)
+            return fail(Errc::invalid, fmt::format("--override {}: that needs more nodes; --nodes adds them", key));
     if (asked.nodes > 1 && asked.overrides.contains("advertised.listeners"))
         return fail(Errc::invalid, "--override advertised.listeners: all nodes would have one address; use one node");
     return {};

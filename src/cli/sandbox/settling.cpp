@@ -77,12 +77,16 @@ class Settler {
         return failed(FailureKind::other, std::move(reason));
     }
 
+    static std::unexpected<Failure> rejected(ErrorCode error, std::string reason) {
+        return failed(protocol::is_retriable(error) ? FailureKind::other : FailureKind::invalid, std::move(reason));
+    }
+
     Task<Outcome<>> repeat(Step step) {
         const runtime::TimePoint began = world_.shard.now();
-        while (true) {
+        while (!is_outdated_) {
             const Outcome<> outcome = co_await (this->*step)();
             if (outcome || outcome.error().code == FailureKind::invalid) co_return outcome;
-            MOLDAU_CO_CHECK(settling_.check_nodes());
+            is_outdated_ = settling_.is_outdated();
             const runtime::TimePoint now = world_.shard.now();
             if (now >= deadline_)
                 co_return failed(
@@ -95,6 +99,7 @@ class Settler {
                 (now - began) / 10, std::chrono::milliseconds(1), std::chrono::milliseconds(50));
             co_await runtime::sleep_until(world_.shard, runtime::after(now, pause));
         }
+        co_return Outcome<>();
     }
 
     Task<Outcome<>> check_views() {
@@ -128,8 +133,7 @@ class Settler {
         for (const client::TopicResult& result : results) {
             expected_topics_.insert(result.name);
             if (result.is_done() || result.error == ErrorCode::topic_already_exists) continue;
-            co_return failed(protocol::is_retriable(result.error) ? FailureKind::other : FailureKind::invalid,
-                             result.failure().message);
+            co_return rejected(result.error, result.failure().message);
         }
         co_return Outcome<>();
     }
@@ -153,7 +157,8 @@ class Settler {
         MOLDAU_CO_TRY(response, co_await session.call(request));
         for (const auto& found : response->coordinators)
             if (found.error_code != ErrorCode::none)
-                co_return not_yet(fmt::format("{}: {}", topic, reason_of(found.error_code, found.error_message)));
+                co_return rejected(found.error_code,
+                                   fmt::format("{}: {}", topic, reason_of(found.error_code, found.error_message)));
         co_return Outcome<>();
     }
 
@@ -183,6 +188,7 @@ class Settler {
     const runtime::TimePoint deadline_;
     std::vector<RunningNode> running_;
     std::set<std::string> expected_topics_;
+    bool is_outdated_ = false;
 };
 
 CommandTask settle_online(const Settling& settling, OnlineWorld& world, const ClientSecurity& security,

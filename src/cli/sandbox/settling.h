@@ -23,8 +23,8 @@ struct Settling {
     std::vector<client::NewTopic> topics{};
     /// If false, it waits only for the brokers and their services.
     bool needs_coordinators = true;
-    /// Called between two tries. A failure ends the wait.
-    std::function<Outcome<>()> check_nodes = [] { return Outcome<>(); };
+    /// Called between two tries. True ends the wait without a failure, because `state` no longer holds.
+    std::function<bool()> is_outdated = [] { return false; };
 };
 
 /// Prints the cause of a failure.

@@ -47,6 +47,11 @@ bool SandboxState::has_quorum() const {
     return lead > 0;
 }
 
+const SandboxNode& SandboxState::first_running_node() const {
+    const auto found = std::ranges::find(nodes, SandboxNode::State::running, &SandboxNode::state);
+    return found == nodes.end() ? nodes.front() : *found;
+}
+
 std::map<std::string, std::string> SandboxState::variables() const {
     std::vector<std::string> registries;
     for (const SandboxNode& node : nodes)

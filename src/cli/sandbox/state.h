@@ -55,6 +55,8 @@ struct SandboxState {
     std::string url_of(std::uint16_t port) const;
     /// Returns whether most controllers are running.
     bool has_quorum() const;
+    /// Returns the first node if none is running.
+    const SandboxNode& first_running_node() const;
 
     /// Returns the variables of the sandbox's command. An empty value stands for a variable that must not be set.
     std::map<std::string, std::string> variables() const;

@@ -29,6 +29,7 @@ class Supervisor {
     Supervisor(Environment& environment, const SandboxRun& asked, OutputFormat output, ChildProcesses& children,
                posix::ControlSocket socket, SandboxState state, std::vector<std::string> ids)
         : terminal_(environment.terminal()),
+          path_(environment.variable("PATH").value_or("")),
           asked_(asked),
           output_(output),
           children_(children),
@@ -57,7 +58,11 @@ class Supervisor {
         state_.is_ready = true;
         MOLDAU_CHECK(announce());
         if (!asked_.command.empty()) {
-            MOLDAU_TRY(process, children_.start({.variables = state_.variables()},
+            auto variables = state_.variables();
+            // After `uvx moldau`, or from a venv that is not activated, the command would not find this program.
+            if (!path_.empty())
+                variables["PATH"] = path_ + ":" + std::filesystem::path(posix::own_program()).parent_path().string();
+            MOLDAU_TRY(process, children_.start({.variables = std::move(variables)},
                                                 [this] { return posix::execute_program(asked_.command); }));
             command_ = process;
         }
@@ -92,9 +97,14 @@ class Supervisor {
             case ProcessEvent::Kind::child_ended:
                 return on_child_ended(event.child, event.number);
             case ProcessEvent::Kind::signal:
+                is_cancelled_ = true;
                 if (command_) return ChildProcesses::forward(*command_, event);
                 return end_with(state_.is_ready ? 0 : 128 + event.number);
             case ProcessEvent::Kind::parent_ended:
+                // A cluster on fixed ports may run in the background.
+                if (asked_.has_fixed_ports) return;
+                report("the sandbox ends, because the process that started it has ended");
+                is_cancelled_ = true;
                 return end_with(static_cast<int>(ExitCode::failed));
             case ProcessEvent::Kind::readable:
                 return socket_.serve([this](std::string_view request) { return respond(request); });
@@ -156,6 +166,8 @@ class Supervisor {
         while (step_ || command_ || !nodes_.are_all_stopped())
             if (const ProcessEvent event = children_.wait(-1); event.kind == ProcessEvent::Kind::child_ended)
                 handle(event);
+        // A shell or npm does not pass the signal on to the tests that it has started.
+        if (is_cancelled_) posix::terminate_descendants();
     }
 
     /// A further signal ends the wait too, unless it only repeats the first one.
@@ -171,6 +183,7 @@ class Supervisor {
     }
 
     Terminal& terminal_;
+    const std::string path_;
     const SandboxRun& asked_;
     const OutputFormat output_;
     ChildProcesses& children_;
@@ -180,6 +193,7 @@ class Supervisor {
     std::optional<posix::ProcessId> step_;     ///< while a step of the start runs
     std::optional<posix::ProcessId> command_;  ///< while the user's command runs
     std::optional<int> exit_code_;             ///< set once the sandbox must end
+    bool is_cancelled_ = false;                ///< by a signal, or by the end of the parent
 };
 
 Result<std::optional<posix::LockedDirectory>> lock_data_directory(const SandboxRun& asked) {
@@ -217,6 +231,7 @@ Result<int> supervise_in_temporary_directory(Environment& environment, const San
     Result<int> code = supervise(environment, asked, output, children, temporary->path());
     std::error_code ignored;  // The next sandbox tries again.
     std::filesystem::remove_all(temporary->path(), ignored);
+    if (code) children.pass_on_interrupt(*code);
     return code;
 }
 
