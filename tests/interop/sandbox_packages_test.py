@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The wheel and the npm packages, made from the binary under test, run the manual's examples."""
 
+import json
 import os
 import pathlib
 import subprocess
@@ -21,6 +22,7 @@ const { Sandbox, SandboxError } = require('moldau');
 (async () => {
   await assert.rejects(Sandbox.start({ overrides: { 'num.partitions': 'many' } }), SandboxError);
   const sandbox = await Sandbox.start({ nodes: 3 });
+  await assert.rejects(sandbox.createTopic({ numPartitions: 3 }), SandboxError);
   const topic = await sandbox.createTopic();
   const first = await sandbox.leader(topic);
   await first.kill();
@@ -45,7 +47,8 @@ class Packages(unittest.TestCase):
         cls.other_output = sandboxes.write_page_examples(cls.home)
         (cls.home / "tmp").mkdir()
         tarballs = cls.home.glob("moldau-npm-*.tgz")
-        subprocess.run(["npm", "install", "--prefix", cls.home, "--offline", "--no-audit", *tarballs], check=True)
+        flags = ["--prefix", cls.home, "--offline", "--no-audit", "--save-optional"]
+        subprocess.run(["npm", "install", *flags, *tarballs], check=True)
         kafkajs = pathlib.Path(client_packages.command("kafkajs")[1]).parent / "node_modules/kafkajs"
         (cls.home / "node_modules/kafkajs").symlink_to(kafkajs)
 
@@ -70,7 +73,7 @@ class Packages(unittest.TestCase):
 
     def test_plugin_recovers_nodes_and_shows_their_logs(self):
         done = sandbox_packages.run_pytest(self.home, "--runxfail", sandbox_packages.CASES / "plugin_cases.py")
-        self.assertIn(" 1 failed, 5 passed", done.stdout, done.stdout + done.stderr)
+        self.assertIn(" 1 failed, 7 passed", done.stdout, done.stdout + done.stderr)
         self.assertRegex(done.stdout, "(?s)_ test_failure _.*Captured log of Moldau's node 1.*moldau ready")
 
     def test_example_for_node_passes(self):
@@ -78,6 +81,14 @@ class Packages(unittest.TestCase):
 
     def test_commonjs_controls_nodes_and_needs_no_stop(self):
         self.assertEqual(self.run_here("node", "-e", COMMON_JS), "done, without stop()\n")
+
+    def test_sandbox_of_the_npm_command_ends_with_its_runner(self):
+        command = ["sh", "-c", "node_modules/.bin/moldau sandbox --json; :"]
+        variables = os.environ | {"TMPDIR": str(self.home / "tmp")}
+        with subprocess.Popen(command, cwd=self.home, env=variables, stdout=subprocess.PIPE) as runner:
+            node = json.loads(runner.stdout.readline())["nodes"][0]["pid"]
+            runner.kill()
+        processes.wait_until(lambda: not sandboxes.is_alive(node), "the end of the node")
 
     def test_example_for_other_languages_passes_with_the_command_of_each_package(self):
         for path in ("site/bin", "node_modules/.bin"):

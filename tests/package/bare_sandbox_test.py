@@ -88,7 +88,7 @@ class BareDebian(unittest.TestCase):
 
     def test_npm_packages_run_the_examples(self):
         self.assertIn("works", self.run_inside("./try moldau-npm-linux-*.tgz"))
-        self.run_inside("npm init -y; npm install --offline --no-audit --save-dev ./moldau-npm-*.tgz ./kafkajs")
+        self.run_inside("npm init -y; npm install --offline --no-audit --save-optional ./moldau-npm-*.tgz ./kafkajs")
         self.assertIn("pass 1", self.run_inside("node --test orders.test.mjs"))
         self.assertEqual(self.run_inside("npx -c 'sh -e other.sh'"), self.other_output)
 

@@ -19,6 +19,11 @@ try {
     // A terminal sends Ctrl-C to the program too.
     process.on(signal, () => (signal === 'SIGINT' && isatty(0)) || child.kill(signal));
   }
+  // A sandbox ends with the process that started it, and this one stands between them.
+  const parent = process.ppid;
+  if (process.argv[2] === 'sandbox' && !process.argv.includes('--fixed-ports')) {
+    setInterval(() => process.ppid === parent || process.exit(1), 200);
+  }
   child.on('error', (error) => fail(`${error.message}. ${platforms}`));
   child.on('exit', (code, signal) => process.exit(signal ? 128 + constants.signals[signal] : code));
 } catch (error) {

@@ -5,9 +5,9 @@ export interface SandboxOptions {
   /** 1 by default. With three or more, topics have three replicas. */
   nodes?: number;
   /** Each is "name" or "name:partitions". */
-  topics?: string[];
+  topics?: readonly string[];
   /** Files for `moldau apply`. */
-  apply?: string[];
+  apply?: readonly string[];
   /** Settings of all nodes. */
   overrides?: Settings;
   /** Turns on TLS, logins and ACLs. */
@@ -27,12 +27,8 @@ export interface TopicOptions {
   config?: Settings;
 }
 
-export interface User {
-  username: string;
-  password: string;
-  /** In lower case, as KafkaJS spells it. */
-  mechanism: 'plain' | 'scram-sha-256' | 'scram-sha-512';
-}
+/** Fits the option `sasl` of KafkaJS. */
+export type User = { username: string; password: string } & ({ mechanism: 'plain' } | { mechanism: 'scram-sha-512' });
 
 export interface Security {
   caFile: string;
@@ -70,7 +66,7 @@ export class Sandbox {
   readonly brokers: string[];
   /** The brokers, separated by commas. */
   readonly bootstrapServers: string;
-  /** The registry of the first node. */
+  /** The registry of the first node that is running. */
   readonly schemaRegistryUrl: string;
   readonly consoleUrl: string;
   /** Set with `secure`. */
@@ -87,7 +83,7 @@ export class Sandbox {
   /** Starts all nodes again that were killed, stopped or paused. */
   recover(): Promise<void>;
   /** Runs a command of `moldau` against the sandbox as its administrator, and resolves to the output. */
-  run(words: string[], input?: string): Promise<string>;
+  run(words: readonly string[], input?: string): Promise<string>;
   /** Ends all nodes, and removes their data unless `dataDir` was given. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

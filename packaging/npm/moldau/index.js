@@ -31,12 +31,20 @@ function settingFlags(flag, settings) {
 }
 
 /**
+ * @param {object} options
+ * @returns {void}
+ */
+function rejectOptions(options) {
+  const [unknown] = Object.keys(options);
+  if (unknown !== undefined) throw new SandboxError(`There is no option '${unknown}'.`);
+}
+
+/**
  * @param {import('./index.d.ts').SandboxOptions} options
  * @returns {string[]}
  */
 function flagsOf({ nodes = 1, topics = [], apply = [], overrides = {}, secure, port, dataDir, ...others }) {
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined) throw new SandboxError(`There is no option '${unknown}'.`);
+  rejectOptions(others);
   return [
     `--nodes=${nodes}`,
     ...[topics].flat().map((topic) => `--topic=${topic}`),
@@ -68,7 +76,9 @@ function readFirstLine(child) {
     child.stderr.setEncoding('utf8').on('data', (text) => { errors += text; });
     child.stdout.setEncoding('utf8').on('data', (text) => {
       output += text;
-      if (output.endsWith('\n')) resolve(output);
+      if (!output.endsWith('\n')) return;
+      if (errors) process.emitWarning(errors.trim(), 'SandboxWarning');
+      resolve(output);
     });
     child.on('error', (error) => reject(new SandboxError(`${error.message}. ${platforms}`)));
     child.on('close', () => {
@@ -112,8 +122,6 @@ class Sandbox {
     this.#status = status;
     this.brokers = status.nodes.map((node) => node.address);
     this.bootstrapServers = status.bootstrap_servers;
-    this.schemaRegistryUrl = status.schema_registry_url;
-    this.consoleUrl = status.console_url;
     const { security } = status;
     this.security = security ? { caFile: security.ca_file, admin: userOf(security.admin), guest: userOf(security.guest) } : undefined;
     /** @type {SandboxNode[]} */
@@ -129,13 +137,24 @@ class Sandbox {
     }));
   }
 
+  /** @returns {string} */
+  get schemaRegistryUrl() {
+    return this.#status.schema_registry_url;
+  }
+
+  /** @returns {string} */
+  get consoleUrl() {
+    return this.#status.console_url;
+  }
+
   /**
    * @param {import('./index.d.ts').TopicOptions} [options]
    * @returns {Promise<string>}
    */
   async createTopic(options = {}) {
     if (typeof options !== 'object') throw new SandboxError('createTopic takes options, as in { name: "orders" }.');
-    const { name = `topic-${randomBytes(6).toString('hex')}`, partitions = 1, config = {} } = options;
+    const { name = `topic-${randomBytes(6).toString('hex')}`, partitions = 1, config = {}, ...others } = options;
+    rejectOptions(others);
     await this.run(['topic', 'create', `--topic=${name}`, `--partitions=${partitions}`, ...settingFlags('config', config)]);
     return name;
   }
@@ -173,11 +192,23 @@ class Sandbox {
   }
 
   /**
-   * @param {string[]} words
+   * @param {readonly string[]} words
    * @param {string} [input]
    * @returns {Promise<string>}
    */
-  run(words, input = '') {
+  async run(words, input = '') {
+    if (!Array.isArray(words)) throw new SandboxError('run takes an array, as in ["topic", "list"].');
+    const output = await this.#execute(words, input);
+    if (words[0] === 'sandbox' && !words.includes('--output=json')) await this.#control('status');
+    return output;
+  }
+
+  /**
+   * @param {readonly string[]} words
+   * @param {string} input
+   * @returns {Promise<string>}
+   */
+  #execute(words, input) {
     const running = this.#status.nodes.filter((node) => node.state === 'running').map((node) => node.address);
     const variables = { ...process.env, ...this.#status.variables, MOLDAU_BOOTSTRAP: running.join() || this.bootstrapServers };
     const env = Object.fromEntries(Object.entries(variables).filter(([, value]) => value !== null));

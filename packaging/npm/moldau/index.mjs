@@ -1,3 +1,4 @@
 import moldau from './index.js';
 
 export const { Sandbox, SandboxError } = moldau;
+export default moldau;

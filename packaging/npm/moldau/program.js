@@ -10,7 +10,7 @@ function findProgram() {
   try {
     return require.resolve(`${name}/bin/moldau`);
   } catch {
-    const remedy = process.platform === 'linux' ? ' npm omits it with --omit=optional, or if the lock file lacks it.' : '';
+    const remedy = process.platform === 'linux' ? ' npm omits it with --omit=optional, or if the lock file or your tarballs lack it.' : '';
     throw new Error(`The package ${name} is not installed.${remedy} ${platforms}`);
   }
 }

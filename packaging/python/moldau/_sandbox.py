@@ -7,11 +7,15 @@ import os
 import subprocess
 import tempfile
 import uuid
+import warnings
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from moldau.__main__ import PROGRAM
+
+RUNNING: list[Sandbox] = []
+"""The sandboxes of this process, for the plug-in."""
 
 
 class SandboxError(RuntimeError):
@@ -86,6 +90,8 @@ class Sandbox:
         port: int | None = None,
         data_dir: str | os.PathLike[str] | None = None,
     ) -> None:
+        if isinstance(topics, Mapping):
+            topics = [f"{name}:{partitions}" for name, partitions in topics.items()]
         self._flags = [f"--nodes={nodes}"]
         self._flags += [f"--topic={topic}" for topic in _as_list(topics)]
         self._flags += [f"--apply={os.fspath(path)}" for path in _as_list(apply)]
@@ -96,6 +102,7 @@ class Sandbox:
         self._process: subprocess.Popen[bytes] | None = None
         self._status: dict[str, Any] | None = None
         self._nodes: list[Node] = []
+        self._uses = 0
 
     def start(self) -> Sandbox:
         """Returns once the cluster is ready for records, groups and transactions."""
@@ -114,19 +121,25 @@ class Sandbox:
             try:
                 with self._process.stdout as output:
                     line = output.readline()
+                errors.seek(0)
+                message = errors.read().decode(errors="replace").strip()
                 if not line:
-                    errors.seek(0)
-                    raise SandboxError(errors.read().decode(errors="replace").strip() or "the sandbox was killed")
+                    raise SandboxError(message or "the sandbox was killed")
+                if message:
+                    warnings.warn(message, stacklevel=2)
             except BaseException:
                 self.stop()
                 raise
         self._status = json.loads(line)
         self._nodes = [Node(self, described) for described in self._current()["nodes"]]
+        RUNNING.append(self)
         return self
 
     def stop(self) -> None:
         """Ends all nodes, and removes their data unless `data_dir` was given."""
         process, self._process, self._status = self._process, None, None
+        if self in RUNNING:
+            RUNNING.remove(self)
         if process is not None:
             process.terminate()
             process.wait()
@@ -147,7 +160,7 @@ class Sandbox:
 
     @property
     def schema_registry_url(self) -> str:
-        """The registry of the first node."""
+        """The registry of the first node that is running."""
         return str(self._current()["schema_registry_url"])
 
     @property
@@ -194,8 +207,7 @@ class Sandbox:
 
     def recover(self) -> None:
         """Starts all nodes again that were killed, stopped or paused."""
-        if any(node["state"] != "running" for node in self._current()["nodes"]):
-            self._control("start")
+        self._control("start")
 
     def run(self, *arguments: str, input: str = "") -> str:
         """Runs a command of `moldau` against the sandbox as its administrator, and returns the output."""
@@ -220,13 +232,18 @@ class Sandbox:
     def _current(self) -> dict[str, Any]:
         if self._status is None:
             raise SandboxError("the sandbox is not running; use it in a `with` block, or call start()")
+        self._uses += 1
         return self._status
+
+    def _nodes_down(self) -> set[int]:
+        """As of the last node command."""
+        return {node["id"] for node in self._status["nodes"] if node["state"] != "running"} if self._status else set()
 
     def _control(self, verb: str, *nodes: int) -> None:
         try:
             self._status = json.loads(self.run("sandbox", verb, "--json", *map(str, nodes)))
-        except SandboxError:
-            # The node may have changed all the same, and recover() must know that.
+        except BaseException:
+            # The node may have changed all the same, also if a test's timeout has interrupted the command.
             self._status = json.loads(self.run("sandbox", "status", "--json"))
             raise
 
@@ -246,6 +263,10 @@ def _as_list(values: Iterable[Any]) -> list[Any]:
 
 
 def _settings(settings: Mapping[str, object] | None) -> list[str]:
-    return [
-        f"{key}={str(value).lower() if isinstance(value, bool) else value}" for key, value in (settings or {}).items()
-    ]
+    return [f"{key}={_setting_text(value)}" for key, value in (settings or {}).items()]
+
+
+def _setting_text(value: object) -> str:
+    if isinstance(value, (list, tuple)):
+        return ",".join(map(str, value))
+    return str(value).lower() if isinstance(value, bool) else str(value)

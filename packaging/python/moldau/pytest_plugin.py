@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import collections
+import functools
 from collections.abc import Generator, Iterator
 from typing import Any
 
 import pytest
 
-from moldau import Sandbox
+from moldau._sandbox import RUNNING, Sandbox
 
 LOG_LINES = 40
+
+_uses_before_test: dict[Sandbox, int] = {}
 
 
 @pytest.fixture(scope="session")
@@ -22,23 +25,50 @@ def moldau() -> Iterator[Sandbox]:
 
 @pytest.fixture(scope="session")
 def moldau_cluster() -> Iterator[Sandbox]:
-    """Three nodes, shared by all tests. Nodes that a test has killed, stopped or paused run again after it."""
+    """Three nodes, shared by all tests. Nodes that a test or a fixture has taken down run again after it."""
     with Sandbox(nodes=3) as sandbox:
         yield sandbox
 
 
 def _sandboxes_of(item: pytest.Item) -> list[Sandbox]:
-    """Includes those of the user's own fixtures."""
-    values = (getattr(item, "funcargs", None) or {}).values()
-    return list({id(each): each for each in values if isinstance(each, Sandbox) and each.is_running}.values())
+    """Includes those of the user's own fixtures, and those that the test has reached in another way."""
+    arguments = (getattr(item, "funcargs", None) or {}).values()
+    return [
+        sandbox
+        for sandbox in RUNNING
+        if sandbox._uses != _uses_before_test.get(sandbox) or any(sandbox is each for each in arguments)
+    ]
+
+
+def _start_nodes(sandbox: Sandbox, nodes: set[int]) -> None:
+    if sandbox.is_running:
+        sandbox._control("start", *nodes)
+
+
+def _undo_node_commands(owner: pytest.Item | pytest.FixtureRequest) -> Iterator[None]:
+    """Nodes that go down during the `yield` run again when its owner, a test or a fixture, ends."""
+    before = {sandbox: sandbox._nodes_down() for sandbox in RUNNING}
+    yield
+    for sandbox in RUNNING:
+        # The last finalizer runs first, so other fixtures can close their clients on a whole cluster.
+        if nodes := sandbox._nodes_down() - before.get(sandbox, set()):
+            owner.addfinalizer(functools.partial(_start_nodes, sandbox, nodes))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup() -> None:
+    _uses_before_test.clear()
+    _uses_before_test.update({sandbox: sandbox._uses for sandbox in RUNNING})
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_teardown(item: pytest.Item) -> Iterator[None]:
-    # The last finalizer runs first, so the test's other fixtures can close their clients on a whole cluster.
-    for sandbox in _sandboxes_of(item):
-        item.addfinalizer(sandbox.recover)
-    yield
+def pytest_fixture_setup(request: pytest.FixtureRequest) -> Iterator[None]:
+    yield from _undo_node_commands(request)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Iterator[None]:
+    yield from _undo_node_commands(item)
 
 
 @pytest.hookimpl(hookwrapper=True)
