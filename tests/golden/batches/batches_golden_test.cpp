@@ -135,11 +135,10 @@ Verdict verdict_of(const std::string& line) {
 }
 
 // Kafka's checks fail unexpectedly (−1) on codecs that do not exist, on damage under a right CRC and on a length that
-// overflows its integer: there we answer with an error that says so. A delete horizon it takes from clients, too.
+// overflows its integer: there we answer with an error that says so.
 bool acceptable(const Verdict& kafkas, int ours) {
     if (kafkas.error == -1)
         return ours == batch_error::invalid_record || ours == batch_error::unsupported_compression_type;
-    if (kafkas.error == 0 && BatchView(kafkas.batch).delete_horizon()) return ours == batch_error::invalid_record;
     return kafkas.error == ours;
 }
 

@@ -85,8 +85,8 @@ TEST_F(StorageCheckTest, NamesEverySettingThatKeepsTheBrokerFromStarting) {
     format();
     const Checked checked = check("authorizer.class.name=Some\nalter.config.policy.class.name=Other\nnode.id=2\n");
     EXPECT_EQ(checked.code, ExitCode::failed);
-    EXPECT_TRUE(checked.output.contains("1. authorizer.class.name=Some: ")) << checked.output;
-    EXPECT_TRUE(checked.output.contains("2. alter.config.policy.class.name=Other: ")) << checked.output;
+    EXPECT_TRUE(checked.output.contains("2. authorizer.class.name=Some: ")) << checked.output;
+    EXPECT_TRUE(checked.output.contains("1. alter.config.policy.class.name=Other: ")) << checked.output;
     EXPECT_TRUE(checked.output.contains("3. the directory belongs to node 1, but node.id is 2")) << checked.output;
 }
 
