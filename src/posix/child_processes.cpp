@@ -134,7 +134,7 @@ void ChildProcesses::forward(ProcessId child, const ProcessEvent& signal) {
     if (!signal.is_from_terminal) ::kill(child, signal.number);
 }
 
-ProcessEvent ChildProcesses::wait(int watched, std::optional<std::chrono::steady_clock::time_point> deadline) {
+ProcessEvent ChildProcesses::wait(int watched, std::optional<SteadyTime> deadline) {
     using Kind = ProcessEvent::Kind;
     while (true) {
         if (const auto ended = reap_child()) return *ended;

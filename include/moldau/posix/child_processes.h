@@ -15,6 +15,12 @@
 namespace moldau::posix {
 
 using ProcessId = int;
+using SteadyTime = std::chrono::steady_clock::time_point;
+
+/// Returns the time for deadlines in a process that runs no shard.
+inline SteadyTime steady_time() {
+    return std::chrono::steady_clock::now();
+}
 
 struct ChildOptions {
     /// If set, the child appends its output to this file, has no input, and gets no signal from the terminal. It is
@@ -51,7 +57,7 @@ class ChildProcesses {
     static void forward(ProcessId child, const ProcessEvent& signal);
 
     /// Returns the next event. The end of the parent is reported once. `watched`: a descriptor, or -1.
-    ProcessEvent wait(int watched, std::optional<std::chrono::steady_clock::time_point> deadline = std::nullopt);
+    ProcessEvent wait(int watched, std::optional<SteadyTime> deadline = std::nullopt);
 
     /// Ends this process by SIGINT if Ctrl-C was typed and `exit_code` stands for that. Only then does a shell end its
     /// loop too.

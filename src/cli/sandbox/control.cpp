@@ -5,6 +5,7 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/posix/child_processes.h>
 #include <moldau/posix/control_socket.h>
 #include <moldau/posix/locked_directory.h>
 
@@ -35,7 +36,7 @@ Outcome<std::string> find_sandbox(Environment& environment) {
 class SandboxCaller {
  public:
     SandboxCaller(std::string directory, runtime::Duration timeout)
-        : directory_(std::move(directory)), deadline_(std::chrono::steady_clock::now() + timeout) {}
+        : directory_(std::move(directory)), deadline_(posix::steady_time() + timeout) {}
 
     /// Repeats the request while the sandbox is starting or a node is stopping, and returns the state after that.
     Outcome<SandboxState> ask_when_quiet(SandboxControl request) const {
@@ -63,7 +64,7 @@ class SandboxCaller {
         return std::unexpected(std::move(failure));
     }
 
-    runtime::Duration time_left() const { return deadline_ - std::chrono::steady_clock::now(); }
+    runtime::Duration time_left() const { return deadline_ - posix::steady_time(); }
 
  private:
     static std::string find_obstacle(const SandboxState& state) {
@@ -73,7 +74,7 @@ class SandboxCaller {
     }
 
     const std::string directory_;
-    const std::chrono::steady_clock::time_point deadline_;
+    const posix::SteadyTime deadline_;
 };
 
 bool have_same_states(const SandboxState& one, const SandboxState& other) {

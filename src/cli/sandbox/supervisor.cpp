@@ -172,11 +172,11 @@ class Supervisor {
 
     /// A further signal ends the wait too, unless it only repeats the first one.
     void wait_or_give_up(std::chrono::seconds timeout, const std::function<bool()>& is_over) {
-        const auto began = std::chrono::steady_clock::now();
+        const auto began = posix::steady_time();
         while (!is_over()) {
             const ProcessEvent event = children_.wait(-1, began + timeout);
-            const bool insists = event.kind == ProcessEvent::Kind::signal &&
-                                 std::chrono::steady_clock::now() > began + posix::same_end_time;
+            const bool insists =
+                event.kind == ProcessEvent::Kind::signal && posix::steady_time() > began + posix::same_end_time;
             if (insists || event.kind == ProcessEvent::Kind::timed_out) return;
             if (event.kind == ProcessEvent::Kind::child_ended) handle(event);
         }
