@@ -123,6 +123,14 @@ cluster drain 2
 cluster decommission 2 --execute
 """
 AFTER_STOP = "cluster unregister 2"
+IN_SANDBOX = """
+sandbox status
+sandbox pause 1
+sandbox resume 1
+sandbox stop 1
+sandbox kill 1
+sandbox start 1
+"""
 
 
 def commands_with_json(*words):
@@ -151,8 +159,14 @@ class JsonOutputTest(unittest.TestCase):
     def test_each_command_has_a_line(self):
         commands = list(commands_with_json())
         self.assertIn("cluster quorum add-controller", commands)
-        lines = ON_ONE_NODE + ON_TWO_NODES + AFTER_STOP
+        lines = ON_ONE_NODE + ON_TWO_NODES + AFTER_STOP + IN_SANDBOX
         self.assertEqual([each for each in commands if not re.search(f"(?m)^{each}( |$)", lines)], [])
+
+    def test_commands_in_a_sandbox(self):
+        command = [moldau_broker.binary(), "sandbox", "--output", "json"]
+        sandbox = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE))
+        self.addCleanup(sandbox.terminate)
+        self.check(IN_SANDBOX, {"MOLDAU_SANDBOX": json.loads(sandbox.stdout.readline())["directory"]})
 
     def test_commands_on_one_node(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
