@@ -125,7 +125,12 @@ class CutOffTest(rig.FaultTest):
         network.heal()
         victim.wait_for_log("no longer cut off")
         cluster.wait_until_in_sync()
-        self.assertEqual(fetch_offset(commit(cluster, 3, cluster.nodes)), (0, 3))
+        commit(cluster, 3, cluster.nodes)
+        # The group may move once more while the cluster heals.
+        served = processes.wait_until(
+            lambda: [offset for error, offset in map(fetch_offset, cluster.nodes) if error == 0], "a coordinator"
+        )
+        self.assertEqual(set(served), {3})
 
     def test_clients_that_know_only_the_former_leader_find_the_new_one(self):
         network = self.make_hosts(3)
