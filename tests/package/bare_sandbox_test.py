@@ -81,13 +81,13 @@ class BareDebian(unittest.TestCase):
         self.run_inside("type cc || type gcc || type g++ || type clang || type java", code=1)
 
     def test_wheel_runs_the_examples(self):
-        self.assertIn("works", self.run_inside("./try moldau-*.whl"))
+        self.assertIn("works", self.run_inside("rm -rf /var/lib/moldau; ./try moldau-*.whl"))
         tools = "PATH=/opt/moldau/bin:$PATH; pip install -q --no-index --find-links wheels pytest kafka-python"
         self.assertIn("1 passed", self.run_inside(f"{tools}; pytest test_orders.py"))
         self.assertEqual(self.run_inside("PATH=/opt/moldau/bin:$PATH sh -e other.sh"), self.other_output)
 
     def test_npm_packages_run_the_examples(self):
-        self.assertIn("works", self.run_inside("./try moldau-npm-linux-*.tgz"))
+        self.assertIn("works", self.run_inside("rm -rf /var/lib/moldau; ./try moldau-npm-linux-*.tgz"))
         self.run_inside("npm init -y; npm install --offline --no-audit --save-optional ./moldau-npm-*.tgz ./kafkajs")
         self.assertIn("pass 1", self.run_inside("node --test orders.test.mjs"))
         self.assertEqual(self.run_inside("npx -c 'sh -e other.sh'"), self.other_output)
