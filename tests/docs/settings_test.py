@@ -14,7 +14,7 @@ CONFIG = ROOT / "src/config"
 # These name settings to define, validate or report them.
 NOT_READERS = re.compile(
     r"src/cli|config/(\w+_configs|config_def|config_rules|setting_warnings)\.cpp|(config_checks|tiered_topics)\.cpp"
-    r"|mirror/sync/check\.cpp"
+    r"|mirror/sync/check\.cpp|config/java_classes\.cpp"
 )
 NAME = r"[a-z][a-z0-9.-]*"
 
@@ -63,7 +63,9 @@ class SettingsTest(unittest.TestCase):
 
     def test_effective_settings_are_read(self):
         self.assertIn("num.partitions", self.effective)
-        self.assertEqual(sorted(self.effective - self.read), [], "mark these as `later` or `ignored` in their table")
+        # Their effect may be that the node does not start.
+        unread = self.effective - self.read - names_in(read_code(CONFIG / "java_classes.cpp"))
+        self.assertEqual(sorted(unread), [], "mark these as `later` or `ignored` in their table")
 
     def test_settings_without_effect_are_not_read(self):
         self.assertIn("num.io.threads", self.without_effect)
