@@ -57,7 +57,8 @@ class ManySandboxes(SandboxCase):
             command = [sys.executable, "-S", "-c", script, "moldau", "sandbox", "--json", *flags]
         else:
             command = ["moldau", "sandbox", *flags, *draw.choice([[], ["--", "sleep", "600"]])]
-        with subprocess.Popen(command, env=self.environment, stdout=subprocess.DEVNULL) as victim:
+        silent = subprocess.DEVNULL
+        with subprocess.Popen(command, env=self.environment, stdout=silent, stderr=silent) as victim:
             # Most moments fall into the start, which takes some tenths of a second.
             time.sleep(2 * draw.random() ** 3)
             victim.kill()
