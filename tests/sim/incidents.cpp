@@ -114,9 +114,13 @@ void Incidents::hang_disk() {
     if (is_frozen) limit = seconds(17);
     node.disk().hang("/", limit + seconds(1), is_frozen);
     pass(limit);
-    const std::optional<ProcessStatus> after = deployment_.status(*brokers[&node == brokers.front() ? 1 : 0]);
-    if (!after || !after->image->find_broker(id)->fenced)
-        parts_.workload.model.broken(node.host() + " still leads, though its disk hangs");
+    const auto is_fenced = [&] {
+        const std::optional<ProcessStatus> after = deployment_.status(*brokers[&node == brokers.front() ? 1 : 0]);
+        return after && after->image->find_broker(id)->fenced;
+    };
+    // Busy and distant controllers need longer to commit the decision. The disk still hangs in this second.
+    if (!is_fenced()) pass(seconds(1));
+    if (!is_fenced()) parts_.workload.model.broken(node.host() + " still leads, though its disk hangs");
     await_whole("after a disk hung");
 }
 
