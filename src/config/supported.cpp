@@ -62,7 +62,7 @@ Result<> check_quorum(const Properties& properties, const Roles& roles) {
 Result<std::string> inter_broker_listener(const Properties& properties, const ListenerSettings& settings) {
     const std::string name = upper_case(property_of(properties, "inter.broker.listener.name"));
     const std::string protocol = property_of(properties, "security.inter.broker.protocol");
-    const std::string wanted = !name.empty() ? name : !protocol.empty() ? protocol : "PLAINTEXT";
+    std::string wanted = !name.empty() ? name : !protocol.empty() ? protocol : "PLAINTEXT";
     std::string first;
     for (const ListenerAddress& each : settings.bound) {
         if (settings.is_controller(each.name)) continue;
