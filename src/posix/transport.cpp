@@ -105,8 +105,7 @@ Result<ReservedPort> reserve_port(const Endpoint& endpoint) {
     boost::asio::io_context io(1);
     MOLDAU_TRY(acceptor, open_for(io, std::nullopt, endpoint));
     ::fcntl(acceptor.native_handle(), F_SETFD, FD_CLOEXEC);
-    const auto close = [](const int* socket) { ::close(*std::unique_ptr<const int>(socket)); };
-    return ReservedPort{acceptor.local_endpoint().port(), {new int(acceptor.release()), close}};
+    return ReservedPort{acceptor.local_endpoint().port(), std::make_shared<const Descriptor>(acceptor.release())};
 }
 
 PosixTransport::PosixTransport(const SocketOptions& options) : options_(options) {

@@ -1,6 +1,7 @@
 #pragma once
 // The real network: TCP over IPv4 and IPv6. Owned by main; used from every shard.
 
+#include <moldau/posix/descriptor.h>
 #include <moldau/runtime/transport.h>
 
 namespace moldau::posix {
@@ -21,7 +22,7 @@ Result<std::string> address_of(const std::string& host);
 /// connections to it. A listener of any process may still bind that port, because both sockets have SO_REUSEADDR.
 struct ReservedPort {
     std::uint16_t number = 0;
-    std::shared_ptr<const int> socket{};  ///< the last copy closes it
+    std::shared_ptr<const Descriptor> socket{};  ///< the last copy closes it
 };
 
 /// Port 0 takes a free one. Errors: exists if somebody listens on the port; invalid; io.
