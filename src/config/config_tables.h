@@ -17,10 +17,10 @@ struct BrokerKey {
 // Each in order of name.
 extern const std::array<ConfigDef, 111> coordinator_config_table;
 extern const std::array<ConfigDef, 21> lake_config_table;
-extern const std::array<ConfigDef, 127> log_config_table;
+extern const std::array<ConfigDef, 128> log_config_table;
 extern const std::array<ConfigDef, 104> security_config_table;
 extern const std::array<ConfigDef, 96> server_config_table;
-extern const std::array<ConfigDef, 67> topic_config_table;
+extern const std::array<ConfigDef, 68> topic_config_table;
 extern const std::array<ConfigDef, 27> group_config_table;
 extern const std::array<ConfigDef, 3> client_metrics_config_table;
 extern const std::array<BrokerKey, 33> topic_broker_keys;

@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 127> log_config_table{{
+const std::array<ConfigDef, 128> log_config_table{{
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -153,6 +153,8 @@ const std::array<ConfigDef, 127> log_config_table{{
      "Address of the schema registry, as host:port. Empty: none."},
     {"moldau.remote.backup.interval.ms", long_integer, "60000", at_least(0), low, read_only, works,
      "Time between backups of topics, settings, ACLs, group offsets and schemas to remote storage; 0: none."},
+    {"moldau.remote.backup.owner", string, nullptr, any, low, cluster_wide, works,
+     "Set after the first backup. Brokers then reject a store that lacks the backups. Delete it to use a new store."},
     {"moldau.remote.backup.records", boolean, "false", any, medium, cluster_wide, works,
      "Whether the backups in remote storage also hold the records that no remote segment has."},
     {"moldau.remote.cache.bytes", long_integer, "268435456", at_least(1048576), medium, read_only, works,

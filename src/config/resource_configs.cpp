@@ -11,7 +11,7 @@ constexpr ValidValues subject_name_strategies = one_of(
     "io.confluent.kafka.serializers.subject.RecordNameStrategy, "
     "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy");
 
-const std::array<ConfigDef, 67> topic_config_table{{
+const std::array<ConfigDef, 68> topic_config_table{{
     {"cleanup.policy", list, "delete", elements("compact, delete"), medium, cluster_wide, works,
      "Treatment of old segments: delete, compact or both."},
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
@@ -86,6 +86,8 @@ const std::array<ConfigDef, 67> topic_config_table{{
      "Present until the groups of an attached topic have the source's offsets. Set by the mirror.", internal},
     {"moldau.mirror.source.backup", string, nullptr, non_empty, low, cluster_wide, works,
      "The backup that the topic was restored from. Set by 'moldau remote restore'.", internal},
+    {"moldau.mirror.source.topic", string, nullptr, non_empty, low, cluster_wide, works,
+     "The topic's name before a restore with --as. Its table also takes the schemas of that name.", internal},
     {"moldau.mirror.source.epoch", integer, nullptr, between(0, 1 << 30), low, cluster_wide, works,
      "The highest leader epoch of the source topic. Set by the mirror.", internal},
     {"moldau.mirror.source.id", string, nullptr, non_empty, low, cluster_wide, works,
@@ -93,7 +95,7 @@ const std::array<ConfigDef, 67> topic_config_table{{
     {"moldau.mirror.state", string, nullptr, one_of("mirroring, restoring, paused, promoted, frozen, adopting"), low,
      cluster_wide, works, "The topic's state in its mirror. Set by 'moldau mirror'.", internal},
     {"moldau.protected", boolean, "false", any, medium, cluster_wide, works,
-     "Whether the cluster refuses to delete or trim the topic. Retention and compaction still apply."},
+     "Whether the cluster refuses to delete or trim the topic, and to shorten its retention."},
     {"moldau.remote.backup.records", boolean, "false", any, medium, cluster_wide, works,
      "Whether the backups in remote storage also hold the records that no remote segment has."},
     {"moldau.schema.content.validation", boolean, "false", any, medium, cluster_wide, works,

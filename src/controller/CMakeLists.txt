@@ -16,6 +16,7 @@ moldau_module(controller
     partition_change.cpp
     placement.cpp
     producer_id_control.cpp
+    protection_check.cpp
     quota_control.cpp
     reassignment.cpp
     reassignment_control.cpp

@@ -15,6 +15,7 @@
 
 #include "mirror_control.h"
 #include "partition_change.h"
+#include "protection_check.h"
 #include "rule_check.h"
 
 namespace moldau::controller {
@@ -223,7 +224,8 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
     for (const auto& [key, value] : before) {
         // The tools that send this request know nothing of mirrors, rules, protection and the balancer.
         const bool stays = metadata::is_mirror_key(key) || metadata::is_cluster_state(key) ||
-                           key == metadata::protected_key || key.starts_with("moldau.balance.");
+                           key == metadata::protected_key || key == metadata::backup_owner_key ||
+                           key.starts_with("moldau.balance.");
         if (!after.contains(key) && !stays) made.push_back({config_record(resource, key, std::nullopt), 0});
     }
     if (auto error = check_change(image, config, resource, after, after, made, false); error.is_error()) return error;
@@ -258,6 +260,8 @@ template <class Response, class Request>
 Steps alter_all(const metadata::Image& image, const metadata::ConfigView& config, const Request& request,
                 const RandomBits& random, Response& response) {
     Records records;
+    // Two changes of one request may each be harmless, and delete records together.
+    metadata::Image accepted = image;
     const metadata::TopicRules rules(image);
     std::set<std::pair<std::int8_t, std::string_view>> resources;
     std::set<std::pair<std::int8_t, std::string_view>> twice;
@@ -279,7 +283,16 @@ Steps alter_all(const metadata::Image& image, const metadata::ConfigView& config
                 error = check_rules_after(rules, image, config, resource.resource_name.str(), made);
             if (!error.is_error() && is_topic && !is_from_mirror)
                 note_compaction(image, resource.resource_name.str(), made);
-            if (!error.is_error()) std::ranges::move(made, std::back_inserter(records));
+            metadata::Image next = image_after(accepted, error.is_error() ? Records() : made);
+            // A mirrored topic follows its source, whose controller has judged the change.
+            if (!error.is_error() && !(is_topic && is_from_mirror))
+                error = check_protection(
+                    image, next, config,
+                    {static_cast<ResourceType>(resource.resource_type), resource.resource_name.str()});
+            if (!error.is_error()) {
+                accepted = std::move(next);
+                std::ranges::move(made, std::back_inserter(records));
+            }
         }
         auto& result = response.responses.emplace_back();
         result.error_code = error.code;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/assert.h>
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image_writer.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/topic_name.h>
@@ -178,8 +179,11 @@ class MirrorTopicChange {
         for (const auto& [index, partition] : topic.partitions) first = std::max(first, partition.leader_epoch);
         first = first + metadata::mirror_epoch_margin;
         changes_.push_back({std::string(mirror_keys::first_own_epoch), ConfigOperation::set, fmt::to_string(first)});
+        // The cluster's defaults may keep fewer records by now.
+        const bool keeps_inherited = metadata::is_protected(image_, name_);
         for (const std::string& key : before_.inherited)
-            if (!metadata::is_mirror_key(key)) changes_.push_back({key, ConfigOperation::remove, ""});
+            if (!metadata::is_mirror_key(key) && !keeps_inherited)
+                changes_.push_back({key, ConfigOperation::remove, ""});
         for (const std::string_view key : {mirror_keys::inherited, mirror_keys::resets_groups})
             changes_.push_back({std::string(key), ConfigOperation::remove, ""});
         for (const auto& [index, partition] : topic.partitions) raise(topic, index, first, epoch_records);

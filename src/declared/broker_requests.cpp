@@ -112,6 +112,26 @@ class ChangeSender {
         co_return Outcome<>();
     }
 
+    /// Runs first, because a later step may remove a setting that a table needs.
+    Task<Outcome<>> finish_tables() {
+        std::set<std::string> ending(changes_.deleted_topics.begin(), changes_.deleted_topics.end());
+        for (const SettingsChange& change : changes_.settings)
+            if (change.entity.kind == ConfigEntity::Kind::topic &&
+                std::ranges::count(change.removed, metadata::table_mode_key) > 0)
+                ending.insert(change.entity.name);
+        if (ending.empty()) co_return Outcome<>();
+        MOLDAU_CO_CHECK(co_await session_.refresh(std::vector(ending.begin(), ending.end())));
+        MOLDAU_CO_TRY(tables, co_await fetch_tables_of(session_, std::move(ending), true));
+        Outcome<> flushed = co_await flush_tables(session_, std::move(tables), table_flush_timeout);
+        if (flushed) co_return flushed;
+        flushed.error().message += fmt::format(
+            ". To give up these records, first run 'moldau topic delete --accept-loss' or 'moldau topic alter --add "
+            "{}=off --accept-loss'",
+            metadata::table_mode_key);
+        refuse("", flushed.error());
+        co_return Outcome<>();
+    }
+
     Task<Outcome<>> alter(std::vector<SettingsChange> settings) {
         const auto records_of = [](const SettingsChange& each) {
             return settings_weight(each.entity.name, each.set) +
@@ -231,11 +251,8 @@ class ChangeSender {
     }
 
     Task<Outcome<>> delete_topics() {
-        if (const Outcome<> flushed = co_await client::flush_before_deletion(session_, changes_.deleted_topics);
-            !flushed) {
-            refuse("", flushed.error());
-            co_return Outcome<>();
-        }
+        // Records may have arrived since finish_tables().
+        MOLDAU_CO_CHECK(co_await client::flush_before_deletion(session_, changes_.deleted_topics));
         const auto one_record = [](const std::string&) { return std::size_t{1}; };
         for (const auto batch : request_batches(changes_.deleted_topics, one_record)) {
             MOLDAU_CO_TRY(results, co_await client::delete_topics(session_, {batch.begin(), batch.end()}));
@@ -288,10 +305,10 @@ Task<Outcome<std::vector<Failure>>> execute_changes(Session& session, const Brok
     ChangeSender sender(session, changes, false);
     // ACLs come before the topics that they protect, and before the users whom they limit. Rules come after
     // the topics, because an export may have topics that are older than a rule and break it.
-    std::vector steps{&ChangeSender::change_settings, &ChangeSender::create_acls,   &ChangeSender::create_topics,
-                      &ChangeSender::grow_topics,     &ChangeSender::change_rules,  &ChangeSender::change_quotas,
-                      &ChangeSender::set_passwords,   &ChangeSender::delete_topics, &ChangeSender::delete_users,
-                      &ChangeSender::delete_acls};
+    std::vector steps{&ChangeSender::finish_tables, &ChangeSender::change_settings, &ChangeSender::create_acls,
+                      &ChangeSender::create_topics, &ChangeSender::grow_topics,     &ChangeSender::change_rules,
+                      &ChangeSender::change_quotas, &ChangeSender::set_passwords,   &ChangeSender::delete_topics,
+                      &ChangeSender::delete_users,  &ChangeSender::delete_acls};
     co_return co_await sender.run(std::move(steps));
 }
 

@@ -100,14 +100,17 @@ class BrokerComparison {
             if (declared.contains(name) || !setting.value || is_transient_setting(name) ||
                 (is_cluster && name == "min.insync.replicas"))
                 continue;
+            if (name == metadata::protected_key && metadata::parse_boolean(*setting.value)) {
+                report_.warn(fmt::format("topic {} stays protected, also with --prune; declare {}: false to end that",
+                                         change.entity.name, name));
+                continue;
+            }
             if (!report_.prune(kind, change.entity.name, fmt::format("{} {} -> (default)", name, *setting.value)))
                 continue;
             change.removed.push_back(name);
             if (is_retention_setting(name))
                 report_.warn(fmt::format("--prune resets {} of {}, which may delete records", name,
                                          is_cluster ? "the cluster" : "topic " + change.entity.name));
-            if (name == metadata::protected_key)
-                report_.warn(fmt::format("--prune removes the protection of topic {}", change.entity.name));
             if (name.starts_with("moldau.remote."))
                 report_.warn(fmt::format("--prune resets {} of {}, so a restore may bring back fewer records", name,
                                          is_cluster ? "the cluster" : "topic " + change.entity.name));

@@ -25,6 +25,11 @@ std::unexpected<Error> reject_tiered(const std::vector<std::string>& topics) {
 
 }  // namespace
 
+bool has_written_backups(const Image& image, TopicId owner) {
+    const std::string* value = image.find_config({ResourceType::broker, ""}, backup_owner_key);
+    return value != nullptr && *value == owner.to_string();
+}
+
 bool has_remote_storage(const Properties& file) {
     const auto found = file.find(remote_storage_key);
     return found != file.end() && parse_boolean(found->second);

@@ -26,6 +26,8 @@ namespace mirror_keys {
 inline constexpr std::string_view name = "moldau.mirror.name";
 inline constexpr std::string_view state = "moldau.mirror.state";
 inline constexpr std::string_view source_id = "moldau.mirror.source.id";
+/// Of a topic that was restored under another name.
+inline constexpr std::string_view source_topic = "moldau.mirror.source.topic";
 inline constexpr std::string_view source_epoch = "moldau.mirror.source.epoch";
 inline constexpr std::string_view first_own_epoch = "moldau.mirror.first.own.epoch";
 inline constexpr std::string_view current_at = "moldau.mirror.current.at";

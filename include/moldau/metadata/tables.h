@@ -65,6 +65,7 @@ struct Table {
     std::map<std::int32_t, Offset> resumed_offsets{};  ///< for such a table if it has rows without offsets
     SubjectStrategy key_strategy = SubjectStrategy::topic;
     TableOptions options{};
+    std::string former_topic{};  ///< its name before a restore with --as, whose subjects count too
 
     bool operator==(const Table&) const = default;
 };

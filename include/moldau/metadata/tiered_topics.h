@@ -18,6 +18,12 @@ inline constexpr std::string_view tiering_feature = "moldau.tiering";
 /// A setting of the cluster. `true`: another cluster writes backups under the same owner, so this one leaves the store
 /// alone. `false`: that cluster is gone, and this one takes its place.
 inline constexpr std::string_view clone_key = "moldau.remote.clone";
+/// A setting of the cluster, with the owner of its backups once it has written one. From then on, a store without these
+/// backups is the wrong store.
+inline constexpr std::string_view backup_owner_key = "moldau.remote.backup.owner";
+
+/// Returns whether the cluster has written a backup as `owner`.
+bool has_written_backups(const Image& image, TopicId owner);
 
 /// `file`: a node's properties.
 bool has_remote_storage(const Properties& file);

@@ -103,6 +103,7 @@ std::optional<Table> table_of(const std::string& topic, const TopicId& id, const
                 .mode = std::string(mode),
                 .strategy = value_strategy_of(settings),
                 .context = record_checks_of(settings).context};
+    table.former_topic = text(mirror_keys::source_topic);
     if (const auto interval_ms = parse_number<std::int64_t>(text(table_interval_key)))
         table.interval = std::chrono::milliseconds(*interval_ms);
     if (const auto state = parse_mirror_state(text(mirror_keys::state)); state && is_copy(*state))

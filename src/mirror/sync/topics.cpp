@@ -8,6 +8,7 @@
 #include <moldau/base/log.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/config/config_def.h>
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/protocol/messages/create_topics.h>
 
 #include "sync/round.h"
@@ -136,6 +137,7 @@ class TopicRound {
 
     void plan_creation(const Pair& pair, const SourceSettings& settings) {
         SettingChanges changes = changes_of_settings(settings, {}, round_.selection);
+        copy_protection(settings, {}, changes);
         changes[std::string(mirror_keys::name)] = round_.mirror;
         changes[std::string(mirror_keys::state)] = name_of(MirrorState::mirroring);
         changes[std::string(mirror_keys::source_id)] = pair.source.id.to_string();
@@ -169,6 +171,7 @@ class TopicRound {
         const Retention retention = round_.source_retentions[pair.name] = retention_in(settings);
         if (is_attached || may_have_own_records(pair)) postpone_deletions(pair, retention, changes);
         SettingChanges checks = plan_inheritance(pair, changes, own);
+        copy_protection(settings, own, changes);
         if (is_attached) checks[std::string(mirror_keys::resets_groups)] = "true";
         if (!retention.compacts) {
             checks.merge(watch_former_compaction(pair, theirs));
@@ -186,6 +189,15 @@ class TopicRound {
             changes_.push_back({pair.name, pair.mirror.state, std::move(changes), pair.own->partitions.size()});
         if (pair.source.partitions.size() > pair.own->partitions.size())
             growths_.emplace_back(pair.name, static_cast<std::int32_t>(pair.source.partitions.size()));
+    }
+
+    /// A mirror never removes the protection, and respects a value that the operator has set here.
+    void copy_protection(const SourceSettings& source, const metadata::ConfigMap& own, SettingChanges& changes) const {
+        const std::string key(metadata::protected_key);
+        const auto theirs = source.find(key);
+        if (theirs != source.end() && theirs->second.value == "true" && own.find(key) == nullptr &&
+            !find_node_without(*round_.image, metadata::protection_feature))
+            changes[key] = "true";
     }
 
     /// Returns whether some records here may exist nowhere else.

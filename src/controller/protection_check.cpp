@@ -1,0 +1,117 @@
+#include "protection_check.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include <moldau/metadata/enforced_settings.h>
+
+namespace moldau::controller {
+namespace {
+
+using metadata::ConfigView;
+using metadata::Image;
+using metadata::ResourceType;
+using metadata::TopicConfig;
+
+/// Returns how `after` removes records that `before` keeps; an empty text if it removes none.
+std::string find_loss(const TopicConfig& before, const TopicConfig& after) {
+    const auto is_lower = [&](std::int64_t TopicConfig::* limit) {
+        return after.cleanup_delete && after.*limit >= 0 &&
+               (!before.cleanup_delete || before.*limit < 0 || after.*limit < before.*limit);
+    };
+    if (is_lower(&TopicConfig::retention_ms))
+        return fmt::format("retention would delete records older than {} ms", after.retention_ms);
+    if (is_lower(&TopicConfig::retention_bytes))
+        return fmt::format("retention would cut each partition to {} bytes", after.retention_bytes);
+    if (after.cleanup_compact && !before.cleanup_compact) return "compaction would remove the older values of keys";
+    if (after.cleanup_compact && (after.min_compaction_lag_ms < before.min_compaction_lag_ms ||
+                                  after.delete_retention_ms < before.delete_retention_ms))
+        return "compaction would remove records earlier";
+    if (before.is_tiered && !after.is_tiered) return "the end of its tiering would delete its remote segments";
+    return "";
+}
+
+/// The two extremes that a broker's server.properties may have.
+const std::vector<Properties>& extreme_files() {
+    const std::string longest = std::to_string(INT64_MAX);
+    static const std::vector<Properties> files{{{"log.retention.ms", "-1"},
+                                                {"log.cleaner.min.compaction.lag.ms", longest},
+                                                {"log.cleaner.delete.retention.ms", longest}},
+                                               {{"log.retention.ms", "1"},
+                                                {"log.retention.bytes", "0"},
+                                                {"log.cleanup.policy", "compact,delete"},
+                                                {"log.cleaner.delete.retention.ms", "0"}}};
+    return files;
+}
+
+/// Compares the settings of topics as each broker sees them.
+class RetentionComparison {
+ public:
+    RetentionComparison(const Image& before, const Image& after, const ConfigView& config)
+        : before_(before), after_(after) {
+        std::vector<NodeId> nodes{no_node};
+        for (const auto& [id, broker] : after.brokers) {
+            const metadata::ConfigResource own{ResourceType::broker, fmt::to_string(id)};
+            if (!before.configs_of(own).empty() || !after.configs_of(own).empty()) nodes.push_back(id);
+        }
+        for (const NodeId node : nodes) views_.push_back(config.of(node));
+        known_views_ = views_.size();
+        // The file of a controller that is no broker says nothing about the brokers' defaults.
+        if (config.broker_value("process.roles") != "controller") return;
+        for (const NodeId node : nodes)
+            for (const Properties& file : extreme_files()) views_.emplace_back(before, node, file);
+    }
+
+    /// Returns false if the defaults of topics are the same in both images.
+    bool changes_defaults() const {
+        return std::ranges::any_of(views_, [this](const ConfigView& view) {
+            return view.at(before_).topic(metadata::ConfigMap()) != view.at(after_).topic(metadata::ConfigMap());
+        });
+    }
+
+    /// A change that also sets or removes the protection counts as one of a protected topic.
+    ApiError check(const std::string& topic) const {
+        if (!metadata::is_protected(before_, topic) && !metadata::is_protected(after_, topic)) return {};
+        for (std::size_t i = 0; i < views_.size(); ++i) {
+            std::string loss = find_loss(views_[i].at(before_).topic(topic), views_[i].at(after_).topic(topic));
+            if (loss.empty()) continue;
+            if (i >= known_views_)
+                loss = "it may lose records, depending on the brokers' server.properties, which the controller lacks";
+            return {protocol::ErrorCode::policy_violation,
+                    fmt::format("Topic '{}' is protected, and after this change {}. If you want that, make the change "
+                                "while the topic has {}=false, in a request of its own.",
+                                topic, loss, metadata::protected_key)};
+        }
+        return {};
+    }
+
+ private:
+    const Image& before_;
+    const Image& after_;
+    std::vector<ConfigView> views_;
+    std::size_t known_views_ = 0;  ///< the first ones, which have the controller's own file
+};
+
+}  // namespace
+
+ApiError check_protection(const Image& before, const Image& after, const ConfigView& config,
+                          const metadata::ConfigResource& changed) {
+    if (changed.type == ResourceType::topic) {
+        const bool is_protected =
+            metadata::is_protected(before, changed.name) || metadata::is_protected(after, changed.name);
+        return is_protected ? RetentionComparison(before, after, config).check(changed.name) : ApiError();
+    }
+    if (changed.type != ResourceType::broker) return {};
+    const RetentionComparison comparison(before, after, config);
+    if (!comparison.changes_defaults()) return {};
+    for (const auto& [resource, settings] : after.configs)
+        if (resource.type == ResourceType::topic)
+            if (ApiError error = comparison.check(resource.name); error.is_error()) return error;
+    return {};
+}
+
+}  // namespace moldau::controller
