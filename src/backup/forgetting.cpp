@@ -53,6 +53,7 @@ class ForgettingPlanner {
             if (name->owner != owner_ && is_newest) MOLDAU_CHECK(read_other(*name, segments));
         }
         add_segments(segments);
+        add_deleted_topics();
         MOLDAU_CHECK(add_own_objects());
         if (plan_.record_keys.empty() && plan_.backup_keys.empty())
             return fail(
@@ -72,7 +73,11 @@ class ForgettingPlanner {
         plan_.newest = name;
         plan_.cluster_id = backup->cluster_id;
         plan_.address = backup->writer ? backup->writer->address : "";
-        own_ = list_stored_topics(name, *backup);
+        std::map<TopicId, StoredTopic> topics = list_stored_topics(name, *backup);
+        deleted_.merge(own_);
+        for (const auto& [id, topic] : topics) deleted_.erase(id);
+        own_ = std::move(topics);
+        deletions_ = backup->deletions;
         return {};
     }
 
@@ -99,6 +104,26 @@ class ForgettingPlanner {
                 StoredRange& range = topic->second.ranges.try_emplace(name.partition.value(), first).first->second;
                 range.end = std::max(range.end, first.end);
             }
+        }
+    }
+
+    /// Until its delay has passed, a deleted topic can be restored like any other.
+    void add_deleted_topics() {
+        for (auto& [id, entry] : plan_.topics) {
+            entry.is_deleted = !own_.contains(id);
+            if (!entry.is_deleted) {
+                entry.has_deleted_records = deletions_.contains(id);
+                continue;
+            }
+            const auto last = deleted_.find(id);
+            entry.has_records = entry.segments > 0 || deletions_.contains(id);
+            if (last == deleted_.end() || !entry.has_records) continue;
+            const auto is_restoration = [&, source = id](const auto& each) {
+                return each.second.source_id == source && has_restored_all(each.second, last->second) &&
+                       has_all_of(each.second, last->second);
+            };
+            entry.has_records = std::ranges::none_of(own_, is_restoration);
+            if (entry.has_records && !last->second.ranges.empty()) own_.insert(*last);
         }
     }
 
@@ -147,6 +172,8 @@ class ForgettingPlanner {
     const TopicId owner_;
     std::set<TopicId> kept_;
     std::map<TopicId, StoredTopic> own_;
+    std::map<TopicId, StoredTopic> deleted_;  ///< as the last backup with each has it
+    std::map<TopicId, Deletion> deletions_;   ///< of the newest backup
     std::map<TopicId, StoredTopic> others_;
     std::map<std::string, std::map<TopicId, StoredTopic>> origins_;  ///< the topics of backups, by their names
     Forgetting plan_;

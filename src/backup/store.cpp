@@ -4,6 +4,7 @@
 
 #include <moldau/backup/store.h>
 #include <moldau/base/crc32c.h>
+#include <moldau/metadata/tiered_topics.h>
 #include <moldau/storage/stored_batch.h>
 
 namespace moldau::backup {
@@ -101,6 +102,14 @@ Result<OwnObjects> list_own_objects(const Store& store, TopicId owner) {
         if (const auto name = parse_pack_name(key, owner)) objects.packs[*name] = size_bytes;
     }));
     return objects;
+}
+
+Error lacks_backups(const Store& store) {
+    return {Errc::invalid,
+            fmt::format("the {} has none of this cluster's backups with the prefix '{}', so nothing is written there. "
+                        "Check its mount, bucket and prefix. If it is meant to be a new, empty store, run 'moldau "
+                        "config alter --brokers --delete {}'",
+                        store.objects->name(), store.prefix, metadata::backup_owner_key)};
 }
 
 std::string find_expired(const Backup& backup, const PackSizes& packs, const StoredSegments& segments) {

@@ -1,6 +1,7 @@
 moldau_module(remote
   SOURCES
     backup/backups.cpp
+    backup/missing_store.cpp
     backup/packer.cpp
     catalogue/feed.cpp
     catalogue/metadata_topic.cpp

@@ -32,6 +32,15 @@ std::map<std::string, TopicTotals> totals_by_topic(const LogReports& logs) {
 
 }  // namespace
 
+std::string backup_failure_metric(runtime::Duration failing_for) {
+    constexpr std::string_view name = "moldau_remote_backup_failing_seconds";
+    std::string out;
+    metrics::write_header(out, name, metrics::Type::gauge,
+                          "Time for which this broker has failed to write a complete backup.");
+    metrics::write_sample(out, name, "", static_cast<std::uint64_t>(failing_for / std::chrono::seconds(1)));
+    return out;
+}
+
 std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic, std::size_t cache_bytes,
                            std::uint64_t deleted_bytes, runtime::Duration backup_failing_for,
                            const backup::RoundReport& backup) {
@@ -65,9 +74,7 @@ std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic,
     single("moldau_remote_cache_bytes", gauge, "Memory that holds downloaded records and indexes.", cache_bytes);
     single("moldau_remote_pending_removal_bytes", gauge,
            "Bytes of deleted segments that this broker has yet to remove from remote storage.", deleted_bytes);
-    single("moldau_remote_backup_failing_seconds", gauge,
-           "Time for which this broker has failed to write a complete backup.",
-           static_cast<std::uint64_t>(backup_failing_for / std::chrono::seconds(1)));
+    out += backup_failure_metric(backup_failing_for);
     single("moldau_remote_backup_lagging_partitions", gauge,
            "Partitions whose newest records this broker's last backup lacks.", backup.lagging_partitions);
     single("moldau_remote_backup_omitted_entries", gauge,

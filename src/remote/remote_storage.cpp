@@ -136,8 +136,8 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
 
     void start(runtime::Transport& local) override {
         MOLDAU_ASSERT(feed_.has_value());
-        const runtime::Duration interval = runtime::duration_of_ms(number("moldau.remote.backup.interval.ms"));
-        if (interval > runtime::Duration()) backups_.emplace(first_, node_, *feed_, bucket_, local, interval);
+        backups_.emplace(first_, node_, *feed_, bucket_, local,
+                         runtime::duration_of_ms(number("moldau.remote.backup.interval.ms")));
     }
 
     background::StopRule stop_rule() const override {
@@ -205,6 +205,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
         if (backups_) {
             response.backup_failing_ms = backups_->failing_for() / unit;
             response.backup_problem = protocol::error_text(backups_->problem());
+            response.backup_obstacle = protocol::error_text(backups_->obstacle());
         }
         for (const auto& [name, report] : reports) {
             Response::ReplicaReport& replica = response.replicas.emplace_back();

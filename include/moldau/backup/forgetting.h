@@ -14,6 +14,8 @@ struct Forgetting {
         std::string name;
         std::size_t segments = 0;
         bool has_records = false;
+        bool is_deleted = false;           ///< before the newest backup
+        bool has_deleted_records = false;  ///< the topic is not deleted, and earlier backups have more of it
         std::string copy{};  ///< the backup of another cluster that has all its records; empty if there is none
     };
 

@@ -71,8 +71,9 @@ struct WriterStamp {
     Offset metadata_offset{0};
     std::string address{};  ///< host:port
     // Of two living histories, the one with the later times is the clone.
-    Timestamp moved_at{0};    ///< when the cluster has last found a backup that was not written at its addresses
-    Timestamp started_at{0};  ///< when this writer has begun
+    Timestamp moved_at{0};        ///< when the cluster has last found a backup that was not written at its addresses
+    Timestamp started_at{0};      ///< when this writer has begun
+    std::int64_t renewal_ms = 0;  ///< it writes the next backup within this time, also if nothing changes; 0: unknown
     bool operator==(const WriterStamp&) const = default;
 };
 

@@ -93,7 +93,12 @@ struct RestorePlan {
     std::vector<std::string> problems{};  ///< other parts that are not restored
     std::vector<std::string> notes{};     ///< accepted losses, and other surprises
     std::vector<std::string> accepted_losses{};
+    /// The keys of the packs that the store lacks, and the folders of the partitions that lack segments.
+    std::set<std::string> missing_objects{};
 };
+
+/// Returns the steps that bring the plan's missing objects back from the versions of a bucket.
+std::string advice_on_missing_objects(const RestorePlan& plan, Timestamp now);
 
 runtime::Task<client::Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const RestoreOptions& options);
 
@@ -101,6 +106,7 @@ struct Verification {
     RestorePlan plan;
     std::uint64_t checked_bytes = 0;
     std::vector<std::string> findings{};  ///< none: the backup is complete, and its objects are intact
+    std::string staleness{};              ///< set if the newest backup was asked for, and its successor is overdue
 };
 
 /// Reads all objects of one backup, without a cluster. It takes `topics`, `backup` and `at` of the options. Waits for

@@ -55,6 +55,8 @@ struct OwnObjects {
 };
 /// Lists the backups and packs of one cluster.
 Result<OwnObjects> list_own_objects(const Store& store, TopicId owner);
+/// Returns the error for a store that has no backup of a cluster that has written some.
+Error lacks_backups(const Store& store);
 
 /// Returns the first partition whose records the store no longer has, judged by listings; an empty text if none.
 std::string find_expired(const Backup& backup, const PackSizes& packs, const StoredSegments& segments);

@@ -46,6 +46,8 @@ class BackupSeries {
                                                std::int64_t delay_ms) const;
 
     std::optional<Timestamp> newest() const;
+    /// Counts only the backups that were read.
+    std::optional<Timestamp> newest_complete() const;
     bool contains(Timestamp time) const { return entries_.contains(time); }
 
  private:

@@ -51,6 +51,8 @@ struct RoundOptions {
     /// Returns false if this cluster has certainly not copied the segment.
     std::function<bool(const tiering::SegmentName&)> may_be_own{};
     bool replaces_others = false;  ///< the operator has declared any other writer gone
+    bool expects_backups = false;  ///< the cluster has written some, so a store without any is the wrong one
+    std::int64_t renewal_ms = 0;   ///< after this time an unchanged backup is written again; 0: never
 };
 
 struct RoundReport {
@@ -61,8 +63,11 @@ struct RoundReport {
     std::uint64_t pack_bytes = 0;      ///< of the packs of the newest backup
     std::uint64_t uploaded_bytes = 0;  ///< of the backup itself
     std::int64_t left_out_count = 0;
-    std::string omission{};  ///< names these entries
-    bool is_clone = false;   ///< `problem` names the original
+    std::string omission{};   ///< names these entries
+    bool is_clone = false;    ///< `problem` names the original
+    bool has_stored = false;  ///< the store has a backup of this writer
+    /// Until this writer's first complete backup: for how long a successor of the newest complete one has been due.
+    std::int64_t overdue_ms = 0;
 };
 
 class ClusterReader;
@@ -74,7 +79,7 @@ class Writer {
     ~Writer();
 
     TopicId owner() const { return owner_; }
-    /// Writes a backup unless the newest one says the same, and removes obsolete backups and packs.
+    /// Writes a backup unless the newest one is recent and says the same, and removes obsolete backups and packs.
     runtime::Task<RoundReport> run_round(RoundOptions options);
     /// Lets a round end soon. The caller closes the session.
     void close();
@@ -93,6 +98,7 @@ class Writer {
                                                            RoundReport& report);
 
     // These wait for the store.
+    Result<OwnObjects> list_objects() const;
     Result<> load_newest();
     /// Renames this writer's backups whose times came from a clock that has been corrected since.
     Result<> correct_names(Timestamp now, runtime::TimePoint steady_now);
@@ -119,9 +125,11 @@ class Writer {
     Timestamp started_at_{0};                              ///< likewise
     /// The `forked_at` of the history whose segments this cluster finds. That of a clone has no backups to restore.
     Timestamp other_history_{0};
-    std::set<Uuid> late_writers_;  ///< ended processes that have added a backup
-    bool has_compared_ = false;    ///< the leaders have compared their logs with the loaded extents
-    bool lists_segments_ = false;  ///< the store may have segments of another history that no backup names
+    std::set<Uuid> late_writers_;   ///< ended processes that have added a backup
+    bool expects_backups_ = false;  ///< as in the options of the current round
+    bool has_completed_ = false;    ///< a round has ended without a problem
+    bool has_compared_ = false;     ///< the leaders have compared their logs with the loaded extents
+    bool lists_segments_ = false;   ///< the store may have segments of another history that no backup names
 };
 
 }  // namespace moldau::backup

@@ -12,6 +12,10 @@ namespace moldau::client {
 /// "_schemas". The controller needs the name too, and cannot include client.
 inline constexpr std::string_view schemas_topic = metadata::registry_topic;
 
+/// Fails for `_schemas` and the brokers' own topics. Every command that copies records into a topic calls it, because
+/// an old record there would replace what a schema's id or a group's offset means today.
+Outcome<> check_target_of_copies(std::string_view topic);
+
 /// Sends one request for the topic, and returns the controller's error code.
 runtime::Task<Outcome<protocol::ErrorCode>> request_schemas_topic(Session& session, std::int16_t replicas,
                                                                   CreateOptions options);

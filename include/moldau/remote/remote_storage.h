@@ -26,5 +26,7 @@ struct RemoteOptions {
 /// Registers the result with `node`. Requires: the shards do not run yet.
 std::unique_ptr<background::Service> make_remote_storage(const runtime::World& world, node::Node& node,
                                                          RemoteOptions options);
+/// The same for a broker without a store. The service only reports that the cluster's backups lack this broker.
+std::unique_ptr<background::Service> make_missing_store(const runtime::World& world, node::Node& node);
 
 }  // namespace moldau::remote

@@ -293,6 +293,7 @@ void write_circumstances(Json& json, const Backup& backup) {
         json.key("writer").begin_object().field("broker", writer->broker.value());
         json.field("id", writer->incarnation.to_string()).field("metadata_offset", writer->metadata_offset.value());
         json.field("moved_at", writer->moved_at.value()).field("started_at", writer->started_at.value());
+        if (writer->renewal_ms > 0) json.field("renewal_ms", writer->renewal_ms);
         json.bytes_field("address", bytes_of(writer->address)).end_object();
     }
     if (backup.forked_at != no_timestamp) json.field("forked_at", backup.forked_at.value());
@@ -318,6 +319,7 @@ Result<> read_circumstances(const boost::json::value& root, Backup& backup) {
         backup.writer = {NodeId(broker), incarnation, Offset(offset), std::move(address)};
         backup.writer->moved_at = Timestamp(integer_member(*writer, "moved_at").value_or(0));
         backup.writer->started_at = Timestamp(integer_member(*writer, "started_at").value_or(0));
+        backup.writer->renewal_ms = integer_member(*writer, "renewal_ms").value_or(0);
     }
     backup.forked_at = Timestamp(integer_member(root, "forked_at").value_or(no_timestamp.value()));
     for (const boost::json::value& topic : elements_in(root, "unfinished")) {

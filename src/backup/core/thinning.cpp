@@ -43,6 +43,12 @@ std::optional<Timestamp> BackupSeries::newest() const {
     return entries_.empty() ? std::nullopt : std::optional(entries_.rbegin()->first);
 }
 
+std::optional<Timestamp> BackupSeries::newest_complete() const {
+    for (const auto& [time, summary] : entries_ | std::views::reverse)
+        if (summary && summary->is_complete) return time;
+    return std::nullopt;
+}
+
 BackupSeries::Entries::const_iterator BackupSeries::first_recent(Timestamp now, std::int64_t delay_ms) const {
     const auto successor = delay_ms == 0 ? entries_.end() : entries_.upper_bound(now - std::min(delay_ms, now.value()));
     return successor == entries_.begin() ? successor : std::prev(successor);

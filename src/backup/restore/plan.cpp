@@ -1,14 +1,17 @@
 // Plans a restore from the present state of the store and the cluster.
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/ranges.h>
 
 #include <moldau/base/number.h>
+#include <moldau/client/admin/brokers.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/schemas_topic.h>
 #include <moldau/config/config_def.h>
 #include <moldau/declared/exported_state.h>
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/topic_name.h>
 
@@ -43,7 +46,12 @@ Outcome<> select_topics(const RestoreOptions& options, std::size_t brokers, Rest
         if (mirror_state != state.config.end() &&
             mirror_state->second.value != name_of(metadata::MirrorState::promoted))
             mirrored.push_back(name);
+        // The records' schemas are in the subjects of the topic's first name.
+        const auto first_name = state.config.extract(std::string(metadata::mirror_keys::source_topic));
         drop_transient_settings(state.config);
+        if (first_name || !options.new_name.empty())
+            state.config[std::string(metadata::mirror_keys::source_topic)] =
+                first_name ? first_name.mapped() : declared::SettingState{name};
         has_fewer_replicas = has_fewer_replicas || std::cmp_greater(state.replicas.value_or(1), brokers);
         state.replicas = std::min(state.replicas.value_or(1), static_cast<std::int32_t>(brokers));
         plan.topics[options.new_name.empty() ? name : options.new_name] = {
@@ -62,7 +70,10 @@ Outcome<> select_topics(const RestoreOptions& options, std::size_t brokers, Rest
 
 void complete_settings(const RestoreOptions& options, const BackupName& backup, RestoredTopic& topic) {
     for (const auto& [key, value] : options.settings) topic.state.config[key] = {value};
-    if (topic.partitions.empty()) return;
+    if (topic.partitions.empty()) {
+        topic.state.config.erase(std::string(metadata::mirror_keys::source_topic));
+        return;
+    }
     LeaderEpoch newest(0);
     for (const auto& [index, partition] : topic.partitions) {
         newest = std::max(newest, partition.history.epochs.latest_epoch().value_or(newest));
@@ -144,7 +155,12 @@ void check_retention(const RestoreOptions& options, const std::string& name, con
         name, loses_all ? "only " : "", limit_ms, limit_bytes);
     constexpr std::string_view remedy = "'--set retention.ms=-1 --set retention.bytes=-1' keeps them";
     // A whole cluster often has topics with a short retention.
-    if (loses_all && !options.topics.empty()) return add_loss(plan, options.accepts_loss, loss, remedy);
+    const bool is_protected =
+        metadata::parse_boolean(setting_of(topic, plan, target, std::string(metadata::protected_key)));
+    // The former cluster may have kept these records by its defaults.
+    const bool has_own_limits = topic.state.config.contains("retention.ms") && limit_bytes < 0;
+    if ((loses_all && !options.topics.empty()) || (is_protected && (loses_all || !has_own_limits)))
+        return add_loss(plan, options.accepts_loss, loss, remedy);
     plan.notes.push_back(fmt::format("{}; {}", loss, remedy));
 }
 
@@ -185,6 +201,27 @@ void add_loss(RestorePlan& plan, bool is_accepted, const std::string& loss, std:
     }
 }
 
+std::string advice_on_missing_objects(const RestorePlan& plan, Timestamp now) {
+    constexpr std::size_t max_listed = 20;
+    constexpr std::int64_t day_ms = 86'400'000;
+    // The backup is protected again, with a week for the work.
+    const std::int64_t delay_ms = (std::max<std::int64_t>(now - plan.name.time, 0) / day_ms + 8) * day_ms;
+    std::string text = fmt::format(
+        "The store lacks objects. They are removed once moldau.remote.delete.delay.ms has passed since the deletion of "
+        "their records. If the bucket keeps versions, you can get them back:\n"
+        "1. If the cluster that wrote the backup still runs, keep it from removing them again:\n"
+        "   moldau config alter --brokers --add moldau.remote.delete.delay.ms={}\n"
+        "2. Put back these objects, and all removed objects in these folders:\n",
+        delay_ms);
+    for (const std::string& key : plan.missing_objects | std::views::take(max_listed)) text += "   " + key + "\n";
+    if (plan.missing_objects.size() > max_listed)
+        text += fmt::format("   and {} more; -o json lists all\n", plan.missing_objects.size() - max_listed);
+    return text + fmt::format(
+                      "3. Repeat this command with --backup={}.\n"
+                      "4. When you have the records, give the setting its former value.",
+                      plan.name.text());
+}
+
 Task<Outcome<>> with_store(const RestoreContext& context, std::function<Result<>()> work) {
     const Result<> done = co_await runtime::run_blocking(context.disk, context.session.shard(), std::move(work));
     co_return done ? Outcome<>() : failed(FailureKind::other, done.error().message);
@@ -195,19 +232,22 @@ Outcome<> plan_from_store(const Store& store, const RestoreOptions& options, con
     if (!stored) return failed(FailureKind::other, stored.error().message);
     plan.stored = std::move(*stored);
     MOLDAU_CHECK(choose_backup(store, options, target, plan));
-    MOLDAU_CHECK(select_topics(options, target.is_absent ? INT16_MAX : target.cluster.brokers.size(), plan));
+    MOLDAU_CHECK(select_topics(options, target.is_absent ? INT16_MAX : target.brokers, plan));
     const Result<> found = find_records(store, options, plan);
     return found ? Outcome<>() : failed(FailureKind::other, found.error().message);
 }
 
 Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const RestoreOptions& options) {
     client::Session& session = context.session;
+    MOLDAU_CO_CHECK(client::check_target_of_copies(options.new_name));
+    MOLDAU_CO_TRY(registered, co_await client::fetch_brokers(session));
     MOLDAU_CO_TRY(mirrors, co_await client::fetch_mirrors(session));
     MOLDAU_CO_CHECK(co_await session.refresh(std::nullopt));
     Target target{session.cluster(), std::move(mirrors)};
     std::erase_if(target.cluster.topics, [](const auto& each) { return each.second.partitions.empty(); });
     if (const client::TopicInfo* own = session.topic(std::string(metadata::remote_metadata_topic)))
         target.owner = own->id;
+    target.brokers = std::max(registered.by_id.size(), target.cluster.brokers.size());
     target.now = session.shard().clock().wall_time();
     MOLDAU_CO_CHECK(co_await fetch_defaults(session, target));
     MOLDAU_CO_CHECK(co_await fetch_origins(session, target));

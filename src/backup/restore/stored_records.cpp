@@ -168,6 +168,7 @@ class RecordSearch {
             return search_partition(store_, options_, plan_.name.owner, *all[index]);
         }));
         for (PartitionSearch* search : all) {
+            add_missing_objects(*search);
             add_losses(*search);
             add_omissions(*search);
             if (search->chosen.offsets.end > Offset(0))
@@ -221,6 +222,7 @@ class RecordSearch {
 
     Result<> add_promises() {
         MOLDAU_TRY(own, plan_.backup.packs.empty() ? OwnObjects() : list_own_objects(store_, plan_.name.owner));
+        stored_packs_ = own.packs;
         for (const auto& [name, topic] : plan_.topics) {
             const Backup::Topic& source = plan_.backup.topics.at(topic.source);
             if (takes_segments(source, topic.state)) by_source_[topic.source_id] = name;
@@ -293,6 +295,19 @@ class RecordSearch {
                                            true});
     }
 
+    void add_missing_objects(const PartitionSearch& search) {
+        const PartitionBackup& promised = search.promised;
+        const OffsetRange& chosen = search.chosen.offsets;
+        if (chosen.start <= promised.start && chosen.end >= promised.end()) return;
+        for (const Extent& extent : promised.extents)
+            if (!stored_packs_.contains(extent.pack))
+                plan_.missing_objects.insert(store_.prefix + extent.pack.key(plan_.name.owner));
+        const RestoredTopic& topic = plan_.topics.at(search.topic);
+        if (promised.copied_end > promised.start && (chosen.start > promised.start || chosen.end < promised.copied_end))
+            plan_.missing_objects.insert(
+                fmt::format("{}{}-{}/{}/", store_.prefix, topic.source, topic.source_id, search.index));
+    }
+
     void add_losses(const PartitionSearch& search) {
         const std::string name =
             client::to_text(client::TopicPartition{plan_.topics.at(search.topic).source, search.index});
@@ -347,6 +362,7 @@ class RecordSearch {
     RestorePlan& plan_;
     std::map<TopicId, std::string> by_source_;  ///< the new names of the topics whose segments are taken
     std::map<client::TopicPartition, PartitionSearch> searches_;
+    PackSizes stored_packs_;
     std::set<std::string> endless_;  ///< topics that --at cannot end
 };
 

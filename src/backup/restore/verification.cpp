@@ -44,6 +44,13 @@ client::Outcome<Verification> verify_backup(const Store& store, RestoreOptions o
     MOLDAU_CHECK(plan_from_store(store, options, {.cluster = {}, .mirrors = {}, .now = now, .is_absent = true}, plan));
     result.findings = plan.accepted_losses;
     std::ranges::copy(plan.problems, std::back_inserter(result.findings));
+    if (const std::int64_t renewal_ms = plan.backup.writer ? plan.backup.writer->renewal_ms : 0;
+        renewal_ms > 0 && !options.at && options.topics.empty() && !options.backup.contains('/') &&
+        now - plan.name.time > 2 * renewal_ms)
+        result.staleness = fmt::format(
+            "the newest backup is {} minutes old, but a running cluster writes one at least every {} minutes. Run "
+            "'moldau cluster health' for the cause. If the cluster is stopped or lost, add --backup={}",
+            (now - plan.name.time) / 60'000, renewal_ms / 60'000, plan.name.text());
     std::vector<const tiering::Manifest*> segments;
     for (const auto& [name, topic] : plan.topics) {
         for (const auto& [index, partition] : topic.partitions) {

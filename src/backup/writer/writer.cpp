@@ -82,11 +82,17 @@ Task<Outcome<>> Writer::with_store(RoundReport& report, std::function<Result<>()
 
 Task<RoundReport> Writer::run_round(RoundOptions options) {
     RoundReport report;
+    expects_backups_ = options.expects_backups;
     if (const Outcome<> done = co_await try_round(options, report); !done) {
         report.problem = done.error().message;
         report.has_more = false;
     }
     if (!report.has_more) busy_since_.reset();
+    has_completed_ = has_completed_ || report.problem.empty();
+    if (const auto complete = series_.newest_complete(); complete && !has_completed_)
+        report.overdue_ms = std::max<std::int64_t>(options.read_clock().earliest - *complete - options.renewal_ms, 0);
+    // A store that has failed may be another one by now.
+    report.has_stored = last_name_.has_value() && !report.has_store_failed;
     if (!last_) co_return report;
     report.left_out_count = last_->left_out_count;
     report.omission = last_->describe_left_out();
@@ -117,6 +123,7 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     next.writer = options.own_stamp();
     next.writer->moved_at = moved_at_;
     next.writer->started_at = started_at_;
+    next.writer->renewal_ms = options.renewal_ms;
     MOLDAU_CO_CHECK(co_await with_store(report, [&] { return read_series(delay_ms, now); }));
     MOLDAU_CO_CHECK(judge_other_writers(options, report));
     const Outcome<> stored =
@@ -215,8 +222,14 @@ Task<Outcome<Backup>> Writer::collect(const RoundOptions& options, RoundReport& 
     co_return next;
 }
 
-Result<> Writer::load_newest() {
+Result<OwnObjects> Writer::list_objects() const {
     MOLDAU_TRY(listed, list_own_objects(store_, owner_));
+    if (expects_backups_ && listed.backups.empty()) return std::unexpected(lacks_backups(store_));
+    return listed;
+}
+
+Result<> Writer::load_newest() {
+    MOLDAU_TRY(listed, list_objects());
     series_.take_listing(listed.backups);
     for (auto time = listed.backups.rbegin(); time != listed.backups.rend() && !last_; ++time) {
         Result<Backup> backup = read_backup(store_, {owner_, *time});
@@ -236,7 +249,7 @@ Result<> Writer::correct_names(Timestamp now, runtime::TimePoint steady_now) {
         return series_.contains(name) && std::abs(right_time(name) - name) > max_name_error_ms;
     };
     if (std::ranges::none_of(trial_names_ | std::views::keys, is_wrong)) return {};
-    MOLDAU_TRY(listed, list_own_objects(store_, owner_));
+    MOLDAU_TRY(listed, list_objects());
     std::map<Timestamp, Timestamp> corrections;
     // A backup stays after its predecessors, which may be those of a clone or of a writer whose clock is ahead.
     Timestamp previous = no_timestamp;
@@ -263,7 +276,7 @@ Result<> Writer::correct_names(Timestamp now, runtime::TimePoint steady_now) {
 }
 
 Result<> Writer::read_series(std::int64_t delay_ms, Timestamp now) {
-    MOLDAU_TRY(listed, list_own_objects(store_, owner_));
+    MOLDAU_TRY(listed, list_objects());
     stored_packs_ = listed.packs;
     // Another writer has added it, which may be a clone.
     if (!listed.backups.empty() && !series_.contains(*listed.backups.rbegin())) {
@@ -297,7 +310,9 @@ Result<> Writer::store_backup(Backup next, const std::optional<DeletedSegmentsBy
     }
     // The stamp alone is no reason for another backup.
     last_->writer = next.writer;
-    if (last_name_ && last_name_ == series_.newest() && next == *last_) return {};
+    const std::int64_t renewal_ms = next.writer->renewal_ms;
+    const bool is_recent = last_name_ && (renewal_ms == 0 || now - *last_name_ < renewal_ms);
+    if (is_recent && last_name_ == series_.newest() && next == *last_) return {};
     last_ = std::move(next);
     last_name_.reset();
     // The clock of the former writer may be ahead.

@@ -8,6 +8,7 @@
 #include <moldau/client/group_client.h>
 #include <moldau/client/offsets.h>
 #include <moldau/client/producer.h>
+#include <moldau/client/schemas_topic.h>
 
 #include "../commands.h"
 #include "groups/letters.h"
@@ -91,6 +92,11 @@ class Redrive {
     }
 
     Task<Outcome<>> send_back(const TopicPartition& source, PartitionLetters& letters) {
+        if (Outcome<> allowed = client::check_target_of_copies(source.topic); !allowed)
+            co_return failed(FailureKind::other,
+                             fmt::format("letters of the internal topic '{}' are not sent back; skip "
+                                         "them with 'moldau group reset-offsets {}'",
+                                         source.topic, progress_group_));
         const Outcome<std::int32_t> partitions = co_await count_partitions(source.topic);
         if (!partitions && partitions.error().code != FailureKind::not_found)
             co_return std::unexpected(partitions.error());

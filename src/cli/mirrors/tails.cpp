@@ -9,6 +9,7 @@
 #include <moldau/base/utc.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/tail_records.h>
+#include <moldau/client/schemas_topic.h>
 #include <moldau/client/single_partition.h>
 
 #include "../output/table.h"
@@ -136,7 +137,13 @@ MirrorTask discard_tails(const Context& context, const ClusterTails& tails) {
 }  // namespace
 
 MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked) {
+    CLI_CO_CHECK(client::check_target_of_copies(asked.target));
     CLI_CO_TRY(tails, co_await fetch_saved_tails(context.session));
+    if (std::ranges::any_of(tails.partitions, [](const auto& each) { return each.first.topic == schemas_topic; }))
+        context.note(
+            "moldau: {} has a saved tail, so some schemas were lost, and their ids may mean other schemas now. Saved "
+            "records that use these ids would decode wrongly; look at them in another topic first",
+            schemas_topic);
     if (asked.since) {
         const Timestamp since = resolve_and_print(context, *asked.since);
         for (auto& [name, files] : tails.partitions)

@@ -4,6 +4,7 @@
 
 #include <moldau/backup/forgetting.h>
 #include <moldau/base/json.h>
+#include <moldau/base/plural.h>
 #include <moldau/base/utc.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/runtime/endpoint_text.h>
@@ -48,12 +49,13 @@ void print_forgetting(const Context& context, const Forgetting& plan, const std:
     json.field("executed", is_executed).field("backups", plan.backup_keys.size()).field("size_bytes", plan.size_bytes);
     json.key("topics").begin_array();
     for (const auto& [id, topic] : plan.topics) {
-        table.add({visible(topic.name), id.to_string(), std::to_string(topic.segments),
+        table.add({visible(topic.name) + (topic.is_deleted ? " (deleted)" : ""), id.to_string(),
+                   std::to_string(topic.segments),
                    !topic.copy.empty() ? topic.copy
                    : topic.has_records ? "no other backup"
-                                       : "- (deleted)"});
+                                       : "-"});
         json.begin_object().field("topic", topic.name).field("id", id.to_string()).field("segments", topic.segments);
-        json.field("copy", topic.copy).end_object();
+        json.field("copy", topic.copy).field("deleted", topic.is_deleted).end_object();
     }
     json.end_array().key("losses").begin_array();
     for (const std::string& loss : losses) json.value(loss);
@@ -90,10 +92,24 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
     std::vector<std::string> losses;
     if (const std::string sign = co_await find_sign_of_life(context, *plan); !sign.empty())
         losses.push_back("that cluster may still run, and would lose its remote segments: " + sign);
-    const auto is_last_copy = [](const auto& each) { return each.second.has_records && each.second.copy.empty(); };
-    if (const auto count = std::ranges::count_if(plan->topics, is_last_copy); count > 0)
-        losses.push_back(fmt::format("{} topics have records that no other cluster's newest backup has, such as '{}'",
-                                     count, std::ranges::find_if(plan->topics, is_last_copy)->second.name));
+    std::vector<std::string> last_copies;
+    std::size_t with_deleted_records = 0;
+    for (const auto& [id, topic] : plan->topics) {
+        with_deleted_records += topic.has_deleted_records ? 1 : 0;
+        if (!topic.has_records || !topic.copy.empty()) continue;
+        if (!topic.is_deleted) last_copies.push_back(topic.name);
+        if (topic.is_deleted)
+            losses.push_back(fmt::format(
+                "topic '{0}' was deleted in that cluster, and these objects are the last copy of its records. To keep "
+                "them, first run 'moldau remote restore --topics {0} --backup={1}'",
+                topic.name, *owner));
+    }
+    if (!last_copies.empty())
+        losses.push_back(fmt::format("{} records that no other cluster's newest backup has, such as '{}'",
+                                     counted(last_copies.size(), "topic has", "topics have"), last_copies.front()));
+    if (with_deleted_records > 0)
+        context.note("moldau: records that retention or a trim had deleted from {} can then no longer be restored",
+                     counted(with_deleted_records, "topic"));
     const bool is_allowed = losses.empty() || asked.accepts_loss;
     if (asked.executes && is_allowed)
         if (const Result<> done = co_await beside([&] { return backup::forget(*asked.store, *plan); }); !done)

@@ -116,6 +116,8 @@ std::string restore_json(const RestorePlan& plan, bool is_executed) {
     }
     json.end_array().key("notes").begin_array();
     for (const std::string& note : plan.notes) json.value(note);
+    json.end_array().key("missing_objects").begin_array();
+    for (const std::string& key : plan.missing_objects) json.value(key);
     json.end_array().key("problems").begin_array();
     for (const auto* lines : {&plan.losses, &plan.problems})
         for (const std::string& line : *lines) json.value(line);
@@ -201,11 +203,12 @@ CommandTask plan_and_restore(const Context& context, const RemoteCommand& asked,
     }
     if (context.json()) context.print(restore_json(*plan, executes));
     if (!plan->losses.empty()) {
-        context.note(
-            "{}, because less would return than is asked for. Objects are missing if "
-            "moldau.remote.delete.delay.ms has passed since their deletion; a bucket with versions may still have "
-            "them.",
-            options.checks_extents ? "The topics stay closed" : "Nothing is changed");
+        if (!plan->missing_objects.empty())
+            context.note("{}", backup::advice_on_missing_objects(*plan, context.world.shard.clock().wall_time()));
+        context.note("{}, because the restore would not bring back all records. The lines above name the choices.",
+                     options.checks_extents ? "The topics stay closed" : "Nothing is changed");
+    } else if (!executes && !plan->problems.empty()) {
+        context.note("Nothing is changed. With --execute, the parts that are named above would not be restored.");
     } else if (!executes) {
         context.note("Nothing is changed. Stop the clients, then add --execute.");
     } else {

@@ -20,7 +20,9 @@ Task<bool> add_remote_report(Session& session, const protocol::DescribeRemoteLog
     const auto answer = co_await session.call(request, options);
     if (!answer || answer->message.error_code != protocol::ErrorCode::none) co_return false;
     const protocol::DescribeRemoteLogsResponse& report = answer->message;
-    if (report.backup_failing_ms > overview.backup_failing_ms) {
+    if (!report.backup_obstacle.empty()) {
+        overview.backup_obstacles[broker] = report.backup_obstacle.str();
+    } else if (report.backup_failing_ms > overview.backup_failing_ms) {
         overview.backup_failing_ms = report.backup_failing_ms;
         overview.backup_problem = report.backup_problem.str();
     }
@@ -101,6 +103,14 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
         std::ranges::sort(problem->nodes);
         if (!problem->partitions.empty()) problems.push_back(std::move(*problem));
     }
+    for (const auto& [broker, text] : overview.backup_obstacles)
+        problems.push_back(
+            {.kind = "remote-backup",
+             .message = fmt::format("The cluster backs up records, but broker {} cannot write backups: {}.", broker,
+                                    visible(text)),
+             .remedy =
+                 "Correct its server.properties, and restart it. 'moldau remote check' tests the store's settings.",
+             .nodes = {broker}});
     if (!overview.backup_omission.empty())
         problems.push_back(
             {.kind = "remote-backup-omission",

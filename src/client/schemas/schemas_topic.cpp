@@ -7,6 +7,18 @@ constexpr std::int16_t max_schemas_replicas = 3;
 
 }  // namespace
 
+Outcome<> check_target_of_copies(std::string_view topic) {
+    if (metadata::is_broker_state(topic))
+        return failed(FailureKind::invalid,
+                      fmt::format("only the brokers write to the internal topic '{}'; choose another topic", topic));
+    if (topic != schemas_topic) return {};
+    return failed(
+        FailureKind::invalid,
+        fmt::format("only the schema registry writes to '{}', because another record there could change what "
+                    "a schema's id means. Choose another topic, and add schemas with 'moldau schema register'",
+                    topic));
+}
+
 runtime::Task<Outcome<protocol::ErrorCode>> request_schemas_topic(Session& session, std::int16_t replicas,
                                                                   CreateOptions options) {
     // JSON's escapes can make a record several times as large as its schema.

@@ -1,6 +1,7 @@
 // Writes one record: a new one, or the copy of another.
 
 #include <moldau/client/partitioner.h>
+#include <moldau/client/schemas_topic.h>
 #include <moldau/client/single_partition.h>
 #include <moldau/protocol/batch_builder.h>
 
@@ -80,6 +81,7 @@ Bytes batch_of(const NewRecord& record, Timestamp now) {
 
 /// Does not try again, because the user can see whether the record has arrived, and a second try may duplicate it.
 Reply send_record(client::Session& session, Destination destination, const NewRecord& record) {
+    MOLDAU_CO_CHECK(client::check_target_of_copies(destination.topic));
     MOLDAU_CO_TRY(indexes, co_await client::find_partition_indexes(session, destination.topic, destination.partition));
     client::TopicPartition partition{destination.topic, indexes[session.shard().random().below(indexes.size())]};
     if (record.key && !destination.partition)

@@ -21,6 +21,9 @@ constexpr runtime::Duration shortest_backup_interval = std::chrono::seconds(5);
 constexpr runtime::Duration longest_time_for_packs = std::chrono::seconds(30);
 /// An outage that lasts must not multiply the requests to the store.
 constexpr int max_early_retries = 3;
+/// An idle cluster writes a backup this often, so that the age of the newest one shows whether backups still work.
+constexpr int intervals_per_renewal = 10;
+constexpr runtime::Duration shortest_renewal = std::chrono::minutes(10);
 
 runtime::Duration time_for_packs(runtime::Duration interval) {
     return std::min(interval / 2, longest_time_for_packs);
@@ -59,7 +62,7 @@ Backups::Backups(runtime::Shard& shard, const node::Node& node, Feed& feed, Buck
       bucket_(bucket),
       interval_(interval),
       client_(shard, node.options(), local, "moldau-backup", cluster_timeout) {
-    scheduler_.spawn(run());
+    if (interval > runtime::Duration()) scheduler_.spawn(run());
 }
 
 void Backups::on_topics_changed() {
@@ -67,11 +70,22 @@ void Backups::on_topics_changed() {
     scheduler_.wake();
 }
 
+bool Backups::owes_backups() const {
+    const metadata::Image& image = *node_.view(shard_).image;
+    return background::has_duty(image, node_.options().id, metadata::tiering_feature) && backs_up_records(node_, image);
+}
+
+std::string Backups::obstacle() const {
+    return interval_ == runtime::Duration() && owes_backups() ? "moldau.remote.backup.interval.ms is 0 there" : "";
+}
+
 runtime::Duration Backups::failing_for() const {
+    if (!obstacle().empty()) return shard_.now() - started_at_;
     return shard_.now() - std::min({shard_.now(), overdue_at_, failing_since_.value_or(runtime::never)});
 }
 
 std::string Backups::problem() const {
+    if (std::string text = obstacle(); !text.empty()) return text;
     if (failing_for() < std::chrono::milliseconds(1)) return report_.omission;
     return report_.problem.empty() ? "the store or a broker does not respond" : report_.problem;
 }
@@ -84,6 +98,7 @@ std::optional<TopicId> Backups::find_owner() const {
 }
 
 Task<void> Backups::run() {
+    bool has_lacked_topic = false;
     for (int failures = 0; !scheduler_.is_stopped();) {
         has_changes_ = false;
         const runtime::TimePoint began = shard_.now();
@@ -92,6 +107,10 @@ Task<void> Backups::run() {
         overdue_at_ = began + time_for_packs(interval_) + shortest_backup_interval;
         backup::RoundReport report = owner ? co_await run_round(*owner) : backup::RoundReport();
         if (scheduler_.is_stopped()) break;
+        // The topic is created within moments of the setting, so only a second round without it is a failure.
+        if (std::exchange(has_lacked_topic, !owner && owes_backups()) && has_lacked_topic)
+            report.problem =
+                fmt::format("the topic {} cannot be created; see the broker's log", metadata::remote_metadata_topic);
         take_report(std::move(report));
         overdue_at_ = runtime::never;
         if (report_.has_more) continue;
@@ -112,7 +131,7 @@ void Backups::take_report(backup::RoundReport report) {
         if (failing_since_ && writer_) log::info("the backup to remote storage is complete again");
         failing_since_.reset();
     } else if (!failing_since_) {
-        failing_since_ = std::min(shard_.now(), overdue_at_);
+        failing_since_ = std::min(shard_.now() - runtime::duration_of_ms(report.overdue_ms), overdue_at_);
         log::warn("the backup to remote storage waits: {}", report.problem);
     }
     if (report.left_out_count > 0 && report_.left_out_count == 0)
@@ -132,6 +151,7 @@ Task<backup::RoundReport> Backups::run_round(TopicId owner) {
         // After a failure the next round tries again.
         if (replaces_others && report.problem.empty())
             static_cast<void>(co_await client::change_configs(client_.session, cluster, {}, std::vector{key}, false));
+        if (report.has_stored) co_await record_owner(owner);
         if (!report.is_clone) co_return report;
         original_ = report.problem;
     }
@@ -145,6 +165,14 @@ Task<backup::RoundReport> Backups::run_round(TopicId owner) {
             "cluster is gone for good, or once this one has a copy of the store for itself, run 'moldau config "
             "alter --brokers --add {}=false'",
             original_.empty() ? "another cluster has written backups under the same owner" : original_, key)};
+}
+
+Task<void> Backups::record_owner(TopicId owner) {
+    if (metadata::has_written_backups(*node_.view(shard_).image, owner)) co_return;
+    const client::ConfigEntity cluster{client::ConfigEntity::Kind::broker, ""};
+    const client::KeyValues setting{{std::string(metadata::backup_owner_key), owner.to_string()}};
+    // A controller of an earlier release rejects the setting. The next round tries again.
+    static_cast<void>(co_await client::change_configs(client_.session, cluster, setting, {}, false));
 }
 
 std::optional<backup::Kinship> Backups::kinship_of(const backup::WriterStamp& writer) const {
@@ -190,7 +218,9 @@ Task<backup::RoundReport> Backups::write_backup(TopicId owner, bool replaces_oth
          .own_stamp = [this] { return own_stamp(); },
          .kinship_of = [this](const backup::WriterStamp& writer) { return kinship_of(writer); },
          .may_be_own = [this](const tiering::SegmentName& segment) { return feed_.may_know(segment); },
-         .replaces_others = replaces_others});
+         .replaces_others = replaces_others,
+         .expects_backups = metadata::has_written_backups(*node_.view(shard_).image, owner),
+         .renewal_ms = std::max(interval_ * intervals_per_renewal, shortest_renewal) / std::chrono::milliseconds(1)});
 }
 
 backup::TopicRule Backups::rule_of(const std::string& topic) const {

@@ -27,10 +27,13 @@ class Backups {
     runtime::Task<void> close();
 
     /// Returns the time since the first of the rounds in a row without a complete backup, or for which a round is
-    /// overdue; zero after a complete backup.
+    /// overdue; zero after a complete backup. A writer that has had no such backup yet counts from the newest one in
+    /// the store, so that restarts do not hide a lasting failure.
     runtime::Duration failing_for() const;
     /// Returns why the backups fail. While they do not, it names the entries that they leave out.
     std::string problem() const;
+    /// Returns why this broker's settings prevent the backups that it should write; an empty text if they do not.
+    std::string obstacle() const;
     const backup::RoundReport& last_round() const { return report_; }
 
  private:
@@ -38,6 +41,10 @@ class Backups {
     /// Returns `nullopt` if another broker writes the backups, or nothing has ever needed the store.
     std::optional<TopicId> find_owner() const;
     runtime::Task<backup::RoundReport> run_round(TopicId owner);
+    /// Returns whether this broker must write backups, because the cluster backs up records.
+    bool owes_backups() const;
+    /// Sets metadata::backup_owner_key.
+    runtime::Task<void> record_owner(TopicId owner);
     runtime::Task<backup::RoundReport> write_backup(TopicId owner, bool replaces_others);
     std::optional<backup::Kinship> kinship_of(const backup::WriterStamp& writer) const;
     backup::WriterStamp own_stamp() const;
@@ -49,7 +56,8 @@ class Backups {
     const node::Node& node_;
     Feed& feed_;
     Bucket& bucket_;
-    const runtime::Duration interval_;
+    const runtime::Duration interval_;  ///< zero: no round runs
+    const runtime::TimePoint started_at_ = shard_.now();
     background::OwnClient client_;
     std::optional<backup::Writer> writer_;
     backup::RoundReport report_;

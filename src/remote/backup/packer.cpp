@@ -4,6 +4,7 @@
 
 #include <moldau/backup/names.h>
 #include <moldau/base/crc32c.h>
+#include <moldau/metadata/tiered_topics.h>
 #include <moldau/runtime/by_shard.h>
 #include <moldau/storage/stored_batch.h>
 
@@ -255,8 +256,11 @@ Task<bool> Packer::await_throttle() {
 }
 
 Task<Result<>> Packer::upload(const protocol::BackUpRecordsRequest& request, const Bytes& pack) {
+    if (metadata::has_written_backups(*node_.view(shard_).image, request.owner))
+        MOLDAU_CO_CHECK(co_await bucket_.find_backups(shard_, request.owner));
     bucket_.traffic().uploads.record(pack.size(), shard_.now());
-    return bucket_.write_pack(shard_, backup::PackName{request.pack_time, request.pack_nonce}.key(request.owner), pack);
+    const backup::PackName name{request.pack_time, request.pack_nonce};
+    co_return co_await bucket_.write_pack(shard_, name.key(request.owner), pack);
 }
 
 }  // namespace moldau::remote

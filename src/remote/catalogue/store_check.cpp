@@ -22,13 +22,19 @@ Task<void> StoreCheck::keep_marker() {
         if (feed_.is_loaded() && feed_.newest_copies(1).empty()) {
             Result<> marked = co_await bucket_.find_marker(shard_, feed_.owner(), node_.options().id);
             // SeaweedFS creates a missing bucket at the first write.
-            if (!marked) marked = co_await bucket_.write_marker(shard_, feed_.owner());
+            if (!marked) marked = co_await write_marker();
             if (!std::exchange(has_failed, !marked) && !marked && !scheduler_.is_stopped())
                 log::warn("the cluster's first copy waits until this broker reaches the store: {}",
                           marked.error().message);
         }
         co_await scheduler_.wait(runtime::after(shard_.now(), interval_));
     }
+}
+
+Task<Result<>> StoreCheck::write_marker() {
+    if (metadata::has_written_backups(*node_.view(shard_).image, feed_.owner()))
+        MOLDAU_CO_CHECK(co_await bucket_.find_backups(shard_, feed_.owner()));
+    co_return co_await bucket_.write_marker(shard_, feed_.owner());
 }
 
 // Older copies would also be in an outdated duplicate of the store.

@@ -31,6 +31,8 @@ class StoreCheck {
 
  private:
     runtime::Task<void> keep_marker();
+    /// Fails for a store that lacks the cluster's backups.
+    runtime::Task<Result<>> write_marker();
     runtime::Task<Result<>> confirm_markers();
 
     runtime::Shard& shard_;

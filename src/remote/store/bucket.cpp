@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include <moldau/backup/store.h>
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/storage/log_names.h>
 
@@ -250,6 +251,17 @@ Task<Result<>> Bucket::find_marker(runtime::Shard& home, TopicId owner, NodeId b
 Task<Result<>> Bucket::write_marker(runtime::Shard& home, TopicId owner) {
     return run(home, Operation::upload,
                [this, owner] { return put(marker_key(owner, self_), objects::Content::of(bytes_of("1\n"))); });
+}
+
+Task<Result<>> Bucket::find_backups(runtime::Shard& home, TopicId owner) {
+    return run(home, Operation::backup, [this, owner]() -> Result<> {
+        bool has_backup = false;
+        const std::string key = options_.key_prefix + backup::BackupName{owner, Timestamp(0)}.key();
+        MOLDAU_CHECK(options_.store.list(key.substr(0, key.rfind('/') + 1),
+                                         [&has_backup](const objects::ObjectEntry&) { has_backup = true; }));
+        if (has_backup) return {};
+        return std::unexpected(backup::lacks_backups({&options_.store, options_.key_prefix}));
+    });
 }
 
 Task<Result<>> Bucket::write_pack(runtime::Shard& home, std::string key, ByteView bytes) {

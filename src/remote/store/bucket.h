@@ -66,6 +66,8 @@ class Bucket {
     runtime::Task<Result<>> write_marker(runtime::Shard& home, TopicId owner);
 
     /// `key` lacks the prefix.
+    /// Fails if the store has no backup of `owner`.
+    runtime::Task<Result<>> find_backups(runtime::Shard& home, TopicId owner);
     runtime::Task<Result<>> write_pack(runtime::Shard& home, std::string key, ByteView bytes);
 
  private:

@@ -25,7 +25,8 @@ struct RemoteOverview {
     std::multimap<TopicPartition, RemoteReplica> replicas;
     std::int64_t backup_failing_ms = 0;
     std::string backup_problem{};
-    std::string backup_omission{};  ///< of a backup that is complete otherwise
+    std::string backup_omission{};                     ///< of a backup that is complete otherwise
+    std::map<NodeId, std::string> backup_obstacles{};  ///< by the broker whose settings prevent backups
     std::map<NodeId, std::string> store_problems{};
 
     /// Returns the leader's report; null if the partition is not tiered, or its leader has not responded.

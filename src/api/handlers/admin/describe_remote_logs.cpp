@@ -23,6 +23,7 @@ Answer<protocol::DescribeRemoteLogsResponse> describe_remote_logs(Call& call,
     if (call.allows_quietly(Operation::describe, ResourceType::cluster, cluster_resource)) co_return response;
     response.backup_problem = {};
     response.store_problem = {};
+    response.backup_obstacle = {};
     for (auto& replica : response.replicas) replica.problem = {};
     co_return response;
 }
