@@ -2,6 +2,7 @@ moldau_module(api
   SOURCES
     announced_features.cpp
     api_service.cpp
+    audited_changes.cpp
     authorized_operations.cpp
     call.cpp
     change_log.cpp
@@ -94,5 +95,5 @@ moldau_module(api
     security/quotas.cpp
     transactional_appends.cpp
   USES moldau::node moldau::telemetry
-  COLD "^handlers/(admin|groups|security|share_groups|telemetry|transactions)/|^(announced_features|change_log|internal_topics|loggers|registry)|^security/(audit_log|http_login|login)"
+  COLD "^handlers/(admin|groups|security|share_groups|telemetry|transactions)/|^(announced_features|audited_changes|change_log|internal_topics|loggers|registry)|^security/(audit_log|http_login|login)"
   PRECOMPILED node)

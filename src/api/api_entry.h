@@ -8,6 +8,7 @@
 #include <moldau/protocol/reader.h>
 #include <moldau/runtime/async.h>
 
+#include "audited_changes.h"
 #include "registry.h"
 
 namespace moldau::api {
@@ -23,6 +24,7 @@ runtime::Task<void> run(Shell& shell, net::Request raw, runtime::Handler<net::Re
         co_return;
     }
     auto answer = co_await handle(call, request);
+    if constexpr (requires { audit_changes(call, request, answer); }) audit_changes(call, request, answer);
     if constexpr (std::is_same_v<decltype(answer), net::Response>) {
         std::move(done)(std::move(answer));
     } else {

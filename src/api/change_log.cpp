@@ -1,6 +1,7 @@
 #include "change_log.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -8,8 +9,11 @@
 
 #include <moldau/api/security.h>
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/config/config_def.h>
 #include <moldau/protocol/api_table.h>
+
+#include "audited_changes.h"
 
 namespace moldau::api {
 namespace {
@@ -27,24 +31,27 @@ std::string listed(const std::vector<std::string>& items) {
     return text;
 }
 
-std::string counted(std::int64_t count, std::string_view noun) {
-    return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
-
 /// "topic a", or "3 topics (a, b, c)"
 std::string topics(const std::vector<std::string>& names) {
     if (names.size() == 1) return "topic " + names.front();
     return fmt::format("{} topics ({})", names.size(), listed(names));
 }
 
+/// Writes to the node's log only.
 void write(const Call& call, std::string_view change, std::string_view cause = "asked for it") {
     const runtime::Endpoint& client = call.peer().address;
     const std::string port = call.peer().is_forwarded ? "" : fmt::format(":{}", client.port);
     const std::string user =
         call.peer().principal == metadata::anonymous_principal ? "" : " as " + call.peer().principal;
     log::info("{}: client '{}' at {}{}{} {}", change, call.request.client_id, client.host, port, user, cause);
-    call.shell.security->audit.record(call.shard(), call.peer(),
-                                      {.type = "change", .result = "done", .reason = change});
+}
+
+/// Records an event for each setting, because an event with all of them could be too long.
+template <class Resource>
+void audit_settings(const Call& call, std::string_view type, const Resource& name, std::string_view change,
+                    const std::vector<std::string>& settings) {
+    if (settings.empty()) audit_change(call, type, name, change);
+    for (const std::string& setting : settings) audit_change(call, type, name, fmt::format("{}: {}", change, setting));
 }
 
 /// Returns whether there is an answer. If not, the change may come into force after the client has been refused.
@@ -54,8 +61,12 @@ bool is_answered(const Call& call, const Result<Response>& answer, const Element
     if (answer.error().code != Errc::timed_out) return false;
     std::vector<std::string> names;
     for (const auto& each : asked) names.push_back(name_of(each));
-    write(call, fmt::format("{} of {} may be written, but was not in force within the timeout",
-                            protocol::find_api(call.request.api_key)->name, listed(names)));
+    const auto doubt = [&call](std::string_view subject) {
+        return fmt::format("{} of {} may be written, but was not in force within the timeout",
+                           protocol::find_api(call.request.api_key)->name, subject);
+    };
+    write(call, doubt(listed(names)));
+    for (const std::string& name : names) audit_change(call, "", name, doubt(name));
     return false;
 }
 
@@ -81,6 +92,13 @@ std::string resource_name(std::int8_t resource_type, const protocol::Text& name)
     }
 }
 
+std::string_view audited_type(std::int8_t resource_type) {
+    const auto type = static_cast<metadata::ResourceType>(resource_type);
+    if (type == metadata::ResourceType::topic) return "Topic";
+    if (type == metadata::ResourceType::group) return "Group";
+    return type == metadata::ResourceType::broker ? "Broker" : "ClientMetrics";
+}
+
 template <class Request>
 void log_altered(const Call& call, const Request& request, const Result<typename Request::Response>& answer,
                  std::string_view verb) {
@@ -98,7 +116,9 @@ void log_altered(const Call& call, const Request& request, const Result<typename
         std::vector<std::string> values;
         for (const auto& config : resource.configs)
             values.push_back(value_of(resource.resource_type, config.name, config.value));
-        write(call, fmt::format("settings of {} {}: {}", name_of(resource), verb, listed(values)));
+        const std::string change = fmt::format("settings of {} {}", name_of(resource), verb);
+        write(call, fmt::format("{}: {}", change, listed(values)));
+        audit_settings(call, audited_type(resource.resource_type), resource.resource_name, change, values);
     }
 }
 
@@ -109,6 +129,17 @@ void log_creation(const Call& call, const protocol::CreateTopicsRequest& request
     if (request.validate_only ||
         !is_answered(call, answer, request.topics, [](const auto& topic) { return topic.name.str(); }))
         return;
+    std::map<std::string_view, std::vector<std::string>> settings;
+    for (const auto& topic : request.topics)
+        for (const auto& config : topic.configs)
+            settings[topic.name].push_back(
+                value_of(static_cast<std::int8_t>(metadata::ResourceType::topic), config.name, config.value));
+    // The controller withholds the numbers from a client that may not describe the topic's settings.
+    const auto creation = [](const std::vector<std::string>& names, std::int64_t partitions, std::int16_t replicas) {
+        if (partitions <= 0) return topics(names) + " created";
+        return fmt::format("{} created with {}, {}", topics(names), counted(partitions, "partition"),
+                           counted(replicas, "replica"));
+    };
     std::vector<std::string> names;
     std::int64_t partitions = 0;
     std::int16_t replicas = 0;
@@ -117,22 +148,14 @@ void log_creation(const Call& call, const protocol::CreateTopicsRequest& request
         names.push_back(result.name.str());
         partitions += result.num_partitions;
         replicas = std::max(replicas, result.replication_factor);
+        audit_settings(call, "Topic", result.name,
+                       creation({names.back()}, result.num_partitions, result.replication_factor),
+                       settings[result.name]);
     }
     if (names.empty()) return;
-    std::vector<std::string> settings;
-    if (names.size() == 1) {
-        const auto created =
-            std::ranges::find(request.topics, names.front(), [](const auto& topic) { return topic.name.str(); });
-        for (const auto& config : created->configs)
-            settings.push_back(
-                value_of(static_cast<std::int8_t>(metadata::ResourceType::topic), config.name, config.value));
-    }
-    const std::string with = settings.empty() ? "" : fmt::format(", {}", listed(settings));
-    // The controller withholds the numbers from a client that may not describe the topic's settings.
-    const std::string size =
-        partitions <= 0 ? ""
-                        : fmt::format(" with {}, {}", counted(partitions, "partition"), counted(replicas, "replica"));
-    write(call, fmt::format("{} created{}{}", topics(names), size, with), cause.empty() ? "asked for it" : cause);
+    const bool lists_settings = names.size() == 1 && !settings[names.front()].empty();
+    write(call, creation(names, partitions, replicas) + (lists_settings ? ", " + listed(settings[names.front()]) : ""),
+          cause.empty() ? "asked for it" : cause);
 }
 
 void log_deletion(const Call& call, const protocol::DeleteTopicsRequest& request,
@@ -143,6 +166,7 @@ void log_deletion(const Call& call, const protocol::DeleteTopicsRequest& request
     for (const auto& result : answer->responses)
         if (result.error_code == ErrorCode::none) names.push_back(name_of(result));
     if (!names.empty()) write(call, fmt::format("{} deleted", topics(names)));
+    for (const std::string& name : names) audit_change(call, "Topic", name, fmt::format("topic {} deleted", name));
 }
 
 void log_changes(const Call& call, std::string_view subject, const std::vector<std::string>& changes) {
@@ -150,10 +174,13 @@ void log_changes(const Call& call, std::string_view subject, const std::vector<s
         const auto part = std::span(changes).subspan(i, std::min(max_listed, changes.size() - i));
         write(call, fmt::format("{}: {}", subject, fmt::join(part, "; ")));
     }
+    for (const std::string& change : changes) audit_change(call, "", "", fmt::format("{}: {}", subject, change));
 }
 
 void log_trimming(const Call& call, const std::vector<std::string>& names) {
     if (!names.empty()) write(call, fmt::format("records of {} deleted", topics(names)));
+    for (const std::string& name : names)
+        audit_change(call, "Topic", name, fmt::format("records of topic {} deleted", name));
 }
 
 void log_growth(const Call& call, const protocol::CreatePartitionsRequest& request,
@@ -165,8 +192,9 @@ void log_growth(const Call& call, const protocol::CreatePartitionsRequest& reque
     for (const auto& result : answer->results) {
         const auto topic =
             std::ranges::find(request.topics, result.name.view(), [](const auto& each) { return each.name.view(); });
-        if (result.error_code == ErrorCode::none && topic != request.topics.end())
-            grown.push_back(fmt::format("{} to {}", result.name, topic->count));
+        if (result.error_code != ErrorCode::none || topic == request.topics.end()) continue;
+        grown.push_back(fmt::format("{} to {}", result.name, topic->count));
+        audit_change(call, "Topic", result.name, "partitions added to topics: " + grown.back());
     }
     if (!grown.empty()) write(call, fmt::format("partitions added to topics: {}", listed(grown)));
 }

@@ -1,7 +1,7 @@
 #pragma once
 // Log lines about changes that clients asked for: one for each request, with the client's id and address. Lists of
-// names are cut after a few. A change that is written, but not in force when the client's timeout passes, is logged as
-// well.
+// names are cut after a few, but the audit log gets an event for each resource. A change that is written, but not in
+// force when the client's timeout passes, is logged as well.
 
 #include <string>
 #include <string_view>

@@ -1,6 +1,7 @@
 #pragma once
 // Requests that the active controller decides.
 
+#include "../audited_changes.h"
 #include "../call.h"
 #include "refusals.h"
 
@@ -27,6 +28,7 @@ runtime::Task<net::Response> answer_by_controller(Call& call, const Request& req
         co_return refuse(call.request, {protocol::ErrorCode::cluster_authorization_failed, ""});
     auto answer = co_await decide(call, request, patience);
     if (!answer) co_return refuse(call.request, {error_of(answer.error()), answer.error().message});
+    if constexpr (requires { audit_changes(call, request, *answer); }) audit_changes(call, request, *answer);
     co_return encode_response(call.request, *answer);
 }
 

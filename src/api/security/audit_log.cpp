@@ -52,7 +52,9 @@ void AuditLog::record(runtime::Shard& shard, const net::Peer& peer, const AuditE
             ++known->second.repeats;
             return true;
         }
-        if (state.lines.size() > max_held_bytes) return false;
+        // One request may change many thousand topics. Denials cannot use up that room.
+        constexpr std::size_t max_held_change_bytes = 16 * max_held_bytes;
+        if (state.lines.size() > (event.type == "change" ? max_held_change_bytes : max_held_bytes)) return false;
         state.lines += audit_line(now, fields, 1);
         // The order of changes matters, so none is merged into an earlier line.
         if (event.type != "change" && state.recent_bytes < max_held_bytes) {

@@ -5,6 +5,7 @@
 #include <moldau/protocol/mirror_codes.h>
 #include <moldau/storage/saved_tail.h>
 
+#include "audited_changes.h"
 #include "mirror_rules.h"
 
 namespace moldau::api {
@@ -54,6 +55,9 @@ runtime::Task<protocol::DescribeMirrorsResponse> serve_saved_tails(Call& call,
             if (!directory.is_offline) MOLDAU_CHECK(act_on_saved_tails(disk, directory.path, request, response));
         return {};
     });
+    if (static_cast<protocol::MirrorAction>(request.action) == protocol::MirrorAction::discard_tail)
+        for (const auto& tail : response.tails)
+            audit_change(call, "Topic", tail.topic, fmt::format("saved tail {} discarded", tail.id));
     if (done) co_return response;
     response = {};
     response.error_code = protocol::ErrorCode::kafka_storage_error;
