@@ -185,7 +185,7 @@ Result<> Converter::decode_key(lake::Record& record, const std::optional<schema:
     }
     if (!layout && layout.error().code != Errc::corrupt) return std::unexpected(layout.error());
     if (!layout) return skip_key("has a schema that cannot be read");
-    Result<schema::Row> row = (*layout)->reader->read(*framed);
+    Result<schema::Row> row = keys_.read(**layout, *framed);
     if (!row) return skip_key(fmt::format("does not fit schema {}", schema::id_text(framed->id)));
     key_ = (*layout)->has_fields ? parquet::Value{std::move(row->values)} : std::move(row->values.front());
     if (held_bytes(key_) > max_decoded_key_bytes) {
@@ -206,7 +206,7 @@ Result<> Converter::add_framed(const lake::Record& record, const schema::Framed&
     }
     if (!layout && layout.error().code == Errc::corrupt) return add_bad(record, layout.error().message);
     if (!layout) return std::unexpected(std::move(layout).error());
-    Result<schema::Row> row = (*layout)->reader->read(framed);
+    Result<schema::Row> row = values_.read(**layout, framed);
     if (row) return add_values(record, *(*layout)->columns, std::move(*row));
     return add_bad(record, fmt::format("the value does not fit schema {}", schema::id_text(framed.id)),
                    row.error().message);

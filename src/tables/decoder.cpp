@@ -4,6 +4,8 @@
 
 #include <moldau/validation/subjects.h>
 
+#include "same_row.h"
+
 namespace moldau::tables {
 namespace {
 
@@ -28,7 +30,7 @@ std::optional<schema::Framed> Decoder::frame(const protocol::RecordView& record)
     if (!has_schemas_ || !bytes) return std::nullopt;
     std::optional<schema::Framed> framed = schema::read_prefix(*bytes, validation::find_id_header(record, is_key_));
     if (newest_.empty() || (framed && framed->header_rest)) return framed;
-    const auto& [id, schema] = newest_.front();
+    const auto& [id, schema, is_deleted] = newest_.front();
     if (schema && schema->format() == schema::Format::avro) return frame_avro(*bytes, framed);
     return framed ? framed : schema::Framed{id, *bytes, bytes_of(first_message)};
 }
@@ -43,9 +45,36 @@ schema::Framed Decoder::frame_avro(ByteView bytes, const std::optional<schema::F
         return schema::Framed{id, bytes, bytes_of(first_message)};
     };
     if (prefixed || newest_.size() > 1)
-        for (const auto& [id, schema] : newest_)
-            if (schema && schema->check(plain(id))) return plain(id);
+        for (const registry::VersionOfSubject& each : newest_)
+            if (each.schema && each.schema->check(plain(each.id))) return plain(each.id);
     return prefixed.value_or(plain(newest_.front().id));
+}
+
+Result<schema::Row> Decoder::read(Layout& layout, const schema::Framed& framed) {
+    MOLDAU_TRY(row, layout.reader->read(framed));
+    const bool lacks_id = framed.header_rest && framed.header_rest->data() == bytes_of(first_message).data();
+    if (row.is_exact && lacks_id && has_other_reading(layout, framed, row)) row.is_exact = false;
+    return row;
+}
+
+bool Decoder::has_other_reading(const Layout& layout, const schema::Framed& framed, const schema::Row& row) {
+    const schema::Format format = accepted_.at(framed.id).schema->format();
+    // JSON names its fields, so every version finds the same values.
+    if (format == schema::Format::json) return false;
+    for (std::size_t i = 0; i < newest_.size(); ++i) {
+        const registry::VersionOfSubject& version = newest_[i];
+        if (version.id == framed.id) continue;
+        const auto [rival, is_new] = rivals_.try_emplace(i);
+        if (is_new && version.schema)
+            if (auto reader = schema::make_row_reader(version.schema, framed)) rival->second = std::move(*reader);
+        if (!rival->second) return true;
+        const Result<schema::Row> other = rival->second->read(framed);
+        // A Protobuf version has not written a record with fields that it lacks.
+        if (!other || (!other->is_exact && format == schema::Format::protobuf)) continue;
+        if (!is_same_row({layout.reader->columns(), row.values}, {rival->second->columns(), other->values}, format))
+            return true;
+    }
+    return false;
 }
 
 bool Decoder::needs_lookup(const schema::Framed& framed, const registry::Listing& listing) {
@@ -71,11 +100,12 @@ Result<Decoder::Layout*> Decoder::layout_of(const schema::Framed& framed, const 
     const registry::ListedSchema& listed = listing.schemas.at(framed.id);
     const std::string id = schema::id_text(framed.id);
     const metadata::SubjectStrategy strategy = is_key_ ? table_.key_strategy : table_.strategy;
-    const std::string subject =
-        listed.schema || strategy == metadata::SubjectStrategy::topic
-            ? validation::subject_of(strategy, table_.topic, is_key_, listed.schema.get(), framed)
-            : "";
-    if (!listed.subjects.contains(subject) && !listed.former_subjects.contains(subject))
+    const auto is_in_subject_of = [&](const std::string& topic) {
+        if (topic.empty() || (!listed.schema && strategy != metadata::SubjectStrategy::topic)) return false;
+        const std::string subject = validation::subject_of(strategy, topic, is_key_, listed.schema.get(), framed);
+        return listed.subjects.contains(subject) || listed.former_subjects.contains(subject);
+    };
+    if (!is_in_subject_of(table_.topic) && !is_in_subject_of(table_.former_topic))
         return fail(Errc::not_found, "its id is " + id);
     if (!listed.schema) return fail(Errc::corrupt, fmt::format("the broker cannot parse schema {}", id));
     auto reader = schema::make_row_reader(listed.schema, framed);

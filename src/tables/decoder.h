@@ -42,6 +42,9 @@ class Decoder {
     /// The result is valid until the next call. Errc::corrupt gives the reason for a bad row. Errc::not_found if the
     /// topic's subject lacks the schema.
     Result<Layout*> layout_of(const schema::Framed& framed, const registry::Listing& listing);
+    /// Reads the record by `layout`. The row of a record without a schema id is inexact if another version of the
+    /// subject may have written it, and would give other values.
+    Result<schema::Row> read(Layout& layout, const schema::Framed& framed);
 
  private:
     /// A schema of the topic's subject.
@@ -51,6 +54,7 @@ class Decoder {
     };
 
     schema::Framed frame_avro(ByteView bytes, const std::optional<schema::Framed>& prefixed) const;
+    bool has_other_reading(const Layout& layout, const schema::Framed& framed, const schema::Row& row);
     Layout* find_layout(const schema::Framed& framed);
     Result<std::shared_ptr<const lake::Columns>> add_columns(const schema::RowReader& reader);
 
@@ -60,6 +64,8 @@ class Decoder {
     const std::vector<registry::VersionOfSubject> newest_;
     const bool has_schemas_ = (is_key_ ? table_.options.key_mode : table_.mode) == "schema";
     std::map<schema::SchemaId, Accepted> accepted_;
+    /// Of the entries of `newest_`, once they are needed. Null if there can be none.
+    std::map<std::size_t, std::unique_ptr<schema::RowReader>> rivals_;
     std::size_t layouts_bytes_ = 0;  ///< of one copy of their fields, and of their schemas' texts
 };
 

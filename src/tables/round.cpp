@@ -196,11 +196,18 @@ class Round {
         for (const bool is_key : {false, true}) {
             if (!table_.options.uses_latest_schema || (is_key ? table_.options.key_mode : table_.mode) != "schema")
                 continue;
+            std::vector<registry::VersionOfSubject>& versions = is_key ? newest.key : newest.value;
+            std::vector<registry::VersionOfSubject> deleted;
+            for (const std::string& topic : {table_.topic, table_.former_topic}) {
+                if (topic.empty() || rounds_.is_stopped_) continue;
+                auto found =
+                    co_await rounds_.schemas().find_versions(table_.context, topic + (is_key ? "-key" : "-value"));
+                if (!found) co_return fail(Errc::io, "the schemas cannot be read: " + found.error().message);
+                for (registry::VersionOfSubject& each : *found)
+                    (each.is_deleted ? deleted : versions).push_back(std::move(each));
+            }
             if (rounds_.is_stopped_) co_return fail(Errc::closed, "the broker stops");
-            const std::string subject = table_.topic + (is_key ? "-key" : "-value");
-            auto found = co_await rounds_.schemas().find_versions(table_.context, subject);
-            if (!found) co_return fail(Errc::io, "the schemas cannot be read: " + found.error().message);
-            (is_key ? newest.key : newest.value) = std::move(*found);
+            if (!versions.empty()) std::ranges::move(deleted, std::back_inserter(versions));
         }
         co_return newest;
     }

@@ -27,6 +27,7 @@ struct Listing {
 struct VersionOfSubject {
     schema::SchemaId id;
     schema::SchemaPtr schema;  ///< null if it cannot be parsed, or the newer ones have used the memory
+    bool is_deleted = false;   ///< softly, so records may still have been written with it
 };
 
 class Directory {
@@ -39,7 +40,7 @@ class Directory {
                                                 bool needs_proof) = 0;
     /// Like find() with proof, but lists only as many of the first ids as a bounded memory holds; at least two.
     virtual runtime::Task<Result<Listing>> find_first(std::string context, std::vector<schema::SchemaId> ids) = 0;
-    /// Returns the subject's versions that are not deleted, newest first, with proof. Errors: would_block.
+    /// Returns the subject's versions, newest first and the deleted ones last, with proof. Errors: would_block.
     virtual runtime::Task<Result<std::vector<VersionOfSubject>>> find_versions(std::string context,
                                                                                std::string subject) = 0;
     /// Changes whenever the registry does, within about a second. On any thread.

@@ -51,12 +51,15 @@ class TopicDirectory final : public Directory {
         const Versions& versions = replica_.store().versions(join_subject({context, subject}));
         std::vector<VersionOfSubject> found;
         std::size_t text_bytes = 0;
-        for (const Version& version : versions | std::views::values | std::views::reverse) {
-            if (version.is_deleted) continue;
-            const bool has_room = found.size() < max_parsed_versions && text_bytes <= max_listed_text_bytes;
-            found.push_back(
-                {version.id, has_room ? replica_.schemas().parse(version.stored).value_or(nullptr) : nullptr});
-            if (found.back().schema) text_bytes += schema::total_text_bytes(*found.back().schema);
+        for (const bool is_deleted : {false, true}) {
+            for (const Version& version : versions | std::views::values | std::views::reverse) {
+                if (version.is_deleted != is_deleted) continue;
+                const bool has_room = found.size() < max_parsed_versions && text_bytes <= max_listed_text_bytes;
+                found.push_back({version.id,
+                                 has_room ? replica_.schemas().parse(version.stored).value_or(nullptr) : nullptr,
+                                 is_deleted});
+                if (found.back().schema) text_bytes += schema::total_text_bytes(*found.back().schema);
+            }
         }
         co_return found;
     }
