@@ -75,6 +75,13 @@ struct Session::Connecting {
     runtime::Signal changed;
 };
 
+std::unique_ptr<Session> Session::another() const {
+    SessionOptions options = options_;
+    if (!cluster_.brokers.empty()) options.known_brokers.clear();
+    for (const auto& [id, broker] : cluster_.brokers) options.known_brokers.push_back(broker.endpoint);
+    return std::make_unique<Session>(shard_, connector_, std::move(options));
+}
+
 Task<Outcome<>> Session::open() {
     Outcome<std::shared_ptr<Link>> link = co_await link_to(std::nullopt);
     if (!link) co_return std::unexpected(std::move(link).error());
@@ -131,8 +138,11 @@ Task<Outcome<std::shared_ptr<Session::Link>>> Session::link_to(std::optional<Nod
 
 std::vector<runtime::Endpoint> Session::bootstrap_candidates() const {
     std::vector<runtime::Endpoint> candidates = options_.bootstrap;
-    for (const auto& [id, broker] : cluster_.brokers)
-        if (std::ranges::find(candidates, broker.endpoint) == candidates.end()) candidates.push_back(broker.endpoint);
+    const auto add = [&candidates](const runtime::Endpoint& endpoint) {
+        if (std::ranges::find(candidates, endpoint) == candidates.end()) candidates.push_back(endpoint);
+    };
+    for (const auto& [id, broker] : cluster_.brokers) add(broker.endpoint);
+    if (cluster_.brokers.empty()) std::ranges::for_each(options_.known_brokers, add);
     if (last_bootstrap_)
         if (const auto last = std::ranges::find(candidates, *last_bootstrap_); last != candidates.end())
             std::ranges::rotate(candidates, std::next(last));

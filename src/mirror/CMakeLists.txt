@@ -9,10 +9,12 @@ moldau_module(mirror
     fetch/copier.cpp
     fetch/link.cpp
     fetch/link_comparison.cpp
+    known_brokers.cpp
     metrics.cpp
     mirrors.cpp
     source.cpp
     source_offsets.cpp
+    source_watch.cpp
     sync/acls.cpp
     sync/check.cpp
     sync/logs.cpp

@@ -4,6 +4,7 @@
 
 #include "fetch/copier.h"
 #include "metrics.h"
+#include "source_watch.h"
 #include "sync/check.h"
 #include "sync/preview.h"
 #include "sync/synchronizer.h"
@@ -34,8 +35,9 @@ ErrorCode error_code_of(client::FailureKind kind) {
 /// The mirrors of one shard. Used on it alone.
 class ShardMirrors {
  public:
-    ShardMirrors(const runtime::World& world, runtime::Shard& shard, node::Node& node, const MirrorOptions& options)
-        : sessions(world, shard, node, options), tasks(shard), node_(node) {}
+    ShardMirrors(const runtime::World& world, runtime::Shard& shard, node::Node& node, const MirrorOptions& options,
+                 const KnownBrokers& known)
+        : sessions(world, shard, node, options, known), tasks(shard), node_(node) {}
 
     void update(const Definitions& mirrors, const TrafficByMirror& traffic,
                 const std::map<std::string, metadata::MirrorTopic>& topics, const node::View& view) {
@@ -120,7 +122,8 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
     BrokerMirrors(const runtime::World& world, node::Node& node, MirrorOptions options)
         : first_(world.shard(0)), node_(node), options_(std::move(options)), updates_(first_) {
         for (runtime::Shard* shard : world.shards)
-            shards_.push_back(std::make_unique<ShardMirrors>(world, *shard, node, options_));
+            shards_.push_back(std::make_unique<ShardMirrors>(world, *shard, node, options_, known_brokers_));
+        watch_.emplace(node, world.disk, shards_.front()->sessions, known_brokers_);
         node.set_mirrors(*this);
     }
 
@@ -136,6 +139,7 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
         for (const auto& [name, synchronizer] : std::exchange(synchronizers_, {})) synchronizer->close();
         for (const auto& each : shards_)
             co_await runtime::run_on(first_, each->sessions.shard(), [&each] { return each->stop(); });
+        co_await watch_->join();
     }
 
     void on_views() override {
@@ -164,6 +168,7 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
             applied_ = {node_.view(first_).image, node_.view(first_).partitions, {}, {}};
             const Definitions mirrors = metadata::mirrors_of(*applied_.image);
             const auto topics = metadata::mirror_topics_of(*applied_.image);
+            co_await watch_->update(mirrors);
             update_traffic(mirrors);
             update_synchronizers(mirrors);
             for (const auto& each : shards_)
@@ -326,7 +331,9 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
     runtime::Shard& first_;
     node::Node& node_;
     const MirrorOptions options_;
+    KnownBrokers known_brokers_;
     std::vector<std::unique_ptr<ShardMirrors>> shards_;
+    std::optional<SourceWatch> watch_;
     runtime::Transport* local_ = nullptr;  ///< set between start() and stop()
     node::View applied_;                   ///< its image and partitions, by the last update()
     TrafficByMirror traffic_;              ///< of all mirrors

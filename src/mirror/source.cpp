@@ -51,18 +51,17 @@ class Sessions::Gatekeeper final : public client::Connector, public std::enable_
 };
 
 Sessions::Sessions(const runtime::World& world, runtime::Shard& shard, const node::Node& node,
-                   const MirrorOptions& options)
-    : world_(world), shard_(shard), node_(node), options_(options) {}
+                   const MirrorOptions& options, const KnownBrokers& known)
+    : world_(world), shard_(shard), node_(node), options_(options), known_(known) {}
 
-SessionPtr Sessions::make(std::shared_ptr<Gatekeeper> gatekeeper, std::vector<runtime::Endpoint> bootstrap) {
+SessionPtr Sessions::make(std::shared_ptr<Gatekeeper> gatekeeper, client::SessionOptions options) {
     struct Owner {
         Owner(runtime::Shard& shard, std::shared_ptr<Gatekeeper> own, client::SessionOptions options)
             : connector(std::move(own)), session(shard, *connector, std::move(options)) {}
         std::shared_ptr<Gatekeeper> connector;
         client::Session session;
     };
-    const auto owner = std::make_shared<Owner>(shard_, std::move(gatekeeper),
-                                               client::SessionOptions{std::move(bootstrap), source_timeout});
+    const auto owner = std::make_shared<Owner>(shard_, std::move(gatekeeper), std::move(options));
     return track({owner, &owner->session});
 }
 
@@ -98,10 +97,11 @@ Task<Outcome<SessionPtr>> Sessions::open_source(std::string mirror, metadata::Mi
                                 mirror));
     std::vector<runtime::Endpoint> bootstrap;
     for (const metadata::Endpoint& server : *servers) bootstrap.push_back({server.host, server.port});
-    if (broker) bootstrap = {*broker};
+    client::SessionOptions options{broker ? std::vector{*broker} : bootstrap, source_timeout};
+    if (!broker) options.known_brokers = known_.find(mirror, bootstrap);
     SessionPtr session =
         make(std::make_shared<Gatekeeper>(shard_, world_.transport, std::move(access.credentials), std::move(allowed)),
-             std::move(bootstrap));
+             std::move(options));
     MOLDAU_CO_CHECK(co_await session->open());
     co_return session;
 }

@@ -11,6 +11,8 @@
 #include <moldau/metadata/mirrors.h>
 #include <moldau/mirror/mirrors.h>
 
+#include "known_brokers.h"
+
 namespace moldau::mirror {
 
 using client::Outcome;
@@ -21,7 +23,8 @@ inline constexpr runtime::Duration source_timeout = std::chrono::seconds(10);
 
 class Sessions {
  public:
-    Sessions(const runtime::World& world, runtime::Shard& shard, const node::Node& node, const MirrorOptions& options);
+    Sessions(const runtime::World& world, runtime::Shard& shard, const node::Node& node, const MirrorOptions& options,
+             const KnownBrokers& known);
 
     /// Reads the mirror's file again and connects. `broker`: an address from the source's metadata, in place of its
     /// bootstrap servers.
@@ -36,7 +39,7 @@ class Sessions {
 
  private:
     class Gatekeeper;
-    SessionPtr make(std::shared_ptr<Gatekeeper> gatekeeper, std::vector<runtime::Endpoint> bootstrap);
+    SessionPtr make(std::shared_ptr<Gatekeeper> gatekeeper, client::SessionOptions options);
     /// Lets close() reach the session.
     SessionPtr track(SessionPtr session);
 
@@ -44,6 +47,7 @@ class Sessions {
     runtime::Shard& shard_;
     const node::Node& node_;
     const MirrorOptions& options_;
+    const KnownBrokers& known_;
     std::vector<std::weak_ptr<client::Session>> sessions_;
     bool is_closed_ = false;
 };

@@ -25,6 +25,7 @@ struct SessionOptions {
     std::vector<runtime::Endpoint> bootstrap;
     runtime::Duration timeout = std::chrono::seconds(30);  ///< for connecting, and for an answer
     Advisor advisor = no_advice;
+    std::vector<runtime::Endpoint> known_brokers{};  ///< of an earlier session; tried if no bootstrap server responds
 };
 
 struct PartitionInfo {
@@ -81,7 +82,7 @@ class Session {
     Session& operator=(const Session&) = delete;
 
     /// One to the same brokers, not open yet, with connections of its own.
-    std::unique_ptr<Session> another() const { return std::make_unique<Session>(shard_, connector_, options_); }
+    std::unique_ptr<Session> another() const;
     /// The same with other addresses or another timeout.
     std::unique_ptr<Session> another(SessionOptions options) const {
         options.advisor = options_.advisor;
