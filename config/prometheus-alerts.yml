@@ -221,12 +221,12 @@ groups:
           summary: "Group {{ $labels.group }} of cluster {{ $labels.cluster_id }} is {{ $value }} records behind on {{ $labels.topic }}"
           runbook_url: docs/operating/runbook.md#a-consumer-group-falls-behind-or-keeps-rebalancing
 
-      # A group without commits may keep its offsets elsewhere.
+      # A group without commits may keep its offsets elsewhere, and a new one may commit rarely.
       - alert: MoldauConsumerGroupBlocked
         expr: >
           last_over_time(
             max by (cluster_id, group, cause) (
-              moldau_group_lag_cause{cause!="no-commit"} * on (job, instance) group_left (cluster_id) moldau_node_info
+              moldau_group_lag_cause{cause!~"no-commit|unknown"} * on (job, instance) group_left (cluster_id) moldau_node_info
             )[2m:30s]
           )
         for: 5m

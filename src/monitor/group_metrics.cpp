@@ -103,12 +103,15 @@ GroupNumbers::GroupNumbers(std::vector<GroupStatus> statuses, std::shared_ptr<co
         for (const GroupStatus::Committed& offset : group.offsets) offsets.push_back({&group, &offset});
 }
 
-std::optional<std::int64_t> GroupNumbers::lag(const GroupStatus::Committed& committed) const {
+std::optional<Offset> GroupNumbers::end_of(const GroupStatus::Committed& committed) const {
     const auto* partition = partitions->find(committed.topic, committed.partition);
     const auto remote = leader_offsets.find({committed.topic, committed.partition});
     if (partition == nullptr && remote == leader_offsets.end()) return std::nullopt;
-    const Offset end = remote == leader_offsets.end() ? partition->high_watermark : remote->second;
-    return std::max<std::int64_t>(end - committed.offset, 0);
+    return remote == leader_offsets.end() ? partition->high_watermark : remote->second;
+}
+
+std::optional<std::int64_t> GroupNumbers::lag(const GroupStatus::Committed& committed) const {
+    return end_of(committed).transform([&](Offset end) { return std::max<std::int64_t>(end - committed.offset, 0); });
 }
 
 void add_group_metrics(Page& page, const std::shared_ptr<const GroupNumbers>& numbers, GroupDetail detail) {

@@ -35,7 +35,8 @@ struct GroupNumbers {
     GroupNumbers(const GroupNumbers&) = delete;
     GroupNumbers& operator=(const GroupNumbers&) = delete;
 
-    /// Returns `nullopt` if the partition's leader did not respond, and this node has no replica.
+    /// Both return `nullopt` if the partition's leader did not respond, and this node has no replica.
+    std::optional<Offset> end_of(const coordinator::GroupStatus::Committed& committed) const;
     std::optional<std::int64_t> lag(const coordinator::GroupStatus::Committed& committed) const;
 
     std::vector<coordinator::GroupStatus> groups;

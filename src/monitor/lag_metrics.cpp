@@ -33,7 +33,9 @@ runtime::Task<LagHistory> inspect_some(node::Node& node, runtime::Shard& home, c
     std::multimap<runtime::TimePoint, const GroupStatus*> by_due_time;
     for (const GroupStatus& group : numbers.groups) {
         if (home.charge(scraping, 1 + group.offsets.size())) co_await runtime::next_slice(home);
-        const auto may_lag = [&numbers](const GroupStatus::Committed& each) { return numbers.lag(each) != 0; };
+        const auto may_lag = [&numbers](const GroupStatus::Committed& each) {
+            return numbers.end_of(each) != each.offset;
+        };
         if (group.uncommitted.empty() && std::ranges::none_of(group.offsets, may_lag)) continue;
         InspectedGroup& entry = (*inspected)[group.id];
         entry.due_at = home.now() + (group.members > 0 ? runtime::Duration() : empty_group_delay);

@@ -24,6 +24,17 @@ struct Departures {
     std::array<Timestamp, 3> times{no_timestamp, no_timestamp, no_timestamp};  ///< the newest first
 };
 
+/// The times between the last moves of a committed offset.
+struct CommitRhythm {
+    std::array<std::int32_t, 3> gaps_ms{-1, -1, -1};  ///< the newest first; -1: unknown
+
+    void add(std::int64_t gap_ms);
+    int known_gaps() const;
+    /// Returns the last gap, or the shorter of the two before it if that is longer. So an early commit, as in a
+    /// rebalance, does not shorten it, and an idle night counts only until the next move. -1 if no gap is known.
+    std::int64_t usual_gap_ms() const;
+};
+
 struct GroupStatus {
     struct Committed {
         std::string topic;
@@ -32,6 +43,7 @@ struct GroupStatus {
         Timestamp moved_at = no_timestamp;  ///< of the first commit of this offset
         float offsets_per_second = 0;       ///< of its last move; 0 if unknown
         Timestamp committed_at = no_timestamp;
+        CommitRhythm rhythm{};
         std::int32_t reader = -1;  ///< in `readers`
     };
     std::string id;

@@ -57,6 +57,7 @@ class Activity {
                  bool reads_committed = false);
 
     const std::string& client_id() const { return client_id_; }
+    runtime::TimePoint requested_at() const { return requested_at_; }
     const std::map<TopicId, TopicUse>& topics() const { return topics_; }
     double write_rate(runtime::TimePoint now) const { return written_.per_second(opened_at_, now); }
     double read_rate(runtime::TimePoint now) const { return read_.per_second(opened_at_, now); }

@@ -17,7 +17,7 @@ using PositionFinding = protocol::DescribePositionsResponse::PositionFinding;
 inline constexpr std::string_view group_stall_key = "moldau.group.stall.ms";
 
 /// `findings`: for the group's offsets, then for its uncommitted partitions. Only a record that has waited for
-/// `stall_ms` has a cause.
+/// `stall_ms` has a cause, and an offset that the log does not have.
 GroupLag explain_lag(const coordinator::GroupStatus& group, std::span<const PositionFinding> findings, Timestamp now,
                      std::int64_t stall_ms);
 

@@ -14,7 +14,8 @@ Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient&
         CLI_CO_TRY(found, co_await groups.share_offsets(group.id));
         of_shares = std::move(found);
     }
-    CLI_CO_TRY(committed, co_await groups.committed(group.id));
+    std::map<TopicPartition, LeaderEpoch> epochs;
+    CLI_CO_TRY(committed, co_await groups.committed(group.id, nullptr, &epochs));
     committed.merge(of_shares.starts);
     TopicPartitionSet partitions;
     for (const auto& [partition, offset] : committed) partitions.insert(partition);
@@ -37,6 +38,7 @@ Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient&
             row.share_lag = lag->second;
     TopicPartitionSet lagging;
     for (LagRow& row : rows) {
+        if (const auto epoch = epochs.find(row.partition); epoch != epochs.end()) row.leader_epoch = epoch->second;
         row.is_uncommitted = group.type != "share" && !row.committed && row.log_end;
         if (row.log_end && (row.is_uncommitted || row.offset_lag() > 0)) lagging.insert(row.partition);
     }

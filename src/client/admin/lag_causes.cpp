@@ -1,3 +1,4 @@
+#include <moldau/base/plural.h>
 #include <moldau/base/utf8.h>
 #include <moldau/client/admin/lag_causes.h>
 #include <moldau/client/admin/transaction_client.h>
@@ -13,6 +14,39 @@ namespace {
 using FoundCause = protocol::DescribeLagResponse::LagCause;
 using TransactionOwners = std::map<ProducerId, TransactionInfo>;
 
+std::string evidence_of(const FoundCause& cause) {
+    std::string text;
+    if (cause.rhythm_ms >= 1000) text = fmt::format(" It used to commit every {}.", time_span_text(cause.rhythm_ms));
+    return text + (cause.is_silent ? " It has stopped fetching." : "");
+}
+
+/// Returns the message and the remedy for a cause that concerns a topic and no member; `nullopt` for other causes.
+std::optional<std::pair<std::string, std::string>> sentences_of_topic(const FoundCause& cause,
+                                                                      const std::string& place) {
+    const std::string_view topic = cause.topic.view();
+    if (cause.kind == "missed")
+        return std::pair(
+            fmt::format("The group has missed up to {} of topic {}: retention or a trim has deleted them from {} on.",
+                        counted(cause.missed_offsets, "record"), topic, place),
+            "With auto.offset.reset=latest a consumer also skips the remaining records. To read them, stop the group "
+            "and run 'moldau group reset-offsets' with --to-earliest. Only a backup has the deleted ones.");
+    if (cause.kind == "beyond-end")
+        return std::pair(
+            fmt::format(
+                "The group has committed {}, but the log ends at {}. A consumer that starts now resets its "
+                "offset by auto.offset.reset. If the log reaches that offset first, it skips the records up to it.",
+                place, cause.log_end),
+            "Stop the group, and choose its offset with 'moldau group reset-offsets'.");
+    if (cause.kind == "no-reader")
+        return std::pair(
+            fmt::format("No member reads topic {}, and {} has waited for {}.", topic, place,
+                        time_span_text(cause.duration_ms)),
+            fmt::format("Start its consumer. If the group no longer needs the topic, run 'moldau group delete-offsets "
+                        "GROUP --topic {}'.",
+                        topic));
+    return std::nullopt;
+}
+
 /// Returns the message and the remedy.
 std::pair<std::string, std::string> sentences_of(const FoundCause& cause, const TransactionOwners& owners) {
     std::string_view host = cause.host.view();
@@ -23,9 +57,16 @@ std::pair<std::string, std::string> sentences_of(const FoundCause& cause, const 
         fmt::format("offset {} of {}-{}{}", cause.offset, cause.topic.view(), cause.partition_index,
                     cause.partition_count > 1 ? fmt::format(" (one of {} partitions)", cause.partition_count) : "");
     const std::string time = time_span_text(cause.duration_ms);
+    if (auto sentences = sentences_of_topic(cause, place)) return std::move(*sentences);
+    if (cause.kind == "unknown")
+        return {
+            fmt::format("The group has stayed at {} for {}. It is unknown whether that is normal, because the group "
+                        "has not committed often enough yet.{}",
+                        place, time, cause.is_silent ? " Its member has stopped fetching." : ""),
+            "Check again after its next commits. If there are none, read the consumer's log."};
     if (cause.kind == "stuck")
         return {
-            fmt::format("The member {} has stood at {} for {}.", client, place, time),
+            fmt::format("The member {} has stood at {} for {}.{}", client, place, time, evidence_of(cause)),
             fmt::format("Read its log: it may fail on that record, which 'moldau consume {} --partition {} --offset {} "
                         "--max-count 1' prints.",
                         cause.topic.view(), cause.partition_index, cause.offset)};
@@ -34,7 +75,8 @@ std::pair<std::string, std::string> sentences_of(const FoundCause& cause, const 
                 "That is right if it keeps its offsets elsewhere. Otherwise read its log."};
     if (cause.kind == "no-member")
         return {fmt::format("The group has no member, and {} has waited for {}.", place, time),
-                "Start a consumer. 'moldau group delete' removes a group that is no longer needed."};
+                "Start a consumer, or check the one that assigns its partitions itself. 'moldau group delete' removes "
+                "a group that is no longer needed."};
     if (cause.kind == "quota")
         return {fmt::format("A quota throttles the member {}, and {} has waited for {}.", client, place, time),
                 "'moldau quota list' shows the quotas, and 'moldau quota set' raises one."};

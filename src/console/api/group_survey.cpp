@@ -58,6 +58,7 @@ class GroupSurvey {
             row.log_start = value_at(starts, row.partition);
             const std::optional<std::int64_t> lag = row.lag();
             if (lag) add_lag(group->lags[row.partition.topic], *lag);
+            group->has_invalid_offset |= row.missed() > 0 || lag.value_or(0) < 0;
             group->is_lag_partial |= !lag && client::is_there(session_, row.partition);
         }
         co_return client::Outcome<>();
@@ -161,7 +162,8 @@ runtime::Task<void> add_lag_reports(client::Session& session, GroupSummaries& gr
     for (const auto& [id, group] : groups) {
         double total = 0;
         for (const auto& [topic, lag] : group.lags) total += lag.value_or(0);
-        if (group.listed.type != "share" && group.members && (total > 0 || *group.members > 0))
+        if (group.listed.type != "share" && group.members &&
+            (total > 0 || *group.members > 0 || group.has_invalid_offset))
             ranked.emplace_back(-total, &group);
     }
     std::ranges::sort(ranked, {}, [](const auto& each) { return std::tie(each.first, each.second->listed.id); });

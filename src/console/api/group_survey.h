@@ -15,8 +15,9 @@ struct GroupSummary {
     std::optional<std::size_t> members{};  ///< `nullopt` if the user may not describe the group
     /// By topic. `nullopt` if no partition of the topic has both an offset and an end.
     std::map<std::string, std::optional<double>> lags{};
-    bool is_lag_partial = false;  ///< the end of a partition is not known
-    std::string cause{};          ///< the kind of the most urgent one
+    bool is_lag_partial = false;      ///< the end of a partition is not known
+    bool has_invalid_offset = false;  ///< before a log's start, or beyond its end
+    std::string cause{};              ///< the kind of the most urgent one
     std::optional<std::int64_t> lag_ms{};
 };
 

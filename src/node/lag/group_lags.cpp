@@ -44,6 +44,8 @@ void inspect_partition(replication::Partition& partition, Offset offset, Positio
     if (!unread) return;
     finding.is_known = true;
     finding.records = std::max<std::int64_t>(end - std::max(offset, log.log_start()), 0);
+    if (offset != no_offset && offset < log.log_start()) finding.log_start = log.log_start();
+    if (offset > log.log_end()) finding.log_end = log.log_end();
     if (!*unread) return;
     const storage::UnreadRecord& record = **unread;
     finding.unread_offset = record.offset;
@@ -64,6 +66,7 @@ Task<void> inspect_readers(Node& node, runtime::Shard& home, std::span<const Pos
     struct Reading {
         std::uint64_t fetched_partitions = 0;
         bool reads_committed = false;
+        runtime::TimePoint requested_at{};
         /// Different users may share an address and a client id. One must not learn of another's quota.
         std::map<std::string_view, bool> is_throttled_by_user{};
     };
@@ -83,6 +86,7 @@ Task<void> inspect_readers(Node& node, runtime::Shard& home, std::span<const Pos
             const auto found = readings.find(Key(connection.host, connection.activity.client_id(), topic));
             if (found == readings.end() || !use.is_read) continue;
             found->second.fetched_partitions |= use.fetched_partitions;
+            found->second.requested_at = std::max(found->second.requested_at, connection.activity.requested_at());
             found->second.reads_committed |= use.reads_committed;
             found->second.is_throttled_by_user[connection.principal] |= connection.is_throttled;
         }
@@ -93,6 +97,7 @@ Task<void> inspect_readers(Node& node, runtime::Shard& home, std::span<const Pos
         if (found == readings.end() || found->second.is_throttled_by_user.empty()) continue;
         findings[i].is_throttled =
             std::ranges::all_of(found->second.is_throttled_by_user, [](const auto& each) { return each.second; });
+        findings[i].silent_ms = (home.now() - found->second.requested_at) / std::chrono::milliseconds(1);
         if (!found->second.reads_committed) findings[i].blocking_producer = no_producer_id;
         findings[i].was_fetched =
             (found->second.fetched_partitions & net::TopicUse::bit_of(positions[i].partition_index)) != 0;

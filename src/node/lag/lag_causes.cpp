@@ -18,6 +18,25 @@ using LagCause = protocol::DescribeLagResponse::LagCause;
 constexpr std::int64_t departure_span_in_stalls = 20;
 constexpr std::int64_t departure_age_in_stalls = 8;
 constexpr std::size_t max_causes = 20;
+/// Without a rhythm, a reader counts as stopped only after Java's max.poll.interval.ms: 6 minutes by default.
+constexpr std::int64_t unknown_time_in_stalls = 8;
+
+/// Returns the time after which an offset has missed two of its usual moves; negative if its rhythm is unknown.
+std::int64_t overdue_after_ms(const coordinator::CommitRhythm& rhythm) {
+    return rhythm.usual_gap_ms() * 5 / 2;
+}
+
+/// A client's background thread may commit once more after the application has hung. So the offset need not have stood
+/// for as long as its record has waited.
+bool has_missed_commits(const coordinator::CommitRhythm& rhythm, std::int64_t waiting_ms, std::int64_t still_ms) {
+    return waiting_ms >= overdue_after_ms(rhythm) && still_ms >= rhythm.usual_gap_ms() * 7 / 4;
+}
+
+/// A lower rank comes first.
+int rank_of(std::string_view kind) {
+    if (kind == "missed" || kind == "retention") return 0;
+    return kind == "no-commit" || kind == "unknown" ? 2 : 1;
+}
 
 class CauseSearch {
  public:
@@ -25,38 +44,48 @@ class CauseSearch {
         : group_(group), now_(now), stall_ms_(stall_ms) {}
 
     void add_partition(const GroupStatus::Committed& position, const PositionFinding& finding) {
+        check_range(position, finding);
+        if (finding.unread_offset == no_offset || finding.waiting_ms < stall_ms_) return;
         const coordinator::GroupClient* reader =
             position.reader < 0 ? nullptr : &group_.readers[static_cast<std::size_t>(position.reader)];
-        // The members of a stable group no longer subscribe to such a partition.
-        const bool is_given_up = reader == nullptr && group_.state == "Stable";
-        if (finding.unread_offset == no_offset || finding.waiting_ms < stall_ms_ || is_given_up) return;
         const bool is_committed = position.offset != no_offset;
         const std::int64_t still_ms = std::min(finding.waiting_ms, since(position.moved_at));
         const bool stands = still_ms >= stall_ms_;
+        const bool is_overdue =
+            stands && (!is_read(position) || has_missed_commits(position.rhythm, finding.waiting_ms, still_ms));
         const auto add = [&](std::string_view kind, std::int64_t duration_ms, const coordinator::GroupClient* client) {
             return add_cause(kind, position, finding, duration_ms, client);
         };
-        if (is_committed && finding.deleted_in_ms >= 0 && (stands || is_too_slow(position, finding)))
+        if (reader == nullptr && group_.state == "Stable") {
+            // Without any assignment, the members use a protocol whose assignments are unknown here.
+            if (stands && has_assignments_) add("no-reader", still_ms, nullptr);
+            return;
+        }
+        if (is_committed && finding.deleted_in_ms >= 0 && (is_overdue || is_too_slow(position, finding)))
             add("retention", finding.deleted_in_ms, nullptr);
-        if (const coordinator::Departures* departures = find_repeated_departures(stands)) {
+        if (const coordinator::Departures* departures = find_repeated_departures(is_overdue)) {
             LagCause* cause = add("rebalances", since(departures->times.back()), &departures->last);
             cause->departures = static_cast<std::int32_t>(departures->times.size());
             cause->reason = Text(departures->reason);
         }
         const std::int64_t unchanged_ms = since(group_.changed_at);
         if (group_.members == 0) {
-            // A consumer that assigns its partitions itself commits without being a member.
-            if (stands && since_last_departure() >= stall_ms_)
-                add(since(position.committed_at) < stall_ms_ ? "stuck" : "no-member", still_ms, nullptr);
+            if (is_overdue) add(judge_without_members(position, still_ms), still_ms, nullptr);
         } else if (group_.awaited) {
             if (unchanged_ms >= stall_ms_) add("rebalances", unchanged_ms, &*group_.awaited);
         } else if (reader != nullptr && finding.is_throttled) {
             add("quota", finding.waiting_ms, reader);
         } else if (reader != nullptr && finding.blocking_producer != no_producer_id) {
             if (stands) add("transaction", still_ms, nullptr)->producer_id = finding.blocking_producer;
-        } else if (reader != nullptr && stands && unchanged_ms >= stall_ms_ && (is_committed || finding.was_fetched)) {
-            add(is_committed ? "stuck" : "no-commit", is_committed ? still_ms : std::min(still_ms, unchanged_ms),
-                reader);
+        } else if (reader != nullptr && is_overdue && unchanged_ms >= stall_ms_) {
+            if (is_committed) {
+                // A new member begins its own rhythm, however long the offset has stood before.
+                if (unchanged_ms >= std::min(overdue_after_ms(position.rhythm), still_ms) ||
+                    finding.silent_ms >= stall_ms_)
+                    add(judge_member(position, finding), still_ms, reader);
+            } else if (finding.was_fetched) {
+                add("no-commit", std::min(still_ms, unchanged_ms), reader);
+            }
         }
     }
 
@@ -65,8 +94,7 @@ class CauseSearch {
         std::vector<LagCause> causes;
         for (auto& [key, entry] : causes_) causes.push_back(std::move(entry.cause));
         std::ranges::sort(causes, {}, [](const LagCause& each) {
-            return std::tuple(each.kind != "retention", each.kind == "no-commit", -each.duration_ms, each.topic.view(),
-                              each.partition_index);
+            return std::tuple(rank_of(each.kind), -each.duration_ms, each.topic.view(), each.partition_index);
         });
         causes.resize(std::min(causes.size(), max_causes));
         return causes;
@@ -82,6 +110,45 @@ class CauseSearch {
 
     std::int64_t since_last_departure() const {
         return since(group_.departures.empty() ? no_timestamp : group_.departures.back().times.front());
+    }
+
+    /// A consumer that assigns its partitions itself is no member, and commits while the group is empty.
+    bool is_self_assigned(const GroupStatus::Committed& position) const {
+        return group_.members == 0 && since(position.committed_at) < since(group_.changed_at) &&
+               since(position.committed_at) < since_last_departure();
+    }
+
+    /// Returns whether somebody may be reading the partition, so that its next commit can be expected.
+    bool is_read(const GroupStatus::Committed& position) const {
+        return group_.members > 0 || is_self_assigned(position);
+    }
+
+    /// Requires for both: the offset is overdue by its rhythm, or has none.
+    std::string_view judge_without_members(const GroupStatus::Committed& position, std::int64_t still_ms) const {
+        if (!is_self_assigned(position)) return "no-member";
+        if (position.rhythm.known_gaps() < 2 && still_ms < unknown_time_in_stalls * stall_ms_) return "unknown";
+        return since(position.committed_at) < stall_ms_ ? "stuck" : "no-member";
+    }
+
+    /// One gap may be an accident, so it counts only for a member that has also stopped fetching. Fetches prove no
+    /// progress, because librdkafka goes on fetching for an application that hangs.
+    std::string_view judge_member(const GroupStatus::Committed& position, const PositionFinding& finding) const {
+        const int gaps = position.rhythm.known_gaps();
+        const std::int64_t needed_silence_ms = gaps == 1 ? stall_ms_ : unknown_time_in_stalls * stall_ms_;
+        return gaps >= 2 || finding.silent_ms >= needed_silence_ms ? "stuck" : "unknown";
+    }
+
+    /// Reports an offset that the log does not have.
+    void check_range(const GroupStatus::Committed& position, const PositionFinding& finding) {
+        if (finding.log_end != no_offset)
+            add_cause("beyond-end", position, finding, since(position.committed_at), nullptr);
+        // A single offset is usually the marker after the last transaction.
+        const std::int64_t missed = finding.log_start == no_offset ? 0 : finding.log_start - position.offset;
+        // A reader may have got the records, and commit them next.
+        const bool may_commit = is_read(position) && since(position.moved_at) < (position.reader < 0 ? 0 : stall_ms_) +
+                                                                                    overdue_after_ms(position.rhythm);
+        if (missed > 1 && !may_commit)
+            add_cause("missed", position, finding, since(position.moved_at), nullptr)->missed_offsets += missed;
     }
 
     static bool is_too_slow(const GroupStatus::Committed& position, const PositionFinding& finding) {
@@ -104,10 +171,12 @@ class CauseSearch {
         return found == group_.departures.end() || has_stopped ? nullptr : &*found;
     }
 
-    /// The partitions of one client or producer share a cause.
+    /// The partitions of one client, producer or topic share a cause.
     LagCause* add_cause(std::string_view kind, const GroupStatus::Committed& position, const PositionFinding& finding,
                         std::int64_t duration_ms, const coordinator::GroupClient* client) {
-        Entry& entry = causes_[{kind, client, kind == "transaction" ? finding.blocking_producer : no_producer_id}];
+        const bool is_of_topic = kind == "no-reader" || kind == "missed" || kind == "beyond-end";
+        Entry& entry = causes_[{kind, client, kind == "transaction" ? finding.blocking_producer : no_producer_id,
+                                is_of_topic ? std::string_view(position.topic) : ""}];
         LagCause& cause = entry.cause;
         ++cause.partition_count;
         if (finding.waiting_ms <= entry.waiting_ms) return &cause;
@@ -115,7 +184,10 @@ class CauseSearch {
         cause.kind = Text::borrow(kind);
         cause.topic = Text(position.topic);
         cause.partition_index = position.partition;
-        cause.offset = finding.unread_offset;
+        cause.offset = kind == "missed" || kind == "beyond-end" ? position.offset : finding.unread_offset;
+        cause.rhythm_ms = position.rhythm.usual_gap_ms();
+        cause.log_end = finding.log_end;
+        cause.is_silent = finding.silent_ms >= stall_ms_;
         cause.duration_ms = duration_ms;
         if (client != nullptr) {
             cause.client_id = Text(client->id);
@@ -127,7 +199,11 @@ class CauseSearch {
     const GroupStatus& group_;
     const Timestamp now_;
     const std::int64_t stall_ms_;
-    std::map<std::tuple<std::string_view, const coordinator::GroupClient*, ProducerId>, Entry> causes_;
+    const bool has_assignments_ =
+        !group_.uncommitted.empty() ||
+        std::ranges::any_of(group_.offsets, [](const GroupStatus::Committed& each) { return each.reader >= 0; });
+    std::map<std::tuple<std::string_view, const coordinator::GroupClient*, ProducerId, std::string_view>, Entry>
+        causes_;
 };
 
 }  // namespace

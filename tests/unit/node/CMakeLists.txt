@@ -10,6 +10,7 @@ moldau_unit_test(node
     directory_format_test.cpp
     event_log_test.cpp
     follower_session_test.cpp
+    lag_causes_test.cpp
     life_start_test.cpp
     life_test.cpp
     log_cleaner_test.cpp

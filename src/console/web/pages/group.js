@@ -81,7 +81,7 @@ function lagTab(signal) {
 /** @param {LagCause} cause */
 function causeNotice({ kind, message, remedy, topic, partition, offset }) {
   const record = h('a', { class: 'nowrap', href: href(['topics', topic, 'records'], { partition, offset, order: 'oldest' }) }, 'Show the record');
-  return notice(kind === 'retention' ? 'bad' : kind === 'no-commit' ? 'info' : 'warn', [message, h('div', { class: 'muted' }, remedy)], kind === 'stuck' && record);
+  return notice(['retention', 'missed'].includes(kind) ? 'bad' : ['no-commit', 'unknown'].includes(kind) ? 'info' : 'warn', [message, h('div', { class: 'muted' }, remedy)], kind === 'stuck' && record);
 }
 
 /** @param {Member} member */

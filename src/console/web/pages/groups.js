@@ -22,6 +22,9 @@ const causeLabels = {
   'transaction': 'Open transaction',
   'rebalances': 'Rebalancing',
   'no-member': 'No member',
+  'no-reader': 'Topic without reader',
+  'missed': 'Missed records',
+  'beyond-end': 'Offset beyond the end',
   'quota': 'Throttled',
   'retention': 'About to lose records',
 };
@@ -39,7 +42,7 @@ export function groupState({ state, cause = '' }) {
 /** @param {GroupSummary} group */
 function causeCell({ cause }) {
   const label = causeLabels[cause];
-  return label ? badge(label, cause === 'retention' ? 'bad' : 'warn') : none;
+  return label ? badge(label, ['retention', 'missed'].includes(cause) ? 'bad' : 'warn') : none;
 }
 
 /** @param {number | null} ms */

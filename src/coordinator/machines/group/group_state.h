@@ -51,6 +51,7 @@ struct CommittedOffset {
     Offset recorded_at = no_offset;       ///< of the record in __consumer_offsets
     Timestamp moved_at = no_timestamp;    ///< not stored; as in GroupStatus
     float offsets_per_second = 0;         ///< likewise
+    CommitRhythm rhythm{};                ///< likewise
 };
 
 /// Notes whether and how fast the offset has moved. `present` may be a default one.

@@ -96,9 +96,23 @@ class ReaderList {
 
 }  // namespace
 
+void CommitRhythm::add(std::int64_t gap_ms) {
+    gaps_ms = {static_cast<std::int32_t>(std::clamp<std::int64_t>(gap_ms, 0, INT32_MAX)), gaps_ms[0], gaps_ms[1]};
+}
+
+int CommitRhythm::known_gaps() const {
+    return static_cast<int>(std::ranges::count_if(gaps_ms, [](std::int32_t each) { return each >= 0; }));
+}
+
+std::int64_t CommitRhythm::usual_gap_ms() const {
+    return std::max(gaps_ms[0], gaps_ms[2] < 0 ? gaps_ms[1] : std::min(gaps_ms[1], gaps_ms[2]));
+}
+
 void replace_offset(CommittedOffset& present, CommittedOffset next) {
     const bool is_known = present.moved_at != no_timestamp;
     next.moved_at = next.committed_at;
+    next.rhythm = present.rhythm;
+    if (is_known && next.offset > present.offset) next.rhythm.add(next.moved_at - present.moved_at);
     if (is_known && next.offset == present.offset) {
         next.moved_at = present.moved_at;
         next.offsets_per_second = present.offsets_per_second;
@@ -144,7 +158,7 @@ std::vector<GroupStatus> GroupMachine::statuses(std::string_view from, std::size
         for (const auto& [topic, partitions] : group.offsets)
             for (const auto& [partition, committed] : partitions)
                 status.offsets.push_back({topic, partition, committed.offset, committed.moved_at,
-                                          committed.offsets_per_second, committed.committed_at});
+                                          committed.offsets_per_second, committed.committed_at, committed.rhythm});
         if (image != nullptr) {
             status.departures = group.kind().departures.by_host();
             if (group.managed) status.changed_at = group.managed->epoch_raised_at;
