@@ -49,6 +49,8 @@ moldau_module(storage
     producer_rule.cpp
     producer_snapshot.cpp
     producer_state.cpp
+    repair/damage_search.cpp
+    repair/segment_repair.cpp
     replica_copy.cpp
     retention_scan.cpp
     saved_tail.cpp

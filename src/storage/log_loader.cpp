@@ -150,7 +150,7 @@ Result<> LogLoader::note_file(const runtime::DirectoryEntry& entry) {
     } else if (entry.name == tiered_file_name) {
         was_tiered_ = true;
     } else if (entry.name.ends_with(suffix::deleted) || entry.name.ends_with(suffix::cleaned) ||
-               entry.name.ends_with(".tmp")) {
+               entry.name.ends_with(".tmp") || entry.name == repair_file_name) {
         return remove_file(entry.name);
     }
     return {};
@@ -161,7 +161,7 @@ Result<> LogLoader::take_stock() {
     if (std::ranges::any_of(entries, [](const auto& entry) { return entry.name == incomplete_file_name; }))
         return fail(Errc::corrupt,
                     fmt::format("{} may lack acknowledged records that were in a damaged journal. If no other replica "
-                                "has them, remove {} and restart to go on without them",
+                                "has them, stop the node and run 'moldau storage repair', which removes {}",
                                 log_.directory_, log_.path_of(incomplete_file_name)));
     if (std::ranges::any_of(entries, [](const auto& entry) { return entry.name.ends_with(suffix::swap); })) {
         MOLDAU_CHECK(finish_replacements(std::move(entries)));
@@ -259,8 +259,10 @@ Result<Offset> LogLoader::rebuild_indexes(Segment& segment) {
 }
 
 std::unexpected<Error> LogLoader::refuse(const Error& damage) const {
+    const bool can_be_repaired = options_.name.topic != "__cluster_metadata";
     return fail(damage.code,
-                fmt::format("{}. The log is left as it is: restore {} from a copy", damage.message, log_.directory_));
+                fmt::format("{}. The log is left as it is: restore {} from a copy{}", damage.message, log_.directory_,
+                            can_be_repaired ? ", or stop the node and run 'moldau storage repair'" : ""));
 }
 
 // A segment begins where the one before ends. Compaction alone leaves gaps, and also in a topic that is compacted no

@@ -10,6 +10,9 @@
 
 namespace moldau::storage {
 
+/// Empty, in a partition's directory: the files with the suffix .swap come from a repair, and not from a compaction.
+inline constexpr std::string_view repair_file_name = "moldau.repair";
+
 class LogLoader {
  public:
     LogLoader(Log& log, const LogOptions& options) : log_(log), options_(options) {}

@@ -90,6 +90,8 @@ Result<Offset> LogLoader::end_of_staged(const std::vector<Marked>& staged) {
     // No checksum covers the offsets that tell which segments go: the active one never does, and what goes does not
     // reach further.
     MOLDAU_TRY(entries, log_.disk_.list(log_.directory_));
+    // A repair replaces one segment, which may be damaged, missing or the active one.
+    if (std::ranges::count(entries, repair_file_name, &runtime::DirectoryEntry::name) > 0) return end;
     std::optional<Offset> before;
     bool has_next = false;
     for (const runtime::DirectoryEntry& entry : entries) {
