@@ -67,6 +67,7 @@ moldau_module(client
     outage.cpp
     records/accumulator.cpp
     records/consumer.cpp
+    records/last_records.cpp
     records/latest_records.cpp
     records/offsets.cpp
     records/partitioner.cpp

@@ -53,7 +53,8 @@ class GroupClient {
     /// FailureKind::not_found where there is no such group.
     runtime::Task<Outcome<GroupInfo>> describe(std::string group);
     /// What the group has committed, nothing where there is no such group.
-    runtime::Task<Outcome<PartitionOffsets>> committed(std::string group, OffsetMetadata* metadata = nullptr);
+    runtime::Task<Outcome<PartitionOffsets>> committed(std::string group, OffsetMetadata* metadata = nullptr,
+                                                       std::map<TopicPartition, LeaderEpoch>* epochs = nullptr);
     runtime::Task<Outcome<PartitionErrors>> commit(std::string group, Committer committer, PartitionOffsets offsets,
                                                    OffsetMetadata metadata = {});
     runtime::Task<Outcome<PartitionErrors>> delete_offsets(std::string group, TopicPartitionSet partitions);

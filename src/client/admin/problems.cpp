@@ -103,8 +103,9 @@ class Search {
                  .message = fmt::format("The disk of broker {} is full: {} bytes are free in {}. Clients "
                                         "cannot write there.",
                                         disk.broker, disk.free_bytes, disk.directory),
-                 .remedy = "Delete old records: 'moldau topic sizes' shows the largest topics, and 'moldau topic trim "
-                           "TOPIC --to-time 7d --execute' works without an active controller, too.",
+                 .remedy =
+                     "Add space, or delete old records. 'moldau topic sizes' shows the largest topics, and 'moldau "
+                     "topic trim TOPIC --to-time 7d' shows what a trim would delete. It needs no active controller.",
                  .nodes = {disk.broker}});
         }
     }
@@ -266,7 +267,8 @@ class Search {
         for_each_partition([&](const TopicPartition& name, const PartitionInfo& partition) {
             const ReplicationState state = replication_state(state_.metadata, state_.targets, name, partition);
             Nodes behind(partition.replicas.begin(), partition.replicas.end());
-            for (const NodeId replica : partition.isr) behind.erase(replica);
+            for (const NodeId replica : partition.isr)
+                if (!state_.targets.silent_brokers.contains(replica)) behind.erase(replica);
             if (state.is_unavailable) {
                 // Only these can lead without a loss of records.
                 const Nodes in_sync(partition.isr.begin(), partition.isr.end());
@@ -338,9 +340,12 @@ class Search {
 
     void report_failed_checks() {
         for (const auto& [subject, error] : state_.failed_checks)
-            problems_.push_back({.kind = "check-failed",
-                                 .message = fmt::format("Could not check {}: {}", subject, error),
-                                 .remedy = "Run the command again. If the error stays, read the logs of the brokers."});
+            problems_.push_back(
+                {.kind = "check-failed",
+                 .message = fmt::format("Could not check {}: {}", subject, error),
+                 .remedy = error.contains("AUTHORIZATION_FAILED")
+                               ? "Run the command as a user with Describe on the cluster."
+                               : "Run the command again. If the error stays, read the logs of the brokers."});
     }
 
     Nodes stopped_of(const Nodes& brokers) const {
@@ -352,7 +357,8 @@ class Search {
 
     std::string advice_on_leaderless(const Nodes& brokers) const {
         // A broker that is cut off names no leaders, although it may have the only whole replica.
-        if (!state_.quorum) return "Change no volume. Bring a majority of the controllers back, then check again.";
+        if (!state_.quorum && state_.quorum.error().code != FailureKind::denied)
+            return "Change no volume. Bring a majority of the controllers back, then check again.";
         const Nodes stopped = stopped_of(brokers);
         if (stopped.empty())
             return fmt::format(

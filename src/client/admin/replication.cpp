@@ -3,7 +3,10 @@
 #include <moldau/base/number.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/replication.h>
+#include <moldau/client/admin/standing.h>
+#include <moldau/protocol/messages/api_versions.h>
 #include <moldau/protocol/messages/list_partition_reassignments.h>
+#include <moldau/runtime/all.h>
 
 namespace moldau::client {
 
@@ -47,6 +50,24 @@ Task<void> fetch_adding_replicas(Session& session, ReplicationTargets& targets) 
                 partition.adding_replicas.size();
 }
 
+Task<bool> add_if_silent(std::unique_ptr<Session> probe, NodeId broker, ReplicationTargets& targets) {
+    const protocol::ApiVersionsRequest request;
+    const auto answer = co_await probe->call(request, {.max_version = 0});
+    if (!answer) targets.silent_brokers.insert(broker);
+    co_return answer.has_value();
+}
+
+Task<void> find_silent_brokers(Session& session, ReplicationTargets& targets) {
+    if (session.cluster().brokers.size() < 2) co_return;
+    const Outcome<Standing> standing = co_await fetch_standing(session);
+    if (!standing || !standing->lacks_controller) co_return;
+    const auto timeout = std::min<runtime::Duration>(session.timeout(), std::chrono::seconds(2));
+    std::vector<Task<bool>> probes;
+    for (const auto& [id, broker] : session.cluster().brokers)
+        probes.push_back(add_if_silent(session.another({{broker.endpoint}, timeout}), id, targets));
+    co_await runtime::all(session.shard(), std::move(probes));
+}
+
 bool lacks_replicas(const Session& session, const std::vector<std::string>& topics) {
     for (const std::string& name : topics) {
         const TopicInfo* topic = session.topic(name);
@@ -61,6 +82,7 @@ bool lacks_replicas(const Session& session, const std::vector<std::string>& topi
 
 Task<Outcome<ReplicationTargets>> fetch_replication_targets(Session& session, std::vector<std::string> topics) {
     ReplicationTargets targets;
+    co_await find_silent_brokers(session, targets);
     if (lacks_replicas(session, topics)) co_await fetch_adding_replicas(session, targets);
     CLI_CO_CHECK(co_await fetch_min_insync_replicas(session, std::move(topics), targets));
     co_return targets;
@@ -70,6 +92,7 @@ Task<ReplicationTargets> fetch_move_targets(Session& session) {
     std::vector<std::string> topics;
     for (const auto& [name, topic] : session.cluster().topics) topics.push_back(name);
     ReplicationTargets targets;
+    co_await find_silent_brokers(session, targets);
     if (lacks_replicas(session, topics)) co_await fetch_adding_replicas(session, targets);
     co_return targets;
 }
@@ -89,10 +112,13 @@ ReplicationState replication_state(const ClusterInfo& cluster, const Replication
         min_isr == targets.min_insync_replicas.end() ? 1 : static_cast<std::size_t>(min_isr->second);
     const std::size_t added = adding == targets.adding_replicas.end() ? 0 : adding->second;
     const bool has_files = std::ranges::count(partition.offline, partition.leader) == 0;
-    return {.is_unavailable = !cluster.brokers.contains(partition.leader) || !has_files,
-            .is_under_replicated = partition.isr.size() + added < partition.replicas.size(),
-            .is_under_min_isr = partition.leader == no_node || partition.isr.size() < wanted,
-            .is_at_min_isr = partition.isr.size() == wanted};
+    const auto is_silent = [&targets](NodeId broker) { return targets.silent_brokers.contains(broker); };
+    const std::size_t in_sync =
+        partition.isr.size() - static_cast<std::size_t>(std::ranges::count_if(partition.isr, is_silent));
+    return {.is_unavailable = !cluster.brokers.contains(partition.leader) || is_silent(partition.leader) || !has_files,
+            .is_under_replicated = in_sync + added < partition.replicas.size(),
+            .is_under_min_isr = partition.leader == no_node || in_sync < wanted,
+            .is_at_min_isr = in_sync == wanted};
 }
 
 }  // namespace moldau::client

@@ -132,7 +132,8 @@ Task<Outcome<GroupInfo>> GroupClient::describe(std::string group) {
     co_return info;
 }
 
-Task<Outcome<PartitionOffsets>> GroupClient::committed(std::string group, OffsetMetadata* metadata) {
+Task<Outcome<PartitionOffsets>> GroupClient::committed(std::string group, OffsetMetadata* metadata,
+                                                       std::map<TopicPartition, LeaderEpoch>* epochs) {
     protocol::OffsetFetchRequest request;
     request.group_id = Text::borrow(group);  // up to version 7
     request.topics = std::nullopt;
@@ -160,6 +161,8 @@ Task<Outcome<PartitionOffsets>> GroupClient::committed(std::string group, Offset
                     failure = failure_of(partition.error_code, to_text(named));
                 else if (partition.committed_offset >= Offset(0))
                     offsets[named] = partition.committed_offset;
+                if (epochs != nullptr && partition.committed_leader_epoch != no_leader_epoch)
+                    (*epochs)[named] = partition.committed_leader_epoch;
                 if (metadata != nullptr && partition.metadata) (*metadata)[named] = partition.metadata->str();
             }
         }

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <moldau/client/last_records.h>
 #include <moldau/client/offsets.h>
 #include <moldau/protocol/messages/list_offsets.h>
 
@@ -122,8 +123,12 @@ Task<Outcome<Offsets>> find_start(Session& session, std::string topic, std::vect
         co_return offsets;
     }
     CLI_CO_TRY(begins, co_await list_offsets(session, topic, partitions, earliest_offset, read_committed, outage));
-    for (const auto& [index, end] : ends)
-        offsets[index] = start.value > end - begins[index] ? begins[index] : end - start.value;
+    for (const auto& [index, end] : ends) {
+        const TopicPartition partition{topic, index};
+        CLI_CO_TRY(first, co_await client::find_last_records(session, partition, begins[index], end, start.value,
+                                                             read_committed));
+        offsets[index] = first;
+    }
     co_return offsets;
 }
 

@@ -97,7 +97,7 @@ enum class Operator : std::uint8_t { unequal, at_most, at_least, equal, less, gr
 constexpr std::array<std::string_view, 7> operator_signs{"!=", "<=", ">=", "=", "<", ">", "~"};
 
 struct Condition {
-    enum class Part : std::uint8_t { key, value, header };
+    enum class Part : std::uint8_t { key, value, header, timestamp };
     Part part = Part::value;
     std::vector<std::string> path;  ///< names of members and indexes of elements; or the header's name
     Operator sign = Operator::equal;
@@ -161,6 +161,8 @@ class FieldFilter final : public RecordFilter {
         std::array<std::optional<json::value>, 2> documents;  // of key and value; parsed at their first use
         return std::ranges::all_of(conditions_, [&](const Condition& condition) {
             if (condition.part == Condition::Part::header) return condition.holds_for_headers(record.headers);
+            if (condition.part == Condition::Part::timestamp)
+                return condition.accepts(static_cast<Number>(record.timestamp_ms) <=> condition.number.value_or(0));
             const auto text = (condition.part == Condition::Part::key ? record.key : record.value).value_or("null");
             if (condition.path.empty()) return condition.holds_for_text(text);
             std::optional<json::value>& document = documents[static_cast<std::size_t>(condition.part)];
@@ -170,13 +172,21 @@ class FieldFilter final : public RecordFilter {
         });
     }
 
+    bool reads_fields_of_key() const override { return reads_fields_of(Condition::Part::key); }
+    bool reads_fields_of_value() const override { return reads_fields_of(Condition::Part::value); }
+
  private:
+    bool reads_fields_of(Condition::Part part) const {
+        return std::ranges::any_of(conditions_,
+                                   [part](const Condition& each) { return each.part == part && !each.path.empty(); });
+    }
+
     std::vector<Condition> conditions_;
 };
 
 class ConditionParser {
  public:
-    explicit ConditionParser(std::string_view text) : rest_(text) {}
+    ConditionParser(std::string_view text, TimeParser parse_time) : rest_(text), parse_time_(parse_time) {}
 
     Result<std::vector<Condition>> parse_all() {
         std::vector<Condition> conditions;
@@ -197,10 +207,12 @@ class ConditionParser {
             condition.path.push_back(std::move(name));
         } else if (take("key")) {
             condition.part = Condition::Part::key;
+        } else if (take("timestamp")) {
+            condition.part = Condition::Part::timestamp;
         } else if (!take("value")) {
-            return expected("key, value or header.NAME, as in: value.total > 10");
+            return expected("key, value, header.NAME or timestamp, as in: value.total > 10");
         }
-        while (condition.part != Condition::Part::header && (rest_.starts_with('.') || rest_.starts_with('['))) {
+        while (condition.part <= Condition::Part::value && (rest_.starts_with('.') || rest_.starts_with('['))) {
             const bool has_bracket = rest_.front() == '[';
             rest_.remove_prefix(1);
             MOLDAU_TRY(step, word(" !<>=~.[]", "a field's name or an index"));
@@ -216,11 +228,23 @@ class ConditionParser {
         MOLDAU_TRY(text, word(" ", "a number or a text"));
         condition.text = std::move(text);
         if (!is_quoted) condition.number = number_in(condition.text);
-        if (condition.sign == Operator::like) {
+        if (condition.part == Condition::Part::timestamp) {
+            MOLDAU_CHECK(read_time(condition));
+        } else if (condition.sign == Operator::like) {
             MOLDAU_TRY(expression, compile(condition.text));
             condition.expression = std::move(expression);
         }
         return condition;
+    }
+
+    Result<> read_time(Condition& condition) const {
+        if (condition.sign == Operator::like) return fail(Errc::invalid, "a timestamp cannot be compared with ~");
+        if (parse_time_ == nullptr)
+            return condition.number ? Result<>()
+                                    : fail(Errc::invalid, "compare a timestamp with milliseconds since 1970");
+        MOLDAU_TRY(time_ms, parse_time_(condition.text));
+        condition.number = static_cast<Number>(time_ms);
+        return {};
     }
 
     bool starts_with_quote() const { return rest_.starts_with('"') || rest_.starts_with('\''); }
@@ -259,14 +283,15 @@ class ConditionParser {
     }
 
     std::string_view rest_;
+    TimeParser parse_time_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<RecordFilter>> parse_filter(FilterKind kind, std::string_view text) {
+Result<std::unique_ptr<RecordFilter>> parse_filter(FilterKind kind, std::string_view text, TimeParser parse_time) {
     if (text.empty()) return nullptr;
     if (kind == FilterKind::fields) {
-        MOLDAU_TRY(conditions, ConditionParser(text).parse_all());
+        MOLDAU_TRY(conditions, ConditionParser(text, parse_time).parse_all());
         return std::make_unique<FieldFilter>(std::move(conditions));
     }
     MOLDAU_TRY(expression, compile(kind == FilterKind::text ? pattern_of_text(std::string(text)) : text));

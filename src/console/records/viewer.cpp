@@ -59,7 +59,8 @@ runtime::Task<client::Outcome<>> Viewer::read(const client::FetchedPartition& fe
 }
 
 bool Viewer::matches(const ViewedRecord& record) const {
-    return !options_.filter || options_.filter->matches({record.key.text(), record.value.text(), record.raw.headers()});
+    return !options_.filter || options_.filter->matches(
+                                   {record.key.text(), record.value.text(), record.raw.headers(), record.time.value()});
 }
 
 std::string Viewer::line_of(const ViewedRecord& record) const {

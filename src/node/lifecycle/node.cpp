@@ -198,6 +198,10 @@ Task<protocol::DescribeQuorumResponse> Node::describe_quorum(runtime::Shard& hom
     const bool is_whole = told && told->error_code == protocol::ErrorCode::none && !told->topics.empty() &&
                           !told->topics.front().partitions.empty();
     if (is_whole) co_return std::move(*told);
+    // The controller may have other super users than this broker. Its denial does not mean that there is no leader.
+    if (told ? told->error_code == protocol::ErrorCode::cluster_authorization_failed
+             : told.error().code == Errc::denied)
+        answer.error_code = protocol::ErrorCode::cluster_authorization_failed;
     co_return answer;
 }
 

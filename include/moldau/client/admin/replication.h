@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,13 +17,16 @@ namespace moldau::client {
 struct ReplicationTargets {
     std::map<std::string, std::int32_t> min_insync_replicas;  ///< by topic
     std::map<TopicPartition, std::size_t> adding_replicas;  ///< copied for a reassignment, and not expected in sync yet
+    /// Brokers that do not respond while no controller is active. Nobody fences them, so the metadata still has them
+    /// as leaders and in sync.
+    std::set<NodeId> silent_brokers{};
 };
 
 /// Asks for the targets of the topics. On the command's shard.
 runtime::Task<Outcome<ReplicationTargets>> fetch_replication_targets(Session& session, std::vector<std::string> topics);
 
-/// Returns targets with only the adding replicas, for all topics that the session knows. It asks only if one of these
-/// has a replica that is not in sync, which needs Describe on the cluster.
+/// Returns targets without min.insync.replicas, for all topics that the session knows. It asks for moves only if one of
+/// these has a replica that is not in sync, which needs Describe on the cluster.
 runtime::Task<ReplicationTargets> fetch_move_targets(Session& session);
 
 struct ReplicationState {
