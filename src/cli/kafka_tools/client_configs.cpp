@@ -1,8 +1,6 @@
 // kafka-configs for users, clients and addresses: SCRAM passwords and quotas.
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <ranges>
 
 #include <moldau/base/number.h>
@@ -12,6 +10,7 @@
 #include <moldau/config/config_def.h>
 
 #include "arguments/setting_values.h"
+#include "kafka_tools/java_numbers.h"
 #include "kafka_tools/tools.h"
 #include "security/commands.h"
 
@@ -142,19 +141,6 @@ Result<Plan> parse_client_alter(ToolFlags& flags, const std::vector<EntityPart>&
     return flags.finish_plan(ToolCommand(std::move(asked)));
 }
 
-/// Returns the text of Java's Double.toString(): 1024.0, 1.048576E7.
-std::string java_double_text(double value) {
-    const auto with_point = [](const std::string& digits) { return digits.contains('.') ? digits : digits + ".0"; };
-    if (value == 0 || (value >= 1e-3 && value < 1e7)) return with_point(fmt::to_string(value));
-    std::array<char, 32> buffer{};
-    char* const end =
-        std::to_chars(buffer.data(), buffer.data() + buffer.size(), value, std::chars_format::scientific).ptr;
-    std::string text(buffer.data(), end);
-    const std::size_t mark = text.find('e');
-    if (mark == std::string::npos) return text;
-    return fmt::format("{}E{}", with_point(text.substr(0, mark)), std::stoi(text.substr(mark + 1)));
-}
-
 bool is_described(const ClientConfigsDescribe& asked, const QuotaEntity& entity) {
     return std::ranges::equal(std::views::keys(entity), asked.types) && std::ranges::includes(entity, asked.named);
 }
@@ -166,7 +152,7 @@ std::string quota_line(const QuotaEntity& entity, const std::map<std::string, do
             parts.push_back(part->second ? fmt::format("{} '{}'", type.label, *part->second)
                                          : fmt::format("the default {}", type.label));
     Words settings;
-    for (const auto& [key, value] : values) settings.push_back(key + "=" + java_double_text(value));
+    for (const auto& [key, value] : values) settings.push_back(key + "=" + java_number_text(value));
     return visible(fmt::format("Quota configs for {} are {}\n", fmt::join(parts, ", "), fmt::join(settings, ", ")));
 }
 

@@ -67,9 +67,10 @@ Result<Plan> make_tool_plan(Result<Plan> (*parse)(const Words&), const Words& ar
 
 std::variant<Plan, Finished> parse_translated(std::string_view tool, const Words& arguments,
                                               const Variables& variables) {
-    Result<Words> words = translate_kafka_tool(tool, arguments);
-    if (!words) return tool_failure(tool, words.error());
-    auto parsed = parse_arguments(std::move(*words), variables);
+    Result<Translation> translation = translate_kafka_tool(tool, arguments);
+    if (!translation) return tool_failure(tool, translation.error());
+    auto parsed = parse_arguments(std::move(translation->words), variables);
+    if (auto* plan = std::get_if<Plan>(&parsed); plan != nullptr && translation->complete) translation->complete(*plan);
     if (auto* finished = std::get_if<Finished>(&parsed); finished != nullptr && finished->code != ExitCode::ok)
         finished->code = ExitCode::failed;
     return parsed;

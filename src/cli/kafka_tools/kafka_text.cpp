@@ -32,41 +32,82 @@ std::string cell_of(const std::optional<T>& value) {
     return value ? fmt::format("{}", *value) : "-";
 }
 
-Table offsets_table_of(const GroupInfo& group, const std::vector<LagRow>& rows) {
-    Table table({{"GROUP"},
-                 {"TOPIC"},
-                 {"PARTITION"},
-                 {"CURRENT-OFFSET"},
-                 {"LOG-END-OFFSET"},
-                 {"LAG"},
-                 {"CONSUMER-ID"},
-                 {"HOST"},
-                 {"CLIENT-ID"}});
+/// A table with some columns that only --verbose shows.
+class GroupTable {
+ public:
+    /// The names of those columns begin with a plus.
+    GroupTable(std::vector<std::string_view> names, bool is_verbose)
+        : names_(std::move(names)), is_verbose_(is_verbose) {}
+
+    void add(std::vector<std::string> cells) { rows_.push_back(std::move(cells)); }
+
+    Table table() const {
+        const auto is_shown = [this](std::size_t index) { return is_verbose_ || !names_[index].starts_with('+'); };
+        std::vector<Column> columns;
+        for (std::size_t i = 0; i < names_.size(); ++i)
+            if (is_shown(i)) columns.push_back({std::string(names_[i].substr(names_[i].starts_with('+') ? 1 : 0))});
+        Table table(std::move(columns));
+        for (const std::vector<std::string>& row : rows_) {
+            std::vector<std::string> cells;
+            for (std::size_t i = 0; i < row.size(); ++i)
+                if (is_shown(i)) cells.push_back(row[i]);
+            table.add(std::move(cells));
+        }
+        return table;
+    }
+
+ private:
+    std::vector<std::string_view> names_;
+    bool is_verbose_;
+    std::vector<std::vector<std::string>> rows_;
+};
+
+Table offsets_table_of(const GroupInfo& group, const std::vector<LagRow>& rows, bool is_verbose) {
+    GroupTable table({"GROUP", "TOPIC", "PARTITION", "+LEADER-EPOCH", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG",
+                      "CONSUMER-ID", "HOST", "CLIENT-ID"},
+                     is_verbose);
     const MemberInfo nobody{};
     for (const LagRow& row : rows) {
         const MemberInfo& member = row.member == nullptr ? nobody : *row.member;
-        table.add({group.id, row.partition.topic, std::to_string(row.partition.partition), cell_of(row.committed),
-                   cell_of(row.log_end), cell_of(row.offset_lag()), cell_of(member.id), cell_of(member.host),
-                   cell_of(member.client_id)});
+        table.add({group.id, row.partition.topic, std::to_string(row.partition.partition), cell_of(row.leader_epoch),
+                   cell_of(row.committed), cell_of(row.log_end), cell_of(row.offset_lag()), cell_of(member.id),
+                   cell_of(member.host), cell_of(member.client_id)});
     }
-    return table;
+    return table.table();
 }
 
-Table members_table_of(const GroupInfo& group) {
-    Table table({{"GROUP"}, {"CONSUMER-ID"}, {"HOST"}, {"CLIENT-ID"}, {"#PARTITIONS"}});
+/// "a:0,1;b:0"
+std::string assignment_text(const TopicPartitionSet& partitions) {
+    std::string text;
+    std::string_view topic;
+    for (const TopicPartition& each : partitions) {
+        text += std::exchange(topic, each.topic) == each.topic ? "," : (text.empty() ? "" : ";") + each.topic + ":";
+        text += std::to_string(each.partition);
+    }
+    return cell_of(text);
+}
+
+Table members_table_of(const GroupInfo& group, bool is_verbose) {
+    GroupTable table({"GROUP", "CONSUMER-ID", "HOST", "CLIENT-ID", "#PARTITIONS", "+CURRENT-EPOCH",
+                      "+CURRENT-ASSIGNMENT", "+TARGET-EPOCH", "+TARGET-ASSIGNMENT"},
+                     is_verbose);
     for (const MemberInfo& member : group.members)
         table.add({group.id, member.id, cell_of(member.host), cell_of(member.client_id),
-                   std::to_string(member.partitions.size())});
-    return table;
+                   std::to_string(member.partitions.size()),
+                   member.consumer ? std::to_string(member.consumer->epoch) : "-", assignment_text(member.partitions),
+                   cell_of(group.target_epoch), member.consumer ? assignment_text(member.consumer->target) : "-"});
+    return table.table();
 }
 
-Table state_table_of(const GroupInfo& group, std::string_view coordinator) {
+Table state_table_of(const GroupInfo& group, std::string_view coordinator, bool is_verbose) {
     std::string_view address = coordinator.substr(coordinator.find('(') + 1);
     if (address.ends_with(')')) address.remove_suffix(1);
-    Table table({{"GROUP"}, {"COORDINATOR (ID)"}, {"ASSIGNMENT-STRATEGY"}, {"STATE"}, {"#MEMBERS"}});
+    GroupTable table({"GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE", "+GROUP-EPOCH",
+                      "+TARGET-ASSIGNMENT-EPOCH", "#MEMBERS"},
+                     is_verbose);
     table.add({group.id, fmt::format("{} ({})", address, group.coordinator), cell_of(group.protocol), group.state,
-               std::to_string(group.members.size())});
-    return table;
+               cell_of(group.epoch), cell_of(group.target_epoch), std::to_string(group.members.size())});
+    return table.table();
 }
 
 }  // namespace
@@ -118,12 +159,28 @@ std::string kafka_altered_text(const ConfigEntity& entity) {
 }
 
 std::string kafka_group_text(const GroupInfo& group, std::string_view coordinator, const std::vector<LagRow>& rows,
-                             GroupDescribe::View view) {
+                             const GroupDescribe& asked) {
     using View = GroupDescribe::View;
-    const Table table = view == View::offsets   ? offsets_table_of(group, rows)
-                        : view == View::members ? members_table_of(group)
-                                                : state_table_of(group, coordinator);
+    const Table table = asked.view == View::offsets   ? offsets_table_of(group, rows, asked.verbose)
+                        : asked.view == View::members ? members_table_of(group, asked.verbose)
+                                                      : state_table_of(group, coordinator, asked.verbose);
     return table.empty() ? "" : "\n" + table.text();
+}
+
+std::string kafka_groups_text(const std::vector<ListedGroup>& groups, const GroupList& asked) {
+    const auto line = [&asked](std::string_view group, std::string_view type, std::string_view state) {
+        if (!asked.shows_state && !asked.shows_type) return fmt::format("{}\n", group);
+        return fmt::format("{:25}{}{}\n", group, asked.shows_type ? fmt::format(" {:20}", type) : "",
+                           asked.shows_state ? fmt::format(" {:20}", state) : "");
+    };
+    std::string text = asked.shows_state || asked.shows_type ? line("GROUP", "TYPE", "STATE") : "";
+    for (const ListedGroup& group : groups) {
+        if (!group.protocol_type.empty() && group.protocol_type != "consumer") continue;
+        std::string type = group.type;
+        if (!type.empty()) type.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(type.front())));
+        text += line(group.id, type, group.state);
+    }
+    return text;
 }
 
 std::string kafka_reset_text(const std::string& group, const std::vector<ResetStep>& steps) {

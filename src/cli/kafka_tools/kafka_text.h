@@ -25,7 +25,8 @@ std::string kafka_altered_text(const ConfigEntity& entity);
 
 /// `coordinator`: its id, followed by its address in parentheses.
 std::string kafka_group_text(const GroupInfo& group, std::string_view coordinator, const std::vector<LagRow>& rows,
-                             GroupDescribe::View view);
+                             const GroupDescribe& asked);
+std::string kafka_groups_text(const std::vector<ListedGroup>& groups, const GroupList& asked);
 std::string kafka_reset_text(const std::string& group, const std::vector<ResetStep>& steps);
 
 }  // namespace moldau::cli

@@ -1,71 +1,44 @@
 #include "kafka_tools/translation.h"
 
 #include <algorithm>
-#include <map>
+#include <ranges>
 #include <utility>
-
-#include <fmt/ranges.h>
-
-#include "kafka_tools/tool_flags.h"
 
 namespace moldau::cli {
 namespace {
 
-/// The values of --property and its like.
-class ToolProperties {
- public:
-    explicit ToolProperties(const Words& entries) {
-        for (const std::string& entry : entries) {
-            const std::size_t equals = entry.find('=');
-            values_[entry.substr(0, equals)] = equals == std::string::npos ? "" : entry.substr(equals + 1);
-        }
-    }
-
-    std::string take(const std::string& key, std::string otherwise = "") {
-        auto entry = values_.extract(key);
-        return entry ? std::move(entry.mapped()) : std::move(otherwise);
-    }
-
-    bool take_switch(const std::string& key, bool otherwise = false) {
-        const std::string value = take(key);
-        return value.empty() ? otherwise : value == "true" || value == "True" || value == "TRUE";
-    }
-
-    /// Hands the value on, if there is one.
-    void rename(const std::string& key, ToolFlags& flags, std::string_view flag, std::string_view unit = "") {
-        if (const std::string value = take(key); !value.empty()) flags.add(flag, value + std::string(unit));
-    }
-
-    Result<> finish() const {
-        if (values_.empty()) return {};
-        return fail(Errc::invalid, fmt::format("the property {} is not supported", values_.begin()->first));
-    }
-
- private:
-    std::map<std::string, std::string> values_;
-};
-
-/// Returns text that stands for itself where each of `specials` must be doubled.
-std::string doubled(std::string_view text, std::string_view specials) {
-    std::string result;
-    for (const char each : text) result.append(specials.contains(each) ? 2 : 1, each);
-    return result;
-}
-
-Result<Words> translate_topics(ToolFlags flags) {
+Result<Translation> translate_topics(ToolFlags flags) {
     MOLDAU_TRY(action, flags.take_action({"--create", "--list", "--describe", "--alter", "--delete"}));
     flags.pass({"--topic"});
     if (action == "create") flags.pass({"--replication-factor", "--replica-assignment", "--config", "--if-not-exists"});
     if (action == "create" || action == "alter") flags.pass({"--partitions"});
     if (action == "delete") flags.pass({"--if-exists"});
     if (action == "list" || action == "describe") flags.pass({"--exclude-internal"});
-    if (action == "describe")
+    if (action == "describe") {
         flags.pass({"--under-replicated-partitions", "--unavailable-partitions", "--under-min-isr-partitions",
                     "--at-min-isr-partitions"});
-    return flags.finish({"topic", action});
+        flags.take({"--partition-size-limit-per-response"});
+    }
+    const bool only_overrides = action == "describe" && flags.take_switch("--topics-with-overrides");
+    const bool if_exists = (action == "describe" || action == "alter") && flags.take_switch("--if-exists");
+    return translated(flags, {"topic", action}, [=](Plan& plan) {
+        if (auto* alter = std::get_if<TopicAlter>(&plan.command)) alter->if_exists = if_exists;
+        if (auto* describe = std::get_if<TopicDescribe>(&plan.command)) {
+            describe->if_exists = if_exists;
+            describe->only_overrides = only_overrides;
+        }
+    });
 }
 
-Result<Words> translate_groups(ToolFlags flags) {
+/// With --list, these flags add a column, and their values choose groups. Returns whether the flag is given.
+bool take_list_filter(ToolFlags& flags, std::string_view name) {
+    const Words values = flags.take({name});
+    for (const std::string& value : values)
+        for (const auto part : std::views::split(value, ',')) flags.add(name, std::string_view(part));
+    return !values.empty();
+}
+
+Result<Translation> translate_groups(ToolFlags flags) {
     MOLDAU_TRY(action, flags.take_action({"--list", "--describe", "--reset-offsets", "--delete", "--delete-offsets"}));
     flags.take({"--timeout"});
     if (action != "list") flags.pass({"--group", "--all-groups"});
@@ -74,100 +47,54 @@ Result<Words> translate_groups(ToolFlags flags) {
     if (action == "reset-offsets")
         flags.pass({"--all-topics", "--to-earliest", "--to-latest", "--to-current", "--to-offset", "--shift-by",
                     "--to-datetime", "--by-duration", "--from-file", "--execute", "--dry-run", "--export"});
-    return flags.finish({"group", action});
+    const bool shows_state = action == "list" && take_list_filter(flags, "--state");
+    const bool shows_type = action == "list" && take_list_filter(flags, "--type");
+    const bool is_verbose = action == "describe" && flags.take_switch("--verbose");
+    return translated(flags, {"group", action}, [=](Plan& plan) {
+        if (auto* describe = std::get_if<GroupDescribe>(&plan.command)) describe->verbose = is_verbose;
+        if (auto* list = std::get_if<GroupList>(&plan.command)) {
+            list->shows_state = shows_state;
+            list->shows_type = shows_type;
+        }
+    });
 }
 
-Result<Words> translate_configs(ToolFlags flags) {
+Result<Translation> translate_configs(ToolFlags flags) {
     MOLDAU_TRY(action, flags.take_action({"--describe", "--alter"}));
+    bool is_of_all = false;
+    if (action == "describe" && !flags.has({"--entity-name", "--entity-default"}))
+        for (const std::string& type : flags.take({"--entity-type"})) {
+            is_of_all = type == "topics" || type == "brokers";
+            flags.add("--entity-type", type);
+            // The parser needs a name, which the command then replaces by each entity's.
+            if (is_of_all) flags.add("--entity-name", "0");
+        }
     flags.pass({"--entity-type", "--entity-name", "--entity-default", "--topic", "--broker", "--broker-defaults",
-                "--broker-logger", "--group"});
+                "--broker-logger", "--group", "--client-metrics"});
     if (action == "describe") flags.pass({"--all"});
     if (action == "alter") flags.pass({"--add-config", "--add-config-file", "--delete-config"});
-    return flags.finish({"config", action});
+    return translated(flags, {"config", action}, [is_of_all](Plan& plan) {
+        if (auto* describe = std::get_if<ConfigDescribe>(&plan.command)) describe->is_of_all_entities = is_of_all;
+    });
 }
 
-Result<Words> translate_producer(ToolFlags flags) {
-    ToolProperties client(flags.take({"--producer-property", "--command-property"}));
-    // As in Kafka's tool, a flag wins over its property.
-    if (flags.has({"--request-required-acks"})) client.take("acks");
-    if (flags.has({"--compression-codec"})) client.take("compression.type");
-    if (flags.has({"--batch-size"})) client.take("batch.size");
-    if (flags.has({"--timeout"})) client.take("linger.ms");
-    flags.pass({"--topic", "--batch-size"});
-    flags.rename({"--producer.config"}, "--command-config");
-    flags.rename({"--request-required-acks"}, "--acks");
-    flags.take({"--sync"});  // the command ends only after all records are acknowledged anyway
-    for (const std::string& codec : flags.take({"--compression-codec"}))
-        flags.add("--compression", codec.empty() ? "gzip" : codec);
-    for (const std::string& linger : flags.take({"--timeout"})) flags.add("--linger", linger + "ms");
-
-    ToolProperties reader(flags.take({"--property", "--reader-property"}));
-    const std::string key_separator = reader.take("key.separator", "\t");
-    if (reader.take_switch("parse.key")) flags.add("--key-separator", doubled(key_separator, "\\"));
-    if (reader.take_switch("parse.headers"))
-        return fail(Errc::invalid, "the property parse.headers is not supported; see 'moldau produce --help'");
-    if (const std::string marker = reader.take("null.marker"); !marker.empty())
-        flags.add("--null", doubled(marker, "\\"));
-    MOLDAU_CHECK(reader.finish());
-
-    client.rename("acks", flags, "--acks");
-    client.rename("compression.type", flags, "--compression");
-    client.rename("batch.size", flags, "--batch-size");
-    client.rename("linger.ms", flags, "--linger", "ms");
-    client.take("client.id");
-    if (!client.take_switch("enable.idempotence", true)) flags.add("--no-idempotent");
-    MOLDAU_CHECK(client.finish());
-    return flags.finish({"produce"});
+Result<Translation> translate_api_versions(ToolFlags flags) {
+    return translated(flags, {"cluster", "api-versions"});
 }
 
-Result<> add_record_format(ToolFlags& flags) {
-    ToolProperties formatter(flags.take({"--property", "--formatter-property"}));
-    Words fields;
-    if (formatter.take_switch("print.timestamp")) fields.emplace_back("CreateTime:%T");
-    if (formatter.take_switch("print.partition")) fields.emplace_back("Partition:%p");
-    if (formatter.take_switch("print.offset")) fields.emplace_back("Offset:%o");
-    if (formatter.take_switch("print.key")) fields.emplace_back("%k");
-    if (formatter.take_switch("print.value", true)) fields.emplace_back("%v");
-    const std::string separator = doubled(formatter.take("key.separator", "\t"), "%\\");
-    const std::string line_end = doubled(formatter.take("line.separator", "\n"), "%\\");
-    flags.add("--format", fmt::format("{}{}", fmt::join(fields, separator), line_end));
-    flags.add("--null", formatter.take("null.literal", "null"));
-    for (const char* key : {"key.deserializer", "value.deserializer"})
-        if (const std::string type = formatter.take(key); !type.empty() && !type.ends_with(".StringDeserializer"))
-            return fail(Errc::invalid, fmt::format("{}={} is not supported", key, type));
-    return formatter.finish();
-}
-
-Result<Words> translate_consumer(ToolFlags flags) {
-    flags.pass({"--topic", "--partition", "--offset", "--group", "--max-messages", "--isolation-level"});
-    flags.rename({"--consumer.config"}, "--command-config");
-    for (const std::string& timeout : flags.take({"--timeout-ms"})) flags.add("--idle-timeout", timeout + "ms");
-    MOLDAU_CHECK(add_record_format(flags));
-    ToolProperties client(flags.take({"--consumer-property", "--command-property"}));
-    client.rename("group.id", flags, "--group");
-    client.rename("isolation.level", flags, "--isolation-level");
-    client.take("client.id");
-    const bool resets_to_earliest = client.take("auto.offset.reset") == "earliest";
-    if (!flags.take({"--from-beginning"}).empty() || resets_to_earliest) flags.add("--from-beginning");
-    MOLDAU_CHECK(client.finish());
-    return flags.finish({"consume"});
-}
-
-Result<Words> translate_api_versions(ToolFlags flags) {
-    return flags.finish({"cluster", "api-versions"});
-}
-
-Result<Words> translate_cluster(ToolFlags flags) {
-    const Words actions = flags.take({"cluster-id"});
-    if (actions != Words{""}) return fail(Errc::invalid, "only 'cluster-id --bootstrap-server …' is supported");
+Result<Translation> translate_cluster(ToolFlags flags) {
     flags.rename({"--config"}, "--command-config");
-    return flags.finish({"cluster", "id"});
+    if (flags.take({"cluster-id"}) == Words{""}) return translated(flags, {"cluster", "id"});
+    if (flags.take({"unregister"}) != Words{""})
+        return fail(Errc::invalid, "only 'cluster-id' and 'unregister --id BROKER' are supported");
+    flags.pass({"--id"});
+    return translated(flags, {"cluster", "unregister"});
 }
 
 struct KafkaTool {
     std::string_view name;
     std::string_view command;  ///< of `moldau`, for --help
-    Result<Words> (*translate)(ToolFlags);
+    Result<Translation> (*translate)(ToolFlags);
 };
 
 constexpr KafkaTool kafka_tools[] = {{"kafka-broker-api-versions", "cluster", translate_api_versions},
@@ -181,17 +108,17 @@ constexpr KafkaTool kafka_tools[] = {{"kafka-broker-api-versions", "cluster", tr
 
 }  // namespace
 
-Result<Words> translate_kafka_tool(std::string_view tool, const Words& arguments) {
+Result<Translation> translate_kafka_tool(std::string_view tool, const Words& arguments) {
     const auto* found = std::ranges::find(kafka_tools, tool, &KafkaTool::name);
     if (found == std::end(kafka_tools))
         return fail(Errc::invalid, "Moldau does not stand in for this tool; see 'moldau --help'");
-    if (std::ranges::count(arguments, "--version") > 0) return Words{"--version"};
+    if (std::ranges::count(arguments, "--version") > 0) return Translation{{"--version"}};
     if (found->translate == nullptr) {
         Words words{std::string(found->command)};
         words.insert(words.end(), arguments.begin(), arguments.end());
-        return words;
+        return Translation{std::move(words)};
     }
-    if (std::ranges::count(arguments, "--help") > 0) return Words{std::string(found->command), "--help"};
+    if (std::ranges::count(arguments, "--help") > 0) return Translation{{std::string(found->command), "--help"}};
     return found->translate(ToolFlags(arguments));
 }
 

@@ -1,15 +1,30 @@
 #pragma once
-// Turns the command line of one of Apache Kafka's tools into that of `moldau`. Pure.
+// Turns the command line of one of Apache Kafka's tools into that of `moldau`. It reads the files of properties that
+// the command line names.
 
-#include <string>
+#include <functional>
 #include <string_view>
-#include <vector>
 
-#include <moldau/base/result.h>
+#include "kafka_tools/tool_flags.h"
 
 namespace moldau::cli {
 
+struct Translation {
+    Words words;
+    /// Adds to the parsed plan what no flag of `moldau` expresses. May be empty.
+    std::function<void(Plan&)> complete{};
+};
+
 /// `tool`: such as "kafka-topics". Errc::invalid names the flag that is not supported.
-Result<std::vector<std::string>> translate_kafka_tool(std::string_view tool, const std::vector<std::string>& arguments);
+Result<Translation> translate_kafka_tool(std::string_view tool, const Words& arguments);
+
+Result<Translation> translate_producer(ToolFlags flags);
+Result<Translation> translate_consumer(ToolFlags flags);
+
+/// Ends a translation: `command`, and the flags that were handed on.
+inline Result<Translation> translated(ToolFlags& flags, Words command, std::function<void(Plan&)> complete = {}) {
+    MOLDAU_TRY(words, flags.finish(std::move(command)));
+    return Translation{std::move(words), std::move(complete)};
+}
 
 }  // namespace moldau::cli
