@@ -77,7 +77,11 @@ moldau_module(cli
     kafka_tools/acl_flags.cpp
     kafka_tools/acls.cpp
     kafka_tools/client_configs.cpp
+    kafka_tools/console_tools.cpp
     kafka_tools/cub.cpp
+    kafka_tools/deserializers.cpp
+    kafka_tools/formatters.cpp
+    kafka_tools/line_reader.cpp
     kafka_tools/dispatch.cpp
     kafka_tools/get_offsets.cpp
     kafka_tools/kafka_text.cpp
@@ -168,6 +172,7 @@ moldau_module(cli
     storage/storage_format.cpp
     storage/storage_info.cpp
     storage/storage_random_uuid.cpp
+    storage/storage_repair.cpp
     storage/storage_tails.cpp
     topics/moments.cpp
     topics/rule_commands.cpp

@@ -22,8 +22,11 @@ struct Context {
     OutputFormat output = OutputFormat::table;
     const ClientSecurity* security = nullptr;  ///< null: the connections have none
     const ConnectOptions* connect = nullptr;
+    mutable bool has_reported_failure = false;
+    mutable bool has_printed_after_failure = false;  ///< after the last one that was reported
 
     void print(std::string_view text) const {
+        if (!text.empty()) has_printed_after_failure = has_reported_failure;
         // A reader that is gone has no use for what is left; of any other failure run() tells.
         (void)world.terminal.write_output(bytes_of(text));
     }
@@ -34,6 +37,8 @@ struct Context {
     /// Tells of a failure on standard error; returns its exit code.
     ExitCode report(const Failure& failure) const {
         note("moldau: {}", failure.message);
+        has_reported_failure = true;
+        has_printed_after_failure = false;
         return exit_code_of(failure.code);
     }
     /// Tells of what goes on by itself.

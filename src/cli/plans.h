@@ -46,6 +46,7 @@ struct ConnectOptions {
     bool is_bootstrap_default = false;  ///< the file's bootstrap.servers take precedence
     std::string registry{};             ///< URLs; empty: those of the file, or the default
     std::string profile{};              ///< its name; `command_config` becomes its file
+    std::string further_settings{};     ///< lines that count as if they were at the end of that file
 };
 
 struct TopicCreate {
@@ -77,6 +78,8 @@ struct TopicDescribe {
     std::vector<std::string> names;  ///< none: all
     bool exclude_internal = false;   ///< as of TopicList
     ReplicationFilters only = {};    ///< none: all partitions, with the settings of their topics
+    bool only_overrides = false;     ///< only the first line of the topics with settings, as kafka-topics prints it
+    bool if_exists = false;
 };
 
 struct TopicAlter {
@@ -86,6 +89,7 @@ struct TopicAlter {
     std::vector<std::string> remove;
     bool dry_run = false;
     bool accepts_loss = false;  ///< of the records that a table lacks when its mode is turned off
+    bool if_exists = false;
 };
 
 struct TopicDelete {
@@ -102,6 +106,7 @@ struct ConfigDescribe {
     ConfigEntity entity;
     bool all = false;               ///< defaults too
     std::vector<std::string> keys;  ///< none: all keys
+    bool is_of_all_entities = false;  ///< of the entity's kind: all topics, or all brokers
 };
 
 struct ConfigAlter {
@@ -198,6 +203,8 @@ struct TopicTrim {
 struct GroupList {
     std::vector<std::string> states;  ///< none: all, as brokers name them
     std::vector<std::string> types;   ///< none: all
+    bool shows_state = false;         ///< in the output of kafka-consumer-groups
+    bool shows_type = false;          ///< likewise
 };
 
 struct GroupDescribe {
@@ -294,6 +301,13 @@ struct StorageCheck {
     std::string config;
 };
 
+struct StorageRepair {
+    std::string config;
+    std::vector<std::string> partitions;  ///< names of directories; none: all
+    bool ignores_replicas = false;        ///< repairs a partition although the metadata has other replicas in sync
+    bool executes = false;
+};
+
 struct StorageTails {
     enum class Action { list, export_to, discard };
     Action action = Action::list;
@@ -329,6 +343,9 @@ struct TransactionOptions {
     runtime::Duration timeout = std::chrono::seconds(60);  ///< after which the cluster aborts it
 };
 
+class ToolFormatter;
+class ToolLineReader;
+
 struct Produce {
     std::string topic;
     std::optional<std::int32_t> partition;  ///< none: by key, or sticky
@@ -348,6 +365,7 @@ struct Produce {
     std::optional<SchemaChoice> value_schema{};
     bool json = false;          ///< each line is an object, as `consume --json` prints it
     bool repartitions = false;  ///< the partitions in such lines are ignored
+    std::shared_ptr<const ToolLineReader> tool_reader{};  ///< replaces the separators and the null marker
 };
 
 struct Consume {
@@ -367,6 +385,9 @@ struct Consume {
     std::vector<std::string> more_topics{};  ///< names and patterns beside `topic`
     std::optional<Moment> until{};
     std::shared_ptr<const RecordFilter> filter{};  ///< null: all records
+    std::shared_ptr<const ToolFormatter> tool_formatter{};  ///< replaces `format`
+    bool skips_unprintable = false;                         ///< records on which that formatter fails
+    bool commits = true;                                    ///< as a member of `group`
 };
 
 struct ClusterApiVersions {};
@@ -411,16 +432,15 @@ struct RuleCommand {
     bool is_dry_run = false;
 };
 
-using Command =
-    std::variant<TopicCreate, TopicList, TopicDescribe, TopicAlter, TopicDelete, TopicOffsets, TopicSizes, TopicTrim,
-                 ConfigDescribe, ConfigAlter, ClusterId, ClusterDescribe, ClusterHealth, ClusterQuorum, AddController,
-                 RemoveController, UnregisterBroker, ClusterFeatures, GroupList, GroupDescribe, GroupReset, GroupDelete,
-                 GroupDeleteOffsets, GroupRedrive, ToolCommand, TransactionList, TransactionDescribe,
-                 TransactionProducers, TransactionFindHanging, TransactionAbort, TransactionFence, LogDump,
-                 StorageRandomUuid, StorageInfo, StorageCheck, StorageFormat, StorageTails, StorageDeclare,
-                 UpgradeFeatures, Produce, Consume, SecurityCommand, SecurityInit, SecurityRenew, MoveCommand,
-                 ClusterApiVersions, Perf, ContainerSetup, MigrateCheck, MigrateStatus, SchemaCommand, Apply, Export,
-                 MirrorCommand, RemoteCommand, RuleCommand, TableCommand, ClientList, SandboxRun, SandboxControl>;
+using Command = std::variant<
+    TopicCreate, TopicList, TopicDescribe, TopicAlter, TopicDelete, TopicOffsets, TopicSizes, TopicTrim, ConfigDescribe,
+    ConfigAlter, ClusterId, ClusterDescribe, ClusterHealth, ClusterQuorum, AddController, RemoveController,
+    UnregisterBroker, ClusterFeatures, GroupList, GroupDescribe, GroupReset, GroupDelete, GroupDeleteOffsets,
+    GroupRedrive, ToolCommand, TransactionList, TransactionDescribe, TransactionProducers, TransactionFindHanging,
+    TransactionAbort, TransactionFence, LogDump, StorageRandomUuid, StorageInfo, StorageCheck, StorageRepair,
+    StorageFormat, StorageTails, StorageDeclare, UpgradeFeatures, Produce, Consume, SecurityCommand, SecurityInit,
+    SecurityRenew, MoveCommand, ClusterApiVersions, Perf, ContainerSetup, MigrateCheck, MigrateStatus, SchemaCommand,
+    Apply, Export, MirrorCommand, RemoteCommand, RuleCommand, TableCommand, ClientList, SandboxRun, SandboxControl>;
 
 struct Plan {
     ConnectOptions connect;

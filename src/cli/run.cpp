@@ -97,6 +97,7 @@ std::optional<ExitCode> execute_offline(const Command& command, Environment& env
     if (const auto* asked = std::get_if<StorageTails>(&command)) return storage_tails(environment, *asked);
     if (const auto* asked = std::get_if<StorageDeclare>(&command)) return storage_declare(environment, *asked);
     if (const auto* asked = std::get_if<StorageCheck>(&command)) return storage_check(environment, *asked);
+    if (const auto* asked = std::get_if<StorageRepair>(&command)) return storage_repair(environment, *asked);
     if (const auto* asked = std::get_if<StorageFormat>(&command)) return storage_format(environment, *asked);
     if (const auto* asked = std::get_if<ContainerSetup>(&command)) return container_setup(environment, *asked);
     if (const auto* asked = std::get_if<SecurityInit>(&command)) return security_init(environment, *asked);
@@ -201,6 +202,9 @@ CommandTask execute_online(const Plan& plan, OnlineWorld& world, Connector& conn
     co_await watch.start(plan.command);
     const ExitCode code = co_await begin(context, plan.command);
     co_await watch.stop(code);
+    // A command for several topics or groups goes on after a failure, so its last line could report a success.
+    if (code != ExitCode::ok && context.has_printed_after_failure && context.output == OutputFormat::table)
+        context.note("moldau: a part of the command failed; see the messages above");
     co_return code;
 }
 

@@ -102,13 +102,14 @@ void add_transaction_options(CLI::App& command, Produce& asked) {
 void add_filter_options(CLI::App& command, Consume& asked) {
     auto* group = command.add_option_group("Filter", "Print only some records, by one of");
     const auto add = [group, &asked](const char* flag, FilterKind kind, const char* help) {
-        const auto parse = [kind](std::string_view text) { return parse_filter(kind, text); };
+        const auto parse = [kind](std::string_view text) { return parse_filter(kind, text, parse_time_ms); };
         add_parsed<std::shared_ptr<const RecordFilter>>(*group, flag, asked.filter, parse, help);
     };
     add("--grep", FilterKind::text, "The key, the value or a header has this text, in upper or lower case");
     add("--regex", FilterKind::regex, "The same for a regular expression");
     add("--where", FilterKind::fields,
-        "Fields of JSON or of decoded records: 'value.total >= 10 and header.origin = web'");
+        "Compare fields of JSON or of decoded records, headers, or the timestamp: 'value.total >= 10 and "
+        "header.origin = web and timestamp < 2026-01-31'");
     group->require_option(0, 1);
 }
 

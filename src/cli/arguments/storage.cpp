@@ -98,6 +98,26 @@ void define_format(CLI::App& storage, Plan& plan) {
     command.callback([asked, &plan] { plan.command = *asked; });
 }
 
+void define_repair(CLI::App& storage, Plan& plan) {
+    auto asked = std::make_shared<StorageRepair>();
+    CLI::App& command = *storage.add_subcommand("repair", "Remove damaged records from the segments of a stopped node");
+    command.add_option("CONFIG,-c,--config", asked->config, "The node's server.properties")
+        ->required()
+        ->check(not_empty())
+        ->type_name("FILE")
+        ->option_text(" ");
+    command.add_option("--partition", asked->partitions, "Check only this partition, such as orders-0; may be repeated")
+        ->allow_extra_args(false);
+    command.add_flag("--ignore-replicas", asked->ignores_replicas,
+                     "Give up damaged records even if another replica was in sync when the node stopped");
+    command.add_flag("--execute", asked->executes, "Make the repair; without it, only the plan is shown");
+    command.footer(
+        "It reads all records, and lists the offsets that would be lost. All other records keep their offsets.\n"
+        "If another replica is in sync, nothing is lost: the node copies the partition again after its start.\n\n"
+        "Examples:\n  moldau storage repair config/server.properties");
+    command.callback([asked, &plan] { plan.command = *asked; });
+}
+
 }  // namespace
 
 void define_storage(CLI::App& root, Plan& plan) {
@@ -125,6 +145,7 @@ void define_storage(CLI::App& root, Plan& plan) {
     check.footer("Examples:\n  moldau storage check config/server.properties");
     check.callback([checked, &plan] { plan.command = *checked; });
 
+    define_repair(storage, plan);
     define_tails(storage, plan);
     define_declaration(
         storage, plan, StorageDeclare::Statement::restored, "declare-restored",

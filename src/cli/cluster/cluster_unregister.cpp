@@ -36,7 +36,9 @@ CommandTask cluster_unregister(const Context& context, const UnregisterBroker& a
         co_return context.report(done.error());
     Json json;
     json.begin_object().field("broker", asked.broker.value()).field("unregistered", true).end_object();
-    context.print(context.json() ? json.take() + "\n" : fmt::format("Unregistered broker {}.\n", asked.broker));
+    const std::string text = context.is_kafka_tool() ? fmt::format("Broker {} is no longer registered.\n", asked.broker)
+                                                     : fmt::format("Unregistered broker {}.\n", asked.broker);
+    context.print(context.json() ? json.take() + "\n" : text);
     const auto left = co_await count_replicas(context.session, asked.broker);
     if (left && *left > 0)
         context.note(

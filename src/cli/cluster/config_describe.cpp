@@ -22,9 +22,29 @@ void mark_read_only(std::vector<ConfigEntry>& configs) {
     }
 }
 
+CommandTask describe_all_entities(const Context& context, ConfigDescribe asked) {
+    if (const Outcome<> known = co_await context.session.refresh(std::nullopt); !known)
+        co_return context.report(known.error());
+    std::vector<std::string> names;
+    if (asked.entity.kind == ConfigEntity::Kind::topic) {
+        for (const auto& [name, topic] : context.session.cluster().topics) names.push_back(name);
+    } else {
+        for (const auto& [id, broker] : context.session.cluster().brokers) names.push_back(fmt::to_string(id));
+        names.emplace_back();
+    }
+    asked.is_of_all_entities = false;
+    ExitCode code = ExitCode::ok;
+    for (const std::string& name : names) {
+        asked.entity.name = name;
+        code = first_failure(code, co_await config_describe(context, asked));
+    }
+    co_return code;
+}
+
 }  // namespace
 
 CommandTask config_describe(const Context& context, const ConfigDescribe& asked) {
+    if (asked.is_of_all_entities) co_return co_await describe_all_entities(context, asked);
     const bool of_broker = asked.entity.kind == ConfigEntity::Kind::broker;
     // All of a broker's: they show whose it is.
     auto configs =

@@ -49,6 +49,7 @@ Result<RecordFormat> format_of(const Consume& asked) {
 struct Range {
     std::map<std::int32_t, Offset> starts;
     std::map<std::int32_t, Offset> ends;
+    bool ends_early = false;  ///< --until ends a partition before its last record
 };
 
 /// Requires: the times of `asked` are resolved.
@@ -66,8 +67,12 @@ Task<Outcome<Range>> find_range(const Context& context, Session& session, const 
     if (!asked.until) co_return range;
     CLI_CO_TRY(found, co_await list_offsets(session, asked.topic, partitions, Timestamp(asked.until->ms),
                                             asked.read_committed, outage));
-    for (const auto& [index, offset] : found)
-        if (offset != no_offset) range.ends[index] = std::min(range.ends[index], std::max(offset, range.starts[index]));
+    for (const auto& [index, offset] : found) {
+        const Offset end = std::max(offset, range.starts[index]);
+        if (offset == no_offset || end >= range.ends[index]) continue;
+        range.ends[index] = end;
+        range.ends_early = true;
+    }
     co_return range;
 }
 
@@ -102,6 +107,7 @@ struct TopicReading {
     std::optional<SchemaDecoder> decoder{};
     RecordSource source{};
     std::optional<Consumer> consumer{};
+    std::optional<Timestamp> early_end{};  ///< the time of --until, if it ends a partition before its last record
 };
 
 Task<Outcome<>> prepare_readings(const Context& context, const Consume& asked, std::list<TopicReading>& readings) {
@@ -122,6 +128,7 @@ Task<Outcome<>> prepare_readings(const Context& context, const Consume& asked, s
         CLI_CO_CHECK(open_decoder(context, each, reading.decoder));
         reading.source = {topic, reading.decoder ? &*reading.decoder : nullptr};
         if (asked.until) reading.source.ends = range.ends;
+        if (range.ends_early) reading.early_end = Timestamp(each.until->ms);
         ConsumerOptions options;
         options.topic = topic;
         options.read_committed = asked.read_committed;
@@ -155,6 +162,13 @@ CommandTask consume_alone(const Context& context, const Consume& asked, Printer&
     on_end(context, printer, {});
     for (const Outcome<>& printed : results)
         if (!printed && printed.error().code != FailureKind::none) co_return context.report(printed.error());
+    const auto cut =
+        std::ranges::find_if(readings, [](const TopicReading& each) { return each.early_end.has_value(); });
+    if (cut != readings.end() && !printer.is_full())
+        context.note(
+            "moldau: --until ends a partition at its first record of that time or later. If timestamps do not rise, "
+            "older records may follow; --exit-at-end --where 'timestamp < {}' finds them all",
+            cut->early_end->value());
     co_return ExitCode::ok;
 }
 

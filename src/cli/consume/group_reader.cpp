@@ -174,7 +174,7 @@ Task<Outcome<>> GroupReader::commit() {
         const auto before = committed_.find(index);
         if (before == committed_.end() || before->second != offset) offsets[{asked_.topic, index}] = offset;
     }
-    if (offsets.empty()) co_return Outcome<>();
+    if (offsets.empty() || !asked_.commits) co_return Outcome<>();
     Outcome<> done = co_await membership_.commit(std::move(offsets));
     if (!done) {
         done.error().message =

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/text.h>
 #include <moldau/runtime/disk.h>
 
 namespace moldau::cli {
@@ -99,28 +100,68 @@ bool Printer::is_selected(const PrintedRecord& printed) const {
     };
     const protocol::RecordView& record = *printed.record;
     return asked_.filter->matches(
-        {text(printed.decoded_key, record.key), text(printed.decoded_value, record.value), record.headers()});
+        {text(printed.decoded_key, record.key), text(printed.decoded_value, record.value), record.headers(),
+         printed.timestamp_ms});
+}
+
+void Printer::explain_mismatch(const PrintedRecord& printed) {
+    for (const RecordPart part : {RecordPart::key, RecordPart::value}) {
+        const bool is_key = part == RecordPart::key;
+        const std::optional<ByteView>& bytes = is_key ? printed.record->key : printed.record->value;
+        if (!(is_key ? asked_.filter->reads_fields_of_key() : asked_.filter->reads_fields_of_value()) || !bytes ||
+            (is_key ? printed.decoded_key : printed.decoded_value))
+            continue;
+        const std::string_view text = trimmed(moldau::text_of(*bytes));
+        if (text.starts_with('{') || text.starts_with('[') || std::exchange(has_explained_mismatch_, true)) return;
+        const bool needs_decoder = source_->decoder == nullptr && framed_part(*printed.record, part);
+        world_.terminal.write_error(
+            fmt::format("moldau: --where finds no fields in the {} at offset {} of partition {}, because it {}\n",
+                        is_key ? "key" : "value", printed.offset, printed.partition,
+                        needs_decoder ? "has a schema id; add --decode" : "is no JSON object"));
+    }
+}
+
+Result<> Printer::print_selected(PrintedRecord& printed, protocol::BatchIterator& batches) {
+    if (source_->decoder != nullptr) decode(printed);
+    if (!is_selected(printed)) {
+        if (!has_explained_mismatch_) explain_mismatch(printed);
+        return {};
+    }
+    ++count_;
+    if (!asked_.tool_formatter) {
+        format_.print(printed, buffer_);
+        return {};
+    }
+    while ((printed.batch.size_bytes() == 0 || printed.batch.next_offset() <= Offset(printed.offset)) &&
+           batches.next(printed.batch)) {
+    }
+    Result<> formatted = asked_.tool_formatter->print(printed, buffer_);
+    if (formatted) return formatted;
+    Error error = std::move(formatted).error().within(fmt::format("offset {}", printed.offset));
+    if (!asked_.skips_unprintable) return std::unexpected(std::move(error));
+    world_.terminal.write_error(fmt::format("moldau: a record is skipped: {}\n", error.message));
+    return {};
 }
 
 Result<Offset> Printer::print(const FetchedPartition& part, const Filter& filter) {
     PrintedRecord printed{source_->topic, part.index, 0, -1, nullptr};
     Offset behind = end_of_batches(part.records, part.from);
-    const Result<> read = reader_.read(part.records, part.from, part.aborted,
-                                       [&](Offset offset, Timestamp timestamp, const protocol::RecordView& record) {
-                                           if (filter && !filter(offset)) return true;
-                                           if (is_full()) {
-                                               behind = offset;
-                                               return false;
-                                           }
-                                           printed.offset = offset.value();
-                                           printed.timestamp_ms = timestamp.value();
-                                           printed.record = &record;
-                                           if (source_->decoder != nullptr) decode(printed);
-                                           if (!is_selected(printed)) return true;
-                                           format_.print(printed, buffer_);
-                                           ++count_;
-                                           return true;
-                                       });
+    protocol::BatchIterator batches(part.records);
+    Result<> formatted;
+    const auto take = [&](Offset offset, Timestamp timestamp, const protocol::RecordView& record) {
+        if (filter && !filter(offset)) return true;
+        if (is_full()) {
+            behind = offset;
+            return false;
+        }
+        printed.offset = offset.value();
+        printed.timestamp_ms = timestamp.value();
+        printed.record = &record;
+        formatted = print_selected(printed, batches);
+        return formatted.has_value();
+    };
+    Result<> read = reader_.read(part.records, part.from, part.aborted, take);
+    if (read) read = formatted;
     if (read) return behind;
     return std::unexpected(
         Error(read.error()).within(fmt::format("partition {} of topic '{}'", part.index, source_->topic)));

@@ -60,6 +60,10 @@ class Printer {
     bool needs_text(RecordPart part) const { return asked_.filter || format_.prints(part); }
     void decode(PrintedRecord& printed);
     bool is_selected(const PrintedRecord& printed) const;
+    /// Says once why a filter on fields cannot match records like this one.
+    void explain_mismatch(const PrintedRecord& printed);
+    /// `batches` follow the one that `printed` has.
+    Result<> print_selected(PrintedRecord& printed, protocol::BatchIterator& batches);
     /// Into the buffer; gives the offset behind.
     Result<Offset> print(const FetchedPartition& part, const Filter& filter);
     /// On the I/O pool, so that a slow reader does not keep the next fetch from coming.
@@ -73,6 +77,7 @@ class Printer {
     RecordSource own_source_;
     const RecordSource* source_ = &own_source_;  ///< of the part that is being printed
     bool is_printing_ = false;
+    bool has_explained_mismatch_ = false;
     runtime::Signal printed_{world_.shard};
     RecordsReader reader_;
     std::string buffer_;

@@ -11,6 +11,7 @@
 #include <moldau/base/result.h>
 #include <moldau/client/schema_decoder.h>
 #include <moldau/protocol/record.h>
+#include <moldau/protocol/record_batch.h>
 
 namespace moldau::cli {
 
@@ -23,6 +24,15 @@ struct PrintedRecord {
     const protocol::RecordView* record = nullptr;
     std::optional<DecodedData> decoded_key{};  ///< is printed instead of the bytes
     std::optional<DecodedData> decoded_value{};
+    protocol::BatchView batch{};  ///< set for a ToolFormatter
+};
+
+/// A formatter of kafka-console-consumer.
+class ToolFormatter {
+ public:
+    virtual ~ToolFormatter() = default;
+    /// Appends the record to `out`. After a failure, the columns before the failed one stay there, as in Kafka's tool.
+    virtual Result<> print(const PrintedRecord& record, std::string& out) const = 0;
 };
 
 class RecordFormat {

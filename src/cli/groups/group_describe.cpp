@@ -85,6 +85,13 @@ std::string lag_summary(const Described& described) {
     const std::string age =
         longest_ms == 0 ? "" : fmt::format(" (the oldest has waited {})", time_span_text(longest_ms));
     std::string text = lags.empty() ? "" : fmt::format("Lag:         {:.0f}{}\n", total, age);
+    std::map<TopicPartition, std::int64_t> missed;
+    for (const LagRow& row : described.rows) missed[row.partition] = row.missed();
+    std::int64_t all_missed = 0;
+    for (const auto& [partition, count] : missed) all_missed += count;
+    if (all_missed > 0)
+        text +=
+            fmt::format("Missed:      {} (offsets that were deleted before the group committed them)\n", all_missed);
     for (const LagCause& cause : described.report.causes)
         text += fmt::format("Cause:       {}\n             {}\n", one_line(cause.message), cause.remedy);
     if (has_uncommitted)
@@ -180,6 +187,7 @@ void write_offsets(Json& json, const Described& described) {
             .field("committed_offset", value_of(row.committed))
             .field("log_end_offset", value_of(row.log_end))
             .field("lag", row.lag());
+        if (row.missed() > 0) json.field("missed", row.missed());
         if (const auto ms = described.lag_ms_of(row)) json.field("lag_ms", *ms);
         if (row.member != nullptr)
             json.field("member", row.member->id).field("host", row.member->host).field("client", row.member->client_id);
@@ -304,7 +312,7 @@ CommandTask group_describe(const Context& context, const GroupDescribe& asked) {
     }
     if (context.is_kafka_tool()) {
         for (const Described& each : all)
-            context.print(kafka_group_text(each.group, each.coordinator, each.rows, asked.view));
+            context.print(kafka_group_text(each.group, each.coordinator, each.rows, asked));
         co_return code;
     }
     context.print(context.json() ? json_of(all, asked).take() + "\n" : tables_of(all, asked));

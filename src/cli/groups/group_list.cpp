@@ -1,6 +1,7 @@
 #include <moldau/client/group_client.h>
 
 #include "../commands.h"
+#include "kafka_tools/kafka_text.h"
 #include "output/flat_list.h"
 
 namespace moldau::cli {
@@ -10,8 +11,7 @@ CommandTask group_list(const Context& context, const GroupList& asked) {
     const auto listed = co_await groups.list(asked.states, asked.types);
     if (!listed) co_return context.report(listed.error());
     if (context.is_kafka_tool()) {
-        for (const ListedGroup& group : *listed)
-            if (group.protocol_type.empty() || group.protocol_type == "consumer") context.print(group.id + "\n");
+        context.print(kafka_groups_text(*listed, asked));
         co_return ExitCode::ok;
     }
     FlatList list({{"GROUP", "group"}, {"TYPE", "type"}, {"STATE", "state"}, {"PROTOCOL", "protocol_type"}});

@@ -98,8 +98,7 @@ std::size_t expand(std::string& json, std::size_t from, std::string_view field, 
     return value + described->size();
 }
 
-template <>
-Result<std::string> describe_as<protocol::GroupMetadataValue>(ByteView bytes, std::int16_t version) {
+Result<std::string> describe_group(ByteView bytes, std::int16_t version) {
     using protocol::GroupMetadataValue;
     if (version < GroupMetadataValue::min_version || version > GroupMetadataValue::max_version)
         return fail(Errc::unsupported, fmt::format("version {} of GroupMetadataValue", version));
@@ -132,7 +131,7 @@ constexpr RecordKind kind() {
 constexpr RecordKind group_records[] = {
     kind<protocol::LegacyOffsetCommitKey, protocol::LegacyOffsetCommitValue>(),
     kind<protocol::OffsetCommitKey, protocol::OffsetCommitValue>(),
-    kind<protocol::GroupMetadataKey, protocol::GroupMetadataValue>(),
+    {protocol::GroupMetadataKey::record_key, describe_as<protocol::GroupMetadataKey>, describe_group},
     kind<protocol::ConsumerGroupMetadataKey, protocol::ConsumerGroupMetadataValue>(),
     kind<protocol::ConsumerGroupPartitionMetadataKey, protocol::ConsumerGroupPartitionMetadataValue>(),
     kind<protocol::ConsumerGroupMemberMetadataKey, protocol::ConsumerGroupMemberMetadataValue>(),
@@ -159,7 +158,9 @@ constexpr RecordKind transaction_records[] = {kind<protocol::TransactionLogKey, 
 constexpr RecordKind share_records[] = {kind<protocol::ShareSnapshotKey, protocol::ShareSnapshotValue>(),
                                         kind<protocol::ShareUpdateKey, protocol::ShareUpdateValue>()};
 
-Result<DecodedRecord> decode_coordinator_record(std::span<const RecordKind> kinds, const protocol::RecordView& record) {
+Result<DecodedRecord> decode_coordinator_record(std::span<const RecordKind> kinds, const protocol::RecordView& record,
+                                                JsonShape shape) {
+    const std::string_view quote = shape == JsonShape::dump_log ? "\"" : "";
     if (!record.key) return fail(Errc::invalid, "it has no key");
     protocol::Reader key(*record.key);
     const auto type = key.integer<std::int16_t>();
@@ -168,13 +169,15 @@ Result<DecodedRecord> decode_coordinator_record(std::span<const RecordKind> kind
     if (found == kinds.end()) return fail(Errc::unsupported, fmt::format("its type {} is not known", type));
     DecodedRecord decoded;
     MOLDAU_TRY(key_json, found->key(record.key->subspan(sizeof(type)), 0));
-    decoded.key = fmt::format(R"({{"type":"{}","data":{}}})", type, key_json);
+    decoded.key = fmt::format(R"({{"type":{0}{1}{0},"data":{2}}})", quote, type, key_json);
     if (!record.value) return decoded;
     protocol::Reader value(*record.value);
     const auto version = value.integer<std::int16_t>();
     if (!value.ok()) return fail(Errc::invalid, "its value is too short");
-    MOLDAU_TRY(value_json, found->value(record.value->subspan(sizeof(version)), version));
-    decoded.value = fmt::format(R"({{"version":"{}","data":{}}})", version, value_json);
+    const bool hides_protocol = shape == JsonShape::console_consumer && found->value == describe_group;
+    const Describe describe = hides_protocol ? describe_as<protocol::GroupMetadataValue> : found->value;
+    MOLDAU_TRY(value_json, describe(record.value->subspan(sizeof(version)), version));
+    decoded.value = fmt::format(R"({{"version":{0}{1}{0},"data":{2}}})", quote, version, value_json);
     return decoded;
 }
 
@@ -234,16 +237,16 @@ RecordDecoder decoder_for(const std::string& path) {
     return RecordDecoder::text;
 }
 
-Result<DecodedRecord> decode_record(RecordDecoder decoder, const protocol::RecordView& record) {
+Result<DecodedRecord> decode_record(RecordDecoder decoder, const protocol::RecordView& record, JsonShape shape) {
     switch (decoder) {
         case RecordDecoder::offsets:
-            return decode_coordinator_record(group_records, record);
+            return decode_coordinator_record(group_records, record, shape);
         case RecordDecoder::transactions: {
-            MOLDAU_TRY(decoded, decode_coordinator_record(transaction_records, record));
+            MOLDAU_TRY(decoded, decode_coordinator_record(transaction_records, record, shape));
             return with_state_name(std::move(decoded));
         }
         case RecordDecoder::share_state:
-            return decode_coordinator_record(share_records, record);
+            return decode_coordinator_record(share_records, record, shape);
         case RecordDecoder::metadata:
             return decode_metadata(record);
         case RecordDecoder::automatic:

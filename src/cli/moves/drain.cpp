@@ -94,7 +94,10 @@ MoveTask run_move_command(const Context& context, const ClusterDrain& asked) {
                                 return each.leader == asked.broker;
                             }).size();
     Json json;
-    json.begin_object().field("broker", asked.broker.value()).field("drained", !asked.is_undone).field("leaders", led);
+    json.begin_object()
+        .field("broker", asked.broker.value())
+        .field("drained", !asked.is_undone && left.empty())
+        .field("leaders", led);
     const std::string_view state = asked.is_undone ? "not drained" : left.empty() ? "drained" : "only partly drained";
     context.print(context.json()
                       ? json.end_object().take() + "\n"

@@ -135,7 +135,8 @@ void InputPump::check_copy(const protocol::RecordToWrite& record, std::int32_t p
 }
 
 void InputPump::refuse(const std::string& reason) {
-    if (transactions_ != nullptr) {
+    // Kafka's tool stops at such a line too.
+    if (transactions_ != nullptr || asked_.tool_reader) {
         input_failure_ = fmt::format("line {} is no record: {}", lines_, reason);
         return;
     }

@@ -45,6 +45,7 @@ Result<> LineParser::parse(std::string_view line, LineRecord& record) const {
     record.key.reset();
     record.headers.clear();
     for (const auto& [name, value] : format_.headers) record.headers.push_back({name, bytes_of(value)});
+    if (format_.tool_reader) return format_.tool_reader->parse(line, record);
     if (format_.header_separator) {
         MOLDAU_TRY(headers, take_until(line, *format_.header_separator, "headers"));
         MOLDAU_CHECK(parse_headers(headers, record));

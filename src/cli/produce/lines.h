@@ -59,6 +59,14 @@ struct LineRecord {
     std::optional<std::int64_t> timestamp_ms{};
 };
 
+/// The reader of kafka-console-producer.
+class ToolLineReader {
+ public:
+    virtual ~ToolLineReader() = default;
+    /// Sets the key and the value, and adds the headers.
+    virtual Result<> parse(std::string_view line, LineRecord& record) const = 0;
+};
+
 /// headers <header separator> key <key separator> value. Lines of text lose the carriage return of Windows and a byte
 /// order mark; raw ones keep every byte.
 class LineParser {

@@ -57,19 +57,22 @@ std::map<std::string, std::string> parse_scram_options(std::string_view text) {
 }  // namespace
 
 Outcome<ClientSecurity> load_client_security(ConnectOptions& connect) {
-    if (connect.command_config.empty()) return ClientSecurity();
+    if (connect.command_config.empty() && connect.further_settings.empty()) return ClientSecurity();
     const security::Host host = make_security_host();
     const auto wrong = [&connect](const Error& error) {
-        return failed(FailureKind::invalid, fmt::format("{}: {}", connect.command_config, error.message));
+        return failed(FailureKind::invalid, connect.command_config.empty()
+                                                ? error.message
+                                                : fmt::format("{}: {}", connect.command_config, error.message));
     };
-    const Result<std::string> content = host.read_file(connect.command_config);
+    const Result<std::string> content = connect.command_config.empty() ? "" : host.read_file(connect.command_config);
     if (!content && !connect.profile.empty())
         return failed(
             failure_of(content.error()).code,
             fmt::format("profile '{}': {}. A profile is a file with at least the line bootstrap.servers=HOST:PORT",
                         connect.profile, content.error().message));
     if (!content) return std::unexpected(failure_of(Error(content.error()).within("--command-config")));
-    auto settings = security::read_client_settings(*content, host);
+    auto settings = security::read_client_settings(
+        connect.further_settings.empty() ? *content : *content + "\n" + connect.further_settings, host);
     if (!settings) return wrong(settings.error());
     if (!connect.profile.empty() && settings->bootstrap_servers.empty())
         return wrong({Errc::invalid, "a profile needs the line bootstrap.servers=HOST:PORT"});

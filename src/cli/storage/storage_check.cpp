@@ -18,7 +18,7 @@ std::string report_of(const Readiness& readiness, const std::string& config) {
         return text + fmt::format("\nThis version opens it: moldau broker --config {}\n", config);
     text += readiness.has_only_offline_partitions
                 ? "\nThis version starts without these partitions. Damaged ones are copied from replicas that are in "
-                  "sync, if there are any:\n"
+                  "sync. Without such a replica, run 'moldau storage repair':\n"
                 : "\nThis version does not open it yet. To do first:\n";
     for (std::size_t i = 0; i < readiness.steps.size(); ++i) {
         text += fmt::format("{}. {}\n", i + 1, readiness.steps[i].reason);

@@ -33,6 +33,7 @@ runtime::Task<Outcome<>> alter_one(Session& session, const TopicAlter& asked, st
 
 CommandTask topic_alter(const Context& context, const TopicAlter& asked) {
     const auto names = co_await find_topics(context.session, asked.names, InternalTopics::excluded, Purpose::change);
+    if (!names && asked.if_exists && names.error().code == FailureKind::not_found) co_return ExitCode::ok;
     if (!names) co_return context.report(names.error());
     const bool is_one = asked.names.size() == 1 && !is_pattern(asked.names.front());
     ExitCode code = ExitCode::ok;
@@ -41,6 +42,7 @@ CommandTask topic_alter(const Context& context, const TopicAlter& asked) {
     if (!is_one) json.begin_array();
     for (const std::string& name : *names) {
         const Outcome<> altered = co_await alter_one(context.session, asked, name);
+        if (!altered && asked.if_exists && altered.error().code == FailureKind::not_found) continue;
         has_grown |= altered && asked.partitions;
         if (!altered) {
             code = first_failure(code, context.report(altered.error()));

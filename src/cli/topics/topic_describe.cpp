@@ -139,6 +139,7 @@ class Output {
 
 CommandTask topic_describe(const Context& context, const TopicDescribe& asked) {
     const auto names = co_await find_topics(context.session, asked.names, InternalTopics::included);
+    if (!names && asked.if_exists && names.error().code == FailureKind::not_found) co_return ExitCode::ok;
     if (!names) co_return context.report(names.error());
     const Outcome<> known =
         co_await context.session.refresh(asked.names.empty() ? std::nullopt : std::optional(*names));
@@ -152,7 +153,7 @@ CommandTask topic_describe(const Context& context, const TopicDescribe& asked) {
         if (!chosen.empty() && !chosen.contains(name)) continue;
         if (topic.error == protocol::ErrorCode::none) {
             described.push_back(name);
-        } else {
+        } else if (!asked.if_exists || topic.error != protocol::ErrorCode::unknown_topic_or_partition) {
             code = first_failure(code, context.report(failure_of(topic.error, fmt::format("topic '{}'", name))));
         }
     }
@@ -169,6 +170,11 @@ CommandTask topic_describe(const Context& context, const TopicDescribe& asked) {
                 continue;
             }
             configs = std::move(*fetched);
+        }
+        if (asked.only_overrides) {
+            std::erase_if(configs, [](const ConfigEntry& config) { return config.is_default; });
+            if (!configs.empty()) context.print(kafka_topic_line(name, *context.session.topic(name), configs));
+            continue;
         }
         output.add(name, *context.session.topic(name), std::move(configs));
     }

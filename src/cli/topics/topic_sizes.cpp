@@ -3,6 +3,7 @@
 #include <moldau/protocol/messages/describe_log_dirs.h>
 
 #include "../commands.h"
+#include "output/progress.h"
 #include "output/table.h"
 #include "topics/selection.h"
 
@@ -102,20 +103,30 @@ std::map<std::string, TopicTotal> totals_of(const Replicas& replicas, const Remo
     return totals;
 }
 
+/// The largest come first in each table.
 std::string tables_of(const Replicas& replicas, const RemoteOverview& remote) {
-    Table partitions(
-        {{"TOPIC"}, {"PARTITION", Align::right}, {"BROKER", Align::right}, {"BYTES", Align::right}, {"DIRECTORY"}});
+    std::vector<std::pair<const TopicPartition*, const Replica*>> by_size;
     for (const auto& [partition, kept] : replicas)
-        for (const Replica& replica : kept)
-            partitions.add({partition.topic, std::to_string(partition.partition), fmt::format("{}", replica.broker),
-                            std::to_string(replica.bytes), replica.directory});
-    Table topics({{"TOPIC"}, {"PARTITIONS", Align::right}, {"BYTES", Align::right}});
-    Table tiered({{"TIERED TOPIC"}, {"REMOTE BYTES", Align::right}, {"BYTES TO COPY", Align::right}});
-    for (const auto& [name, total] : totals_of(replicas, remote)) {
-        topics.add({name, std::to_string(total.partitions), std::to_string(total.bytes)});
-        if (total.remote_bytes)
-            tiered.add({name, std::to_string(*total.remote_bytes), std::to_string(total.backlog_bytes)});
-    }
+        for (const Replica& replica : kept) by_size.emplace_back(&partition, &replica);
+    std::ranges::sort(by_size, {}, [](const auto& each) {
+        return std::tuple(-each.second->bytes, *each.first, each.second->broker);
+    });
+    Table partitions(
+        {{"TOPIC"}, {"PARTITION", Align::right}, {"BROKER", Align::right}, {"SIZE", Align::right}, {"DIRECTORY"}});
+    for (const auto& [partition, replica] : by_size)
+        partitions.add({partition->topic, std::to_string(partition->partition), fmt::format("{}", replica->broker),
+                        size_text(replica->bytes), replica->directory});
+    const std::map<std::string, TopicTotal> by_name = totals_of(replicas, remote);
+    std::vector<std::pair<std::string, TopicTotal>> totals(by_name.begin(), by_name.end());
+    std::ranges::sort(totals, {}, [](const auto& each) { return std::pair(-each.second.bytes, each.first); });
+    Table topics({{"TOPIC"}, {"PARTITIONS", Align::right}, {"SIZE", Align::right}});
+    for (const auto& [name, total] : totals)
+        topics.add({name, std::to_string(total.partitions), size_text(total.bytes)});
+    std::ranges::sort(totals, {},
+                      [](const auto& each) { return std::pair(-each.second.remote_bytes.value_or(0), each.first); });
+    Table tiered({{"TIERED TOPIC"}, {"REMOTE SIZE", Align::right}, {"TO COPY", Align::right}});
+    for (const auto& [name, total] : totals)
+        if (total.remote_bytes) tiered.add({name, size_text(*total.remote_bytes), size_text(total.backlog_bytes)});
     return partitions.text() + "\n" + topics.text() + (tiered.empty() ? "" : "\n" + tiered.text());
 }
 
