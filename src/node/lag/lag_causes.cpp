@@ -112,9 +112,10 @@ class CauseSearch {
         return since(group_.departures.empty() ? no_timestamp : group_.departures.back().times.front());
     }
 
-    /// A consumer that assigns its partitions itself is no member, and commits while the group is empty.
+    /// A consumer that assigns its partitions itself is no member, and commits while the group is empty. Its first
+    /// commit creates the group.
     bool is_self_assigned(const GroupStatus::Committed& position) const {
-        return group_.members == 0 && since(position.committed_at) < since(group_.changed_at) &&
+        return group_.members == 0 && since(position.committed_at) <= since(group_.changed_at) &&
                since(position.committed_at) < since_last_departure();
     }
 
