@@ -101,13 +101,15 @@ Result<Deserializer> plain_deserializer(std::string_view name, const std::string
                             key, name, common_package.substr(0, common_package.size() - 1)));
 }
 
-/// Reads the setting for the inner class, which names a deserializer or, under its older name, a serde.
+/// Reads the setting for the inner class, which names a serde under both of its keys.
 Result<Deserializer> take_inner(ToolProperties& properties, const std::string& key) {
     const std::string inner_key = key + ".windowed.inner.deserializer.class";
-    if (const auto name = properties.take(inner_key)) return plain_deserializer(trimmed(*name), inner_key);
-    const std::string serde = properties.take(key + ".windowed.inner.class.serde").value_or("");
+    const std::string serde =
+        properties.take(inner_key).value_or(properties.take(key + ".windowed.inner.class.serde").value_or(""));
     const std::size_t begin = serde.find('$');
-    if (begin == std::string::npos || !serde.ends_with("Serde")) return fail(Errc::invalid, inner_key + " is missing");
+    if (begin == std::string::npos || !serde.ends_with("Serde"))
+        return fail(Errc::invalid,
+                    fmt::format("{} must name a serde, such as {}Serdes$StringSerde", inner_key, common_package));
     const std::string type = serde.substr(begin + 1, serde.size() - begin - 1 - std::string_view("Serde").size());
     return plain_deserializer(fmt::format("{}{}Deserializer", common_package, type), inner_key);
 }

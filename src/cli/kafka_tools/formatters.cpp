@@ -48,7 +48,6 @@ class DefaultFormatter final : public ToolFormatter {
 
     Result<> print_column(Column column, const PrintedRecord& record, std::string& out) const {
         const bool is_append_time = record.batch.timestamp_type() == protocol::TimestampType::log_append_time;
-        const LeaderEpoch epoch = record.batch.partition_leader_epoch();
         switch (column) {
             case Column::timestamp:
                 out += fmt::format("{}:{}", is_append_time ? "LogAppendTime" : "CreateTime", record.timestamp_ms);
@@ -63,7 +62,7 @@ class DefaultFormatter final : public ToolFormatter {
                 out += "Delivery:NOT_PRESENT";
                 return {};
             case Column::epoch:
-                out += epoch == no_leader_epoch ? "Epoch:NOT_PRESENT" : fmt::format("Epoch:{}", epoch);
+                out += "Epoch:NOT_PRESENT";  // Kafka's tool drops the epoch before it calls its formatter.
                 return {};
             case Column::headers:
                 return print_headers(*record.record, out);
