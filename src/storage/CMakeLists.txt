@@ -50,6 +50,7 @@ moldau_module(storage
     producer_snapshot.cpp
     producer_state.cpp
     repair/damage_search.cpp
+    repair/lost_ends.cpp
     repair/segment_repair.cpp
     replica_copy.cpp
     retention_scan.cpp

@@ -28,6 +28,7 @@ Result<> LogLoader::load() {
     MOLDAU_CHECK(take_stock());
     MOLDAU_CHECK(load_epochs());
     MOLDAU_CHECK(load_segments());
+    for (const Offset base : orphans_) MOLDAU_CHECK(remove_indexes(base));
     log_.log_end_ = next_;
     if (options_.clean_shutdown)
         MOLDAU_CHECK(
@@ -160,7 +161,7 @@ Result<> LogLoader::take_stock() {
     MOLDAU_TRY(entries, log_.disk_.list(log_.directory_));
     if (std::ranges::any_of(entries, [](const auto& entry) { return entry.name == incomplete_file_name; }))
         return fail(Errc::corrupt,
-                    fmt::format("{} may lack acknowledged records that were in a damaged journal. If no other replica "
+                    fmt::format("{} may lack acknowledged records that were in a damaged file. If no other replica "
                                 "has them, stop the node and run 'moldau storage repair', which removes {}",
                                 log_.directory_, log_.path_of(incomplete_file_name)));
     if (std::ranges::any_of(entries, [](const auto& entry) { return entry.name.ends_with(suffix::swap); })) {
@@ -176,11 +177,19 @@ Result<> LogLoader::take_stock() {
             ++each;
             continue;
         }
-        MOLDAU_CHECK(remove_file(offset_file_name(each->first, suffix::index)));
-        MOLDAU_CHECK(remove_file(offset_file_name(each->first, suffix::time_index)));
-        MOLDAU_CHECK(remove_file(offset_file_name(each->first, suffix::txn_index)));
+        // In a compacted log, only they show that a gap is a lost segment. So they stay until the log has opened.
+        const bool is_evidence = log_.config_.cleanup_compact && each != files_.begin() &&
+                                 std::next(each) != files_.end() && each->first < options_.recovery_point;
+        if (is_evidence) orphans_.insert(each->first);
+        if (!is_evidence) MOLDAU_CHECK(remove_indexes(each->first));
         each = files_.erase(each);
     }
+    return {};
+}
+
+Result<> LogLoader::remove_indexes(Offset base) {
+    for (const std::string_view each : {suffix::index, suffix::time_index, suffix::txn_index})
+        MOLDAU_CHECK(remove_file(offset_file_name(base, each)));
     return {};
 }
 
@@ -276,6 +285,10 @@ Result<> LogLoader::check_follows(Segment& segment, Offset end, Offset next_base
     std::string_view what = "offsets of it are in the next segment too";
     if (end < next_base) {
         has_gap_ = true;
+        // Moldau's compaction leaves no gaps.
+        if (!may_have_gaps() && log_.config_.cleanup_compact && (orphans_.contains(end) || segment.size_bytes() == 0))
+            return refuse({Errc::corrupt, fmt::format("{}: the segment with the offsets {} to {} is missing or empty",
+                                                      log_.directory_, end, next_base - 1)});
         if (log_.config_.cleanup_compact || gaps_are_noted_) return {};
         MOLDAU_TRY(sparse, segment.has_gaps(log_.scratch_));
         if (sparse) return {};

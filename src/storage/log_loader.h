@@ -3,6 +3,7 @@
 // Lives on the stack of Log::open, on the I/O pool.
 
 #include <map>
+#include <set>
 
 #include <moldau/storage/log.h>
 
@@ -43,6 +44,7 @@ class LogLoader {
     Result<Offset> end_of(const std::string& path, Offset base);
     Result<> rename_marked(const Marked& file);
     Result<> remove_file(std::string_view name);
+    Result<> remove_indexes(Offset base);
     Result<> load_epochs();
 
     /// With what needs no reading; its indexes are another matter.
@@ -89,6 +91,7 @@ class LogLoader {
     Log& log_;
     const LogOptions& options_;
     std::map<Offset, Files> files_;
+    std::set<Offset> orphans_;       // bases of indexes without a log, between others
     Offset next_{0};                 // behind the last batch found so far
     Offset indexed_end_{INT64_MAX};  // aborted transactions that ended behind it may lack in their index
     Offset whole_from_{0};  // behind the last gap that does not count, since it lies before the noted log start

@@ -65,6 +65,18 @@ class RepairTest(unittest.TestCase):
         files[3].write_bytes(files[3].read_bytes()[:-700])
         self.assert_repair_loses_only_the_named(before)
 
+    def test_lost_segment_of_a_compacted_topic_is_noticed(self):
+        self.site.run("topic", "alter", "t", "--add", "cleanup.policy=compact,min.compaction.lag.ms=3600000")
+        self.site.write("t", (f"{value}:{value}" for value in repairs.VALUES), "--batch-size", 500, "-k", ":")
+        before = self.records()
+        self.node.stop()
+        repairs.segments(self.replica)[2].unlink()
+        for _ in range(2):
+            self.node.start()
+            integration.wait_for_log(self.node, "is missing or empty")
+            self.node.server.stop()
+        self.assert_repair_loses_only_the_named(before)
+
     def test_running_node_and_wrong_partition_are_refused(self):
         self.assertIn("stop it first", repairs.repair(self.properties, "--execute").stderr)
         self.node.kill()

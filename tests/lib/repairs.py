@@ -28,9 +28,25 @@ def damage_first_middle_and_last(replica: pathlib.Path) -> None:
     """Hits the header of the first batch, several batches, and the records of one."""
     files = segments(replica)
     for path, position, size in ((files[0], 0, 20), (files[len(files) // 2], 900, 1500), (files[-1], 100, 1)):
-        with path.open("r+b") as file:
-            file.seek(position)
-            file.write(b"\xa5" * size)
+        overwrite(path, position, size)
+
+
+def overwrite(path: pathlib.Path, position: int, size: int) -> None:
+    with path.open("r+b") as file:
+        file.seek(position)
+        file.write(b"\xa5" * size)
+
+
+def find_markers(replica: pathlib.Path) -> list[tuple[pathlib.Path, int]]:
+    """Returns the segment and the position of each control batch."""
+    markers = []
+    for path in segments(replica):
+        content, position = path.read_bytes(), 0
+        while position < len(content):
+            if content[position + 22] & 0x20:
+                markers.append((path, position))
+            position += 12 + int.from_bytes(content[position + 8 : position + 12])
+    return markers
 
 
 def repair(properties: pathlib.Path, *flags: str, prefix: Sequence[str] = ()) -> subprocess.CompletedProcess[str]:
@@ -55,5 +71,14 @@ def repair_and_list_steps(properties: pathlib.Path, partition: str) -> list[Step
 def kill_repair_at(properties: pathlib.Path, partition: str, step: Step) -> bool:
     """Returns whether the command has come that far."""
     name, number = step
-    tracer = ("strace", "-f", "-o", "/dev/null", "-e", f"trace={name}", "-e", f"inject={name}:signal=KILL:when={number}")
+    tracer = (
+        "strace",
+        "-f",
+        "-o",
+        "/dev/null",
+        "-e",
+        f"trace={name}",
+        "-e",
+        f"inject={name}:signal=KILL:when={number}",
+    )
     return repair(properties, "--partition", partition, "--execute", prefix=tracer).returncode < 0

@@ -13,6 +13,14 @@
 
 namespace moldau::storage {
 
+/// A transaction whose marker is among the lost offsets, and which no index lists as aborted.
+struct LostEnd {
+    ProducerId producer_id;
+    ProducerEpoch producer_epoch;
+    Offset first_offset;
+    bool commits = false;  ///< false: the index is lost too, so its outcome is unknown
+};
+
 /// Bytes that hold no intact batch, or offsets for which there are no bytes, or both.
 struct SegmentDamage {
     std::uint64_t position = 0;
@@ -20,6 +28,7 @@ struct SegmentDamage {
     Offset first{0};  ///< of the lost offsets
     Offset end{0};    ///< exclusive
     std::string cause{};
+    std::vector<LostEnd> lost_ends{};
 };
 
 struct DamagedSegment {
@@ -33,6 +42,7 @@ struct LogDamage {
     bool is_incomplete = false;     ///< a damaged journal may have held records from `end` on
     bool has_transactions = false;  ///< a transaction was open where offsets are lost
     Offset end{0};
+    bool drops_segments = false;  ///< a start removes those after `end`, because no checkpoint names their records
 
     bool is_empty() const { return segments.empty() && !is_incomplete; }
 };

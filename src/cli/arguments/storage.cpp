@@ -109,7 +109,7 @@ void define_repair(CLI::App& storage, Plan& plan) {
     command.add_option("--partition", asked->partitions, "Check only this partition, such as orders-0; may be repeated")
         ->allow_extra_args(false);
     command.add_flag("--ignore-replicas", asked->ignores_replicas,
-                     "Give up damaged records even if another replica was in sync when the node stopped");
+                     "Give up damaged records even if the partition has other replicas");
     command.add_flag("--execute", asked->executes, "Make the repair; without it, only the plan is shown");
     command.footer(
         "It reads all records, and lists the offsets that would be lost. All other records keep their offsets.\n"

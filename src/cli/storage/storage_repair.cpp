@@ -7,6 +7,7 @@
 #include <moldau/base/log.h>
 #include <moldau/base/plural.h>
 #include <moldau/metadata/configs.h>
+#include <moldau/metadata/tiered_topics.h>
 #include <moldau/storage/dry_run_disk.h>
 #include <moldau/storage/journal_replay.h>
 #include <moldau/storage/log_directory.h>
@@ -86,21 +87,39 @@ class NodeRepair {
 
     Result<> visit_partition(const storage::LogOptions& options, const metadata::Partition& partition) {
         MOLDAU_TRY(damage, storage::find_log_damage(options));
+        const std::string label = storage::partition_directory_name(options.name);
+        if (damage.drops_segments)
+            notes_.push_back(fmt::format(
+                "{} has a gap at offset {}, after its last checkpoint, as a power cut leaves it. The start removes the "
+                "later segments. If a file was lost instead, copy the directory first.",
+                label, damage.end));
         if (damage.is_empty()) return {};
         ++damaged_;
-        const std::string label = storage::partition_directory_name(options.name);
         std::vector<NodeId> others = partition.isr;
         others.insert(others.end(), partition.elr.begin(), partition.elr.end());
         std::erase(others, node_.node_id);
         if (!others.empty() && !asked_.ignores_replicas) {
-            notes_.push_back(
-                fmt::format("{} loses nothing: after the start, the node copies it again from broker {}. Only if those "
-                            "replicas are "
-                            "lost or damaged too, add --ignore-replicas.",
-                            label, fmt::join(others, " or ")));
+            notes_.push_back(fmt::format(
+                "{} loses nothing if the replica on broker {} is intact, which this command shows there. After the "
+                "start, the node copies it again. If those replicas are lost or damaged too, add --ignore-replicas.",
+                label, fmt::join(others, " or ")));
             return asked_.executes ? storage::mark_log_incomplete(options) : Result<>();
         }
         add_losses(label, damage);
+        if (options.config.tiering != storage::Tiering::none || metadata::has_remote_storage(node_.file))
+            notes_.push_back(fmt::format(
+                "If {} is tiered or backed up, the store may have these offsets. After the start, run 'moldau remote "
+                "restore' with --as, and with --at and a time before this repair.",
+                label));
+        others = partition.replicas;
+        std::erase(others, node_.node_id);
+        if (!others.empty() && !asked_.ignores_replicas)
+            return fail(
+                Errc::invalid,
+                fmt::format("broker {} was not in sync when this node stopped, but may have these offsets. Copy "
+                            "its segment here if 'moldau log dump' shows the same range. To give them up, add "
+                            "--ignore-replicas",
+                            fmt::join(others, " or ")));
         if (!asked_.executes) return {};
         MOLDAU_CHECK(storage::repair_log(options, damage));
         MOLDAU_TRY(left, storage::find_log_damage(options));
@@ -114,6 +133,15 @@ class NodeRepair {
                              size_text(static_cast<std::int64_t>(each.size_bytes)),
                              segment.is_missing ? "-" : storage::offset_file_name(segment.base, storage::suffix::log),
                              visible(each.cause)});
+        for (const storage::DamagedSegment& segment : damage.segments)
+            for (const storage::SegmentDamage& each : segment.damage)
+                for (const storage::LostEnd& end : each.lost_ends)
+                    if (!end.commits)
+                        notes_.push_back(
+                            fmt::format("{} has lost the outcome of a transaction, which is therefore aborted: readers "
+                                        "of committed "
+                                        "records also skip those of producer {} from offset {} to {}.",
+                                        label, end.producer_id, end.first_offset, each.first - 1));
         if (damage.is_incomplete)
             notes_.push_back(fmt::format(
                 "{} is marked as incomplete. If the cause was a damaged journal, it may lose up to a minute of "

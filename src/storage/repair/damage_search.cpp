@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include <fmt/format.h>
 
@@ -11,6 +10,7 @@
 #include <moldau/storage/log_repair.h>
 
 #include "batch_scanner.h"
+#include "repair/lost_ends.h"
 #include "repair/stored_epochs.h"
 
 namespace moldau::storage {
@@ -25,15 +25,15 @@ struct Place {
 
 class SegmentSearch {
  public:
-    /// `limit`: no offset of the segment reaches it. `open_transactions` goes on from the previous segment.
+    /// `limit`: no offset of the segment reaches it. `transactions` goes on from the previous segment.
     SegmentSearch(const runtime::File& file, std::uint64_t size_bytes, Offset base, Offset limit,
-                  LeaderEpoch latest_epoch, std::set<ProducerId>& open_transactions)
+                  LeaderEpoch latest_epoch, LostEndSearch& transactions)
         : file_(file),
           size_bytes_(size_bytes),
           base_(base),
           limit_(limit),
           latest_epoch_(latest_epoch),
-          open_transactions_(open_transactions),
+          transactions_(transactions),
           intact_{0, base} {}
 
     /// Passes the intact batches. Returns why the next one is damaged; an empty text at the end of the file.
@@ -51,10 +51,8 @@ class SegmentSearch {
             const LeaderEpoch epoch = std::max(intact_.epoch, batch.partition_leader_epoch());
             const bool jumps = batch.base_offset() > intact_.next || epoch > intact_.epoch;
             before_jump = jumps ? std::optional(intact_) : std::nullopt;
-            has_gaps_ = has_gaps_ || batch.base_offset() > intact_.next || batch.may_be_compacted();
             intact_ = {scanner.next_position(), batch.next_offset(), epoch};
-            if (batch.is_transactional() && !batch.is_control()) open_transactions_.insert(batch.producer_id());
-            if (batch.is_control()) open_transactions_.erase(batch.producer_id());
+            transactions_.pass(batch);
         }
         if (scanner.status()) return "";
         if (scanner.status().error().code != Errc::corrupt) return std::unexpected(scanner.status().error());
@@ -87,8 +85,6 @@ class SegmentSearch {
     }
 
     const Place& intact() const { return intact_; }
-    /// Returns whether compaction has removed records from the segment.
-    bool has_gaps() const { return has_gaps_; }
 
  private:
     std::string_view judge(const BatchScanner& scanner, const Place& before) const {
@@ -106,9 +102,8 @@ class SegmentSearch {
     const Offset base_;
     const Offset limit_;
     const LeaderEpoch latest_epoch_;
-    std::set<ProducerId>& open_transactions_;
+    LostEndSearch& transactions_;
     Place intact_;
-    bool has_gaps_ = false;
     Bytes buffer_;
 };
 
@@ -132,8 +127,10 @@ class LogSearch {
             // Retention has deleted such a segment, and a start does not read it.
             if (next != sizes_.end() && next->first <= options_.log_start) continue;
             MOLDAU_TRY(goes_on, search(each->first, each->second, next == sizes_.end() ? no_offset : next->first));
+            found_.drops_segments = !goes_on && next != sizes_.end();
             if (!goes_on) break;
         }
+        if (found_.has_transactions) MOLDAU_CHECK(transactions_.decide(options_, found_));
         return std::move(found_);
     }
 
@@ -169,7 +166,7 @@ class LogSearch {
         const Offset highest = base + INT32_MAX;
         const Offset end = next_base == no_offset ? required_end_ : next_base;
         SegmentSearch search(*file, size_bytes, base, next_base == no_offset ? highest + 1 : next_base, latest_epoch_,
-                             open_transactions_);
+                             transactions_);
         DamagedSegment segment{base};
         bool is_cut = false;
         while (true) {
@@ -181,30 +178,34 @@ class LogSearch {
             damage.cause = std::move(cause);
             if (!is_cut && damage.position + damage.size_bytes == size_bytes)
                 damage.end = std::clamp(end, damage.first, highest);
-            found_.has_transactions = found_.has_transactions || !open_transactions_.empty();
-            segment.damage.push_back(std::move(damage));
+            add_damage(segment, std::move(damage));
             if (is_cut) break;
         }
         found_.end = std::max(search.intact().next, segment.damage.empty() ? base : segment.damage.back().end);
         if (is_cut && !segment.damage.empty()) found_.end = segment.damage.back().end;
-        const bool is_compacted = next_base != no_offset && (may_have_gaps_ || search.has_gaps());
+        const bool is_compacted = next_base != no_offset && may_have_gaps_;
         const bool lacks_end = found_.end < end && !is_cut && !is_compacted;
         if (lacks_end && is_lost_tail(found_.end)) is_cut = true;
         // A file without any batch is replaced, because the next segment needs another name.
         if (lacks_end && !is_cut && found_.end == base) {
             found_.end = std::min(end, highest);
-            segment.damage.push_back({0, 0, base, found_.end, "the file is empty"});
+            add_damage(segment, {0, 0, base, found_.end, "the file is empty"});
         }
         if (!segment.damage.empty()) found_.segments.push_back(std::move(segment));
         if (lacks_end && !is_cut) add_missing(found_.end, end);
         return !is_cut;
     }
 
+    void add_damage(DamagedSegment& segment, SegmentDamage damage) {
+        damage.lost_ends = transactions_.take_open();
+        found_.has_transactions = found_.has_transactions || !damage.lost_ends.empty();
+        segment.damage.push_back(std::move(damage));
+    }
+
     void add_missing(Offset first, Offset end) {
         for (; first < end; first = first + INT32_MAX) {
-            const SegmentDamage damage{0, 0, first, std::min(end, first + INT32_MAX), "no segment has these offsets"};
-            found_.segments.push_back({first, true, {damage}});
-            found_.has_transactions = found_.has_transactions || !open_transactions_.empty();
+            add_damage(found_.segments.emplace_back(first, true),
+                       {0, 0, first, std::min(end, first + INT32_MAX), "no segment has these offsets"});
             found_.end = end;
         }
     }
@@ -213,9 +214,9 @@ class LogSearch {
     const Offset required_end_ = std::max(options_.recovery_point, options_.high_watermark);
     std::map<Offset, std::uint64_t> sizes_;  ///< of the segments
     LeaderEpoch latest_epoch_{INT32_MAX};
-    bool may_have_gaps_ = options_.config.cleanup_compact;  ///< between segments
+    bool may_have_gaps_ = options_.written_by_kafka;  ///< between segments; Moldau's compaction leaves none
     bool was_tiered_ = false;
-    std::set<ProducerId> open_transactions_;
+    LostEndSearch transactions_;
     LogDamage found_;
 };
 

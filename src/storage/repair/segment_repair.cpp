@@ -48,7 +48,7 @@ class SegmentRepair {
             MOLDAU_CHECK(copy_batches(position, damage.position));
             MOLDAU_CHECK(set_aside(damage));
             position = damage.position + damage.size_bytes;
-            MOLDAU_CHECK(fill(damage.first, damage.end, position < size_bytes ? position : 0));
+            MOLDAU_CHECK(fill(damage, position < size_bytes ? position : 0));
         }
         MOLDAU_CHECK(copy_batches(position, size_bytes));
         MOLDAU_CHECK(writer_.finish());
@@ -109,9 +109,12 @@ class SegmentRepair {
         return copy->sync();
     }
 
-    /// Writes placeholders, and the lost markers of aborted transactions. Without its marker, a reader would also skip
-    /// the producer's next transaction. `following`: the position of the next intact batch; 0 if there is none.
-    Result<> fill(Offset first, Offset end, std::uint64_t following) {
+    /// Writes placeholders, and the lost markers of transactions. Without its marker, a transaction would share
+    /// the outcome of the producer's next one. `following`: the position of the next intact batch; 0 if there is none.
+    Result<> fill(const SegmentDamage& damage, std::uint64_t following) {
+        Offset first = damage.first;
+        const Offset end = damage.end;
+        std::span<const LostEnd> lost_ends = damage.lost_ends;
         LeaderEpoch highest_epoch(INT32_MAX);
         if (following > 0) {
             BatchScanner scanner(*file_, following, INT32_MAX, BatchScanner::Depth::headers, buffer_);
@@ -131,6 +134,12 @@ class SegmentRepair {
                 MOLDAU_CHECK(note_marker(std::exchange(first, first + 1)));
                 continue;
             }
+            if (!lost_ends.empty()) {
+                MOLDAU_CHECK(add_lost_end(lost_ends.front(), batch));
+                lost_ends = lost_ends.subspan(1);
+                first = first + 1;
+                continue;
+            }
             // A follower truncates at the start of an epoch, so no batch may span one.
             Offset next = std::min(end, marker);
             for (const EpochStart& each : epochs_.entries())
@@ -139,6 +148,15 @@ class SegmentRepair {
             first = next;
         }
         return {};
+    }
+
+    Result<> add_lost_end(const LostEnd& lost, protocol::BatchOptions batch) {
+        batch.producer_id = lost.producer_id;
+        batch.producer_epoch = lost.producer_epoch;
+        MOLDAU_CHECK(writer_.add(
+            protocol::BatchView(protocol::end_transaction_batch(batch, {.commit = lost.commits}, timestamp_))));
+        if (lost.commits) return {};
+        return writer_.add_aborted({lost.producer_id, lost.first_offset, batch.base_offset, lost.first_offset, true});
     }
 
     /// Once the log has the suffix .swap, a start completes the replacement.

@@ -372,7 +372,7 @@ TEST_F(JournalTest, DamageAndPowerCutNeverShortenALogSilently) {
             EXPECT_EQ(opened.value()->log_end(), Offset(4)) << at;
         } else {
             ASSERT_FALSE(opened) << at;
-            EXPECT_TRUE(opened.error().message.contains("remove /data/topic-0/moldau.incomplete"));
+            EXPECT_TRUE(opened.error().message.contains("removes /data/topic-0/moldau.incomplete"));
         }
     }
 }
