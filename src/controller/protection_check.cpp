@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include <fmt/format.h>
 
 #include <moldau/metadata/enforced_settings.h>
+#include <moldau/metadata/retention_defaults.h>
 
 namespace moldau::controller {
 namespace {
@@ -35,12 +37,13 @@ std::string find_loss(const TopicConfig& before, const TopicConfig& after) {
     return "";
 }
 
-/// The two extremes that a broker's server.properties may have.
+/// The extremes that the server.properties of a broker of an earlier release may have.
 const std::vector<Properties>& extreme_files() {
     const std::string longest = std::to_string(INT64_MAX);
     static const std::vector<Properties> files{{{"log.retention.ms", "-1"},
                                                 {"log.cleaner.min.compaction.lag.ms", longest},
                                                 {"log.cleaner.delete.retention.ms", longest}},
+                                               {{"log.cleanup.policy", "compact"}},
                                                {{"log.retention.ms", "1"},
                                                 {"log.retention.bytes", "0"},
                                                 {"log.cleanup.policy", "compact,delete"},
@@ -48,21 +51,30 @@ const std::vector<Properties>& extreme_files() {
     return files;
 }
 
+std::optional<Properties> announced_defaults(const auto& features) {
+    for (const auto& feature : features)
+        if (auto file = metadata::read_retention_defaults(feature.name)) return file;
+    return std::nullopt;
+}
+
 /// Compares the settings of topics as each broker sees them.
 class RetentionComparison {
  public:
     RetentionComparison(const Image& before, const Image& after, const ConfigView& config)
         : before_(before), after_(after) {
-        std::vector<NodeId> nodes{no_node};
         for (const auto& [id, broker] : after.brokers) {
             const metadata::ConfigResource own{ResourceType::broker, fmt::to_string(id)};
-            if (!before.configs_of(own).empty() || !after.configs_of(own).empty()) nodes.push_back(id);
+            const NodeId node = before.configs_of(own).empty() && after.configs_of(own).empty() ? no_node : id;
+            if (std::optional<Properties> file = announced_defaults(broker.features)) {
+                files_.emplace(node, std::move(*file));
+            } else {
+                unknown_nodes_.insert(node);
+            }
         }
-        for (const NodeId node : nodes) views_.push_back(config.of(node));
+        for (const auto& [node, file] : files_) views_.emplace_back(before, node, file);
+        if (after.brokers.empty()) views_.push_back(config);
         known_views_ = views_.size();
-        // The file of a controller that is no broker says nothing about the brokers' defaults.
-        if (config.broker_value("process.roles") != "controller") return;
-        for (const NodeId node : nodes)
+        for (const NodeId node : unknown_nodes_)
             for (const Properties& file : extreme_files()) views_.emplace_back(before, node, file);
     }
 
@@ -80,10 +92,10 @@ class RetentionComparison {
             std::string loss = find_loss(views_[i].at(before_).topic(topic), views_[i].at(after_).topic(topic));
             if (loss.empty()) continue;
             if (i >= known_views_)
-                loss = "it may lose records, depending on the brokers' server.properties, which the controller lacks";
+                loss = "it may lose records, depending on the server.properties of a broker of an earlier release";
             return {protocol::ErrorCode::policy_violation,
-                    fmt::format("Topic '{}' is protected, and after this change {}. If you want that, make the change "
-                                "while the topic has {}=false, in a request of its own.",
+                    fmt::format("Topic '{}' is protected, and after this change {}. If you want that, first set "
+                                "{}=false, and make the change in a second step.",
                                 topic, loss, metadata::protected_key)};
         }
         return {};
@@ -92,8 +104,11 @@ class RetentionComparison {
  private:
     const Image& before_;
     const Image& after_;
+    // These name only the brokers that have settings of their own; no_node stands for the others.
+    std::set<std::pair<NodeId, Properties>> files_;
+    std::set<NodeId> unknown_nodes_;
     std::vector<ConfigView> views_;
-    std::size_t known_views_ = 0;  ///< the first ones, which have the controller's own file
+    std::size_t known_views_ = 0;  ///< the first ones, whose files are known
 };
 
 }  // namespace

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Mirrors, restores, repairs and descriptions while one broker of several is lost or damaged."""
 
+import copy
 import pathlib
+import subprocess
 import tempfile
 import unittest
 
@@ -58,13 +60,12 @@ class LostBrokerTest(unittest.TestCase):
     def test_partition_with_a_dead_leader_is_unavailable_without_a_controller(self):
         self.start()
         self.site.run("topic", "create", "t", "--replica-assignment", "1:2:3")
-        self.cluster.wait_until_in_sync()
-        for number in (1, 2):
-            self.cluster.node(number).kill()
+        self.cluster.node(2).stop()
+        self.cluster.node(1).kill()
         survivor = Site(f"{self.cluster.node(3).host}:{self.cluster.node(3).port}")
 
         def is_listed():
-            return "t" in survivor.attempt("topic", "describe", "--unavailable-partitions").stdout.split()
+            return "t" in survivor.attempt("topic", "describe", "t", "--unavailable-partitions").stdout.split()
 
         processes.wait_until(is_listed, "the unavailable partition", 30)
 
@@ -81,6 +82,63 @@ class LostBrokerTest(unittest.TestCase):
         processes.wait_until(lambda: self.site.attempt("partition", "elect", "t:0").returncode == 0, "the election")
         processes.wait_until(lambda: self.cluster.wait_for_leader("t").id == 1, "the former leader")
         self.assertEqual(self.site.read("t", "-X", "check.crcs=true"), repairs.VALUES)
+
+    def write_transaction(self, topic, value, commits):
+        command = ["kcat", "-b", self.cluster.bootstrap, "-P", "-t", topic, "-X", f"transactional.id={topic}"]
+        if commits:
+            subprocess.run(command, input=f"{value}\n".encode(), capture_output=True, check=True)
+            return
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL) as writer:
+            writer.stdin.write(f"{value}\n".encode() * 20_000)  # kcat reads large pieces
+            writer.stdin.flush()
+            uncommitted = ("-X", "isolation.level=read_uncommitted")
+            processes.wait_until(lambda: value in self.site.read(topic, *uncommitted), "the open transaction")
+            writer.kill()
+
+    def test_transactions_keep_their_outcomes_when_a_repaired_log_is_copied(self):
+        self.start({"transaction.state.log.num.partitions": 1})
+        # By the topic: its transactions, and the number of the marker that is lost.
+        histories = {"middle": ("first aborted last", 0), "end": ("first last", 1), "index": ("first aborted last", 1)}
+        for topic, (values, _) in histories.items():
+            self.site.run("topic", "create", topic, "--replica-assignment", 1, "--config", "segment.ms=1")
+            for value in values.split():
+                self.write_transaction(topic, value, value != "aborted")
+            processes.wait_until(lambda topic=topic: self.site.read(topic) == ["first", "last"], "the markers")
+        damaged = self.cluster.node(1)
+        damaged.stop()
+        for topic, (_, number) in histories.items():
+            path, position = repairs.find_markers(damaged.data / f"{topic}-0")[number]
+            repairs.overwrite(path, position + 30, 4)
+            if topic == "index":
+                for each in path.parent.glob(f"{path.stem}.*"):
+                    each.unlink()
+        done = repairs.repair(damaged.properties, "--execute")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        damaged.start()
+        self.cluster.wait_until_in_sync()
+        for topic in histories:
+            self.assertEqual(self.site.read(topic), ["first", "last"], topic)
+            self.site.run("partition", "move", f"{topic}:0", "--replicas", 2, "--execute")
+            processes.wait_until(lambda topic=topic: self.cluster.wait_for_leader(topic).id == 2, "the move")
+            self.assertEqual(self.site.read(topic), ["first", "last"], topic)
+
+
+class ProtectionTest(unittest.TestCase):
+    def test_dedicated_controller_judges_by_the_files_of_the_brokers(self):
+        cluster = Cluster(["controller", "broker"], overrides=rig.SHORT_SESSIONS)
+        broker = cluster.node(2)
+        broker.program = copy.copy(broker.program)
+        broker.program.settings = broker.program.settings | {
+            "log.cleanup.policy": "compact",
+            "log.retention.hours": 240,
+        }
+        site = Site(self.enterContext(cluster).bootstrap)
+        protected = "--config=moldau.protected=true"
+        site.run("topic", "create", "compacted", protected)
+        site.run("topic", "create", "expiring", protected, "--config=cleanup.policy=delete")
+        self.assertIn("protected", site.rejects("topic", "alter", "compacted", "--add", "cleanup.policy=delete"))
+        self.assertIn("protected", site.rejects("topic", "alter", "expiring", "--add", "retention.ms=8d"))
+        site.run("topic", "alter", "expiring", "--add", "retention.ms=30d")
 
 
 if __name__ == "__main__":

@@ -170,6 +170,21 @@ class MirroredProtectionTest(TwoNodes):
         processes.wait_until(lambda: not self.b.read("expiring"), "retention")
         self.assertEqual(self.b.read("t"), values)
 
+    def test_protected_topic_does_not_become_the_copy_of_an_unprotected_one(self):
+        self.start_with_copy()
+        self.a.run("topic", "alter", "t", "--add", PROTECTED)
+        self.b.run("mirror", "failover", "dr", "--execute")
+        for setting in ("moldau.protected=false", "retention.ms=1000"):
+            self.b.run("topic", "alter", "t", "--add", setting)
+        self.mirror_back()
+        self.a.attempt("mirror", "attach", "back", "--execute")
+
+        def is_reported():
+            return "protected here but not at the source" in self.a.attempt("mirror", "describe", "back").stdout
+
+        processes.wait_until(is_reported, "the obstacle")
+        self.assertEqual(len(self.a.read("t")), 10)
+
 
 class PrunedTableTest(tables_test.NodeTest):
     def test_prune_lets_a_table_finish(self):

@@ -164,6 +164,12 @@ class TopicRound {
         if (is_attached) {
             std::string obstacle = obstacle_to_attachment({pair.own->id, pair.mirror, epoch_range_of(*pair.own).second},
                                                           {pair.source.id, theirs, source_epoch});
+            const auto protection = settings.find(std::string(metadata::protected_key));
+            if (obstacle.empty() && metadata::is_protected(*round_.image, pair.name) &&
+                (protection == settings.end() || protection->second.value != "true"))
+                obstacle =
+                    "it is protected here but not at the source, whose deletions a copy follows. Protect it "
+                    "there, or set moldau.protected=false here";
             if (!obstacle.empty()) return round_.report(round_problems::topic, pair.name, std::move(obstacle));
         }
         const metadata::ConfigMap& own = round_.image->configs_of({metadata::ResourceType::topic, pair.name});
