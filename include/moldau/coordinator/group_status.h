@@ -30,8 +30,8 @@ struct CommitRhythm {
 
     void add(std::int64_t gap_ms);
     int known_gaps() const;
-    /// Returns the last gap, or the shorter of the two before it if that is longer. So an early commit, as in a
-    /// rebalance, does not shorten it, and an idle night counts only until the next move. -1 if no gap is known.
+    /// Returns the median, or the longer one of two; -1 if no gap is known. So neither an early commit, as in a
+    /// rebalance, nor an idle night changes it.
     std::int64_t usual_gap_ms() const;
 };
 

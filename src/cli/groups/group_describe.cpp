@@ -89,7 +89,7 @@ std::string lag_summary(const Described& described) {
     for (const LagRow& row : described.rows) missed[row.partition] = row.missed();
     std::int64_t all_missed = 0;
     for (const auto& [partition, count] : missed) all_missed += count;
-    if (all_missed > 0)
+    if (all_missed > 0 && std::ranges::count(described.report.causes, "missed", &LagCause::kind) > 0)
         text +=
             fmt::format("Missed:      {} (offsets that were deleted before the group committed them)\n", all_missed);
     for (const LagCause& cause : described.report.causes)

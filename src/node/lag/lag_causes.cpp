@@ -21,16 +21,10 @@ constexpr std::size_t max_causes = 20;
 /// Without a rhythm, a reader counts as stopped only after Java's max.poll.interval.ms: 6 minutes by default.
 constexpr std::int64_t unknown_time_in_stalls = 8;
 
-/// Returns the time after which an offset has missed two of its usual moves; negative if its rhythm is unknown.
-std::int64_t overdue_after_ms(const coordinator::CommitRhythm& rhythm) {
-    return rhythm.usual_gap_ms() * 5 / 2;
-}
-
-/// A client's background thread may commit once more after the application has hung. So the offset need not have stood
-/// for as long as its record has waited.
-bool has_missed_commits(const coordinator::CommitRhythm& rhythm, std::int64_t waiting_ms, std::int64_t still_ms) {
-    return waiting_ms >= overdue_after_ms(rhythm) && still_ms >= rhythm.usual_gap_ms() * 7 / 4;
-}
+/// A longer gap is taken for a pause of the topic, and not of the commits: 15 minutes by default.
+constexpr std::int64_t longest_gap_in_stalls = 20;
+/// So many deleted offsets at the end of a log may have been markers and aborted records, which no reader commits.
+constexpr std::int64_t max_unreadable_tail = 100;
 
 /// A lower rank comes first.
 int rank_of(std::string_view kind) {
@@ -52,7 +46,7 @@ class CauseSearch {
         const std::int64_t still_ms = std::min(finding.waiting_ms, since(position.moved_at));
         const bool stands = still_ms >= stall_ms_;
         const bool is_overdue =
-            stands && (!is_read(position) || has_missed_commits(position.rhythm, finding.waiting_ms, still_ms));
+            stands && (!is_read(position) || has_missed_commits(position, finding.waiting_ms, still_ms));
         const auto add = [&](std::string_view kind, std::int64_t duration_ms, const coordinator::GroupClient* client) {
             return add_cause(kind, position, finding, duration_ms, client);
         };
@@ -80,9 +74,8 @@ class CauseSearch {
         } else if (reader != nullptr && is_overdue && unchanged_ms >= stall_ms_) {
             if (is_committed) {
                 // A new member begins its own rhythm, however long the offset has stood before.
-                if (unchanged_ms >= std::min(overdue_after_ms(position.rhythm), still_ms) ||
-                    finding.silent_ms >= stall_ms_)
-                    add(judge_member(position, finding), still_ms, reader);
+                if (unchanged_ms >= std::min(overdue_after_ms(position), still_ms) || finding.silent_ms >= stall_ms_)
+                    add(judge_member(position, finding, still_ms), still_ms, reader);
             } else if (finding.was_fetched) {
                 add("no-commit", std::min(still_ms, unchanged_ms), reader);
             }
@@ -112,6 +105,18 @@ class CauseSearch {
         return since(group_.departures.empty() ? no_timestamp : group_.departures.back().times.front());
     }
 
+    /// Returns the time after which an offset has missed two of its usual moves; negative if its rhythm is unknown.
+    std::int64_t overdue_after_ms(const GroupStatus::Committed& position) const {
+        return std::min(position.rhythm.usual_gap_ms(), longest_gap_in_stalls * stall_ms_) * 5 / 2;
+    }
+
+    /// A client's background thread may commit once more after the application has hung. So the offset need not have
+    /// stood for as long as its record has waited.
+    bool has_missed_commits(const GroupStatus::Committed& position, std::int64_t waiting_ms,
+                            std::int64_t still_ms) const {
+        return waiting_ms >= overdue_after_ms(position) && still_ms >= overdue_after_ms(position) * 7 / 10;
+    }
+
     /// A consumer that assigns its partitions itself is no member, and commits while the group is empty. Its first
     /// commit creates the group.
     bool is_self_assigned(const GroupStatus::Committed& position) const {
@@ -133,10 +138,12 @@ class CauseSearch {
 
     /// One gap may be an accident, so it counts only for a member that has also stopped fetching. Fetches prove no
     /// progress, because librdkafka goes on fetching for an application that hangs.
-    std::string_view judge_member(const GroupStatus::Committed& position, const PositionFinding& finding) const {
+    std::string_view judge_member(const GroupStatus::Committed& position, const PositionFinding& finding,
+                                  std::int64_t still_ms) const {
         const int gaps = position.rhythm.known_gaps();
         const std::int64_t needed_silence_ms = gaps == 1 ? stall_ms_ : unknown_time_in_stalls * stall_ms_;
-        return gaps >= 2 || finding.silent_ms >= needed_silence_ms ? "stuck" : "unknown";
+        const bool exceeds_each_rhythm = still_ms >= longest_gap_in_stalls * stall_ms_ * 5 / 2;
+        return gaps >= 2 || finding.silent_ms >= needed_silence_ms || exceeds_each_rhythm ? "stuck" : "unknown";
     }
 
     /// Reports an offset that the log does not have.
@@ -147,8 +154,10 @@ class CauseSearch {
         const std::int64_t missed = finding.log_start == no_offset ? 0 : finding.log_start - position.offset;
         // A reader may have got the records, and commit them next.
         const bool may_commit = is_read(position) && since(position.moved_at) < (position.reader < 0 ? 0 : stall_ms_) +
-                                                                                    overdue_after_ms(position.rhythm);
-        if (missed > 1 && !may_commit)
+                                                                                    overdue_after_ms(position);
+        const bool may_be_at_end =
+            position.reader >= 0 && finding.silent_ms < stall_ms_ && finding.waiting_ms < stall_ms_;
+        if (missed > (may_be_at_end ? max_unreadable_tail : 1) && !may_commit)
             add_cause("missed", position, finding, since(position.moved_at), nullptr)->missed_offsets += missed;
     }
 

@@ -51,11 +51,14 @@ TEST(LagCauses, EarlyCommitDoesNotShortenTheRhythm) {
     EXPECT_EQ((Lagging{{120, 120, 1}, 119}).cause(), "");
 }
 
-TEST(LagCauses, IdleNightCountsOnlyUntilTheNextMove) {
+TEST(LagCauses, IdleNightIsNoRhythm) {
+    EXPECT_EQ((Lagging{{5, 5, 30'000}, 45}).cause(), "stuck");
+    EXPECT_EQ((Lagging{{30'000, 30'000, 30'000}, 2250}).cause(), "stuck");
     EXPECT_EQ((Lagging{{5, 30'000, 5}, 45}).cause(), "stuck");
 }
 
-TEST(LagCauses, WithoutARhythmOnlyLongSilenceIsEvidence) {
+TEST(LagCauses, WithoutARhythmOnlyLongSilenceOrTimeIsEvidence) {
+    EXPECT_EQ((Lagging{{}, 2250}).cause(), "stuck");
     EXPECT_EQ((Lagging{{}, 1000}).cause(), "unknown");
     EXPECT_EQ((Lagging{{}, 1000, 1000, 300}).cause(), "unknown");
     EXPECT_EQ((Lagging{{}, 1000, 1000, 360}).cause(), "stuck");

@@ -105,7 +105,8 @@ int CommitRhythm::known_gaps() const {
 }
 
 std::int64_t CommitRhythm::usual_gap_ms() const {
-    return std::max(gaps_ms[0], gaps_ms[2] < 0 ? gaps_ms[1] : std::min(gaps_ms[1], gaps_ms[2]));
+    const auto [shorter, longer] = std::minmax(gaps_ms[0], gaps_ms[1]);
+    return gaps_ms[2] < 0 ? longer : std::clamp(gaps_ms[2], shorter, longer);
 }
 
 void replace_offset(CommittedOffset& present, CommittedOffset next) {
