@@ -107,7 +107,8 @@ Result<OwnObjects> list_own_objects(const Store& store, TopicId owner) {
 Error lacks_backups(const Store& store) {
     return {Errc::invalid,
             fmt::format("the {} has none of this cluster's backups with the prefix '{}', so nothing is written there. "
-                        "Check its mount, bucket and prefix. If it is meant to be a new, empty store, run 'moldau "
+                        "Check its mount, bucket and prefix. To move to a new store, copy all objects there, or tiered "
+                        "topics lose their remote records. To begin with an empty one, run 'moldau "
                         "config alter --brokers --delete {}'",
                         store.objects->name(), store.prefix, metadata::backup_owner_key)};
 }

@@ -47,6 +47,7 @@ struct ConnectOptions {
     std::string registry{};             ///< URLs; empty: those of the file, or the default
     std::string profile{};              ///< its name; `command_config` becomes its file
     std::string further_settings{};     ///< lines that count as if they were at the end of that file
+    std::string client_id{};            ///< empty: the default
 };
 
 struct TopicCreate {

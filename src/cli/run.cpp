@@ -107,6 +107,7 @@ std::optional<ExitCode> execute_offline(const Command& command, Environment& env
 
 CommandTask execute_over_network(const Plan& plan, OnlineWorld& world, const ClientSecurity& security) {
     NetConnector connector(world.shard, world.transport, security.credentials(), flag_advice);
+    if (!plan.connect.client_id.empty()) connector.set_client_id(plan.connect.client_id);
     co_return co_await execute_online(plan, world, connector, &security);
 }
 

@@ -17,7 +17,7 @@ from moldau_broker import binary, run
 import processes
 
 
-NOTES = r"moldau: (there (are no (such )?(topics|groups)|is no group '\w+' yet(; it is made)?)|the time is read as \S+|with more partitions.*|line 1 keeps its partition.*)\n"
+NOTES = r"moldau: (there (are no (such )?(topics|groups)|is no group '\w+' yet(; it is made)?)|--until ends a partition.*|the time is read as \S+|with more partitions.*|line 1 keeps its partition.*)\n"
 
 
 def is_asking_for_a_connection(port):

@@ -54,10 +54,14 @@ class ExactnessTest(tables_test.NodeTest):
         return status["inexact_records"]
 
     def test_record_that_two_versions_read_differently_is_inexact(self):
-        self.assertEqual({topic: self.count_inexact(topic, *case) for topic, case in AMBIGUOUS.items()}, dict.fromkeys(AMBIGUOUS, 1))
+        self.assertEqual(
+            {topic: self.count_inexact(topic, *case) for topic, case in AMBIGUOUS.items()}, dict.fromkeys(AMBIGUOUS, 1)
+        )
 
     def test_record_with_one_reading_stays_exact(self):
-        self.assertEqual({topic: self.count_inexact(topic, *case) for topic, case in CLEAR.items()}, dict.fromkeys(CLEAR, 0))
+        self.assertEqual(
+            {topic: self.count_inexact(topic, *case) for topic, case in CLEAR.items()}, dict.fromkeys(CLEAR, 0)
+        )
 
 
 if __name__ == "__main__":

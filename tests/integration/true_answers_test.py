@@ -129,7 +129,9 @@ class TopicsTest(OneNode):
 
     def test_last_line_of_a_partly_failed_command_says_so(self):
         self.site.run("topic", "create", "a", "--config", "moldau.protected=true")
-        self.assertIn("failed", self.site.rejects("topic", "alter", "a", "t", "--add", "retention.ms=1").splitlines()[-1])
+        self.assertIn(
+            "failed", self.site.rejects("topic", "alter", "a", "t", "--add", "retention.ms=1").splitlines()[-1]
+        )
 
 
 class PortZeroTest(unittest.TestCase):
@@ -138,7 +140,11 @@ class PortZeroTest(unittest.TestCase):
         with tempfile.TemporaryDirectory() as directory:
             overrides = listeners | {"log.dirs": directory}
             overrides |= {f"moldau.{each}.listener": "" for each in ("http", "registry", "console")}
-            command = [moldau_broker.binary(), "broker", *(f"--override={key}={value}" for key, value in overrides.items())]
+            command = [
+                moldau_broker.binary(),
+                "broker",
+                *(f"--override={key}={value}" for key, value in overrides.items()),
+            ]
             server = processes.Server("moldau", command, pathlib.Path(directory + ".log"))
             self.addCleanup(pathlib.Path(directory + ".log").unlink)
             try:

@@ -27,7 +27,9 @@ class KilledRepairTest(unittest.TestCase):
     def read(self):
         """Returns the values by partition and offset."""
         lines = self.site.read("t", "-f", "%p:%o:%s\n", "-X", "check.crcs=true")
-        return {(int(partition), int(offset)): value for partition, offset, value in (each.split(":") for each in lines)}
+        return {
+            (int(partition), int(offset)): value for partition, offset, value in (each.split(":") for each in lines)
+        }
 
     def interrupt_repairs(self):
         """Repairs partition 0, and interrupts the repair of each further one at another step. Returns the plan."""

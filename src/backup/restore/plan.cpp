@@ -209,7 +209,8 @@ std::string advice_on_missing_objects(const RestorePlan& plan, Timestamp now) {
     std::string text = fmt::format(
         "The store lacks objects. They are removed once moldau.remote.delete.delay.ms has passed since the deletion of "
         "their records. If the bucket keeps versions, you can get them back:\n"
-        "1. If the cluster that wrote the backup still runs, keep it from removing them again:\n"
+        "1. If the cluster that wrote the backup still runs, keep it from removing them again. Skip this if "
+        "its delay is higher already:\n"
         "   moldau config alter --brokers --add moldau.remote.delete.delay.ms={}\n"
         "2. Put back these objects, and all removed objects in these folders:\n",
         delay_ms);
@@ -232,6 +233,10 @@ Outcome<> plan_from_store(const Store& store, const RestoreOptions& options, con
     if (!stored) return failed(FailureKind::other, stored.error().message);
     plan.stored = std::move(*stored);
     MOLDAU_CHECK(choose_backup(store, options, target, plan));
+    if (target.brokers > target.cluster.brokers.size())
+        plan.notes.emplace_back(
+            "some brokers are down. The restore waits for them if a partition has fewer replicas "
+            "than min.insync.replicas without them");
     MOLDAU_CHECK(select_topics(options, target.is_absent ? INT16_MAX : target.brokers, plan));
     const Result<> found = find_records(store, options, plan);
     return found ? Outcome<>() : failed(FailureKind::other, found.error().message);

@@ -22,6 +22,7 @@ void rename(ToolProperties& properties, const std::string& key, ToolFlags& flags
 
 struct ClientProperties {
     ToolProperties all;
+    std::string id{};
     std::string security{};  ///< the lines of those on the command line that decide on TLS and the login
 };
 
@@ -33,13 +34,14 @@ Result<ClientProperties> take_client_properties(ToolFlags& flags, std::string_vi
     MOLDAU_TRY(all, ToolProperties::read(files, entries));
     MOLDAU_TRY(given, ToolProperties::read({}, entries));
     ClientProperties client{std::move(all)};
-    for (const auto& [key, value] : given.rest()) {
-        if (key == "partitioner.class" || key == "interceptor.classes")
+    for (const char* key : {"partitioner.class", "interceptor.classes"})
+        if (!client.all.take(key).value_or("").empty())
             return fail(Errc::invalid,
                         fmt::format("{} is not supported, because this program runs no Java classes", key));
+    client.id = client.all.take("client.id").value_or("");
+    for (const auto& [key, value] : given.rest())
         if (key == "security.protocol" || key.starts_with("ssl.") || key.starts_with("sasl."))
             client.security += property_line(key, value);
-    }
     return client;
 }
 
@@ -92,9 +94,10 @@ Result<Translation> translate_producer(ToolFlags flags) {
     rename(client.all, "linger.ms", flags, "--linger", "ms");
     rename(client.all, "delivery.timeout.ms", flags, "--delivery-timeout", "ms");
     if (!client.all.take_switch("enable.idempotence", true)) flags.add("--no-idempotent");
-    return translated(flags, {"produce"}, [reader, security = client.security](Plan& plan) {
+    return translated(flags, {"produce"}, [reader, security = client.security, id = client.id](Plan& plan) {
         std::get<Produce>(plan.command).tool_reader = reader;
         plan.connect.further_settings = security;
+        plan.connect.client_id = id;
     });
 }
 
@@ -104,16 +107,21 @@ Result<Translation> translate_consumer(ToolFlags flags) {
     if (flags.has({"--isolation-level"})) client.all.take("isolation.level");
     // Kafka's tool reads a single partition without a group's offsets.
     if (flags.has({"--partition"})) client.all.take("group.id");
+    const bool has_group = flags.has({"--group"}) || client.all.rest().contains("group.id");
     // Scripts write -1 for no limit.
     for (const std::string& count : flags.take({"--max-messages"}))
         if (count != "-1") flags.add("--max-messages", count);
     flags.pass({"--topic", "--partition", "--offset", "--group", "--isolation-level"});
-    flags.rename({"--include", "--whitelist"}, "--topic");
+    // A dot alone would not make it a pattern. A group reads one topic, so there a dot stands for itself.
+    for (const std::string& pattern : flags.take({"--include", "--whitelist"}))
+        flags.add("--topic", has_group ? pattern : "(" + pattern + ")");
     for (const std::string& timeout : flags.take({"--timeout-ms"})) flags.add("--idle-timeout", timeout + "ms");
     rename(client.all, "group.id", flags, "--group");
     rename(client.all, "isolation.level", flags, "--isolation-level");
-    const bool resets_to_earliest = client.all.take("auto.offset.reset") == "earliest";
-    if (flags.take_switch("--from-beginning") || resets_to_earliest) flags.add("--from-beginning");
+    const std::string reset = client.all.take("auto.offset.reset").value_or("");
+    if (reset.starts_with("by_duration"))
+        return fail(Errc::invalid, "auto.offset.reset=by_duration is not supported; use 'moldau consume --since'");
+    if (flags.take_switch("--from-beginning") || reset == "earliest") flags.add("--from-beginning");
 
     MOLDAU_TRY(properties, ToolProperties::read(flags.take({"--formatter-config"}),
                                                 flags.take({"--property", "--formatter-property"})));
@@ -123,12 +131,13 @@ Result<Translation> translate_consumer(ToolFlags flags) {
     MOLDAU_TRY(formatter, make_formatter(flags.take_one({"--formatter"}).value_or(""), std::move(properties)));
     const bool skips_errors = flags.take_switch("--skip-message-on-error");
     const bool commits = client.all.take_switch("enable.auto.commit", true);
-    return translated(flags, {"consume"}, [=, security = client.security](Plan& plan) {
+    return translated(flags, {"consume"}, [=, security = client.security, id = client.id](Plan& plan) {
         auto& asked = std::get<Consume>(plan.command);
         asked.tool_formatter = formatter;
         asked.skips_unprintable = skips_errors;
         asked.commits = commits;
         plan.connect.further_settings = security;
+        plan.connect.client_id = id;
     });
 }
 

@@ -1,4 +1,5 @@
 #include <moldau/base/json.h>
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/remote_logs.h>
 #include <moldau/protocol/messages/describe_log_dirs.h>
 
@@ -173,6 +174,10 @@ CommandTask topic_sizes(const Context& context, const TopicSizes& asked) {
         const auto done = co_await ask(context, broker, asked, *partitions, replicas);
         code = first_failure(code, done ? *done : context.report(done.error()));
     }
+    const auto is_unknown = [&replicas](const TopicPartition& each) { return !replicas.contains(each); };
+    if (const auto unknown = std::ranges::count_if(*partitions, is_unknown); unknown > 0 && asked.brokers.empty())
+        context.note("moldau: the sizes lack {}, because no broker with a replica has reported",
+                     counted(unknown, "partition"));
     if (partitions->empty()) context.note("moldau: there are no topics");
     const RemoteOverview remote = co_await fetch_remote_logs(context.session);
     if (context.json() || !replicas.empty())

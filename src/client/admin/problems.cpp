@@ -115,7 +115,8 @@ class Search {
             problems_.push_back(
                 {.kind = "check-failed",
                  .message = fmt::format("Could not check the controllers: {}", state_.quorum.error().message),
-                 .remedy = "Run the command as a user with Describe on the cluster."});
+                 .remedy = "Run the command as a user with Describe on the cluster and the topics. A super user must "
+                           "be one on the controllers too."});
             return;
         }
         if (!state_.quorum) {
@@ -442,6 +443,11 @@ std::vector<Problem> find_notices(const ClusterState& state) {
     };
     if (!state.drained) {
         add_unknown("whether brokers are drained", state.drained.error());
+        if (state.has_topics && state.drained.error().code == FailureKind::denied)
+            notices.push_back({.kind = "unknown",
+                               .message = fmt::format("Only the topics that this user may describe were checked: {}.",
+                                                      state.metadata.topics.size()),
+                               .remedy = "To check all, use a user with Describe on all topics."});
     } else if (!state.drained->empty()) {
         notices.push_back(
             {.kind = "broker-drained",

@@ -58,7 +58,6 @@ Task<bool> add_if_silent(std::unique_ptr<Session> probe, NodeId broker, Replicat
 }
 
 Task<void> find_silent_brokers(Session& session, ReplicationTargets& targets) {
-    if (session.cluster().brokers.size() < 2) co_return;
     const Outcome<Standing> standing = co_await fetch_standing(session);
     if (!standing || !standing->lacks_controller) co_return;
     const auto timeout = std::min<runtime::Duration>(session.timeout(), std::chrono::seconds(2));

@@ -239,6 +239,8 @@ class ConditionParser {
 
     Result<> read_time(Condition& condition) const {
         if (condition.sign == Operator::like) return fail(Errc::invalid, "a timestamp cannot be compared with ~");
+        if (condition.number && (condition.text.size() == 4 || condition.text.size() == 8))
+            return fail(Errc::invalid, "write a date as 2026-01-31; a number counts milliseconds since 1970");
         if (parse_time_ == nullptr)
             return condition.number ? Result<>()
                                     : fail(Errc::invalid, "compare a timestamp with milliseconds since 1970");

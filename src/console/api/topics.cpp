@@ -52,8 +52,8 @@ runtime::Task<client::Outcome<LogFigures>> read_logs(Call& call, std::optional<s
     if (wants_bytes)
         logs.remote =
             co_await client::fetch_remote_logs(call.session, topic ? std::optional(std::vector{*topic}) : std::nullopt);
-    if (!logs.sizes) co_return logs;
     logs.targets = co_await client::fetch_move_targets(call.session);
+    if (!logs.sizes) co_return logs;
     auto tables = co_await client::fetch_tables(call.session, topic);
     if (!tables) co_return logs;
     logs.tables = std::move(*tables);

@@ -375,7 +375,8 @@ TEST_F(GroupCommandsTest, SaysWhichGroupThereIsNot) {
     EXPECT_EQ(execute(GroupDescribe{{"nobody", "g"}, Shown::state, false}), ExitCode::not_found);
     EXPECT_EQ(terminal.error,
               "moldau: group 'nobody': there is no such group (GROUP_ID_NOT_FOUND); 'moldau group list' shows what "
-              "there is\n");
+              "there is\n"
+              "moldau: a part of the command failed; see the messages above\n");
     EXPECT_TRUE(terminal.output.contains("g      classic  Empty")) << terminal.output;
 }
 

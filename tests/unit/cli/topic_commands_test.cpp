@@ -257,7 +257,9 @@ TEST_F(TopicCommandsTest, ShowsTheOffsetsOfATime) {
 TEST_F(TopicCommandsTest, ShowsOffsetsOfPartitionsThatHaveALeader) {
     cluster.set_metadata(2, {{"orders", {1, no_node.value()}}});
     EXPECT_EQ(execute(TopicOffsets{}), ExitCode::failed);
-    EXPECT_EQ(terminal.error, "moldau: partition 1 of topic 'orders' has no leader\n");
+    EXPECT_EQ(terminal.error,
+              "moldau: partition 1 of topic 'orders' has no leader\n"
+              "moldau: a part of the command failed; see the messages above\n");
     EXPECT_TRUE(terminal.output.contains("orders          0         10       50\n")) << terminal.output;
 }
 
@@ -276,12 +278,12 @@ TEST_F(TopicCommandsTest, ShowsSizesByPartitionAndTopic) {
         return response;
     });
     EXPECT_EQ(output_of(sizes_of({{"orders", {}}})),
-              "TOPIC   PARTITION  BROKER  BYTES  DIRECTORY\n"
-              "orders          0       1   1000  /data\n"
-              "orders          0       2     24  /data\n"
+              "TOPIC   PARTITION  BROKER    SIZE  DIRECTORY\n"
+              "orders          0       1  1000 B  /data\n"
+              "orders          0       2    24 B  /data\n"
               "\n"
-              "TOPIC   PARTITIONS  BYTES\n"
-              "orders           1   1024\n");
+              "TOPIC   PARTITIONS     SIZE\n"
+              "orders           1  1.0 KiB\n");
     EXPECT_EQ(output_of(sizes_of({{"orders", {}}}, {2}), OutputFormat::json),
               R"([{"topic":"orders","bytes":24,"partitions":[{"partition":0,"replicas":[)"
               R"({"broker":2,"bytes":24,"directory":"/data","offset_lag":0,"future":false}]}]}])"
@@ -333,7 +335,8 @@ TEST_F(TopicCommandsTest, TrimRefusesOffsetsBeyondTheEnd) {
         terminal.error.clear();
         EXPECT_EQ(execute(trim({}, {Trim::file, 0, {}, "/etc/plan"}, execute_it)), ExitCode::failed);
         EXPECT_EQ(terminal.error,
-                  "moldau: partition 0 of topic 'orders': offset 51 is beyond its end, 50 (OFFSET_OUT_OF_RANGE)\n");
+                  "moldau: partition 0 of topic 'orders': offset 51 is beyond its end, 50 (OFFSET_OUT_OF_RANGE)\n"
+                  "moldau: a part of the command failed; see the messages above\n");
         EXPECT_FALSE(terminal.output.contains("orders          0")) << terminal.output;
         EXPECT_TRUE(terminal.output.contains("orders          1         10         20 ")) << terminal.output;
     }
