@@ -1,4 +1,4 @@
-"""A librdkafka consumer that hangs at a record that begins with "hang": `rhythmic_member.py SETTINGS TOPIC [assign]`."""
+"""A librdkafka consumer that hangs at a record "hang…": `rhythmic_member.py SETTINGS TOPIC [assign]`."""
 
 import json
 import sys
