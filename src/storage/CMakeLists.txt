@@ -31,6 +31,7 @@ moldau_module(storage
     log.cpp
     log_cleaning.cpp
     log_directory.cpp
+    log_files.cpp
     log_invariants.cpp
     log_loader.cpp
     log_names.cpp
@@ -38,6 +39,7 @@ moldau_module(storage
     log_read.cpp
     log_recovery.cpp
     log_replacements.cpp
+    log_retention.cpp
     log_tiering.cpp
     log_truncation.cpp
     log_unread.cpp

@@ -21,7 +21,7 @@ void FlushScheduler::flush_now(Log& log, std::span<const ByteView> appended) {
     ++entry.awaited;
     note_change(log, entry);
     // The bytes are gone by the time of the submission.
-    if (journal_ && !entry.queued && log.would_read_back(appended) && has_room_in_journal() &&
+    if (journal_ && !entry.queued && log.journal.would_read_back(appended) && has_room_in_journal() &&
         stage(log, entry, appended))
         return schedule_submission();
     enqueue(log, entry);
@@ -156,7 +156,7 @@ void FlushScheduler::on_timer() {
             entry.checkpoint_at = runtime::never;
             if (checkpoint_can_wait(log, entry)) {
                 note_change(log, entry);
-            } else if (log.uses_journal()) {
+            } else if (log.journal.has_entries()) {
                 queue_upkeep(log, entry);
             } else {
                 entry.checkpoint_due = true;

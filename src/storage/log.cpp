@@ -36,43 +36,15 @@ struct Log::Pending {
 };
 
 Log::Log(const LogOptions& options)
-    : disk_(options.disk),
-      directory_(options.directory),
+    : files_(options.disk, options.directory),
       name_(options.name),
       topic_id_(options.topic_id),
       config_(options.config),
       log_start_(options.log_start),
-      first_dirty_(options.first_dirty) {}
-
-Log::~Log() = default;
-
-std::uint64_t Log::size_bytes() const {
-    std::uint64_t sum = 0;
-    for (const auto& segment : segments_) sum += segment->size_bytes();
-    return sum;
-}
-
-std::uint64_t Log::active_segment_bytes() const {
-    return segments_.back()->size_bytes();
-}
-
-Offset Log::active_segment_base() const {
-    return segments_.back()->base();
-}
-
-std::unexpected<Error> Log::broken(Error error) {
-    log::error("{}: the device failed, nothing is appended any more: {}", directory_, error.message);
-    failure_ = error;
-    return std::unexpected(std::move(error));
-}
-
-std::unexpected<Error> Log::not_done(Error error) {
-    if (error.code == Errc::io) return broken(std::move(error));
-    return std::unexpected(std::move(error));
-}
+      compaction(*this, files_, options.first_dirty) {}
 
 bool Log::needs_flush() const {
-    const Segment& last = *segments_.back();
+    const Segment& last = *files_.segments.back();
     return durable_end_ < log_end_ || epochs_dirty_ || truncation_unsynced_ || (last.dirty && last.cut_back);
 }
 
@@ -97,16 +69,17 @@ bool Log::fits(const BatchView& batch, const Pending& pending, Timestamp now) {
 }
 
 Result<> Log::append(std::span<const ByteView> batches, Timestamp now) {
-    if (failure_) return std::unexpected(*failure_);
-    if (truncation_unsynced_) return fail(Errc::would_block, directory_ + ": a truncation is not on disk yet");
-    settled_ = false;
+    if (files_.failure) return std::unexpected(*files_.failure);
+    if (truncation_unsynced_) return fail(Errc::would_block, files_.directory + ": a truncation is not on disk yet");
+    files_.settled = false;
     Offset next = log_end_;
     for (const ByteView bytes : batches) {
         const StoredBatch stored(bytes);
         const BatchView batch = stored.view();
         if (batch.base_offset() < next || batch.last_offset_delta() < 0)
-            return fail(Errc::invalid, fmt::format("{}: a batch of offsets {} to {} does not follow on {}", directory_,
-                                                   batch.base_offset(), batch.last_offset(), next - 1));
+            return fail(Errc::invalid,
+                        fmt::format("{}: a batch of offsets {} to {} does not follow on {}", files_.directory,
+                                    batch.base_offset(), batch.last_offset(), next - 1));
         next = batch.next_offset();
     }
     while (!batches.empty()) {
@@ -136,26 +109,27 @@ Result<> Log::append_to_active(std::span<const ByteView> batches, std::uint64_t 
     bool torn = false;
     if (auto written = active().write(batches, bytes, &torn); !written) {
         Error error = std::move(written).error().within(active().path(suffix::log));
-        if (torn || error.code == Errc::io) return broken(std::move(error));
+        if (torn || error.code == Errc::io) return files_.broken(std::move(error));
         // The journal cannot record that the write was taken back.
-        directory_dirty_ |= journal_token_ != JournalToken::none;
+        files_.directory_dirty |= journal.has_marker();
         return std::unexpected(std::move(error));
     }
     for (const ByteView each : batches) {
         note_appended(StoredBatch(each).view(), position, now);
         position += each.size();
     }
-    snapshots_.on_appended(bytes);
+    files_.snapshots.on_appended(bytes);
     bytes_since_checkpoint_ += bytes;
-    keep_journal_copy(batches, bytes);
+    journal.keep_copy(batches, bytes);
     return {};
 }
 
 void Log::note_appended(const BatchView& batch, std::uint64_t position, Timestamp now) {
     active().note(batch, position, stored_size(batch), config_.index_interval_bytes);
     active().modified_at = now;
-    arrivals_.note(batch.base_offset(), now);
-    recent_[recent_next_++ % recent_.size()] = {batch.base_offset(), batch.last_offset(), position, stored_size(batch)};
+    unread.on_append(batch.base_offset(), now);
+    files_.recent[files_.recent_next++ % files_.recent.size()] = {batch.base_offset(), batch.last_offset(), position,
+                                                                  stored_size(batch)};
     if (batch.partition_leader_epoch().value() >= 0) {
         epochs_.assign(batch.partition_leader_epoch(), batch.base_offset());
         const bool is_first_of_epoch = epochs_.entries().back().start_offset >= log_end_;
@@ -168,8 +142,8 @@ void Log::note_appended(const BatchView& batch, std::uint64_t position, Timestam
 
 void Log::note_aborted(const CompletedTransaction& transaction) {
     auto written = active().transaction_index().note(transaction);
-    active().transactions_dirty = directory_dirty_ = true;
-    if (!written) static_cast<void>(broken(std::move(written).error()));
+    active().transactions_dirty = files_.directory_dirty = true;
+    if (!written) static_cast<void>(files_.broken(std::move(written).error()));
 }
 
 void Log::assign_epoch(LeaderEpoch epoch, Offset start_offset) {
@@ -182,7 +156,7 @@ void Log::write_back_if_due() {
     const std::uint64_t due = segment.size_bytes() - segment.written_back;
     // The next sync of the journal waits until the device has stored this too.
     constexpr std::int64_t max_bytes_beside_journal = 256 << 10;
-    const bool is_journaled = has_journal_entries_ && unflushed_bytes() < max_bytes_beside_journal / 4;
+    const bool is_journaled = journal.has_entries() && files_.unflushed_bytes() < max_bytes_beside_journal / 4;
     const std::int64_t limit = std::min(config_.write_back_bytes, is_journaled ? max_bytes_beside_journal : INT64_MAX);
     if (due < static_cast<std::uint64_t>(limit)) return;
     auto file = segment.file();
@@ -192,89 +166,87 @@ void Log::write_back_if_due() {
 }
 
 Result<> Log::roll(Timestamp now) {
-    if (failure_) return std::unexpected(*failure_);
+    if (files_.failure) return std::unexpected(*files_.failure);
     if (active().size_bytes() == 0) return {};
     return roll_at(log_end_, now);
 }
 
 Result<> Log::roll_at(Offset base, Timestamp now, bool precedes_append) {
-    settled_ = false;
+    files_.settled = false;
     Segment& old = active();
     // An empty segment that begins too early for the next batch.
     const bool replaces = old.size_bytes() == 0;
-    if (auto finished = old.finish_indexes(); !finished) return not_done(std::move(finished).error());
+    if (auto finished = old.finish_indexes(); !finished) return files_.not_done(std::move(finished).error());
     // Recovery does not look at a segment behind which another one begins: what was taken back must not return, not
     // even where the power fails right after the next one got its name.
     if (old.cut_back) {
         MOLDAU_TRY(file, old.file());
-        if (auto synced = file->sync(); !synced) return broken(std::move(synced).error());
+        if (auto synced = file->sync(); !synced) return files_.broken(std::move(synced).error());
         old.cut_back = false;
     }
-    auto segment = std::make_unique<Segment>(disk_, directory_, base, now);
-    segment->join(open_files_);
-    directory_dirty_ = true;  // also where nothing comes of it: no recovery point may pass a name that could come back
+    auto segment = std::make_unique<Segment>(files_.disk, files_.directory, base, now);
+    segment->join(files_.open_files);
+    files_.directory_dirty =
+        true;  // also where nothing comes of it: no recovery point may pass a name that could come back
     if (auto made = segment->create(); !made) {
         // A smaller batch may still find room in the old segment, where the next one then must not begin already.
-        if (auto removed = segment->remove(); !removed) return broken(std::move(removed).error());
-        return not_done(std::move(made).error());
+        if (auto removed = segment->remove(); !removed) return files_.broken(std::move(removed).error());
+        return files_.not_done(std::move(made).error());
     }
     if (replaces) {
         MOLDAU_ASSERT(base != old.base());
-        if (auto removed = old.remove(); !removed) return not_done(std::move(removed).error());
-        segments_.pop_back();
+        if (auto removed = old.remove(); !removed) return files_.not_done(std::move(removed).error());
+        files_.segments.pop_back();
     } else {
         old.seal();
     }
-    segments_.push_back(std::move(segment));
-    recent_.fill({});
-    auto snapshot = precedes_append ? snapshots_.write_soon(producers_, log_end_, directory_dirty_)
-                                    : snapshots_.write(producers_, log_end_, directory_dirty_);
+    files_.segments.push_back(std::move(segment));
+    files_.recent.fill({});
+    auto snapshot = precedes_append ? files_.snapshots.write_soon(producers_, log_end_, files_.directory_dirty)
+                                    : files_.snapshots.write(producers_, log_end_, files_.directory_dirty);
     // Without one the next start reads more.
-    if (!snapshot && !is_shortage(snapshot.error())) return broken(std::move(snapshot).error());
-    if (!snapshot) log::warn("{}: no producer snapshot at {}: {}", directory_, log_end_, snapshot.error().message);
+    if (!snapshot && !is_shortage(snapshot.error())) return files_.broken(std::move(snapshot).error());
+    if (!snapshot)
+        log::warn("{}: no producer snapshot at {}: {}", files_.directory, log_end_, snapshot.error().message);
     return {};
-}
-
-void Log::remove_expired_producers(Timestamp now) {
-    producers_.remove_expired(now, config_.producer_id_expiration_ms);
 }
 
 Result<FlushJob> Log::begin_flush(FlushKind kind, JournalToken next_token) {
     MOLDAU_ASSERT(!flush_in_flight());
-    if (failure_) return std::unexpected(*failure_);
+    if (files_.failure) return std::unexpected(*files_.failure);
     if (truncation_unsynced_) {
-        if (auto prepared = prepare_truncation_flush(); !prepared) return not_done(std::move(prepared).error());
+        if (auto prepared = prepare_truncation_flush(); !prepared) return files_.not_done(std::move(prepared).error());
     }
     FlushJob job;
     job.covers_to = log_end_;
     job.end = {active().base(), active().size_bytes()};
     job.kind = kind;
     job.truncations = truncations_;
-    job.directory = directory_;
+    job.directory = files_.directory;
     if (kind == FlushKind::checkpoint) {
         active().dirty |= active().cut_back;
         auto written = active().finish_indexes();
-        if (!written && !is_shortage(written.error())) return broken(std::move(written).error());
+        if (!written && !is_shortage(written.error())) return files_.broken(std::move(written).error());
         // A full disk has no room for a checkpoint; the records are made durable all the same.
         if (!written) job.kind = FlushKind::data;
-        checkpoint_refused_ = written ? std::nullopt : std::optional(std::move(written).error());
+        retention.on_checkpoint(written ? std::nullopt : std::optional(std::move(written).error()));
     }
     // Dirty segments come last, except those whose indexes a start has rebuilt: a checkpoint looks at all. Marks are
     // cleared only once all files are open; otherwise the next flush would prove too much.
-    auto dirty_end = segments_.rbegin();
-    for (; dirty_end != segments_.rend(); ++dirty_end) {
+    auto dirty_end = files_.segments.rbegin();
+    for (; dirty_end != files_.segments.rend(); ++dirty_end) {
         Segment& segment = **dirty_end;
-        const bool is_active = dirty_end == segments_.rbegin();
+        const bool is_active = dirty_end == files_.segments.rbegin();
         if (kind == FlushKind::data && !is_active && !segment.dirty && !segment.index_dirty) break;
         if (!segment.dirty) continue;
         if (auto written = segment.transaction_index().complete(); !written)
-            return not_done(std::move(written).error());
+            return files_.not_done(std::move(written).error());
         auto file = segment.file();
         if (!file && is_shortage(file.error())) return std::unexpected(std::move(file).error());
-        if (!file) return broken(std::move(file).error());
+        if (!file) return files_.broken(std::move(file).error());
         job.files.insert(job.files.begin(), std::move(*file));
     }
-    for (auto each = segments_.rbegin(); each != dirty_end; ++each) {
+    for (auto each = files_.segments.rbegin(); each != dirty_end; ++each) {
         Segment& segment = **each;
         job.first_dirty = segment.base();
         if (segment.index_dirty) {
@@ -284,87 +256,89 @@ Result<FlushJob> Log::begin_flush(FlushKind kind, JournalToken next_token) {
         if (segment.transactions_dirty) job.index_paths.push_back(segment.path(suffix::txn_index));
         segment.dirty = segment.index_dirty = segment.transactions_dirty = false;
     }
-    snapshots_.add_deferred_to(job);
+    files_.snapshots.add_deferred_to(job);
     if (job.kind == FlushKind::checkpoint) {
-        snapshots_.add_to(job, producers_, active().base());
+        files_.snapshots.add_to(job, producers_, active().base());
         bytes_since_checkpoint_ = 0;
     }
-    journal_copy_ = Bytes();
-    job.marker = plan_marker_change(kind, next_token);
-    if (epochs_dirty_) job.epochs = {path_of(LeaderEpochCache::file_name), copy_of_text(epochs_.encode())};
-    job.sync_directory = directory_dirty_;
-    epochs_dirty_ = directory_dirty_ = false;
-    flush_in_flight_ = true;
+    job.marker = journal.plan_marker_change(kind, next_token);
+    if (epochs_dirty_) job.epochs = {files_.path_of(LeaderEpochCache::file_name), copy_of_text(epochs_.encode())};
+    job.sync_directory = files_.directory_dirty;
+    epochs_dirty_ = files_.directory_dirty = false;
+    files_.job_in_flight = true;
     return job;
 }
 
 void Log::finish_flush(FlushJob job, const Result<FlushOutcome>& outcome) {
-    MOLDAU_ASSERT(flush_in_flight_);
-    flush_in_flight_ = false;
+    MOLDAU_ASSERT(files_.job_in_flight);
+    files_.job_in_flight = false;
     // The system tells of a failed write once: this flush may have succeeded because another sync was told.
-    if (failure_) return;
+    if (files_.failure) return;
     if (!outcome) {
-        static_cast<void>(broken(outcome.error()));
+        static_cast<void>(files_.broken(outcome.error()));
         return;
     }
-    if (job.marker) {
-        journal_token_ = outcome->token;
-        has_journal_entries_ = false;
-    }
+    if (job.marker) journal.on_new_marker(outcome->token);
     const bool is_checkpoint = job.kind == FlushKind::checkpoint && outcome->complete && !outcome->checkpoint_refused;
-    snapshots_.finish_deferred(job, outcome->roll_snapshots_written && job.truncations == truncations_);
-    if (job.snapshot && (!is_checkpoint || job.truncations != truncations_)) snapshots_.remove(job.covers_to);
+    files_.snapshots.finish_deferred(job, outcome->roll_snapshots_written && job.truncations == truncations_);
+    if (job.snapshot && (!is_checkpoint || job.truncations != truncations_)) files_.snapshots.remove(job.covers_to);
     if (job.truncations != truncations_) {
         // What it synced may have been cut since, and what came after needs another.
-        for (const auto& segment : segments_) segment->dirty = true;
-        directory_dirty_ = epochs_dirty_ = true;
+        for (const auto& segment : files_.segments) segment->dirty = true;
+        files_.directory_dirty = epochs_dirty_ = true;
         return;
     }
     if (!outcome->complete) {
-        for (auto each = segments_.rbegin(); each != segments_.rend() && (*each)->base() >= job.first_dirty; ++each)
+        for (auto each = files_.segments.rbegin(); each != files_.segments.rend() && (*each)->base() >= job.first_dirty;
+             ++each)
             (*each)->index_dirty = (*each)->transactions_dirty = true;
-        directory_dirty_ = epochs_dirty_ = true;
+        files_.directory_dirty = epochs_dirty_ = true;
         return;
     }
     advance_durable_end(job.covers_to, job.end);
     if (!outcome->epochs_written) epochs_dirty_ = true;
     if (outcome->epochs_written) truncation_unsynced_ = false;
-    if (job.kind == FlushKind::checkpoint) checkpoint_refused_ = outcome->checkpoint_refused;
+    if (job.kind == FlushKind::checkpoint) retention.on_checkpoint(outcome->checkpoint_refused);
     if (!is_checkpoint) return;
     if (!active().dirty) active().cut_back = false;
     recovery_point_ = std::max(recovery_point_, job.covers_to);
-    if (!job.snapshot_to_sync.empty()) snapshots_.on_synced(job.newest_snapshot);
-    snapshots_.remove_superseded(job.newest_snapshot,
-                                 [this](Offset at) { return segments_[segment_index_of(at)]->base() == at; });
+    if (!job.snapshot_to_sync.empty()) files_.snapshots.on_synced(job.newest_snapshot);
+    files_.snapshots.remove_superseded(
+        job.newest_snapshot, [this](Offset at) { return files_.segments[files_.index_of(at)]->base() == at; });
     const bool all_written = std::ranges::none_of(
-        segments_, [](const auto& each) { return each->dirty || each->index_dirty || each->transactions_dirty; });
-    settled_ = recovery_point_ == log_end_ && !epochs_dirty_ && !directory_dirty_ && all_written;
+        files_.segments, [](const auto& each) { return each->dirty || each->index_dirty || each->transactions_dirty; });
+    files_.settled = recovery_point_ == log_end_ && !epochs_dirty_ && !files_.directory_dirty && all_written;
+}
+
+void Log::finish_journal_flush(const JournalFlush& flush, const Result<>& outcome) {
+    if (journal.end_flush(outcome) && flush.truncations == truncations_)
+        advance_durable_end(flush.covers_to, flush.end);
+}
+
+void Log::advance_durable_end(Offset offset, SegmentPosition end) {
+    durable_end_ = std::max(durable_end_, offset);
+    if (active().base() == end.segment_base) active().flushed_bytes = end.position;
 }
 
 Result<> Log::close() {
     MOLDAU_ASSERT(!flush_in_flight());
-    if (failure_) return std::unexpected(*failure_);
-    if (!settled_) {
+    if (files_.failure) return std::unexpected(*files_.failure);
+    if (!files_.settled) {
         MOLDAU_TRY(job, begin_flush(FlushKind::checkpoint));
-        const Result<FlushOutcome> outcome = job.run(disk_);
+        const Result<FlushOutcome> outcome = job.run(files_.disk);
         finish_flush(std::move(job), outcome);
         if (!outcome) return std::unexpected(outcome.error());
         if (!outcome->complete)
-            return fail(Errc::no_descriptors, directory_ + ": too few descriptors to close cleanly");
-        if (!settled_) return fail(Errc::no_space, fmt::format("{}: no room to close cleanly", directory_));
+            return fail(Errc::no_descriptors, files_.directory + ": too few descriptors to close cleanly");
+        if (!files_.settled) return fail(Errc::no_space, fmt::format("{}: no room to close cleanly", files_.directory));
     }
-    for (const auto& segment : segments_) segment->release_files();
-    return remove_unused_marker();
+    for (const auto& segment : files_.segments) segment->release_files();
+    return journal.remove_unused_marker();
 }
 
 void Log::join(OpenFiles* files) {
-    open_files_ = files;
-    for (const auto& segment : segments_) segment->join(files);
-}
-
-std::size_t Log::segment_index_of(Offset offset) const {
-    const auto after = std::ranges::upper_bound(segments_, offset, {}, [](const auto& each) { return each->base(); });
-    return after == segments_.begin() ? 0 : static_cast<std::size_t>(after - segments_.begin()) - 1;
+    files_.open_files = files;
+    for (const auto& segment : files_.segments) segment->join(files);
 }
 
 }  // namespace moldau::storage

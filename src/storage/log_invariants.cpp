@@ -5,8 +5,6 @@
 #include <moldau/base/assert.h>
 #include <moldau/storage/log.h>
 
-#include "segment.h"
-
 namespace moldau::storage {
 namespace {
 
@@ -37,23 +35,14 @@ void assert_producers_within(const ProducerState& state, Offset log_end) {
 }  // namespace
 
 void Log::check_invariants() const {
-    if (failure_) return;  // the device may have failed in the middle of a change
+    if (files_.failure) return;  // the device may have failed in the middle of a change
     MOLDAU_ASSERT(Offset(0) <= log_start_ && log_start_ <= log_end_);
     MOLDAU_ASSERT(recovery_point_ <= durable_end_ && durable_end_ <= log_end_);
-    MOLDAU_ASSERT(!has_journal_entries_ || (journal_token_ != JournalToken::none && !settled_));
-
-    MOLDAU_ASSERT(!segments_.empty());
-    MOLDAU_ASSERT(segments_.front()->base() <= log_start_ || has_remote_part(config_.tiering));
-    MOLDAU_ASSERT(std::ranges::adjacent_find(segments_, std::greater_equal(), &Segment::base) == segments_.end());
-    const Segment& last = *segments_.back();
-    MOLDAU_ASSERT(last.size_bytes() == 0 ? last.base() <= log_end_ : last.base() < log_end_);
-    if (replacing_) MOLDAU_ASSERT(replacing_->begin < replacing_->end && replacing_->end <= last.base());
-    for (const RecentBatch& batch : recent_) {
-        if (batch.base == no_offset) continue;
-        MOLDAU_ASSERT(last.base() <= batch.base && batch.last < log_end_);
-        MOLDAU_ASSERT(batch.position + batch.size_bytes <= last.size_bytes());
-    }
-
+    files_.check_invariants(log_end_);
+    journal.check_invariants();
+    compaction.check_invariants();
+    retention.check_invariants();
+    tiering.check_invariants();
     assert_epochs_rise(epochs_);
     assert_producers_within(producers_, log_end_);
 }

@@ -31,8 +31,8 @@ Result<> LogLoader::load() {
     for (const Offset base : orphans_) MOLDAU_CHECK(remove_indexes(base));
     log_.log_end_ = next_;
     if (options_.clean_shutdown)
-        MOLDAU_CHECK(
-            check_nothing_lost(*log_.segments_.back(), log_.segments_.back()->size_bytes(), "the file ends too early"));
+        MOLDAU_CHECK(check_nothing_lost(*stored_.segments.back(), stored_.segments.back()->size_bytes(),
+                                        "the file ends too early"));
     if (log_.log_end_ < log_.log_start_) {
         if (log_.size_bytes() > 0) {
             keep_what_is_there();
@@ -41,37 +41,37 @@ Result<> LogLoader::load() {
         }
     }
     // The epochs reach back to the first record in remote storage.
-    Offset first = log_.segments_.front()->base();
+    Offset first = stored_.segments.front()->base();
     const bool is_tiered = has_remote_part(log_.config_.tiering);
     const bool may_be_ending =
         !is_tiered && log_.config_.has_remote_storage && (log_.config_.tiering == Tiering::ended || was_tiered_);
     if (const auto earliest = log_.epochs_.earliest(); earliest && (is_tiered || may_be_ending))
         first = std::min(first, earliest->start_offset);
     log_.log_start_ = std::max(log_.log_start_, first);
-    if (may_be_ending && log_.log_start_ < log_.first_segment_base()) log_.config_.tiering = Tiering::ending;
+    if (may_be_ending && log_.log_start_ < stored_.first_segment_base()) log_.config_.tiering = Tiering::ending;
     if (log_.epochs_.truncate_from_end(log_.log_end_)) log_.epochs_dirty_ = true;
     if (log_.epochs_.truncate_from_start(log_.log_start_)) log_.epochs_dirty_ = true;
     if (has_remote_part(log_.config_.tiering))
-        log_.epochs_dirty_ |= restore_first_epochs(log_.epochs_, log_.segments_, log_.log_start_, log_.scratch_);
+        log_.epochs_dirty_ |= restore_first_epochs(log_.epochs_, stored_.segments, log_.log_start_, stored_.scratch);
     // After a crash what was read is in the page cache at best: it counts when the next flush has covered it.
     log_.durable_end_ = options_.clean_shutdown ? log_.log_end_ : std::min(options_.recovery_point, log_.log_end_);
     log_.recovery_point_ = log_.durable_end_;
-    if (!options_.clean_shutdown) log_.directory_dirty_ = true;
+    if (!options_.clean_shutdown) stored_.directory_dirty = true;
     if (gaps_are_noted_ && options_.clean_shutdown && !has_gap_) MOLDAU_CHECK(remove_file(gaps_file_name));
     // After a crash without checkpoints, recovery must not take what follows the gap for the remains of a lost tail.
     if (has_gap_ && !std::exchange(gaps_are_noted_, true))
-        MOLDAU_CHECK(synced(runtime::write_atomically(log_.disk_, log_.path_of(gaps_file_name), {})));
+        MOLDAU_CHECK(synced(runtime::write_atomically(stored_.disk, stored_.path_of(gaps_file_name), {})));
     if (!options_.clean_shutdown) MOLDAU_CHECK(rewind_transaction_indexes());
-    const std::size_t snapshots = log_.snapshots_.offsets().size();
+    const std::size_t snapshots = stored_.snapshots.offsets().size();
     MOLDAU_CHECK(log_.rebuild_producers(options_.now, !options_.clean_shutdown, indexed_end_));
     // One of records that were lost would count again, came it back once the log is as long as it was.
-    removed_ = removed_ || log_.snapshots_.offsets().size() < snapshots;
-    if (removed_) MOLDAU_CHECK(synced(log_.disk_.sync_directory(log_.directory_)));
+    removed_ = removed_ || stored_.snapshots.offsets().size() < snapshots;
+    if (removed_) MOLDAU_CHECK(synced(stored_.disk.sync_directory(stored_.directory)));
     MOLDAU_CHECK(settle_transaction_indexes());
-    log_.settled_ = is_new_ || (options_.clean_shutdown && is_untouched());
+    stored_.settled = is_new_ || (options_.clean_shutdown && is_untouched());
     // An interrupted prepare_partitions() may have left names that are not durable.
-    if (log_.log_end_ == Offset(0)) log_.directory_dirty_ = true;
-    Bytes().swap(log_.scratch_);  // recovery reads larger pieces than the log does afterwards
+    if (log_.log_end_ == Offset(0)) stored_.directory_dirty = true;
+    Bytes().swap(stored_.scratch);  // recovery reads larger pieces than the log does afterwards
     return {};
 }
 
@@ -79,30 +79,30 @@ Result<> LogLoader::load_prepared() {
     MOLDAU_ASSERT(required_end() == Offset(0) && options_.log_start == Offset(0));
     auto segment = segment_of(Offset(0), {});
     segment->reset_indexes();
-    log_.segments_.push_back(std::move(segment));
-    log_.journal_token_ = *options_.prepared_token;
-    log_.settled_ = true;
+    stored_.segments.push_back(std::move(segment));
+    log_.journal.on_new_marker(*options_.prepared_token);
+    stored_.settled = true;
     return log_.rebuild_producers(options_.now, false, indexed_end_);
 }
 
 bool LogLoader::is_untouched() const {
-    return !removed_ && !log_.directory_dirty_ && !log_.epochs_dirty_ &&
-           std::ranges::none_of(log_.segments_, [](const auto& each) { return each->dirty || each->index_dirty; });
+    return !removed_ && !stored_.directory_dirty && !log_.epochs_dirty_ &&
+           std::ranges::none_of(stored_.segments, [](const auto& each) { return each->dirty || each->index_dirty; });
 }
 
 Result<> LogLoader::prepare_directory() {
-    MOLDAU_TRY(there, log_.disk_.exists(log_.directory_));
+    MOLDAU_TRY(there, stored_.disk.exists(stored_.directory));
     if (there) return {};
     if (required_end() > options_.log_start && required_end().value() > 0)
         return fail(Errc::corrupt,
-                    fmt::format("{} is missing, and {}", log_.directory_, must_be_there(options_.log_start)));
+                    fmt::format("{} is missing, and {}", stored_.directory, must_be_there(options_.log_start)));
     // Where the log directory itself is gone, another one of its name would begin empty.
-    const std::string home = runtime::parent_path(log_.directory_);
-    MOLDAU_TRY(mounted, log_.disk_.exists(home));
+    const std::string home = runtime::parent_path(stored_.directory);
+    MOLDAU_TRY(mounted, stored_.disk.exists(home));
     if (!mounted) return fail(Errc::io, fmt::format("{} is gone: it was moved away, or is not mounted any more", home));
     is_new_ = true;
-    MOLDAU_CHECK(log_.disk_.create_directories(log_.directory_));
-    return synced(log_.disk_.sync_directory(runtime::parent_path(log_.directory_)));
+    MOLDAU_CHECK(stored_.disk.create_directories(stored_.directory));
+    return synced(stored_.disk.sync_directory(runtime::parent_path(stored_.directory)));
 }
 
 std::string LogLoader::must_be_there(Offset first) const {
@@ -112,22 +112,22 @@ std::string LogLoader::must_be_there(Offset first) const {
 }
 
 Result<> LogLoader::load_identity() {
-    MOLDAU_TRY(stored, read_partition_metadata(log_.disk_, log_.directory_));
+    MOLDAU_TRY(stored, read_partition_metadata(stored_.disk, stored_.directory));
     if (!stored) {
         if (!log_.topic_id_) return {};
         // The creation of the directory was interrupted.
-        if (!is_new_) MOLDAU_CHECK(synced(log_.disk_.sync_directory(runtime::parent_path(log_.directory_))));
-        return write_partition_metadata(log_.disk_, log_.directory_, *log_.topic_id_);
+        if (!is_new_) MOLDAU_CHECK(synced(stored_.disk.sync_directory(runtime::parent_path(stored_.directory))));
+        return write_partition_metadata(stored_.disk, stored_.directory, *log_.topic_id_);
     }
     if (log_.topic_id_ && *log_.topic_id_ != *stored)
         return fail(Errc::invalid, fmt::format("{} is of topic id {}, not {}: the topic was made anew; move it away",
-                                               log_.directory_, *stored, *log_.topic_id_));
+                                               stored_.directory, *stored, *log_.topic_id_));
     log_.topic_id_ = *stored;
     return {};
 }
 
 Result<> LogLoader::remove_file(std::string_view name) {
-    auto removed = log_.disk_.remove(log_.path_of(name));
+    auto removed = stored_.disk.remove(stored_.path_of(name));
     if (!removed && removed.error().code != Errc::not_found) return removed;
     removed_ = true;
     return {};
@@ -145,7 +145,7 @@ Result<> LogLoader::note_file(const runtime::DirectoryEntry& entry) {
     } else if (const auto aborted = offset_in_name(entry.name, suffix::txn_index)) {
         files_[*aborted].transaction_index_bytes = entry.size;
     } else if (const auto taken = offset_in_name(entry.name, suffix::snapshot)) {
-        log_.snapshots_.on_found(*taken);
+        stored_.snapshots.on_found(*taken);
     } else if (entry.name == gaps_file_name) {
         gaps_are_noted_ = true;
     } else if (entry.name == tiered_file_name) {
@@ -158,15 +158,15 @@ Result<> LogLoader::note_file(const runtime::DirectoryEntry& entry) {
 }
 
 Result<> LogLoader::take_stock() {
-    MOLDAU_TRY(entries, log_.disk_.list(log_.directory_));
+    MOLDAU_TRY(entries, stored_.disk.list(stored_.directory));
     if (std::ranges::any_of(entries, [](const auto& entry) { return entry.name == incomplete_file_name; }))
         return fail(Errc::corrupt,
                     fmt::format("{} may lack acknowledged records that were in a damaged file. If no other replica "
                                 "has them, stop the node and run 'moldau storage repair', which removes {}",
-                                log_.directory_, log_.path_of(incomplete_file_name)));
+                                stored_.directory, stored_.path_of(incomplete_file_name)));
     if (std::ranges::any_of(entries, [](const auto& entry) { return entry.name.ends_with(suffix::swap); })) {
         MOLDAU_CHECK(finish_replacements(std::move(entries)));
-        MOLDAU_TRY(after, log_.disk_.list(log_.directory_));
+        MOLDAU_TRY(after, stored_.disk.list(stored_.directory));
         entries = std::move(after);
     }
     for (const runtime::DirectoryEntry& entry : entries)
@@ -194,8 +194,8 @@ Result<> LogLoader::remove_indexes(Offset base) {
 }
 
 Result<> LogLoader::load_epochs() {
-    const std::string path = log_.path_of(LeaderEpochCache::file_name);
-    auto content = runtime::read_whole(log_.disk_, path);
+    const std::string path = stored_.path_of(LeaderEpochCache::file_name);
+    auto content = runtime::read_whole(stored_.disk, path);
     if (!content && content.error().code == Errc::not_found) return {};
     if (!content) return std::unexpected(std::move(content).error().within(path));
     auto epochs = LeaderEpochCache::decode(text_of(*content));
@@ -206,7 +206,7 @@ Result<> LogLoader::load_epochs() {
 }
 
 std::unique_ptr<Segment> LogLoader::segment_of(Offset base, const Files& files) const {
-    auto segment = std::make_unique<Segment>(log_.disk_, log_.directory_, base, options_.now);
+    auto segment = std::make_unique<Segment>(stored_.disk, stored_.directory, base, options_.now);
     if (files.modified_at != no_timestamp) segment->modified_at = std::min(files.modified_at, options_.now);
     segment->adopt_log(files.log_bytes);
     segment->transaction_index().adopt(files.transaction_index_bytes);
@@ -217,7 +217,7 @@ Result<> LogLoader::load_segments() {
     if (files_.empty()) {
         if (required_end() > options_.log_start && required_end().value() > 0)
             return fail(Errc::corrupt,
-                        fmt::format("{} has no segment, and {}", log_.directory_, must_be_there(options_.log_start)));
+                        fmt::format("{} has no segment, and {}", stored_.directory, must_be_there(options_.log_start)));
         return start_at(options_.log_start);
     }
     MOLDAU_CHECK(check_log_start());
@@ -238,13 +238,13 @@ Result<> LogLoader::adopt_closed(Offset base, const Files& files, Offset next_ba
                        segment->adopt_indexes(*files.index_bytes, *files.time_index_bytes);
     if (has_indexes && *files.time_index_bytes == 0 && files.log_bytes > 0) {
         // Right only where records have no timestamps, as in format v0.
-        const auto first = segment->first_timestamp(log_.scratch_);
+        const auto first = segment->first_timestamp(stored_.scratch);
         if (!first && first.error().code != Errc::corrupt) return std::unexpected(first.error());
         has_indexes = first && *first == no_timestamp;
     }
     std::optional<Offset> end;
     if (has_indexes) {
-        MOLDAU_TRY(found, segment->end_by_indexes(log_.scratch_));
+        MOLDAU_TRY(found, segment->end_by_indexes(stored_.scratch));
         end = found;
     }
     if (!end) {
@@ -254,14 +254,14 @@ Result<> LogLoader::adopt_closed(Offset base, const Files& files, Offset next_ba
     MOLDAU_CHECK(check_follows(*segment, *end, next_base));
     segment->release_files();
     next_ = next_base;
-    log_.segments_.push_back(std::move(segment));
+    stored_.segments.push_back(std::move(segment));
     return {};
 }
 
 Result<Offset> LogLoader::rebuild_indexes(Segment& segment) {
     log::warn("{}: an index is missing or damaged; both are made anew", segment.path(suffix::log));
     segment.reset_indexes();
-    MOLDAU_TRY(end, segment.note_from(0, log_.config_.index_interval_bytes, log_.scratch_));
+    MOLDAU_TRY(end, segment.note_from(0, log_.config_.index_interval_bytes, stored_.scratch));
     MOLDAU_CHECK(segment.finish_indexes());
     segment.seal();
     return end;
@@ -270,7 +270,7 @@ Result<Offset> LogLoader::rebuild_indexes(Segment& segment) {
 std::unexpected<Error> LogLoader::refuse(const Error& damage) const {
     const bool can_be_repaired = options_.name.topic != "__cluster_metadata";
     return fail(damage.code,
-                fmt::format("{}. The log is left as it is: restore {} from a copy{}", damage.message, log_.directory_,
+                fmt::format("{}. The log is left as it is: restore {} from a copy{}", damage.message, stored_.directory,
                             can_be_repaired ? ", or stop the node and run 'moldau storage repair'" : ""));
 }
 
@@ -290,7 +290,7 @@ Result<> LogLoader::check_follows(Segment& segment, Offset end, Offset next_base
             return refuse({Errc::corrupt, fmt::format("{}: the segment with the offsets {} to {} is missing or empty",
                                                       log_.directory_, end, next_base - 1)});
         if (log_.config_.cleanup_compact || gaps_are_noted_) return {};
-        MOLDAU_TRY(sparse, segment.has_gaps(log_.scratch_));
+        MOLDAU_TRY(sparse, segment.has_gaps(stored_.scratch));
         if (sparse) return {};
         what = "what follows is missing";
     }
@@ -316,47 +316,47 @@ Result<> LogLoader::check_log_start() {
         return refuse(
             {Errc::corrupt,
              fmt::format("{} begins at offset {}, and the log at {}, as {} has it: what is between is missing",
-                         log_.path_of(offset_file_name(first, suffix::log)), first, options_.log_start,
+                         stored_.path_of(offset_file_name(first, suffix::log)), first, options_.log_start,
                          log_starts_file_name)});
     if (options_.log_start.value() > 0)
         log::warn("{} begins at offset {}, {} was noted: what is between went by retention since, or is missing",
-                  log_.directory_, first, options_.log_start);
+                  stored_.directory, first, options_.log_start);
     return {};
 }
 
 // Kafka deletes them all. But a number that a checkpoint names is no reason to: where the end was lost with the power,
 // retention deletes them once more.
 void LogLoader::keep_what_is_there() {
-    const Offset first = std::max(log_.segments_.front()->base(), whole_from_);
+    const Offset first = std::max(stored_.segments.front()->base(), whole_from_);
     log::error("{}: the noted log start {} lies behind the log's end {}, and is not believed: the log begins at {}",
-               log_.directory_, log_.log_start_, log_.log_end_, first);
+               stored_.directory, log_.log_start_, log_.log_end_, first);
     log_.log_start_ = first;
 }
 
 Result<> LogLoader::open_active_clean(Offset base, const Files& files) {
     auto segment = segment_of(base, files);
-    MOLDAU_TRY(from, segment->load_indexes(Offset(INT64_MAX), log_.scratch_));
+    MOLDAU_TRY(from, segment->load_indexes(Offset(INT64_MAX), stored_.scratch));
     next_ = base;
     if (files.log_bytes > 0) {
-        auto end = segment->note_from(from, log_.config_.index_interval_bytes, log_.scratch_);
+        auto end = segment->note_from(from, log_.config_.index_interval_bytes, stored_.scratch);
         if (!end) return refuse(std::move(end).error().within("after a clean shutdown"));
         next_ = *end;
     }
-    log_.segments_.push_back(std::move(segment));
+    stored_.segments.push_back(std::move(segment));
     return {};
 }
 
 Result<> LogLoader::start_at(Offset offset) {
-    for (const auto& segment : log_.segments_) MOLDAU_CHECK(segment->remove());
-    log_.segments_.clear();
+    for (const auto& segment : stored_.segments) MOLDAU_CHECK(segment->remove());
+    stored_.segments.clear();
     // The one at the new start tells of the producers of what retention has deleted.
-    for (const Offset taken : log_.snapshots_.offsets())
+    for (const Offset taken : stored_.snapshots.offsets())
         if (taken != offset) MOLDAU_CHECK(remove_file(offset_file_name(taken, suffix::snapshot)));
-    log_.snapshots_.keep_only(offset);
-    auto segment = std::make_unique<Segment>(log_.disk_, log_.directory_, offset, options_.now);
+    stored_.snapshots.keep_only(offset);
+    auto segment = std::make_unique<Segment>(stored_.disk, stored_.directory, offset, options_.now);
     MOLDAU_CHECK(segment->create());
-    log_.directory_dirty_ = true;
-    log_.segments_.push_back(std::move(segment));
+    stored_.directory_dirty = true;
+    stored_.segments.push_back(std::move(segment));
     next_ = log_.log_end_ = offset;
     return {};
 }

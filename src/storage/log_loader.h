@@ -89,6 +89,7 @@ class LogLoader {
     std::string must_be_there(Offset first) const;
 
     Log& log_;
+    LogFiles& stored_ = log_.files_;
     const LogOptions& options_;
     std::map<Offset, Files> files_;
     std::set<Offset> orphans_;       // bases of indexes without a log, between others

@@ -1,22 +1,20 @@
 // Rebuilding the producers' state from snapshots and batches.
 
 #include <moldau/storage/log.h>
-#include <moldau/storage/log_names.h>
 
 #include "first_epochs.h"
 #include "segment.h"
 
 namespace moldau::storage {
 
-using protocol::BatchView;
-
 Result<> Log::rebuild_producers(Timestamp now, bool replay_without_snapshot, Offset indexed_end) {
     // The replay enters what the transaction indexes lack.
-    MOLDAU_CHECK(snapshots_.remove_after(std::min(log_end_, indexed_end), directory_dirty_));
+    MOLDAU_CHECK(files_.snapshots.remove_after(std::min(log_end_, indexed_end), files_.directory_dirty));
     // DeleteRecords moves the log's start past records whose producers may still send them again.
-    producers_.clear(segments_.front()->base());
-    const bool had_snapshot = !snapshots_.offsets().empty();
-    MOLDAU_TRY(loaded, snapshots_.load_newest(producers_, segments_.front()->base(), directory_dirty_));
+    producers_.clear(files_.segments.front()->base());
+    const bool had_snapshot = !files_.snapshots.offsets().empty();
+    MOLDAU_TRY(loaded,
+               files_.snapshots.load_newest(producers_, files_.segments.front()->base(), files_.directory_dirty));
     // Apache Kafka scans nothing either after a clean shutdown that left no snapshot.
     if (loaded || had_snapshot || replay_without_snapshot) MOLDAU_CHECK(replay_producers(producers_.end_offset()));
     producers_.set_end_offset(log_end_);
@@ -27,14 +25,14 @@ Result<> Log::rebuild_producers(Timestamp now, bool replay_without_snapshot, Off
 
 void Log::set_config(const LogConfig& config) {
     if (has_remote_part(config.tiering) && !has_remote_part(config_.tiering))
-        epochs_dirty_ |= restore_first_epochs(epochs_, segments_, log_start_, scratch_);
+        epochs_dirty_ |= restore_first_epochs(epochs_, files_.segments, log_start_, files_.scratch);
     const Offset table_end = config_.has_table ? config_.table_end : Offset(0);
     config_ = config;
     config_.table_end = table_end;
     // Another replica may still have the records before the first segment, so the leader decides where the log starts.
-    if (!has_remote_part(config_.tiering) && config_.has_remote_storage && log_start_ < first_segment_base())
+    if (!has_remote_part(config_.tiering) && config_.has_remote_storage && log_start_ < files_.first_segment_base())
         config_.tiering = Tiering::ending;
-    if (!has_remote_part(config_.tiering)) static_cast<void>(advance_log_start(first_segment_base()));
+    if (!has_remote_part(config_.tiering)) static_cast<void>(advance_log_start(files_.first_segment_base()));
     set_deleted_transactions_aside();
 }
 
@@ -51,38 +49,13 @@ Offset Log::last_stable_offset(Offset high_watermark) const {
 
 Result<> Log::replay_producers(Offset from) {
     if (from >= log_end_) return {};
-    for (std::size_t i = segment_index_of(from); i < segments_.size(); ++i) {
-        Segment& segment = *segments_[i];
+    for (std::size_t i = files_.index_of(from); i < files_.segments.size(); ++i) {
+        Segment& segment = *files_.segments[i];
         if (segment.size_bytes() == 0) continue;
-        MOLDAU_CHECK(replay_segment(segment, from, producers_));
+        MOLDAU_CHECK(files_.replay_segment(segment, from, producers_, config_.foreign_end));
         if (&segment != &active() && !segment.dirty) segment.release_files();
     }
     return {};
-}
-
-Result<> Log::replay_segment(Segment& segment, Offset from, ProducerState& producers) {
-    MOLDAU_TRY(first, segment.find(from, scratch_));
-    if (!first) return {};
-    MOLDAU_TRY(file, segment.file());
-    BatchScanner scanner(*file, first->position, segment.size_bytes(), BatchScanner::Depth::headers, scratch_);
-    Bytes whole;
-    while (scanner.next()) {
-        BatchView batch = scanner.batch();
-        if (batch.is_control() && batch.has_producer_id()) {
-            whole.resize(scanner.size_bytes());
-            MOLDAU_TRY(read, file->read_at(whole, scanner.position()));
-            if (read != whole.size()) return fail(Errc::corrupt, segment.path(suffix::log) + " became shorter");
-            batch = BatchView(whole);
-        }
-        const auto completed = producers.apply(batch, batch.max_timestamp(), config_.foreign_end);
-        if (!completed || !completed->aborted) continue;
-        MOLDAU_TRY(is_missing, segment.transaction_index().ends_before(completed->last_offset));
-        if (!is_missing) continue;
-        MOLDAU_CHECK(segment.transaction_index().append(*completed));
-        segment.transactions_dirty = directory_dirty_ = true;
-    }
-    if (scanner.status()) return {};
-    return segment.damage_at(scanner.next_position(), scanner.status().error());
 }
 
 }  // namespace moldau::storage

@@ -54,43 +54,21 @@ Result<std::optional<TimestampAndOffset>> find_in_batch(ByteView batch, Offset f
     return find_record(BatchView(batch), from, decompressor, [&](Timestamp timestamp) { return timestamp >= target; });
 }
 
-struct Log::Place {
-    std::size_t segment = 0;
-    BatchPlace batch;
-    bool is_recent = false;  // appended a moment ago
-};
-
-Result<std::optional<Log::Place>> Log::locate(Offset offset) {
-    for (const RecentBatch& recent : recent_) {
-        if (recent.size_bytes == 0 || offset < recent.base || offset > recent.last) continue;
-        return Place{segments_.size() - 1, {recent.position, recent.size_bytes, recent.base, recent.last}, true};
-    }
-    for (std::size_t i = segment_index_of(offset); i < segments_.size(); ++i) {
-        MOLDAU_TRY(found, segments_[i]->find(offset, scratch_));
-        if (found) return Place{i, *found};
-    }
-    return std::nullopt;
+Result<std::uint64_t> Log::end_position(std::size_t segment, Offset up_to) const {
+    if (up_to >= end_of(segment)) return files_.segments[segment]->size_bytes();
+    MOLDAU_TRY(place, files_.locate(up_to));
+    return place && place->segment == segment ? place->batch.position : files_.segments[segment]->size_bytes();
 }
 
-Offset Log::end_of(std::size_t segment) const {
-    return segment + 1 == segments_.size() ? log_end_ : segments_[segment + 1]->base();
-}
-
-Result<std::uint64_t> Log::end_position(std::size_t segment, Offset up_to) {
-    if (up_to >= end_of(segment)) return segments_[segment]->size_bytes();
-    MOLDAU_TRY(place, locate(up_to));
-    return place && place->segment == segment ? place->batch.position : segments_[segment]->size_bytes();
-}
-
-Result<LogSlice> Log::read(const ReadRequest& request) {
-    if (request.from < (request.reads_deleted ? first_segment_base() : local_start()) || request.from > log_end_)
-        return fail(Errc::not_found, fmt::format("{}: offset {} is outside of {} to {}", directory_, request.from,
+Result<LogSlice> Log::read(const ReadRequest& request) const {
+    if (request.from < (request.reads_deleted ? files_.first_segment_base() : local_start()) || request.from > log_end_)
+        return fail(Errc::not_found, fmt::format("{}: offset {} is outside of {} to {}", files_.directory, request.from,
                                                  local_start(), log_end_));
     LogSlice slice;
     if (request.from >= std::min(request.up_to, log_end_)) return slice;
-    MOLDAU_TRY(place, locate(request.from));
+    MOLDAU_TRY(place, files_.locate(request.from));
     if (!place) return slice;
-    Segment& segment = *segments_[place->segment];
+    Segment& segment = *files_.segments[place->segment];
     // It would be taken for one that may not be read yet.
     if (place->batch.last_offset >= end_of(place->segment))
         return segment.damage_at(place->batch.position, {Errc::corrupt, "the offsets are higher than the segment's"});
@@ -113,8 +91,8 @@ Result<LogSlice> Log::read(const ReadRequest& request) {
     return slice;
 }
 
-Result<> Log::add_check(LogSlice& slice, std::size_t index, Offset from) {
-    Segment& segment = *segments_[index];
+Result<> Log::add_check(LogSlice& slice, std::size_t index, Offset from) const {
+    Segment& segment = *files_.segments[index];
     const std::uint64_t anchor = SliceCheck::anchor_of(slice.position, slice.first_offset > from);
     if (segment.is_intact(anchor, slice.position + slice.size_bytes)) return {};
     // Two entries back: of the batches from there on the first is not remembered, and the one before the slice must be.
@@ -132,24 +110,24 @@ Result<> Log::add_check(LogSlice& slice, std::size_t index, Offset from) {
     return {};
 }
 
-Result<Offset> Log::offset_behind(std::size_t index, const LogSlice& slice) {
-    Segment& segment = *segments_[index];
+Result<Offset> Log::offset_behind(std::size_t index, const LogSlice& slice) const {
+    Segment& segment = *files_.segments[index];
     MOLDAU_TRY(entry, segment.offset_index().first_at(slice.position + slice.size_bytes));
     if (!entry) return end_of(index);
     MOLDAU_TRY(file, segment.file());
-    BatchScanner scanner(*file, entry->position, segment.size_bytes(), BatchScanner::Depth::headers, scratch_);
+    BatchScanner scanner(*file, entry->position, segment.size_bytes(), BatchScanner::Depth::headers, files_.scratch);
     // An entry that leads beside a batch was not written for this content.
     if (!scanner.next() || scanner.batch().base_offset() <= slice.first_offset) return end_of(index);
     return scanner.batch().base_offset();
 }
 
-Result<std::vector<AbortedTransaction>> Log::aborted_in(const LogSlice& slice, const ReadRequest& request) {
+Result<std::vector<AbortedTransaction>> Log::aborted_in(const LogSlice& slice, const ReadRequest& request) const {
     std::vector<AbortedTransaction> found;
-    const std::size_t first = segment_index_of(slice.segment_base);
+    const std::size_t first = files_.index_of(slice.segment_base);
     std::optional<Offset> end;  // not looked for where nothing was aborted
     // A marker may be in a later segment than what it aborts.
-    for (std::size_t i = first; i < segments_.size(); ++i) {
-        TransactionIndex& index = segments_[i]->transaction_index();
+    for (std::size_t i = first; i < files_.segments.size(); ++i) {
+        TransactionIndex& index = files_.segments[i]->transaction_index();
         if (index.is_empty()) continue;
         if (!end) {
             MOLDAU_TRY(behind, offset_behind(first, slice));
@@ -162,11 +140,11 @@ Result<std::vector<AbortedTransaction>> Log::aborted_in(const LogSlice& slice, c
 }
 
 Result<std::optional<TimestampAndOffset>> Log::search_segment(Segment& segment, Offset from, Timestamp target,
-                                                              protocol::Decompressor& decompressor) {
+                                                              protocol::Decompressor& decompressor) const {
     MOLDAU_TRY(lower, segment.time_index().floor(target));
     MOLDAU_TRY(entry, segment.offset_index().floor(std::max(lower.offset, from)));
     MOLDAU_TRY(file, segment.file());
-    BatchScanner scanner(*file, entry.position, segment.size_bytes(), BatchScanner::Depth::headers, scratch_);
+    BatchScanner scanner(*file, entry.position, segment.size_bytes(), BatchScanner::Depth::headers, files_.scratch);
     while (scanner.next()) {
         if (scanner.batch().max_timestamp() < target || scanner.batch().last_offset() < from) continue;
         Bytes whole(scanner.size_bytes());
@@ -181,8 +159,8 @@ Result<std::optional<TimestampAndOffset>> Log::search_segment(Segment& segment, 
 }
 
 Result<std::optional<TimestampAndOffset>> Log::find_by_timestamp(Timestamp target,
-                                                                 protocol::Decompressor& decompressor) {
-    for (const auto& segment : segments_) {
+                                                                 protocol::Decompressor& decompressor) const {
+    for (const auto& segment : files_.segments) {
         if (segment->size_bytes() == 0) continue;
         MOLDAU_TRY(largest, segment->largest_timestamp());
         if (largest.timestamp < target) continue;
@@ -192,10 +170,10 @@ Result<std::optional<TimestampAndOffset>> Log::find_by_timestamp(Timestamp targe
     return std::nullopt;
 }
 
-Result<std::optional<TimestampAndOffset>> Log::find_max_timestamp(protocol::Decompressor& decompressor) {
+Result<std::optional<TimestampAndOffset>> Log::find_max_timestamp(protocol::Decompressor& decompressor) const {
     Segment* latest = nullptr;
     TimeIndex::Entry best;
-    for (const auto& segment : segments_) {
+    for (const auto& segment : files_.segments) {
         if (segment->size_bytes() == 0) continue;
         MOLDAU_TRY(largest, segment->largest_timestamp());
         if (latest != nullptr && largest.timestamp <= best.timestamp) continue;

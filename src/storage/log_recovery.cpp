@@ -25,9 +25,9 @@ Result<> LogLoader::check_nothing_lost(const Segment& segment, std::uint64_t pos
 Result<> LogLoader::note_gap(Offset next_base) {
     has_gap_ = true;
     log::warn("{}: there is nothing between the offsets {} and {}: compaction has taken it, or a segment is missing",
-              log_.directory_, next_, next_base);
+              stored_.directory, next_, next_base);
     if (std::exchange(gaps_are_noted_, true)) return {};
-    return synced(runtime::write_atomically(log_.disk_, log_.path_of(gaps_file_name), {}));
+    return synced(runtime::write_atomically(stored_.disk, stored_.path_of(gaps_file_name), {}));
 }
 
 Result<> LogLoader::recover_from(std::map<Offset, Files>::iterator first) {
@@ -41,27 +41,28 @@ Result<> LogLoader::recover_from(std::map<Offset, Files>::iterator first) {
         // Our segments begin where the one before ends: a gap is a tail that did not reach the disk.
         const bool lost_tail = each != first && (base < next_ || (base > next_ && !may_have_gaps()));
         if (!whole || lost_tail) {
-            Segment& last = *log_.segments_.back();
+            Segment& last = *stored_.segments.back();
             MOLDAU_CHECK(check_nothing_lost(last, last.size_bytes(), "the file ends too early"));
-            log::warn("{}: offsets from {} on were never durable; segment {} is removed", log_.directory_, next_, base);
+            log::warn("{}: offsets from {} on were never durable; segment {} is removed", stored_.directory, next_,
+                      base);
             whole = false;
-            Segment gone(log_.disk_, log_.directory_, base, options_.now);
+            Segment gone(stored_.disk, stored_.directory, base, options_.now);
             MOLDAU_CHECK(gone.remove());
             removed_ = true;
             continue;
         }
         if (each != first && base > next_) MOLDAU_CHECK(note_gap(base));
         if (each != first) {
-            Segment& before = *log_.segments_.back();
+            Segment& before = *stored_.segments.back();
             MOLDAU_CHECK(before.finish_indexes());
             before.seal();
             before.release_files();
         }
-        log_.segments_.push_back(segment_of(base, each->second));
-        MOLDAU_TRY(kept_all, recover_segment(*log_.segments_.back(), each->second.index_bytes.has_value()));
+        stored_.segments.push_back(segment_of(base, each->second));
+        MOLDAU_TRY(kept_all, recover_segment(*stored_.segments.back(), each->second.index_bytes.has_value()));
         whole = kept_all;
     }
-    Segment& last = *log_.segments_.back();
+    Segment& last = *stored_.segments.back();
     return check_nothing_lost(last, last.size_bytes(), "the file ends too early");
 }
 
@@ -69,13 +70,13 @@ Result<bool> LogLoader::recover_segment(Segment& segment, bool has_index) {
     next_ = segment.base();
     std::uint64_t from = 0;
     if (has_index) {
-        MOLDAU_TRY(indexed, segment.load_indexes(options_.recovery_point, log_.scratch_));
+        MOLDAU_TRY(indexed, segment.load_indexes(options_.recovery_point, stored_.scratch));
         from = indexed;
     } else {
         segment.reset_indexes();
     }
     MOLDAU_TRY(file, segment.file());
-    BatchScanner scanner(*file, from, segment.size_bytes(), BatchScanner::Depth::checksums, log_.scratch_);
+    BatchScanner scanner(*file, from, segment.size_bytes(), BatchScanner::Depth::checksums, stored_.scratch);
     std::string damage;
     std::uint64_t end = from;
     std::uint64_t surely_durable = from;
@@ -133,8 +134,8 @@ Result<bool> LogLoader::recover_segment(Segment& segment, bool has_index) {
 }
 
 Result<> LogLoader::rewind_transaction_indexes() {
-    for (std::size_t i = log_.segment_index_of(options_.recovery_point); i < log_.segments_.size(); ++i) {
-        Segment& segment = *log_.segments_[i];
+    for (std::size_t i = stored_.index_of(options_.recovery_point); i < stored_.segments.size(); ++i) {
+        Segment& segment = *stored_.segments[i];
         if (segment.transaction_index().is_empty()) continue;
         MOLDAU_TRY(known_end, segment.transaction_index().rewind(options_.recovery_point));
         segment.transactions_dirty = true;
@@ -145,7 +146,7 @@ Result<> LogLoader::rewind_transaction_indexes() {
 
 // At once: the next flush begins behind what is durable.
 Result<> LogLoader::settle_transaction_indexes() {
-    for (const auto& segment : log_.segments_)
+    for (const auto& segment : stored_.segments)
         if (std::exchange(segment->transactions_dirty, false))
             MOLDAU_CHECK(synced(segment->transaction_index().settle()));
     return {};

@@ -42,16 +42,16 @@ Result<> LogLoader::finish_replacements(std::vector<runtime::DirectoryEntry> ent
     }
     if (gave_up) {
         // What is `.cleaned` goes after it, with the other files that do not count.
-        MOLDAU_CHECK(synced(log_.disk_.sync_directory(log_.directory_)));
-        MOLDAU_TRY(after, log_.disk_.list(log_.directory_));
+        MOLDAU_CHECK(synced(stored_.disk.sync_directory(stored_.directory)));
+        MOLDAU_TRY(after, stored_.disk.list(stored_.directory));
         entries = std::move(after);
         staged = Marked::among(entries, suffix::swap);
     }
     if (std::ranges::find(staged, suffix::log, &Marked::suffix) != staged.end()) return complete(staged);
     // Its log has its name: the indexes follow, unless there is one that may be newer.
     for (const Marked& each : staged) {
-        MOLDAU_TRY(has_log, log_.disk_.exists(log_.path_of(offset_file_name(each.base, suffix::log))));
-        MOLDAU_TRY(is_taken, log_.disk_.exists(log_.path_of(offset_file_name(each.base, each.suffix))));
+        MOLDAU_TRY(has_log, stored_.disk.exists(stored_.path_of(offset_file_name(each.base, suffix::log))));
+        MOLDAU_TRY(is_taken, stored_.disk.exists(stored_.path_of(offset_file_name(each.base, each.suffix))));
         MOLDAU_CHECK(has_log && !is_taken ? rename_marked(each) : remove_file(each.name));
         removed_ = true;
     }
@@ -59,13 +59,13 @@ Result<> LogLoader::finish_replacements(std::vector<runtime::DirectoryEntry> ent
 }
 
 Result<> LogLoader::rename_marked(const Marked& file) {
-    return log_.disk_.rename(log_.path_of(file.name), log_.path_of(offset_file_name(file.base, file.suffix)));
+    return stored_.disk.rename(stored_.path_of(file.name), stored_.path_of(offset_file_name(file.base, file.suffix)));
 }
 
 Result<Offset> LogLoader::end_of(const std::string& path, Offset base) {
-    MOLDAU_TRY(file, log_.disk_.open(path, runtime::OpenMode::read));
+    MOLDAU_TRY(file, stored_.disk.open(path, runtime::OpenMode::read));
     MOLDAU_TRY(size, file->size());
-    BatchScanner scanner(*file, 0, size, BatchScanner::Depth::checksums, log_.scratch_);
+    BatchScanner scanner(*file, 0, size, BatchScanner::Depth::checksums, stored_.scratch);
     Offset end = base;
     std::string_view damage;
     while (damage.empty() && scanner.next()) {
@@ -83,13 +83,13 @@ Result<Offset> LogLoader::end_of_staged(const std::vector<Marked>& staged) {
     std::string last;
     for (const Marked& each : staged) {
         if (each.suffix != suffix::log) continue;
-        MOLDAU_TRY(its_end, end_of(log_.path_of(each.name), each.base));
+        MOLDAU_TRY(its_end, end_of(stored_.path_of(each.name), each.base));
         if (its_end >= end) last = each.name;
         end = std::max({end, its_end, each.base + 1});
     }
     // No checksum covers the offsets that tell which segments go: the active one never does, and what goes does not
     // reach further.
-    MOLDAU_TRY(entries, log_.disk_.list(log_.directory_));
+    MOLDAU_TRY(entries, stored_.disk.list(stored_.directory));
     // A repair replaces one segment, which may be damaged, missing or the active one.
     if (std::ranges::count(entries, repair_file_name, &runtime::DirectoryEntry::name) > 0) return end;
     std::optional<Offset> before;
@@ -102,13 +102,13 @@ Result<Offset> LogLoader::end_of_staged(const std::vector<Marked>& staged) {
     }
     const Offset first = std::ranges::min_element(staged, {}, &Marked::base)->base;
     if (has_next && before && *before >= first && !options_.written_by_kafka) {
-        MOLDAU_TRY(replaced_end, end_of(log_.path_of(offset_file_name(*before, suffix::log)), *before));
+        MOLDAU_TRY(replaced_end, end_of(stored_.path_of(offset_file_name(*before, suffix::log)), *before));
         has_next = replaced_end <= end;
     }
     if (!has_next)
         return refuse({Errc::corrupt, fmt::format("{} ends at offset {}, where none of the segments does that it was "
                                                   "made of",
-                                                  log_.path_of(last), end)});
+                                                  stored_.path_of(last), end)});
     return end;
 }
 
@@ -116,12 +116,12 @@ Result<> LogLoader::complete(const std::vector<Marked>& staged) {
     auto end = end_of_staged(staged);
     if (!end) return std::unexpected(std::move(end).error());
     const Offset first = std::ranges::min_element(staged, {}, &Marked::base)->base;
-    log::info("{}: an interrupted compaction of the offsets {} to {} is completed", log_.directory_, first, *end - 1);
+    log::info("{}: an interrupted compaction of the offsets {} to {} is completed", stored_.directory, first, *end - 1);
     const auto is_staged = [&](Offset base, std::string_view suffix) {
         return std::ranges::any_of(staged,
                                    [&](const Marked& other) { return other.base == base && other.suffix == suffix; });
     };
-    MOLDAU_TRY(entries, log_.disk_.list(log_.directory_));
+    MOLDAU_TRY(entries, stored_.disk.list(stored_.directory));
     for (const runtime::DirectoryEntry& entry : entries) {
         for (const std::string_view each : suffix::log_last) {
             const auto base = offset_in_name(entry.name, each);
@@ -132,9 +132,9 @@ Result<> LogLoader::complete(const std::vector<Marked>& staged) {
         }
     }
     // They must not be there beside what was made of them.
-    MOLDAU_CHECK(synced(log_.disk_.sync_directory(log_.directory_)));
+    MOLDAU_CHECK(synced(stored_.disk.sync_directory(stored_.directory)));
     for (const Marked& each : staged) MOLDAU_CHECK(rename_marked(each));
-    return synced(log_.disk_.sync_directory(log_.directory_));
+    return synced(stored_.disk.sync_directory(stored_.directory));
 }
 
 }  // namespace moldau::storage

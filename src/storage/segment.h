@@ -27,6 +27,12 @@ struct BatchPlace {
     Offset last_offset = no_offset;
 };
 
+struct LocatedBatch {
+    std::size_t segment = 0;
+    BatchPlace batch;
+    bool is_recent = false;  // appended a moment ago
+};
+
 class Segment {
  public:
     /// Names a segment; neither opens nor makes a file. `mark`: what its files' names end in besides.

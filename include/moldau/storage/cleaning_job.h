@@ -1,18 +1,18 @@
 #pragma once
-// Compacts one log: what later records of a key supersede goes. The log makes the job (Log::begin_cleaning), which then
+// Compacts one log: what later records of a key supersede goes. LogCompaction makes the job, which then
 // works on closed, durable segments that nobody changes, by their files alone; and once it has written a segment that
 // replaces some of them, log and job take turns to put it in their place (docs/internals/adr/0008):
 //
 //   run() …, until it says `replace`        I/O pool
-//   Log::begin_replacement()                shard: still the same segments, and from now on they stay
+//   begin_replacement()                     shard: still the same segments, and from now on they stay
 //   stage()                                 I/O pool: from here on a start completes the replacement
-//   Log::adopt_replacement()                shard: reads go to the new segment
+//   adopt_replacement()                     shard: reads go to the new segment
 //   retire()                                I/O pool: the old files get other names
-//   Log::finish_replacement()               shard: the new ones get theirs; with too little room or descriptors,
+//   finish_replacement()                    shard: the new ones get theirs; with too little room or descriptors,
 //                                           retire() and this again
 //   settle()                                I/O pool
 //
-// and again, until it says `done`, which goes to Log::finish_cleaning(). One thread at a time.
+// and again, until it says `done`, which goes to LogCompaction::finish_cleaning(). One thread at a time.
 
 #include <array>
 #include <memory>
@@ -84,7 +84,7 @@ class CleaningJob {
     Offset cleaned_end() const;
 
  private:
-    friend class Log;
+    friend class LogCompaction;
     struct Source;
     struct Plan;
 

@@ -38,7 +38,7 @@ class FlushScheduler {
     void use_journal(std::shared_ptr<Journal> journal);
     bool has_journal() const { return journal_ != nullptr; }
     /// Returns whether the log's next flush can use the journal.
-    bool can_journal(const Log& log) const { return journal_ && log.can_journal(journal_->max_entry_bytes()); }
+    bool can_journal(const Log& log) const { return journal_ && log.journal.can_flush(journal_->max_entry_bytes()); }
     bool has_slow_journal() const { return journal_ && journal_->is_slow(); }
 
     /// Someone waits for the log's end to become durable: begins now, or as soon as the flush in flight ends.

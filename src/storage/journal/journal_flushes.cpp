@@ -34,9 +34,9 @@ bool FlushScheduler::may_journal(const Log& log, const Entry& entry) const {
 
 JournalToken FlushScheduler::draw_token(const Log& log, const Entry& entry) {
     if (!journal_ || entry.forgotten) return JournalToken::none;
-    const std::uint64_t size = log.unflushed_bytes();
+    const std::uint64_t size = log.files().unflushed_bytes();
     const bool is_small = log.durable_end() < log.log_end() && size <= journal_->max_entry_bytes();
-    return is_small || log.uses_journal() ? JournalToken{shard_.random().next()} : JournalToken::none;
+    return is_small || log.journal.has_entries() ? JournalToken{shard_.random().next()} : JournalToken::none;
 }
 
 // The submission follows the work that is queued on the shard, so that it covers the requests that have been read.
@@ -54,7 +54,7 @@ bool FlushScheduler::stage(Log& log, Entry& entry, std::span<const ByteView> app
         staged_.entries.reserve(std::min(last_submission_bytes_, max_reserved_bytes) * 9 / 8);
         staged_.logs.reserve(journal_queue_.size());
     }
-    const std::optional<JournalFlush> flush = log.begin_journal_flush(staged_.entries, appended);
+    const std::optional<JournalFlush> flush = log.journal.begin_flush(staged_.entries, appended);
     if (!flush) return false;
     entry.queued = false;
     ++entry.running;
@@ -125,7 +125,7 @@ void FlushScheduler::on_journal_switch(std::uint64_t generation) {
 
 // Retention and compaction wait for the checkpoint that follows a roll.
 bool FlushScheduler::checkpoint_can_wait(const Log& log, const Entry& entry) const {
-    return log.uses_journal() && !log.failure() && log.recovery_point() >= log.active_segment_base() &&
+    return log.journal.has_entries() && !log.failure() && log.recovery_point() >= log.files().active_segment_base() &&
            log.bytes_since_checkpoint() < max_postponed_bytes &&
            (shard_.now() - std::min(entry.changed_at, shard_.now())) / max_postponed_delays < config_.checkpoint_delay;
 }

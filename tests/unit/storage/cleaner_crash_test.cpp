@@ -46,8 +46,8 @@ class CleanerCrashTest : public CleanerTest {
         flush(FlushKind::checkpoint);
         before = records();
         committed_before = committed_records();
-        tail = batches(log->active_segment_base());
-        active = log->active_segment_base();
+        tail = batches(log->files().active_segment_base());
+        active = log->files().active_segment_base();
         ASSERT_TRUE(disk.sync_directory(log_directory));
     }
 
@@ -130,10 +130,10 @@ class CleanerCrashTest : public CleanerTest {
     Result<bool> clean_and_give_up() {
         const auto job = begin();
         MOLDAU_CHECK(run(*job));
-        MOLDAU_ASSERT(log->begin_replacement(*job));
+        MOLDAU_ASSERT(log->compaction.begin_replacement(*job));
         MOLDAU_CHECK(job->stage());
         MOLDAU_CHECK(job->discard());
-        log->abandon_replacement();
+        log->compaction.abandon_replacement();
         return true;
     }
 

@@ -91,10 +91,10 @@ class CleanerTest : public LogTest {
     /// What is there to do, or nothing.
     std::unique_ptr<CleaningJob> begin(Timestamp now = wall_now) {
         log->on_high_watermark(log->log_end());
-        const auto due = log->find_cleanable(now, log->log_end());
+        const auto due = log->compaction.find_cleanable(now, log->log_end());
         EXPECT_TRUE(due) << due.error().message;
         if (!due || !*due) return nullptr;
-        return log->begin_cleaning(**due, cleaning(now));
+        return log->compaction.begin_cleaning(**due, cleaning(now));
     }
 
     /// All calls up to a replacement's or the end.
@@ -106,10 +106,10 @@ class CleanerTest : public LogTest {
     }
 
     Result<> replace(CleaningJob& job) {
-        if (!log->begin_replacement(job)) return fail(Errc::closed, "the segments changed");
+        if (!log->compaction.begin_replacement(job)) return fail(Errc::closed, "the segments changed");
         MOLDAU_CHECK(job.stage());
-        log->adopt_replacement(job);
-        MOLDAU_CHECK(log->finish_replacement(job, job.retire()));
+        log->compaction.adopt_replacement(job);
+        MOLDAU_CHECK(log->compaction.finish_replacement(job, job.retire()));
         return job.settle();
     }
 
@@ -122,7 +122,7 @@ class CleanerTest : public LogTest {
             if (step == CleaningJob::Step::done) break;
             MOLDAU_CHECK(replace(*job));
         }
-        log->finish_cleaning(*job);
+        log->compaction.finish_cleaning(*job);
         for (const std::string& path : job->take_retired()) MOLDAU_CHECK(disk.remove(path));
         return true;
     }
@@ -214,7 +214,7 @@ class CleanerTest : public LogTest {
         LogOptions with = options();
         with.recovery_point = log->recovery_point();
         with.log_start = log->log_start();
-        with.first_dirty = log->first_dirty();
+        with.first_dirty = log->compaction.first_dirty();
         log.reset();
         const auto entries = disk.list(log_directory);
         ASSERT_TRUE(entries);

@@ -131,14 +131,14 @@ class CleanerPropertyTest : public CleanerTest {
             if (below(3) == 0)
                 while (!open_transactions.empty()) end_one();
             if (below(6) == 0) {
-                log->remove_expired_producers(wall_now + 30 * day_ms);
+                log->retention.remove_expired_producers(wall_now + 30 * day_ms);
                 forgotten_end = log->log_end();
             }
             const std::vector<Found> before = records();
             now = now + static_cast<std::int64_t>(below(2000));
             if (below(4) > 0) seal();
             flush(FlushKind::checkpoint);
-            const Offset active = log->active_segment_base();
+            const Offset active = log->files().active_segment_base();
             const std::vector<Bytes> untouched = batches(active);
             const auto cleaned = clean(now);
             ASSERT_TRUE(cleaned) << cleaned.error().message;

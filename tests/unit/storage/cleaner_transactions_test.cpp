@@ -20,7 +20,7 @@ class CleanerTransactionsTest : public CleanerTest {
         put(records, {.producer_id = id, .producer_epoch = ProducerEpoch(0), .transactional = true});
     }
     /// As if the producers had been silent for long: their last batches need not stay.
-    void forget_producers() { log->remove_expired_producers(wall_now + 30 * day_ms); }
+    void forget_producers() { log->retention.remove_expired_producers(wall_now + 30 * day_ms); }
 
     std::size_t markers() {
         return static_cast<std::size_t>(std::ranges::count_if(
@@ -158,7 +158,7 @@ TEST_F(CleanerTransactionsTest, AbortedRecordsGoBeforeTheirMarkerCanBeCompacted)
     abort(first_producer);
     seal();
     ASSERT_TRUE(clean().value());
-    EXPECT_EQ(log->first_dirty(), Offset(2)) << "a transaction is open behind it";
+    EXPECT_EQ(log->compaction.first_dirty(), Offset(2)) << "a transaction is open behind it";
     EXPECT_EQ(told(), (Told{"a=1", "b=1"}));
     commit(second_producer);
     EXPECT_EQ(committed(), (Told{"a=1", "b=1"}));

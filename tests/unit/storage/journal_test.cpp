@@ -96,7 +96,7 @@ TEST_F(JournalTest, FlushAfterOneWithoutRoomMakesNothingDurable) {
     std::array<JournalFlush, 3> flushes;
     for (JournalFlush& flush : flushes) {
         ASSERT_TRUE(append());
-        flush = log->begin_journal_flush(entries).value_or(JournalFlush{});
+        flush = log->journal.begin_flush(entries).value_or(JournalFlush{});
     }
     log->finish_journal_flush(flushes[0], {});
     log->finish_journal_flush(flushes[1], fail(Errc::no_space, "the journal is full"));

@@ -7,7 +7,7 @@ namespace {
 TEST_F(LogTest, AppendedBatchesAreReadBackFromEveryOffset) {
     open();
     fill_to(200);
-    EXPECT_GT(log->segment_count(), 10U);
+    EXPECT_GT(log->files().segment_count(), 10U);
     expect_all_readable();
 }
 
@@ -23,8 +23,8 @@ TEST_F(LogTest, SegmentsRollBySizeAndAreNamedAfterTheEndBeforeThem) {
     open();
     fill_to(50);
     EXPECT_LE(disk.content(path(0, suffix::log)).size(), 1024U);
-    EXPECT_GT(log->segment_count(), 3U);
-    const Offset base = log->active_segment_base();
+    EXPECT_GT(log->files().segment_count(), 3U);
+    const Offset base = log->files().active_segment_base();
     EXPECT_TRUE(disk.has(path(base.value(), suffix::log)));
     EXPECT_TRUE(disk.has(path(base.value(), suffix::snapshot)));
 }
@@ -47,7 +47,7 @@ TEST_F(LogTest, GroupOfBatchesIsSpreadOverSegments) {
     for (int i = 0; i < 60; ++i) batches.push_back(make_batch(Offset(i)));
     const std::vector<ByteView> parts(batches.begin(), batches.end());
     ASSERT_TRUE(log->append(parts, wall_now));
-    EXPECT_GT(log->segment_count(), 3U);
+    EXPECT_GT(log->files().segment_count(), 3U);
     expect_all_readable();
 }
 
@@ -57,9 +57,9 @@ TEST_F(LogTest, SegmentsRollByTheTimeBetweenRecords) {
     open();
     ASSERT_TRUE(append(1, {.timestamp = wall_now}));
     ASSERT_TRUE(append(1, {.timestamp = wall_now + 1000}));
-    EXPECT_EQ(log->segment_count(), 1U);
+    EXPECT_EQ(log->files().segment_count(), 1U);
     ASSERT_TRUE(append(1, {.timestamp = wall_now + 1001}));
-    EXPECT_EQ(log->segment_count(), 2U);
+    EXPECT_EQ(log->files().segment_count(), 2U);
 }
 
 TEST_F(LogTest, TimestampsFarApartDoNotOverflow) {
@@ -67,7 +67,7 @@ TEST_F(LogTest, TimestampsFarApartDoNotOverflow) {
     open();
     ASSERT_TRUE(append(1, {.timestamp = wall_now}));
     ASSERT_TRUE(append(1, {.timestamp = Timestamp(INT64_MIN)}));
-    EXPECT_EQ(log->segment_count(), 1U);
+    EXPECT_EQ(log->files().segment_count(), 1U);
 }
 
 TEST_F(LogTest, WithoutTimeToSpreadTheRollsOverThereIsNoJitter) {
@@ -77,7 +77,7 @@ TEST_F(LogTest, WithoutTimeToSpreadTheRollsOverThereIsNoJitter) {
     open();
     ASSERT_TRUE(append(1, {.timestamp = wall_now}));
     ASSERT_TRUE(append(1, {.timestamp = wall_now + 1}));
-    EXPECT_EQ(log->segment_count(), 2U);
+    EXPECT_EQ(log->files().segment_count(), 2U);
 }
 
 TEST_F(LogTest, SegmentsRollWhenRelativeOffsetsWouldNotFit) {
@@ -87,11 +87,11 @@ TEST_F(LogTest, SegmentsRollWhenRelativeOffsetsWouldNotFit) {
     const Bytes far = make_batch(Offset(INT32_MAX) + 1);
     const ByteView parts[] = {far};
     ASSERT_TRUE(log->append(parts, wall_now));
-    EXPECT_EQ(log->segment_count(), 2U);
+    EXPECT_EQ(log->files().segment_count(), 2U);
     const Bytes farther = make_batch(Offset(10) + 3LL * INT32_MAX);
     const ByteView more[] = {farther};
     ASSERT_TRUE(log->append(more, wall_now));
-    EXPECT_EQ(log->segment_count(), 3U);
+    EXPECT_EQ(log->files().segment_count(), 3U);
     EXPECT_EQ(first_offset_from(Offset(5)), Offset(INT32_MAX) + 1);
     EXPECT_EQ(first_offset_from(Offset(4LL * INT32_MAX / 2)), Offset(10) + 3LL * INT32_MAX);
 }
@@ -100,7 +100,7 @@ TEST_F(LogTest, SegmentsRollWhenAnIndexIsFull) {
     config.segment_bytes = 1 << 20;
     open();
     fill_to(100);
-    EXPECT_GT(log->segment_count(), 1U);
+    EXPECT_GT(log->files().segment_count(), 1U);
     expect_all_readable();
 }
 

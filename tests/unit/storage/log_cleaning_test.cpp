@@ -15,8 +15,8 @@ TEST_F(CleanerTest, OfEachKeyTheLastValueStays) {
     put("b", "2");
     clean_all();
     EXPECT_EQ(told(), (Told{"a=2", "c=1", "b=2"}));
-    EXPECT_EQ(log->first_dirty(), Offset(5));
-    EXPECT_EQ(log->segment_count(), 2U) << "small ones come together";
+    EXPECT_EQ(log->compaction.first_dirty(), Offset(5));
+    EXPECT_EQ(log->files().segment_count(), 2U) << "small ones come together";
     put("a", "3");
     EXPECT_EQ(told(), (Told{"a=2", "c=1", "b=2", "a=3"})) << "the active segment is left alone";
     close_and_reopen();
@@ -92,7 +92,7 @@ TEST_F(CleanerTest, AFullMapCleansAsFarAsItGoes) {
         EXPECT_EQ(state_of(records()).size(), 20U);
     }
     EXPECT_GE(times, 2);
-    EXPECT_EQ(log->first_dirty(), Offset(40));
+    EXPECT_EQ(log->compaction.first_dirty(), Offset(40));
     EXPECT_EQ(state_of(records()).at("key-7"), "1");
 }
 
@@ -107,10 +107,10 @@ TEST_F(CleanerTest, AFullMapGetsOnInsideABatch) {
     seal();
     Offset before = no_offset;
     while (clean().value()) {
-        EXPECT_GT(log->first_dirty(), before);
-        before = log->first_dirty();
+        EXPECT_GT(log->compaction.first_dirty(), before);
+        before = log->compaction.first_dirty();
     }
-    EXPECT_EQ(log->first_dirty(), Offset(51));
+    EXPECT_EQ(log->compaction.first_dirty(), Offset(51));
     EXPECT_EQ(records().size(), 50U);
     EXPECT_EQ(state_of(records()).at("key-3"), "2");
 }
@@ -153,7 +153,7 @@ TEST_F(CleanerTest, CompactionWaitsForTheTable) {
     log->set_table_end(Offset(2));
     log->set_config(config);
     clean_all();
-    EXPECT_EQ(log->first_dirty(), Offset(2));
+    EXPECT_EQ(log->compaction.first_dirty(), Offset(2));
     config.has_table = false;
     log->set_config(config);
     config.has_table = true;
@@ -166,7 +166,7 @@ TEST_F(CleanerTest, NothingBehindAnOpenTransactionOrTheHighWatermarkIsCleaned) {
     put("a", "1");
     put("a", "2");
     seal();
-    const auto none = log->find_cleanable(wall_now, Offset(1));
+    const auto none = log->compaction.find_cleanable(wall_now, Offset(1));
     ASSERT_TRUE(none);
     EXPECT_FALSE(*none);
     write_in_transaction(ProducerId(1));
@@ -175,10 +175,10 @@ TEST_F(CleanerTest, NothingBehindAnOpenTransactionOrTheHighWatermarkIsCleaned) {
     put("a", "4");
     seal();
     ASSERT_TRUE(clean().value());
-    EXPECT_EQ(log->first_dirty(), Offset(2));
+    EXPECT_EQ(log->compaction.first_dirty(), Offset(2));
     commit(ProducerId(1));
     clean_all();
-    EXPECT_EQ(log->first_dirty(), Offset(6));
+    EXPECT_EQ(log->compaction.first_dirty(), Offset(6));
     EXPECT_EQ(state_of(records()), (std::map<std::string, std::string>{{"a", "4"}}));
 }
 
@@ -197,7 +197,7 @@ TEST_F(CleanerTest, ProducersAreKnownAfterTheirRecordsAreGone) {
     recover_from_the_log_alone();
     ASSERT_NE(log->producers().find(ProducerId(1)), nullptr);
     EXPECT_EQ(log->producers().find(ProducerId(1))->last_sequence(), 7);
-    log->remove_expired_producers(wall_now + 30 * day_ms);
+    log->retention.remove_expired_producers(wall_now + 30 * day_ms);
     put("b", "1");
     clean_all();
     EXPECT_EQ(batches().size(), 2U) << "and their empty batches are gone with them";
@@ -253,29 +253,29 @@ TEST_F(CleanerTest, ReadsAndAppendsGoOnBetweenAllSteps) {
     const auto job = begin();
     const Told before{"a=1", "b=1", "a=2"};
     ASSERT_EQ(*run(*job), CleaningJob::Step::replace);
-    ASSERT_TRUE(log->begin_replacement(*job));
+    ASSERT_TRUE(log->compaction.begin_replacement(*job));
     EXPECT_EQ(told(), before);
     EXPECT_EQ(log->truncate_to(Offset(1), wall_now).error().code, Errc::would_block);
     EXPECT_EQ(log->truncate_fully_and_start_at(Offset(9), wall_now).error().code, Errc::would_block);
     log->advance_log_start(Offset(2));
-    EXPECT_EQ(log->delete_expired()->size(), 0U) << "later";
+    EXPECT_EQ(log->retention.delete_expired()->size(), 0U) << "later";
     ASSERT_TRUE(job->stage());
     put("c", "1");
     EXPECT_EQ(told(), (Told{"a=2", "c=1"}));
-    log->adopt_replacement(*job);
+    log->compaction.adopt_replacement(*job);
     EXPECT_EQ(told(), (Told{"a=2", "c=1"}));
     flush(FlushKind::checkpoint);
     const auto retired = job->retire();
     ASSERT_TRUE(retired);
     EXPECT_FALSE(disk.has(path(0, suffix::log)));
     EXPECT_EQ(told(), (Told{"a=2", "c=1"}));
-    ASSERT_TRUE(log->finish_replacement(*job, retired));
+    ASSERT_TRUE(log->compaction.finish_replacement(*job, retired));
     EXPECT_EQ(told(), (Told{"a=2", "c=1"}));
     ASSERT_TRUE(job->settle());
     EXPECT_EQ(job->take_retired().size(), 6U);
     ASSERT_EQ(*run(*job), CleaningJob::Step::done);
-    log->finish_cleaning(*job);
-    EXPECT_EQ(log->first_dirty(), Offset(3));
+    log->compaction.finish_cleaning(*job);
+    EXPECT_EQ(log->compaction.first_dirty(), Offset(3));
     EXPECT_TRUE(log->truncate_to(Offset(3), wall_now));
 }
 
@@ -286,20 +286,20 @@ TEST_F(CleanerTest, AReplacementIsRefusedOnceItsSegmentsAreOthers) {
     auto job = begin();
     ASSERT_EQ(*run(*job), CleaningJob::Step::replace);
     ASSERT_TRUE(log->truncate_to(Offset(30), wall_now));
-    EXPECT_FALSE(log->is_current(*job));
-    EXPECT_FALSE(log->begin_replacement(*job));
+    EXPECT_FALSE(log->compaction.is_current(*job));
+    EXPECT_FALSE(log->compaction.begin_replacement(*job));
     ASSERT_TRUE(job->discard());
-    log->finish_cleaning(*job);
-    EXPECT_EQ(log->first_dirty(), no_offset);
+    log->compaction.finish_cleaning(*job);
+    EXPECT_EQ(log->compaction.first_dirty(), no_offset);
     EXPECT_FALSE(disk.has(path(0, suffix::log) + std::string(suffix::cleaned)));
 
     seal();
     job = begin();
     ASSERT_EQ(*run(*job), CleaningJob::Step::replace);
     log->advance_log_start(Offset(25));
-    ASSERT_FALSE(log->delete_expired()->empty());
-    EXPECT_TRUE(log->is_current(*job));
-    EXPECT_FALSE(log->begin_replacement(*job)) << "retention was quicker";
+    ASSERT_FALSE(log->retention.delete_expired()->empty());
+    EXPECT_TRUE(log->compaction.is_current(*job));
+    EXPECT_FALSE(log->compaction.begin_replacement(*job)) << "retention was quicker";
     ASSERT_TRUE(job->discard());
     ASSERT_TRUE(clean().value());
     EXPECT_EQ(state_of(records()).size(), 3U);
@@ -317,7 +317,7 @@ TEST_F(CleanerTest, WithDeleteOldSegmentsGoAsEver) {
     EXPECT_EQ(log->log_start(), Offset(3));
     EXPECT_EQ(told(), (Told{"c=1"}));
     clean_all(wall_now + 1001);
-    EXPECT_EQ(log->first_dirty(), Offset(4));
+    EXPECT_EQ(log->compaction.first_dirty(), Offset(4));
 }
 
 TEST_F(CleanerTest, DamageEndsTheCleaningAndIsNotCopied) {
@@ -361,13 +361,13 @@ TEST_F(CleanerTest, TooFewDescriptorsWhileItIsPutInPlaceLeaveTheLogAsItWas) {
     const Told before = told();
     const auto job = begin();
     ASSERT_EQ(*run(*job), CleaningJob::Step::replace);
-    ASSERT_TRUE(log->begin_replacement(*job));
+    ASSERT_TRUE(log->compaction.begin_replacement(*job));
     disk.max_open_files = 0;
     EXPECT_EQ(job->stage().error().code, Errc::no_descriptors);
     disk.max_open_files = SIZE_MAX;
     ASSERT_TRUE(job->stage());
     ASSERT_TRUE(job->discard());
-    log->abandon_replacement();
+    log->compaction.abandon_replacement();
     EXPECT_FALSE(disk.has(path(0, suffix::log) + std::string(suffix::swap)));
     EXPECT_FALSE(disk.has(path(0, suffix::log) + std::string(suffix::cleaned)));
     EXPECT_EQ(told(), before);
@@ -382,20 +382,20 @@ TEST_F(CleanerTest, TooFewDescriptorsWhileSourcesAreRetiredAreWaitedFor) {
     const Told all = told();
     const auto job = begin();
     ASSERT_EQ(*run(*job), CleaningJob::Step::replace);
-    ASSERT_TRUE(log->begin_replacement(*job));
+    ASSERT_TRUE(log->compaction.begin_replacement(*job));
     ASSERT_TRUE(job->stage());
-    log->adopt_replacement(*job);
+    log->compaction.adopt_replacement(*job);
     const Told before = told();
     disk.max_open_files = 0;
-    EXPECT_EQ(log->finish_replacement(*job, job->retire()).error().code, Errc::no_descriptors);
+    EXPECT_EQ(log->compaction.finish_replacement(*job, job->retire()).error().code, Errc::no_descriptors);
     EXPECT_FALSE(log->failure());
     disk.max_open_files = SIZE_MAX;
     EXPECT_EQ(told(), before);
-    ASSERT_TRUE(log->finish_replacement(*job, job->retire()));
+    ASSERT_TRUE(log->compaction.finish_replacement(*job, job->retire()));
     ASSERT_TRUE(job->settle());
     while (*run(*job) == CleaningJob::Step::replace) ASSERT_TRUE(replace(*job));
     EXPECT_GT(job->bytes_replaced(), job->bytes_written());
-    log->finish_cleaning(*job);
+    log->compaction.finish_cleaning(*job);
     const Told after(all.end() - 20, all.end());
     EXPECT_EQ(told(), after);
     crash_and_reopen();
@@ -413,16 +413,16 @@ TEST_F(CleanerTest, WhicheverNameFindsNoRoomIsTriedAgain) {
         seal();
         const auto job = begin();
         ASSERT_EQ(*run(*job), CleaningJob::Step::replace);
-        ASSERT_TRUE(log->begin_replacement(*job));
+        ASSERT_TRUE(log->compaction.begin_replacement(*job));
         ASSERT_TRUE(job->stage());
-        log->adopt_replacement(*job);
+        log->compaction.adopt_replacement(*job);
         const Told before = told();
         disk.rename_without_room = nth;
-        Result<> done = log->finish_replacement(*job, job->retire());
+        Result<> done = log->compaction.finish_replacement(*job, job->retire());
         disk.rename_without_room = 0;
         EXPECT_FALSE(log->failure());
         EXPECT_EQ(told(), before);
-        if (!done) done = log->finish_replacement(*job, job->retire());
+        if (!done) done = log->compaction.finish_replacement(*job, job->retire());
         ASSERT_TRUE(done);
         ASSERT_TRUE(job->settle());
         EXPECT_EQ(told(), before);
@@ -439,14 +439,14 @@ TEST_F(CleanerTest, ALogThatIsClosedWhileItWaitsIsCompletedByTheNextStart) {
     seal();
     const auto job = begin();
     ASSERT_EQ(*run(*job), CleaningJob::Step::replace);
-    ASSERT_TRUE(log->begin_replacement(*job));
+    ASSERT_TRUE(log->compaction.begin_replacement(*job));
     ASSERT_TRUE(job->stage());
-    log->adopt_replacement(*job);
+    log->compaction.adopt_replacement(*job);
     disk.max_open_files = 0;
-    ASSERT_FALSE(log->finish_replacement(*job, job->retire()));
+    ASSERT_FALSE(log->compaction.finish_replacement(*job, job->retire()));
     disk.max_open_files = SIZE_MAX;
     const Told before = told();
-    log->leave_replacement(*job);
+    log->compaction.leave_replacement(*job);
     close_and_reopen();
     EXPECT_EQ(told(), before);
     EXPECT_FALSE(disk.has(path(0, suffix::log) + std::string(suffix::swap)));
@@ -458,7 +458,7 @@ TEST_F(CleanerTest, WhatIsCleanAlreadyIsNotReplaced) {
     open();
     for (int i = 0; i < 20; ++i) put("key-" + std::to_string(i), "1");
     clean_all();
-    const std::size_t segments = log->segment_count();
+    const std::size_t segments = log->files().segment_count();
     put("key-19", "2");
     seal();
     const auto job = begin();
@@ -466,7 +466,7 @@ TEST_F(CleanerTest, WhatIsCleanAlreadyIsNotReplaced) {
     EXPECT_LT(job->bytes_written(), 400U) << "the last two alone";
     ASSERT_TRUE(replace(*job));
     EXPECT_EQ(*run(*job), CleaningJob::Step::done);
-    EXPECT_LE(log->segment_count(), segments + 1);
+    EXPECT_LE(log->files().segment_count(), segments + 1);
 }
 
 }  // namespace

@@ -209,7 +209,7 @@ TEST_F(LogDamageTest, OfWhatRetentionTookSomeMayBeThereAgain) {
     EXPECT_EQ(log->log_start(), Offset(bases[2]));
     EXPECT_EQ(log->log_end(), Offset(60));
     expect_all_readable();
-    ASSERT_TRUE(log->delete_expired());
+    ASSERT_TRUE(log->retention.delete_expired());
     EXPECT_FALSE(disk.has(path(bases[0], suffix::log)));
 }
 
@@ -325,7 +325,7 @@ TEST_F(TimeIndexDamageTest, AnEmptyOneDeletesNothing) {
 TEST_F(TimeIndexDamageTest, EntriesThatLookPlausibleDeleteNothing) {
     open();
     ASSERT_TRUE(append());
-    while (log->segment_count() < 3) ASSERT_TRUE(append(1, {.timestamp = wall_now - 20'000}));
+    while (log->files().segment_count() < 3) ASSERT_TRUE(append(1, {.timestamp = wall_now - 20'000}));
     const Offset end = log->log_end();
     ASSERT_TRUE(log->close());
     log.reset();

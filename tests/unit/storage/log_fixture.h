@@ -110,11 +110,11 @@ class LogTest : public testing::Test {
     /// As retention does, once everything is durable.
     Result<std::vector<std::string>> delete_old_segments(Timestamp now, Offset high_watermark) {
         flush(FlushKind::checkpoint);
-        MOLDAU_TRY(due, log->find_expired(now, high_watermark));
+        MOLDAU_TRY(due, log->retention.find_expired(now, high_watermark));
         if (!due) return std::vector<std::string>();
         MOLDAU_CHECK(due->make_durable(disk));
-        log->let_go(*due);
-        return log->delete_expired();
+        log->retention.let_go(*due);
+        return log->retention.delete_expired();
     }
     void append_thirty() {
         for (int i = 0; i < 30; ++i) ASSERT_TRUE(append(1, {.value_bytes = 30}));

@@ -134,18 +134,18 @@ TEST_F(LogTest, RetentionWaitsForADurableSnapshot) {
     config.retention_ms = 1;
     open();
     fill_to(60);
-    EXPECT_FALSE(*log->find_expired(wall_now + 1000, Offset(60))) << "nothing is durable";
+    EXPECT_FALSE(*log->retention.find_expired(wall_now + 1000, Offset(60))) << "nothing is durable";
     flush();
-    EXPECT_FALSE(*log->find_expired(wall_now + 1000, Offset(60))) << "nor is a snapshot";
+    EXPECT_FALSE(*log->retention.find_expired(wall_now + 1000, Offset(60))) << "nor is a snapshot";
     flush(FlushKind::checkpoint);
     const Offset covered = log->log_end();
     fill_to(80);
-    const auto some = log->find_expired(wall_now + 1000, Offset(80));
+    const auto some = log->retention.find_expired(wall_now + 1000, Offset(80));
     ASSERT_TRUE(*some);
     EXPECT_LE((*some)->new_start, covered);
     EXPECT_EQ((*some)->snapshot_at, no_offset) << "the checkpoint's is there";
     flush(FlushKind::checkpoint);
-    const auto all = log->find_expired(wall_now + 1000, Offset(80));
+    const auto all = log->retention.find_expired(wall_now + 1000, Offset(80));
     ASSERT_TRUE(*all);
     EXPECT_EQ((*all)->new_start, Offset(80));
 }
@@ -157,16 +157,17 @@ TEST_F(LogTest, RetentionSaysThatTheCheckpointBeforeItFoundNoRoom) {
     disk.capacity_bytes = disk.used_bytes();
     flush(FlushKind::checkpoint);
     EXPECT_EQ(log->durable_end(), Offset(60));
-    EXPECT_FALSE(*log->find_expired(wall_now, Offset(60))) << "nothing is due";
-    EXPECT_EQ(log->find_expired(wall_now + 1000, Offset(60)).error().code, Errc::no_space);
+    EXPECT_FALSE(*log->retention.find_expired(wall_now, Offset(60))) << "nothing is due";
+    EXPECT_EQ(log->retention.find_expired(wall_now + 1000, Offset(60)).error().code, Errc::no_space);
     disk.capacity_bytes = UINT64_MAX;
     disk.fail_open_of = path(60, suffix::snapshot);
     disk.open_failure = Errc::no_descriptors;
     flush(FlushKind::checkpoint);
-    EXPECT_EQ(log->find_expired(wall_now + 1000, Offset(60)).error().code, Errc::no_descriptors) << "room is not short";
+    EXPECT_EQ(log->retention.find_expired(wall_now + 1000, Offset(60)).error().code, Errc::no_descriptors)
+        << "room is not short";
     disk.fail_open_of.clear();
     flush(FlushKind::checkpoint);
-    EXPECT_TRUE(*log->find_expired(wall_now + 1000, Offset(60)));
+    EXPECT_TRUE(*log->retention.find_expired(wall_now + 1000, Offset(60)));
 }
 
 }  // namespace

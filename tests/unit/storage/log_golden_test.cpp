@@ -40,7 +40,7 @@ class LogGoldenTest : public LogTest {
     }
     void expect_content() {
         EXPECT_EQ(log->log_end(), Offset(44));
-        EXPECT_EQ(log->segment_count(), 4U);
+        EXPECT_EQ(log->files().segment_count(), 4U);
         EXPECT_EQ(log->topic_id(), Uuid::from_halves(1, 2));
         EXPECT_EQ(log->epochs().entries(),
                   (std::vector<EpochStart>{

@@ -93,7 +93,7 @@ class OldFormatsTest : public CleanerTest {
     }
     void expect_all_served() {
         EXPECT_EQ(log->log_end(), end);
-        EXPECT_EQ(log->segment_count(), 4U);
+        EXPECT_EQ(log->files().segment_count(), 4U);
         EXPECT_EQ(consumed(), expected);
         EXPECT_EQ(consumed(1), expected);
     }

@@ -58,13 +58,13 @@ TEST_F(ManyProducersTest, AreCoveredForRetentionByTheSnapshotOfTheSegmentsBeginn
     ASSERT_TRUE(append_of(101));
     config.retention_ms = 1;
     log->set_config(config);
-    const auto due = log->find_expired(wall_now + 1000, Offset(100));
+    const auto due = log->retention.find_expired(wall_now + 1000, Offset(100));
     ASSERT_TRUE(due && *due);
     EXPECT_EQ((*due)->new_start, Offset(100));
     EXPECT_EQ((*due)->snapshot_at, no_offset) << "the checkpoint has synced one";
     ASSERT_TRUE((*due)->make_durable(disk));
-    log->let_go(**due);
-    ASSERT_TRUE(log->delete_expired());
+    log->retention.let_go(**due);
+    ASSERT_TRUE(log->retention.delete_expired());
     crash_without_what_was_not_synced();
     EXPECT_EQ(log->log_start(), Offset(100));
     expect_producers(101);
@@ -124,7 +124,7 @@ TEST_P(ProducerRestartTest, RetriesOfOldRecordsAreStillKnown) {
     } else {
         crash_and_reopen();
     }
-    log->remove_expired_producers(wall_now + 1000);
+    log->retention.remove_expired_producers(wall_now + 1000);
     EXPECT_EQ(check_client_batch(log->producers(), protocol::BatchView(batch)).verdict,
               ProducerVerdict::duplicate);
 }
@@ -176,7 +176,7 @@ TEST_F(LogTest, ARollBesideACheckpointLeavesItsDurableSnapshotAlone) {
     const auto outcome = job->run(disk);
     const auto synced = runtime::read_whole(disk, path(5, suffix::snapshot));
     ASSERT_TRUE(synced);
-    log->remove_expired_producers(Timestamp(INT64_MAX));  // another one would differ
+    log->retention.remove_expired_producers(Timestamp(INT64_MAX));  // another one would differ
     ASSERT_TRUE(log->roll(wall_now));
     log->finish_flush(std::move(*job), outcome);
     ASSERT_EQ(log->recovery_point(), Offset(5));

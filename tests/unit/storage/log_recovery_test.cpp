@@ -9,11 +9,11 @@ TEST_F(LogTest, CleanStartFindsEverythingAndScansNoBatch) {
     open();
     fill_to(100);
     for (int i = 0; i < 6; ++i) ASSERT_TRUE(append(1, {.producer_id = ProducerId(9), .base_sequence = i}));
-    const std::size_t segments = log->segment_count();
+    const std::size_t segments = log->files().segment_count();
     close_and_reopen();
     EXPECT_EQ(log->log_end(), Offset(106));
     EXPECT_EQ(log->durable_end(), Offset(106));
-    EXPECT_EQ(log->segment_count(), segments);
+    EXPECT_EQ(log->files().segment_count(), segments);
     EXPECT_EQ(log->producers().find(ProducerId(9))->count, 5);
     expect_all_readable();
     fill_to(150);
@@ -187,12 +187,12 @@ TEST_F(LogTest, ALogDirectoryThatWasMovedAwayIsNotMadeAnew) {
 TEST_F(LogTest, SegmentsBehindALostTailAreRemoved) {
     open();
     fill_to(60);
-    ASSERT_GT(log->segment_count(), 3U);
+    ASSERT_GT(log->files().segment_count(), 3U);
     log.reset();
     Bytes& file = disk.content(path(0, suffix::log));
     file.resize(file.size() / 2 + 1);
     open();
-    EXPECT_EQ(log->segment_count(), 1U);
+    EXPECT_EQ(log->files().segment_count(), 1U);
     EXPECT_LT(log->log_end(), Offset(10));
     fill_to(60);
     expect_all_readable();
@@ -208,7 +208,7 @@ TEST_F(LogTest, WholeBatchesLostBeforeASegmentTakeItAlong) {
     const auto left = static_cast<std::int64_t>(file.size() / batch);
     open();
     EXPECT_EQ(log->log_end(), Offset(left));
-    EXPECT_EQ(log->segment_count(), 1U);
+    EXPECT_EQ(log->files().segment_count(), 1U);
 }
 
 TEST_F(LogTest, ContentOfAnOlderEpochBehindANewerIsCut) {
@@ -227,7 +227,7 @@ TEST_F(LogTest, LostOrSpoiltIndexesAreMadeAnew) {
     open();
     fill_to(60);
     flush(FlushKind::checkpoint);
-    const Offset active = log->active_segment_base();
+    const Offset active = log->files().active_segment_base();
     const Offset point = log->recovery_point();
     log.reset();
     const Bytes good = disk.content(path(0, suffix::index));
@@ -326,7 +326,7 @@ TEST_F(LogTest, DirectoryOfAnotherTopicIsRefused) {
 TEST_F(LogTest, InterruptedCompactionIsFinished) {
     open();
     fill_to(30);
-    ASSERT_GT(log->segment_count(), 2U);
+    ASSERT_GT(log->files().segment_count(), 2U);
     ASSERT_TRUE(log->close());
     const std::string log_swap = path(0, suffix::log) + std::string(suffix::swap);
     log.reset();

@@ -13,7 +13,7 @@ class LogSliceCheckTest : public LogTest {
         std::int32_t count = 1;
         while (log->log_end() < Offset(40)) ASSERT_TRUE(append(1 + count++ % 3));
         segment_bytes = disk.content(path(0, suffix::log)).size();
-        ASSERT_GT(log->segment_count(), 2U);
+        ASSERT_GT(log->files().segment_count(), 2U);
         close_and_reopen();
     }
     /// The slice from `offset` on, as it may be sent.
@@ -56,7 +56,7 @@ class LogSliceCheckTest : public LogTest {
 TEST_F(LogSliceCheckTest, WhatWasAppendedIsNotLookedAt) {
     open();
     fill_to(100);
-    EXPECT_GT(log->segment_count(), 2U);
+    EXPECT_GT(log->files().segment_count(), 2U);
     for (Offset at(0); at < log->log_end(); ++at) EXPECT_FALSE(is_looked_at(at));
 }
 

@@ -121,7 +121,7 @@ TEST_F(LogTest, RetentionNamesLimitAndWhatExceedsIt) {
     fill_to(60);
     flush(FlushKind::checkpoint);
     const auto reason_at = [this](Timestamp now) {
-        const auto expiry = log->find_expired(now, log->log_end());
+        const auto expiry = log->retention.find_expired(now, log->log_end());
         return expiry && *expiry ? (**expiry).reason : "nothing has expired";
     };
     config.retention_bytes = 2048;
@@ -136,16 +136,16 @@ TEST_F(LogTest, RetentionNamesLimitAndWhatExceedsIt) {
               "the newest record is from 2023-11-14 22:13:20 UTC, longer ago than retention.ms=1000");
     config.retention_ms = -1;
     log->set_config(config);
-    log->advance_log_start(log->active_segment_base());
+    log->advance_log_start(log->files().active_segment_base());
     EXPECT_EQ(reason_at(wall_now),
-              fmt::format("all records are below the log start offset {}", log->active_segment_base()));
+              fmt::format("all records are below the log start offset {}", log->files().active_segment_base()));
 }
 
 TEST_F(LogTest, RetentionThatFailsMidwayTellsOfAllThatItRenamed) {
     config.retention_bytes = 0;
     open();
     fill_to(60);
-    const Offset active = log->active_segment_base();
+    const Offset active = log->files().active_segment_base();
     disk.fail_rename_of = path(22, suffix::log);
     const auto first = delete_old_segments(wall_now, log->log_end());
     ASSERT_TRUE(first) << first.error().message;
@@ -169,14 +169,14 @@ TEST_F(LogTest, RecoveryKeepsNoneOfItsBuffer) {
     log.reset();
     open();
     EXPECT_EQ(log->log_end(), Offset(1));
-    EXPECT_EQ(log->scratch_bytes(), 0U);
+    EXPECT_EQ(log->files().scratch.capacity(), 0U);
 }
 
 TEST_F(LogTest, RetentionByTimeGoesByTheLargestTimestamp) {
     config.retention_ms = 1000;
     open();
     fill_to(20);
-    const Offset late = log->active_segment_base();
+    const Offset late = log->files().active_segment_base();
     ASSERT_TRUE(append(1, {.timestamp = wall_now + 5000}));
     ASSERT_TRUE(delete_old_segments(wall_now + 1000, log->log_end()));
     EXPECT_EQ(log->log_start(), Offset(0));
@@ -185,7 +185,7 @@ TEST_F(LogTest, RetentionByTimeGoesByTheLargestTimestamp) {
     // The active segment too, once it is due.
     ASSERT_TRUE(delete_old_segments(wall_now + 7000, log->log_end()));
     EXPECT_EQ(log->log_start(), log->log_end());
-    EXPECT_EQ(log->segment_count(), 1U);
+    EXPECT_EQ(log->files().segment_count(), 1U);
     ASSERT_TRUE(append());
     expect_all_readable();
 }
@@ -221,9 +221,9 @@ TEST_F(LogTest, CompactedTopicsLoseOnlyWhatLiesBeforeTheLogStart) {
     ASSERT_TRUE(delete_old_segments(wall_now + 10'000, log->log_end()));
     EXPECT_EQ(log->log_start(), Offset(0));
     ASSERT_TRUE(log->advance_log_start(Offset(20)));
-    const std::size_t before = log->segment_count();
+    const std::size_t before = log->files().segment_count();
     ASSERT_TRUE(delete_old_segments(wall_now + 10'000, log->log_end()));
-    EXPECT_LT(log->segment_count(), before);
+    EXPECT_LT(log->files().segment_count(), before);
     EXPECT_EQ(log->log_start(), Offset(20));
     expect_all_readable();
 }

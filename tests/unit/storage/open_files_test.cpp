@@ -56,7 +56,7 @@ TEST_F(OpenFilesTest, ManyPartitionsShareFewDescriptors) {
     }
     protocol::Decompressor decompressor;
     for (const auto& each : logs) {
-        ASSERT_GT(each->segment_count(), 2U);
+        ASSERT_GT(each->files().segment_count(), 2U);
         for (const Offset at : {Offset(0), Offset(20), Offset(39)}) {
             const auto slice = each->read({.from = at, .max_bytes = 100, .up_to = each->log_end()});
             ASSERT_TRUE(slice) << slice.error().message;
