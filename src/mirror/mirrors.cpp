@@ -71,7 +71,7 @@ class ShardMirrors {
         for (std::int32_t index = 0; std::cmp_less(index, topic.leader_epochs.size()); ++index) {
             const auto* open = view.partitions.find(std::pair(topic.topic_id, PartitionIndex(index)));
             if (open == nullptr || &(*open)->shard() != &sessions.shard()) continue;
-            const auto position = (*open)->mirror_position();
+            const auto position = (*open)->copying.mirror_position();
             if (!position) continue;
             Response::PartitionReport& partition = topic.partitions.emplace_back(report_of(*position));
             partition.partition_index = PartitionIndex(index);

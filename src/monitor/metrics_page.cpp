@@ -80,7 +80,7 @@ void add_tail_metrics(Page& page, const Result<std::vector<storage::SavedTail>>&
         page.add("moldau_saved_tails", Type::gauge, "Saved tails: committed records that a leader lacked.",
                  tails->size());
     std::size_t unsaved = 0;
-    for (const auto& [key, partition] : view.partitions) unsaved += partition->has_unsaved_tail() ? 1U : 0U;
+    for (const auto& [key, partition] : view.partitions) unsaved += partition->copying.has_unsaved_tail() ? 1U : 0U;
     page.add("moldau_unsaved_tails", Type::gauge, "Replicas that do not follow because they cannot save their tail.",
              unsaved);
 }

@@ -33,8 +33,8 @@ void read(const Reading& reading) {
     reading.into->last_stable = log.last_stable_offset(partition.high_watermark());
     reading.into->log_end = log.log_end();
     reading.into->size_bytes = log.size_bytes();
-    reading.into->segments = log.segment_count();
-    reading.into->traffic = partition.traffic();
+    reading.into->segments = log.files().segment_count();
+    reading.into->traffic = partition.traffic;
 }
 
 Task<void> read_all(runtime::Shard& home, std::vector<Reading> readings, PartitionNumbers& numbers,

@@ -51,7 +51,7 @@ class ShardLogs {
         for (const auto& [key, partition] : replicas) {
             if (&partition->shard() != &shard() || logs_.contains(key)) continue;
             const auto log = logs_[key] = std::make_shared<TieredLog>(tools_, key, partition);
-            partition->set_remote(log);
+            partition->tiering.set_remote(log);
             runtime::spawn(shard(), log->run(log, tasks_.enter()));
         }
         for (const auto& [key, log] : logs_) log->on_settings();

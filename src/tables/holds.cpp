@@ -75,8 +75,7 @@ Task<void> Holds::refresh(metadata::Table table) {
         shard_, {"releasing records for tables", std::chrono::microseconds(1)}, std::move(held),
         [](const Held& each) -> runtime::Shard& { return each.first->shard(); },
         [](const std::vector<Held>& of_shard) {
-            for (const auto& [replica, end] : of_shard)
-                if (replica->is_open()) replica->log().set_table_end(end);
+            for (const auto& [replica, end] : of_shard) replica->upkeep.hold_for_table(end);
         });
 }
 

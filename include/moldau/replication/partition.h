@@ -1,6 +1,7 @@
 #pragma once
 // A partition of this node: the driver that joins the pure core (how far is committed) with its log and with those who
 // wait for it. Made and owned by the partition manager; lives on one shard, where all but shard() is called.
+// It has one role at a time (partition_role.h). Its other jobs are the public members at its end.
 
 #include <atomic>
 #include <chrono>
@@ -18,17 +19,19 @@
 #include <moldau/protocol/batch_validator.h>
 #include <moldau/protocol/error_code.h>
 #include <moldau/replication/access.h>
+#include <moldau/replication/append_rules.h>
 #include <moldau/replication/fetch_waiter.h>
-#include <moldau/replication/followers.h>
+#include <moldau/replication/partition_copying.h>
 #include <moldau/replication/partition_core.h>
-#include <moldau/replication/remote_log.h>
+#include <moldau/replication/partition_role.h>
+#include <moldau/replication/partition_tiering.h>
+#include <moldau/replication/partition_upkeep.h>
 #include <moldau/replication/sequence_gaps.h>
 #include <moldau/replication/throttle.h>
 #include <moldau/replication/transaction_guards.h>
 #include <moldau/runtime/async.h>
 #include <moldau/runtime/guarded.h>
 #include <moldau/storage/flush_scheduler.h>
-#include <moldau/storage/log.h>
 #include <moldau/storage/log_directory.h>
 #include <moldau/storage/open_files.h>
 
@@ -44,8 +47,6 @@ struct PartitionConfig {
     Access access = {};
     std::string mirror = {};
 };
-
-class Partition;
 
 /// What all partitions of a shard use; owned by the node, on that shard.
 class PartitionTools {
@@ -115,13 +116,6 @@ struct TransactionEnd {
     std::int16_t transaction_version = 0;  ///< of the coordinator that sends the marker
 };
 
-/// Which records a reader gets.
-enum class Isolation : std::int8_t {
-    read_uncommitted,  ///< all below the high watermark
-    read_committed,    ///< those of committed transactions below the last stable offset
-    log_end,           ///< all that there are: for coordinators, who hold their answers back until these are committed
-};
-
 struct ReadRequest {
     Offset offset;
     LeaderEpoch current_leader_epoch = no_leader_epoch;
@@ -142,17 +136,12 @@ struct PartitionTraffic {
     std::uint64_t received_bytes = 0;
     std::uint64_t received_records = 0;
     std::uint64_t sent_bytes = 0;
-    std::uint64_t produce_requests = 0;
+    std::uint64_t produce_requests = 0;  ///< the handlers count each request once in each partition that it reaches
     std::uint64_t failed_produce_requests = 0;
     std::uint64_t fetch_requests = 0;  ///< of followers, too
     std::uint64_t failed_fetch_requests = 0;
     runtime::Duration commit_time{};  ///< from the append until the commit, of one batch at a time
     std::uint64_t timed_commits = 0;
-};
-
-struct DivergingEpoch {
-    LeaderEpoch epoch;
-    Offset end_offset;
 };
 
 struct ReadOutcome {
@@ -200,50 +189,10 @@ struct EpochEndOutcome {
     Offset end_offset = no_offset;
 };
 
-/// What a follower asks its leader for.
-struct FollowerPosition {
-    Offset next;             ///< behind the last record
-    LeaderEpoch last_epoch;  ///< of the last record; no_leader_epoch if there is none
-    Offset log_start;
-    Offset high_watermark;
-    /// All before `next` counts as kept, so that the leader may be told of it.
-    bool is_kept = true;
-    /// Set while it may fetch ahead of its disk: records wait for their sync, but not many.
-    Offset durable_end = no_offset;
-};
-
-/// What a leader sends to a follower beside records.
-struct LeaderState {
-    Offset high_watermark;
-    Offset log_start;
-};
-
-/// A leader as the commands for mirrors see it.
-struct MirrorPosition {
-    LeaderEpoch leader_epoch;
-    Offset log_start;
-    Offset log_end;
-    Offset high_watermark;
-    /// All in-sync replicas have confirmed in this epoch that their logs agree up to there; no_offset until then.
-    Offset replicated_end = no_offset;
-    Offset own_start = no_offset;  ///< of a promoted topic: where its own records begin, or the log start
-    std::int32_t open_transactions = 0;
-    Offset follower_start = no_offset;  ///< the highest log start of a follower, if that is above the leader's
-};
-
 /// What became of one partition of a DeleteRecords.
 struct DeletionOutcome {
     protocol::ErrorCode error = protocol::ErrorCode::none;
     Offset log_start = no_offset;  ///< the low watermark in the response
-};
-
-/// The offsets of a partition in the checkpoints of the log directory.
-struct NotedOffsets {
-    Offset recovery_point = no_offset;
-    Offset log_start = no_offset;
-    Offset first_dirty = no_offset;  ///< no_offset: it was never compacted
-    Offset high_watermark = no_offset;
-    friend bool operator==(const NotedOffsets&, const NotedOffsets&) = default;
 };
 
 class Partition {
@@ -261,69 +210,13 @@ class Partition {
     /// Another node leads it in `epoch`, or none: who waits is told NOT_LEADER_OR_FOLLOWER.
     void follow(LeaderEpoch epoch);
 
-    // As a follower.
-
-    FollowerPosition position() const;
-    /// Appends what the leader of `epoch` sent for this log's end. A batch of a later epoch is left out, with all
-    /// behind it: the leader was replaced while it read. Errors: corrupt; no_space; io.
-    Result<> append_fetched(ByteView records, LeaderEpoch epoch, const LeaderState& leader);
-    /// Where to cut the log, whose last epoch ends before `leaders` in the leader's log, or is not known there.
-    Offset divergence(const DivergingEpoch& leaders) const;
-    /// A leader forgets the epochs of deleted records, so it cannot tell that the logs part before its start. Returns
-    /// the offset of the first batch in `records` if that batch shows it, by overlapping this log's end.
-    std::optional<Offset> hidden_divergence(ByteView records, Offset leader_start) const;
-    /// Removes the records from `end` on, unless may_truncate_in(epoch) has ended: then the next leader tells where to
-    /// cut. An `end` after the log restarts it there. position().is_kept is false until this is on disk.
-    /// Requires: no checkpoint names a record that is removed. Errors: would_block; io.
-    Result<> truncate(Offset end, LeaderEpoch epoch);
-    bool follows_in(LeaderEpoch epoch) const {
-        return closed_ == protocol::ErrorCode::none && epoch == followed_epoch_;
-    }
-    bool may_truncate_in(LeaderEpoch epoch) const { return follows_in(epoch) || copies_in(epoch); }
-    /// Whether the replica has stopped following, because it cannot save the committed records that it must remove.
-    /// Ends with the truncation or the leader epoch. Thread-safe.
-    bool has_unsaved_tail() const { return has_unsaved_tail_; }
-    /// Returns true if it was not marked yet.
-    bool mark_tail_unsaved() { return !has_unsaved_tail_.exchange(true); }
-    /// How long the follower must not fetch, because it lags and its throttle is used up. Zero if it may.
-    runtime::Duration throttle_time() const;
     bool syncs_before_commit() const { return config_.flush_before_commit; }
     const storage::FlushScheduler& flusher() const { return tools_.flusher; }
-    /// Calls `on_kept` whenever more of the log has become durable, or its start has moved.
-    void notify_when_kept(std::function<void()> on_kept) { on_kept_ = std::move(on_kept); }
-
-    // As the leader of a copy in a mirror. Its log has the leader epochs of the source, all below its own.
-
-    /// Returns whether it leads in `epoch`, and the topic's state lets it fetch from the source.
-    bool copies_in(LeaderEpoch epoch) const;
-    /// Appends the source's batches unchanged, and follows its log start. Requires: copies_in(). Errors: as
-    /// append_fetched().
-    Result<> append_mirrored(ByteView records, Offset source_start);
-    /// Returns `nullopt` unless it leads.
-    std::optional<MirrorPosition> mirror_position() const;
-
-    // As a replica of a tiered topic.
-
-    void set_remote(std::weak_ptr<RemoteLog> remote);
-    std::shared_ptr<RemoteLog> remote() const { return remote_.lock(); }
-    /// Lets pending reads try again.
-    void on_remote_change() { fetch_waiters_.fire(tools_.shard); }
     bool is_open() const;
     /// Returns `nullopt` unless it leads.
     std::optional<LeaderEpoch> led_epoch() const;
-    /// For remote retention. Requires: it leads.
-    void raise_log_start(Offset start);
-    Result<> roll();
-    /// Removes the local segments that end by `end`. Requires: remote storage has their records.
-    runtime::Task<Result<>> release_local(Offset end);
     /// Returns whether a restore gives the topic its remote segments.
     bool is_adopting() const { return config_.access.writer == Access::Writer::restore; }
-    /// Drops the local records of a follower or an adopting leader in `epoch`, which goes on at `state.end`.
-    /// Errors: would_block; corrupt; io.
-    runtime::Task<Result<>> restart_at(storage::LogState state, LeaderEpoch epoch);
-    /// Appends batches of a backup that continue the log at `from`, and lets it begin at `start`. Errors: would_block;
-    /// invalid unless the topic is being restored and the log reaches `from`; others as append_fetched().
-    Result<> append_restored(ByteView records, Offset from, Offset start);
 
     // As a leader.
 
@@ -395,29 +288,8 @@ class Partition {
     OffsetOutcome find_offset(Timestamp timestamp, LeaderEpoch current_leader_epoch, Isolation isolation,
                               bool for_follower = false);
 
-    /// As find_offset() for a client, in both tiers.
-    runtime::Task<OffsetOutcome> search_offset(Timestamp timestamp, LeaderEpoch current_leader_epoch,
-                                               Isolation isolation);
-    /// Returns true if only search_offset() can answer.
-    bool searches_remote_records(Timestamp timestamp) const;
-
     /// OffsetForLeaderEpoch (KIP-320).
     EpochEndOutcome epoch_end(LeaderEpoch current_leader_epoch, LeaderEpoch requested) const;
-
-    /// Retention by time and size (Log::find_expired): nothing when nothing is due.
-    Result<std::optional<storage::Expiry>> find_expired();
-    /// Log::let_go.
-    void let_go(const storage::Expiry& expiry);
-    /// Of some segments: to be called until nothing comes. Returns the files that may be removed after
-    /// file.delete.delay.ms.
-    std::vector<std::string> delete_expired();
-
-    /// Log::find_cleanable.
-    Result<std::optional<storage::Cleanable>> find_cleanable();
-
-    /// Returns what the checkpoints are to say from now on; nullopt if they say so since the last call. `again`: the
-    /// last one may not have been written.
-    std::optional<NotedOffsets> take_noted_offsets(bool again);
 
     /// Nothing may be appended or read any more: the topic is deleted, or the node stops. Who waits gets `reason`.
     /// Completes when no flush of the log is in flight, after which the partition may be destroyed.
@@ -438,25 +310,38 @@ class Partition {
         return std::min(config_.validator.max_message_bytes, static_cast<std::size_t>(log_->config().segment_bytes));
     }
 
-    storage::Log& log() { return *log_; }
+    const storage::Log& log() const { return *log_; }
     Offset high_watermark() const { return core_.high_watermark(); }
-    const PartitionTraffic& traffic() const { return traffic_; }
-    /// For readers that send only a part of what they have read.
-    void count_sent(std::uint64_t bytes) { traffic_.sent_bytes += bytes; }
-    /// For the handlers of Produce and Fetch: each request counts once in each partition that it reaches.
-    void count_produce_request() { ++traffic_.produce_requests; }
-    void count_failed_produce_request() { ++traffic_.failed_produce_requests; }
-    void count_fetch_request() { ++traffic_.fetch_requests; }
-    void count_failed_fetch_request() { ++traffic_.failed_fetch_requests; }
 
     /// Asserts that role, high watermark and waiting requests agree with the log, and checks the log. For tests.
     void check_invariants() const;
 
  private:
-    /// Appends batches of another log, up to the first one with a later epoch than allowed.
-    Result<> append_copies(ByteView records, LeaderEpoch last_allowed_epoch);
-    /// Appends batches of another cluster as their leader, and follows that cluster's log start.
-    Result<> append_foreign(ByteView records, Offset source_start);
+    friend class PartitionCopying;
+    friend class PartitionTiering;
+    friend class PartitionUpkeep;
+
+    /// Returns null in another role. A waiter's callback or a failed write may end the role, so keep no result over
+    /// them.
+    template <class State>
+    State* as() {
+        return std::get_if<State>(&role_);
+    }
+    template <class State>
+    const State* as() const {
+        return std::get_if<State>(&role_);
+    }
+    bool is_closed() const { return as<role::Closed>() != nullptr; }
+    bool leads_copy() const { return as<role::CopyLeader>() != nullptr; }
+    bool is_leading() const { return as<role::Leader>() != nullptr || leads_copy(); }
+    Followers& followers() { return role::followers_of(role_); }
+    const Followers& followers() const { return role::followers_of(role_); }
+
+    BatchFacts facts_of(const protocol::BatchView& batch, const storage::ProducerCheck& check,
+                        const AppendRequest& request) const;
+    AppendOutcome refuse_request(AppendVerdict verdict, ByteView records);
+    AppendOutcome repeat_outcome(const storage::ProducerBatch& original, bool acks_all);
+    AppendOutcome write(ByteView records, const protocol::ValidatedBatch& validated, bool acks_all, Timestamp now);
     /// Goes on as the leader of a copy whose log was truncated.
     void restart_leadership();
     AppendOutcome refuse_read_only() const;
@@ -465,8 +350,6 @@ class Partition {
     /// Aborts the transactions whose coordinator is in another cluster. Returns false while some are open.
     bool abort_foreign_transactions();
     AppendOutcome write_marker(const TransactionEnd& end, bool acks_all = false);
-    /// As a follower: how far is committed, and where the log starts.
-    void take_over(const LeaderState& leader);
     protocol::ErrorCode check_leading(LeaderEpoch current_leader_epoch) const;
     /// As check_leading(), and not_leader_or_follower while this leader is cut off.
     protocol::ErrorCode check_serving(LeaderEpoch current_leader_epoch) const;
@@ -480,14 +363,9 @@ class Partition {
     bool is_throttled(const ReplicaFetch& fetch) const;
     /// Fills in what `wanted`, between log start and readable end, gives.
     Result<> read_records(const storage::ReadRequest& wanted, ReadOutcome& outcome);
-    Result<> read_remote_records(const storage::ReadRequest& wanted, ReadOutcome& outcome);
     void share_validator_config();
     /// Searches the local records below `end` for a time or for the largest timestamp.
     OffsetOutcome find_local_offset(Timestamp timestamp, Offset end);
-    /// Returns the last offset that is copied, or the one after it.
-    OffsetOutcome find_tiered_offset(bool is_last_copied) const;
-    /// Returns whether another one may follow.
-    runtime::Task<Result<bool>> release_one_segment(Offset end, std::uint64_t truncations);
     /// The log's rules for producers, and those for the first batch of a transaction.
     storage::ProducerCheck check_producer(const protocol::BatchView& batch, const AppendRequest& request) const;
     /// Returns whether the producer is about to send the batches again that are missing before `batch`.
@@ -511,36 +389,29 @@ class Partition {
     runtime::Guarded<protocol::ValidatorConfig> shared_validator_config_;
     std::atomic<bool> recompresses_ = false;
     PartitionCore core_;
-    Followers followers_;
+    Role role_;
     TransactionGuards guards_;
     SequenceGaps gaps_;
     bool is_internal_;  ///< a topic of the broker's own: the last of the disk is for it
-    bool leading_ = false;
-    bool leads_copy_ = false;                ///< its leadership began in an epoch in which all batches are foreign
-    bool has_foreign_transactions_ = false;  ///< perhaps; it leads a promoted topic and has yet to abort them
-    LeaderEpoch followed_epoch_ = no_leader_epoch;  ///< none while it leads
-    bool lags_ = false;                            ///< it follows, and its leader has committed records that it has not
-    LeaderEpoch stamped_epoch_ = no_leader_epoch;  ///< that appended batches bear
     bool detached_ = false;                        ///< closed: its shard knows it no more
-    protocol::ErrorCode closed_ = protocol::ErrorCode::none;
-    NotedOffsets noted_;        ///< by the last take_noted_offsets()
     Offset told_committed_{0};  ///< those who wait were told of it
     bool is_telling_ = false;
-    bool is_releasing_ = false;
-    std::weak_ptr<RemoteLog> remote_;
-    std::atomic<bool> has_unsaved_tail_ = false;
     std::atomic<bool> is_cut_off_ = false;
     runtime::TimePoint confirmation_since_ = runtime::TimePoint::min();  ///< the latest that was requested
     runtime::Signal followers_changed_{tools_.shard};
-    PartitionTraffic traffic_;
     Offset timed_end_ = no_offset;  ///< of the batch whose commit is being timed
     runtime::TimePoint timed_since_{};
     /// A copy of the last batch, if that is small, until it is committed. It saves each follower a read of the file.
     storage::LogSlice last_batch_;
     FetchWaiters fetch_waiters_;     ///< for committed records
     FetchWaiters follower_waiters_;  ///< for records
-    std::function<void()> on_kept_;
     std::multimap<Offset, std::move_only_function<void(protocol::ErrorCode)>> ack_waiters_;  ///< by end
+
+ public:
+    PartitionTraffic traffic;
+    PartitionCopying copying{*this, tools_, *log_};
+    PartitionTiering tiering{*this, tools_, *log_};
+    PartitionUpkeep upkeep{*this, tools_, *log_};
 };
 
 }  // namespace moldau::replication

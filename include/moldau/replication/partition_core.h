@@ -2,7 +2,7 @@
 // What a partition's replica decides, without its log: how far records are committed. Pure; owned by the partition's
 // driver and touched on the partition's shard alone. How far other replicas are comes from Followers.
 //
-// An acks=all batch is a barrier (docs/internals/architecture.md, durability): the high watermark does not pass the
+// An acks=all batch is a barrier (docs/internals/produce.md): the high watermark does not pass the
 // first one that is not durable, so that it is neither acknowledged nor seen before it is on disk.
 
 #include <cstdint>

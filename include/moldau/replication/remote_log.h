@@ -19,8 +19,8 @@ class RemoteLog {
  public:
     virtual ~RemoteLog() = default;
 
-    /// Reads below the local start. Returns `nullopt` if that needs a download; Partition::on_remote_change() follows.
-    /// Errors: corrupt; io for a missing copy or object.
+    /// Reads below the local start. Returns `nullopt` if that needs a download; PartitionTiering::on_remote_change()
+    /// follows. Errors: corrupt; io for a missing copy or object.
     virtual Result<std::optional<RemoteRecords>> read(const storage::ReadRequest& request, bool lists_aborted) = 0;
 
     /// Returns the first record with at least that timestamp, if it is below the local start at the time of return.

@@ -194,7 +194,7 @@ Task<void> Copier::run_truncations(std::shared_ptr<Copier> /*self*/, runtime::Ga
         for (const auto& [copy, truncation] : batch) truncations.push_back(truncation);
         co_await node_.truncate_mirrors(shard(), std::move(truncations));
         for (const auto& [copy, truncation] : batch) {
-            if (truncation.partition->has_unsaved_tail()) {
+            if (truncation.partition->copying.has_unsaved_tail()) {
                 give_back(copy, MirrorPhase::stopped, "the diverged records cannot be saved; see the broker's log");
             } else {
                 give_back(copy, MirrorPhase::waiting, "");

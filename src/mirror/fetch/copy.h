@@ -53,7 +53,7 @@ struct Copy {
     bool awaits_commit = false;
     CommitWindow window{};
 
-    bool is_current() const { return partition && partition->copies_in(epoch); }
+    bool is_current() const { return partition && partition->copying.copies_in(epoch); }
 };
 using CopyPtr = std::shared_ptr<Copy>;
 

@@ -206,7 +206,7 @@ void Link::take(const CopyPtr& copy, const Fetched& fetched, ByteView records, r
     const bool is_served = protocol::parse_batch(records).status == protocol::BatchStatus::whole;
     const bool has_more = fetched.high_watermark > end - (copy->checks_last_batch ? 1 : 0);
     if (!is_served && has_more && !has_room && !starved_) starved_ = copy->name;
-    if (partition.hidden_divergence(records, fetched.log_start_offset))
+    if (partition.copying.hidden_divergence(records, fetched.log_start_offset))
         return diverge_at(copy, partition.log().log_start());
     if (copy->checks_last_batch) {
         // Otherwise compaction has removed that batch.
@@ -217,7 +217,7 @@ void Link::take(const CopyPtr& copy, const Fetched& fetched, ByteView records, r
         copy->checks_last_batch = false;
     }
     copy->window.on_append(records.size(), partition.high_watermark() >= partition.log().log_end(), shard_.now());
-    if (const Result<> appended = partition.append_mirrored(records, fetched.log_start_offset); !appended)
+    if (const Result<> appended = partition.copying.append_mirrored(records, fetched.log_start_offset); !appended)
         return give_back(copy, appended.error().code == Errc::corrupt ? MirrorPhase::stopped : MirrorPhase::waiting,
                          appended.error().message);
     copy->phase = MirrorPhase::copying;

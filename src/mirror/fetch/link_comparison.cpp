@@ -29,9 +29,9 @@ struct Link::Comparison {
 Task<Outcome<>> Link::compare(std::vector<CopyPtr> copies) {
     Comparisons comparisons;
     for (const CopyPtr& copy : copies) {
-        storage::Log& log = copy->partition->log();
-        log.drop_empty_epoch();
-        comparisons.try_emplace(copy->name, copy, CommonEndSearch(log.epochs(), range_of(log), copy->source_epoch));
+        const storage::LeaderEpochCache& epochs = copy->partition->copying.epochs_to_compare();
+        comparisons.try_emplace(copy->name, copy,
+                                CommonEndSearch(epochs, range_of(copy->partition->log()), copy->source_epoch));
     }
     MOLDAU_CO_CHECK(co_await ask_source_ranges(comparisons));
     MOLDAU_CO_CHECK(co_await search_common_ends(comparisons));
@@ -144,7 +144,7 @@ Task<Outcome<Bytes>> Link::with_epoch_starts(CopyPtr copy, ByteView records, std
 
 // Sources without topic ids show only by this that a topic was created again.
 bool Link::ends_with_first_of(const Copy& copy, ByteView records) {
-    storage::Log& log = copy.partition->log();
+    const storage::Log& log = copy.partition->log();
     const Offset end = log.log_end();
     const protocol::BatchView theirs = protocol::parse_batch(records).batch;
     if (theirs.base_offset() >= end || log.log_start() == end) return true;  // compaction or retention has removed it

@@ -26,18 +26,18 @@ struct Inspection {
 
 Result<std::optional<storage::UnreadRecord>> find_first_unread(replication::Partition& partition, Offset offset,
                                                                Timestamp now) {
-    storage::Log& log = partition.log();
+    const storage::Log& log = partition.log();
     offset = std::max(offset, log.log_start());
-    if (offset >= log.local_start()) return log.find_unread(offset, partition.high_watermark(), now);
-    const std::shared_ptr<replication::RemoteLog> remote = partition.remote();
+    if (offset >= log.local_start()) return log.unread.find_first(offset, partition.high_watermark(), now);
+    const std::shared_ptr<replication::RemoteLog> remote = partition.tiering.remote();
     const auto copy = remote ? remote->find_copy(offset) : std::nullopt;
     if (!copy) return fail(Errc::not_found, "the copy is not known yet");
-    return log.describe_remote(offset, *copy, now);
+    return log.unread.describe_remote(offset, *copy, now);
 }
 
 void inspect_partition(replication::Partition& partition, Offset offset, PositionFinding& finding) {
     if (!partition.is_open() || !partition.led_epoch()) return;
-    storage::Log& log = partition.log();
+    const storage::Log& log = partition.log();
     const Timestamp now = partition.shard().clock().wall_time();
     const Offset end = partition.high_watermark();
     const auto unread = find_first_unread(partition, offset, now);

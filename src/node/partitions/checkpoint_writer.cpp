@@ -36,7 +36,7 @@ std::vector<LogStartState> read_log_starts(const std::vector<std::shared_ptr<Par
 storage::Checkpoints checkpoints_of(const Partitions& partitions, bool everything) {
     storage::Checkpoints checkpoints;
     for (const auto& partition : partitions) {
-        const auto noted = partition->take_noted_offsets(everything);
+        const auto noted = partition->upkeep.take_noted_offsets(everything);
         if (!noted) continue;
         const storage::TopicPartition& name = partition->log().name();
         checkpoints.recovery_points[name] = noted->recovery_point;
@@ -133,13 +133,8 @@ Task<Result<>> CheckpointWriter::write_log_starts(Partitions partitions) {
 // A checkpoint names no log start above the durable end, because recovery would not believe it.
 Task<void> CheckpointWriter::flush_up_to(Partition& partition, Offset end) {
     while (!closing_ && !directory_.is_offline() && is_in_table(partition)) {
-        const bool is_durable = co_await on_shard(shard_, partition, [this, end](Partition& open) {
-            storage::Log& log = open.log();
-            if (log.failure() || log.durable_end() >= std::min(end, log.log_end())) return true;
-            if (!log.flush_in_flight()) tools_[open.shard().index()]->flusher.flush_now(log);
-            return false;
-        });
-        if (is_durable) co_return;
+        if (co_await on_shard(shard_, partition, [end](Partition& open) { return open.upkeep.flush_up_to(end); }))
+            co_return;
         co_await changed_.wait(runtime::after(shard_.now(), flush_poll_interval));
     }
 }

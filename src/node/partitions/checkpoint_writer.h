@@ -21,13 +21,11 @@ storage::Checkpoints checkpoints_of(const Partitions& partitions, bool everythin
 class CheckpointWriter {
  public:
     /// `add_other_logs`, if set, adds the entries of the directory's logs that are not in `table`.
-    CheckpointWriter(const runtime::World& world, storage::LogDirectory& directory,
-                     std::span<const std::unique_ptr<replication::PartitionTools>> tools, const PartitionTable& table,
+    CheckpointWriter(const runtime::World& world, storage::LogDirectory& directory, const PartitionTable& table,
                      std::function<void(storage::Checkpoints&)> add_other_logs)
         : disk_(world.disk),
           shard_(world.shard(0)),
           directory_(directory),
-          tools_(tools),
           table_(table),
           add_other_logs_(std::move(add_other_logs)),
           changed_(shard_) {}
@@ -66,7 +64,6 @@ class CheckpointWriter {
     runtime::Disk& disk_;
     runtime::Shard& shard_;
     storage::LogDirectory& directory_;
-    std::span<const std::unique_ptr<replication::PartitionTools>> tools_;  ///< one for each shard
     const PartitionTable& table_;
     const std::function<void(storage::Checkpoints&)> add_other_logs_;
     storage::OffsetsByPartition durable_log_starts_;

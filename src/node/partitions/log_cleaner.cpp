@@ -122,7 +122,7 @@ Task<std::vector<LogCleaner::Candidate>> LogCleaner::collect() {
         if (!uncleanable_.contains(key) && key != suspended_) all.push_back({key, partition, {}, {}});
     const auto keep_due = [](std::vector<Candidate> of_shard) {
         std::erase_if(of_shard, [](Candidate& each) {
-            auto found = each.partition->find_cleanable();
+            auto found = each.partition->upkeep.find_cleanable();
             if (!found && !is_shortage(found.error())) {
                 each.damage = found.error().message;
                 return false;
@@ -171,8 +171,10 @@ Task<bool> LogCleaner::clean(Candidate candidate, CleanerSettings settings, Clea
     if (settings.bytes_per_second > 0 && settings.bytes_per_second < slice_bytes)
         options.slice_bytes = std::max(least_slice_bytes, static_cast<std::size_t>(settings.bytes_per_second));
     work.job = co_await on_shard(work.partition(), [options](Partition& partition) {
-        const auto what = partition.find_cleanable();  // it may have changed since it was looked at
-        return what && *what ? std::shared_ptr<CleaningJob>(partition.log().begin_cleaning(**what, options)) : nullptr;
+        const auto what = partition.upkeep.find_cleanable();  // it may have changed since it was looked at
+        return what && *what
+                   ? std::shared_ptr<CleaningJob>(partition.upkeep.log().compaction.begin_cleaning(**what, options))
+                   : nullptr;
     });
     co_return work.job&& co_await carry_out(work);
 }
@@ -218,7 +220,8 @@ Task<Result<bool>> LogCleaner::rewrite(Work& work) {
         }
         co_await pause(work, job->bytes_read() - read_before);
     }
-    co_await on_shard(work.partition(), [job](Partition& partition) { partition.log().finish_cleaning(*job); });
+    co_await on_shard(work.partition(),
+                      [job](Partition& partition) { partition.upkeep.log().compaction.finish_cleaning(*job); });
     log::info("{}-{} is compacted up to offset {}: {} bytes have become {}", work.name().topic, work.name().partition,
               job->cleaned_end(), job->bytes_replaced(), job->bytes_written());
     co_return true;
@@ -228,24 +231,27 @@ Task<Result<bool>> LogCleaner::rewrite(Work& work) {
 Task<Result<bool>> LogCleaner::put_in_place(Work& work) {
     const auto job = work.job;
     Partition& partition = work.partition();
-    if (!co_await on_shard(partition, [job](Partition& there) { return there.log().begin_replacement(*job); })) {
+    if (!co_await on_shard(partition,
+                           [job](Partition& there) { return there.upkeep.log().compaction.begin_replacement(*job); })) {
         if (auto gone = co_await on_disk([job] { return job->discard(); }); !gone)
             co_return std::unexpected(gone.error());
         co_return false;
     }
     const auto staged = co_await on_disk([job] { return job->stage(); });
     if (!staged) co_return std::unexpected(staged.error());
-    co_await on_shard(partition, [job](Partition& there) { there.log().adopt_replacement(*job); });
+    co_await on_shard(partition, [job](Partition& there) { there.upkeep.log().compaction.adopt_replacement(*job); });
     for (bool told = false;;) {
         const auto retired = co_await on_disk([job] { return job->retire(); });
-        const auto finished = co_await on_shard(
-            partition, [job, retired](Partition& there) { return there.log().finish_replacement(*job, retired); });
+        const auto finished = co_await on_shard(partition, [job, retired](Partition& there) {
+            return there.upkeep.log().compaction.finish_replacement(*job, retired);
+        });
         if (finished) break;
         if (!is_shortage(finished.error())) co_return fail(Errc::io, finished.error().message);
         if (!std::exchange(told, true)) tell_of_shortage(work, finished.error());
         co_await remove_retired(work);  // a start needs them no more, and they may be the room
         if (co_await may_wait(work, runtime::after(shard_.now(), shortage_interval))) continue;
-        co_await on_shard(partition, [job](Partition& there) { there.log().leave_replacement(*job); });
+        co_await on_shard(partition,
+                          [job](Partition& there) { there.upkeep.log().compaction.leave_replacement(*job); });
         co_return false;
     }
     const auto settled = co_await on_disk([job] { return job->settle(); });
@@ -291,8 +297,8 @@ Task<bool> LogCleaner::give_up(Work& work, Error error) {
     if (!discarded && discarded.error().code == Errc::io) directory_.set_offline(discarded.error());
     const bool is_current = co_await on_shard(work.partition(), [job, whole = discarded.has_value()](Partition& there) {
         // What could not be discarded would be completed by a start: nothing may change beneath it.
-        if (whole) there.log().abandon_replacement();
-        return there.log().is_current(*job);
+        if (whole) there.upkeep.log().compaction.abandon_replacement();
+        return there.upkeep.log().compaction.is_current(*job);
     });
     if (is_shortage(error)) co_return false;
     if (is_current) set_aside(work.candidate, error.message);

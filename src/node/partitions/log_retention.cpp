@@ -48,7 +48,7 @@ Task<Result<>> LogRetention::remove_expired(const std::vector<Partitions>& by_sh
                 std::vector<Result<std::optional<storage::Expiry>>> each;
                 for (const auto& partition : turn)
                     each.push_back(which == Retained::all || partition->log().config().cleanup_compact
-                                       ? partition->find_expired()
+                                       ? partition->upkeep.find_expired()
                                        : std::nullopt);
                 return each;
             });
@@ -75,7 +75,7 @@ Task<Result<>> LogRetention::remove_expired(const std::vector<Partitions>& by_sh
     for (std::size_t i = 0; i < due.size(); ++i) {
         if (shard_.charge(searching_expired, 10)) co_await runtime::next_slice(shard_);
         log_starts.push_back(co_await on_shard(shard_, *due[i], [&expiry = expiries[i]](Partition& there) {
-            there.let_go(expiry);
+            there.upkeep.let_go(expiry);
             return there.log().log_start();
         }));
     }
@@ -88,7 +88,7 @@ Task<Result<>> LogRetention::remove_expired(const std::vector<Partitions>& by_sh
                 co_await on_shard(shard_, *due[i], [noted_start = log_starts[i]](Partition& there) {
                     // DeleteRecords has moved the start since: retention runs again once that is on disk.
                     const bool is_noted = there.log().log_start() == noted_start;
-                    return std::pair(is_noted ? there.delete_expired() : std::vector<std::string>(),
+                    return std::pair(is_noted ? there.upkeep.delete_expired() : std::vector<std::string>(),
                                      there.log().config().file_delete_delay_ms);
                 });
             more = !deleted.empty();

@@ -25,7 +25,7 @@ struct TailPiece {
     Offset end;
 };
 
-Result<TailPiece> read_tail_piece(storage::Log& log, Offset from) {
+Result<TailPiece> read_tail_piece(const storage::Log& log, Offset from) {
     // Retention and compaction continue while a tail is saved.
     MOLDAU_TRY(slice,
                log.read({.from = std::max(from, log.local_start()), .max_bytes = SIZE_MAX, .up_to = log.log_end()}));
@@ -72,14 +72,15 @@ struct LogTruncator::TruncationJob {
     // On the partition's shard.
 
     Result<> check_current() const {
-        if (request.partition->may_truncate_in(request.epoch) && request.partition->log().log_end() == before.next)
+        if (request.partition->copying.may_truncate_in(request.epoch) &&
+            request.partition->log().log_end() == before.next)
             return {};
         return fail(Errc::closed, "the replica has another leader");
     }
     Result<> plan() {
-        if (request.partition->may_truncate_in(request.epoch)) before = request.partition->position();
+        if (request.partition->copying.may_truncate_in(request.epoch)) before = request.partition->copying.position();
         // A new leader does not know yet how much of its log is committed.
-        if (request.partition->copies_in(request.epoch)) before.high_watermark = before.next;
+        if (request.partition->copying.copies_in(request.epoch)) before.high_watermark = before.next;
         MOLDAU_CHECK(check_current());
         MOLDAU_TRY(found, request.partition->log().find_truncation_point(request.end));
         point = found;
@@ -93,8 +94,8 @@ struct LogTruncator::TruncationJob {
     bool may_lack_older_values() const {
         const storage::Log& log = request.partition->log();
         return log.config().cleanup_compact && log.config().foreign_end > LeaderEpoch(0) &&
-               tail_start > before.log_start && tail_start < log.active_segment_base() &&
-               tail_start < std::max(before.high_watermark, log.first_dirty());
+               tail_start > before.log_start && tail_start < log.files().active_segment_base() &&
+               tail_start < std::max(before.high_watermark, log.compaction.first_dirty());
     }
     Result<> apply() const {
         MOLDAU_CHECK(check_current());
@@ -104,7 +105,7 @@ struct LogTruncator::TruncationJob {
                 "replica {}-{} gives up the offsets {} to {}, which are only in remote storage, and saves no tail of "
                 "them: {}",
                 name().topic, name().partition, first_remote, local_start - 1, request.reason);
-        return request.partition->truncate(point.end, request.epoch);
+        return request.partition->copying.truncate(point.end, request.epoch);
     }
 };
 
@@ -133,7 +134,7 @@ Task<std::vector<Truncation>> LogTruncator::run_truncations(std::vector<Truncati
     bool has_warned = false;
     for (TruncationJob& job : jobs) {
         if (job.outcome || job.outcome.error().code == Errc::closed) continue;
-        if (!job.request.partition->has_unsaved_tail() && !std::exchange(has_warned, true))
+        if (!job.request.partition->copying.has_unsaved_tail() && !std::exchange(has_warned, true))
             log::warn("cannot truncate replica {}-{} yet: {}", job.name().topic, job.name().partition,
                       job.outcome.error().message);
         failed.push_back(std::move(job.request));
@@ -168,7 +169,7 @@ Task<void> LogTruncator::save_tail(TruncationJob& job) {
     if (id.error().code == Errc::closed) co_return;
     if (id.error().code == Errc::io) directory_.set_offline(id.error());
     const bool is_new = co_await on_shard(shard_, *job.request.partition, [&job](Partition& partition) {
-        return job.check_current() && partition.mark_tail_unsaved();
+        return job.check_current() && partition.copying.mark_tail_unsaved();
     });
     if (is_new)
         log::error("{}. It stops following until it can save the offsets {} to {}: {}", conflict, tail.first,

@@ -54,7 +54,7 @@ PartitionManager::PartitionManager(const runtime::World& world, NodeId self, sto
       listener_(std::move(listener)),
       changed_(shard_),
       tasks_(shard_),
-      checkpoints_(world, directory, tools, table_, listener_.on_checkpoint),
+      checkpoints_(world, directory, table_, listener_.on_checkpoint),
       truncator_(world, directory, checkpoints_),
       retention_(world, directory, checkpoints_, tasks_),
       cleaner_(world, shard_, directory, shared_->cleaners, cleaner_ports()) {
@@ -253,7 +253,7 @@ Task<void> PartitionManager::close_for_good(std::vector<std::shared_ptr<Partitio
     const bool closed = co_await runtime::run_blocking(world_.disk, shard_, [partitions] {
         bool all_closed = true;
         for (const auto& partition : partitions) {
-            const Result<> outcome = partition->log().close();
+            const Result<> outcome = partition->upkeep.log().close();
             if (outcome) continue;
             all_closed = false;
             const storage::TopicPartition& name = partition->log().name();

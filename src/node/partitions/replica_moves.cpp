@@ -31,7 +31,7 @@ struct MovedLogState {
 };
 
 MovedLogState moved_log_state(const storage::Log& log) {
-    return {{log.active_segment_base(), log.active_segment_bytes(), log.recovery_point()},
+    return {{log.files().active_segment_base(), log.files().active_segment_bytes(), log.recovery_point()},
             log.truncations(),
             log.log_end()};
 }

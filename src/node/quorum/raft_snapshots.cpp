@@ -72,7 +72,7 @@ runtime::Task<void> RaftDriver::drop_before(Offset oldest_snapshot) {
         co_return;
     }
     if (!log_->advance_log_start(oldest_snapshot)) co_return;
-    const auto deleted = log_->delete_expired();
+    const auto deleted = log_->retention.delete_expired();
     if (!deleted && is_shortage(deleted.error())) co_return;
     if (!deleted) co_return fail_with(deleted.error());
     auto remove = [&disk = options_.disk, paths = *deleted]() -> Result<> {

@@ -66,7 +66,7 @@ void ReplicaFetcher::follow(const PartitionKey& key, std::shared_ptr<Partition> 
                             const DirectoryPorts& directory) {
     auto known = std::ranges::find(directories_, &directory, &Directory::ports);
     if (known == directories_.end()) known = directories_.insert(known, {&directory});
-    partition->notify_when_kept([this, key] { on_synced(key); });
+    partition->copying.notify_when_kept([this, key] { on_synced(key); });
     followed_.insert_or_assign(key, Followed{std::move(partition), epoch, &*known});
     refresh(key);
     wake();
@@ -76,7 +76,7 @@ void ReplicaFetcher::follow(const PartitionKey& key, std::shared_ptr<Partition> 
 void ReplicaFetcher::unfollow(const PartitionKey& key) {
     const auto followed = followed_.find(key);
     if (followed == followed_.end()) return;
-    followed->second.partition->notify_when_kept(nullptr);
+    followed->second.partition->copying.notify_when_kept(nullptr);
     followed->second.directory->unsaved_starts.erase(key);
     followed_.erase(followed);
     unkept_.erase(key);
@@ -97,7 +97,7 @@ void ReplicaFetcher::refresh(const PartitionKey& key) {
     ahead_.erase(key);
     const auto followed = followed_.find(key);
     if (followed == followed_.end() || followed->second.is_busy) return session_.exclude(key);
-    replication::FollowerPosition position = followed->second.partition->position();
+    replication::FollowerPosition position = followed->second.partition->copying.position();
     Offset& durable_start = followed->second.durable_log_start;
     durable_start = std::min(durable_start, position.log_start);  // a truncation may have lowered it
     const bool is_ahead = position.durable_end != no_offset && fetches_ahead(*followed->second.partition);
@@ -106,7 +106,7 @@ void ReplicaFetcher::refresh(const PartitionKey& key) {
         if (durable_start < position.log_start) followed->second.directory->unsaved_starts.insert(key);
         position.log_start = durable_start;
         // Not for long: the rate may be raised meanwhile.
-        const runtime::Duration throttle_time = followed->second.partition->throttle_time();
+        const runtime::Duration throttle_time = followed->second.partition->copying.throttle_time();
         if (throttle_time > runtime::Duration{}) return pause(key, std::min(throttle_time, longest_throttle_time));
         session_.include(key, {followed->second.epoch, position});
         if (is_ahead) ahead_.insert(key);
@@ -255,7 +255,8 @@ void ReplicaFetcher::take(const PartitionKey& key, const Answer& answer, std::ve
     if (found == followed_.end() || asked == nullptr || found->second.is_busy) return;
     Followed& followed = found->second;
     Partition& partition = *followed.partition;
-    if (asked->leader_epoch != followed.epoch || asked->at.next != partition.position().next) return refresh(key);
+    if (asked->leader_epoch != followed.epoch || asked->at.next != partition.copying.position().next)
+        return refresh(key);
     switch (answer.error_code) {
         case ErrorCode::none:
             break;
@@ -285,18 +286,18 @@ void ReplicaFetcher::take(const PartitionKey& key, const Answer& answer, std::ve
     };
     if (const auto& diverging = answer.diverging_epoch; diverging.epoch >= LeaderEpoch(0))
         return truncate_at(
-            partition.divergence({diverging.epoch, diverging.end_offset}),
+            partition.copying.divergence({diverging.epoch, diverging.end_offset}),
             fmt::format("epoch {} ends at offset {} on leader {}", diverging.epoch, diverging.end_offset, leader_));
-    if (const auto start = partition.hidden_divergence(answer.records.view(), answer.log_start_offset))
+    if (const auto start = partition.copying.hidden_divergence(answer.records.view(), answer.log_start_offset))
         return truncate_at(*start, fmt::format("leader {} has another batch at offset {}", leader_, *start));
-    const Result<> appended = partition.append_fetched(answer.records.view(), followed.epoch,
-                                                       {answer.high_watermark, answer.log_start_offset});
+    const Result<> appended = partition.copying.append_fetched(answer.records.view(), followed.epoch,
+                                                               {answer.high_watermark, answer.log_start_offset});
     if (!answer.records.view().empty()) session_.on_records(key);
     if (!appended) return back_off(key, appended.error().message);
     followed.problem.clear();
     if (!partition.syncs_before_commit()) has_page_cache_topic_ = true;
     // Only the high watermark has moved. If the next request named the partition, the leader would read it again.
-    if (answer.records.view().empty() && asked->at.log_start == partition.position().log_start) return;
+    if (answer.records.view().empty() && asked->at.log_start == partition.copying.position().log_start) return;
     refresh(key);
 }
 
@@ -356,7 +357,7 @@ Task<void> ReplicaFetcher::find_place(PartitionKey key, runtime::Gate::Hold hold
     const auto found = followed_.find(key);
     if (!hold || found == followed_.end()) co_return;
     const Followed followed = found->second;
-    const Offset own_end = followed.partition->position().next;
+    const Offset own_end = followed.partition->copying.position().next;
     std::vector<Truncation> truncations;
     const auto truncate_at = [&](Offset offset, std::string reason) {
         truncations.push_back({key, followed.partition, followed.epoch, offset, std::move(reason)});
@@ -364,8 +365,8 @@ Task<void> ReplicaFetcher::find_place(PartitionKey key, runtime::Gate::Hold hold
     Result<Offset> end = co_await leader_offset(followed, key, replication::latest_query);
     if (end && *end < own_end) {
         truncate_at(*end, fmt::format("the log of leader {} ends at offset {}", leader_, *end));
-    } else if (end && followed.partition->follows_in(followed.epoch) &&
-               followed.partition->position().last_epoch > followed.epoch) {
+    } else if (end && followed.partition->copying.follows_in(followed.epoch) &&
+               followed.partition->copying.position().last_epoch > followed.epoch) {
         // The metadata is older than these records. The leader would reject their epoch in every fetch.
         truncate_at(followed.partition->log().end_offset_for_epoch(followed.epoch).end_offset,
                     fmt::format("leader {} knows no epoch after {}", leader_, followed.epoch));

@@ -25,7 +25,7 @@ Task<void> ReplicaFetcher::skip_remote_records(PartitionKey key, runtime::Gate::
 
 Task<Result<>> ReplicaFetcher::restart_after_remote_records(const Followed& followed, const PartitionKey& key) {
     replication::Partition& partition = *followed.partition;
-    const std::shared_ptr<replication::RemoteLog> remote = partition.remote();
+    const std::shared_ptr<replication::RemoteLog> remote = partition.tiering.remote();
     if (!remote && !settings_.has_remote_storage)
         co_return fail(Errc::unsupported, "this broker needs remote.log.storage.system.enable=true");
     if (!remote) co_return fail(Errc::would_block, "the partition has just been opened");
@@ -44,7 +44,7 @@ Task<Result<>> ReplicaFetcher::restart_after_remote_records(const Followed& foll
     }
     if (!state) co_return std::unexpected(state.error());
     const Offset before = partition.log().log_end();
-    Result<> restarted = co_await partition.restart_at(std::move(*state), followed.epoch);
+    Result<> restarted = co_await partition.tiering.restart_at(std::move(*state), followed.epoch);
     if (restarted)
         log::info("replica {}-{} skips the offsets {} to {}, which are in remote storage", partition.log().name().topic,
                   key.second, before, partition.log().log_end() - 1);

@@ -110,7 +110,7 @@ class PartitionPacker {
         state_.high_watermark = latest.offset;
         state_.log_start = state_.copied_end = log_.log_start();
         if (storage::has_remote_part(log_.config().tiering)) {
-            const std::shared_ptr<replication::RemoteLog> remote = partition_.remote();
+            const std::shared_ptr<replication::RemoteLog> remote = partition_.tiering.remote();
             const std::optional<Offset> copied_end = remote ? remote->copied_end() : std::nullopt;
             if (!copied_end) return ErrorCode::offset_not_available;
             // The later segments of a tiering that ends are being deleted.
@@ -120,7 +120,8 @@ class PartitionPacker {
         }
         if (state_.copied_end > state_.log_start)
             state_.copied_epoch = log_.epochs().epoch_of(state_.copied_end - 1).value_or(no_leader_epoch);
-        state_.local_bytes = static_cast<std::int64_t>(log_.bytes_from(log_.segment_base(state_.copied_end)));
+        state_.local_bytes =
+            static_cast<std::int64_t>(log_.files().bytes_from(log_.files().segment_base(state_.copied_end)));
         const std::optional<LeaderEpoch> epoch = log_.epochs().epoch_of(wanted_.end - 1);
         state_.is_diverged = wanted_.end > log_.log_end() ||
                              (wanted_.last_epoch != no_leader_epoch && epoch && epoch != wanted_.last_epoch);
@@ -151,8 +152,8 @@ class PartitionPacker {
     Task<Result<bool>> read_on(PackResponse::Run& run, std::size_t max_bytes) {
         while (is_unchanged()) {
             // Compaction may have removed records of the run for later ones in any closed segment.
-            const Offset end =
-                std::max(state_.high_watermark, std::min(log_.active_segment_base(), partition_.high_watermark()));
+            const Offset end = std::max(state_.high_watermark,
+                                        std::min(log_.files().active_segment_base(), partition_.high_watermark()));
             if (run.end >= end) co_return true;
             if (pack_.bytes.size() >= max_bytes) break;
             // The backup has the log start from before it read the groups' offsets.
@@ -177,7 +178,7 @@ class PartitionPacker {
 
     runtime::Disk& disk_;
     replication::Partition& partition_;
-    storage::Log& log_;
+    const storage::Log& log_;
     const Wanted& wanted_;
     Pack& pack_;
     const std::optional<LeaderEpoch> epoch_ = partition_.led_epoch();

@@ -53,7 +53,7 @@ void TieredLog::on_settings() {
 
 void TieredLog::notify() {
     changed_.notify_all();
-    if (is_active()) partition_->on_remote_change();
+    if (is_active()) partition_->tiering.on_remote_change();
 }
 
 const tiering::Chain& TieredLog::chain_up_to(Offset end, tiering::Agreement agreement, CachedChain& cached) {
@@ -82,7 +82,7 @@ std::optional<Offset> TieredLog::find_gap() {
 
 void TieredLog::follow_deletions() {
     if (!partition_->led_epoch() || snapshot_.copies->deleted_end <= log().log_start()) return;
-    partition_->raise_log_start(
+    partition_->tiering.raise_log_start(
         tiering::start_after_deletions(*snapshot_.copies, readable_chain(), log().log_start(), log().local_start()));
 }
 
@@ -133,7 +133,7 @@ Task<Result<bool>> TieredLog::work() {
     if (!snapshot_.copies && storage::has_remote_part(log().config().tiering))
         co_return fail(Errc::would_block, "__remote_log_metadata is not read yet");
     if (partition_->is_adopting()) co_return is_loaded() && is_tiered() ? co_await adopt_copies() : false;
-    if (const Result<> extended = is_tiered() ? extend_first_epoch() : Result<>(); !extended)
+    if (const Result<> extended = is_tiered() ? partition_->tiering.extend_first_epoch() : Result<>(); !extended)
         add(std::unexpected(extended.error()));
     if (const Result<> rolled = is_copying() ? roll_if_idle() : Result<>(); !rolled)
         add(std::unexpected(rolled.error()));
@@ -179,28 +179,15 @@ Task<Result<bool>> TieredLog::adopt_copies() {
     if (!epoch || !last || last->end <= log().log_end()) co_return false;
     MOLDAU_CO_TRY(state, co_await tools_.bucket.load_state(tools_.shard, *last));
     static_cast<void>(state.epochs.truncate_from_start(start));
-    MOLDAU_CO_CHECK(co_await partition_->restart_at(std::move(state), *epoch));
+    MOLDAU_CO_CHECK(co_await partition_->tiering.restart_at(std::move(state), *epoch));
     log::info("{}-{}: the offsets {} to {} are restored from remote storage", last->name.topic, key_.second, start,
               last->end - 1);
     co_return true;
 }
 
-// A replica that got a compacted log from a leader or from a restore knows epochs only from its first batch on.
-Result<> TieredLog::extend_first_epoch() {
-    const Offset start = log().log_start();
-    const std::optional<storage::EpochStart> first = log().epochs().earliest();
-    if (!first || first->start_offset <= start || log().local_start() > start) return {};
-    MOLDAU_TRY(slice, log().read({.from = start, .max_bytes = 0, .up_to = first->start_offset}));
-    if (slice.first_offset != no_offset) return {};
-    std::vector<storage::EpochStart> epochs = log().epochs().entries();
-    epochs.front().start_offset = start;
-    for (const auto& [epoch, offset] : epochs) log().assign_epoch(epoch, offset);
-    return {};
-}
-
 Result<> TieredLog::roll_if_idle() {
-    MOLDAU_TRY(is_due, log().is_idle_for_too_long(tools_.shard.clock().wall_time()));
-    return is_due ? partition_->roll() : Result<>();
+    MOLDAU_TRY(is_due, log().tiering.is_idle_for_too_long(tools_.shard.clock().wall_time()));
+    return is_due ? partition_->tiering.roll() : Result<>();
 }
 
 void TieredLog::apply_retention() {
@@ -210,12 +197,12 @@ void TieredLog::apply_retention() {
     if (!config.cleanup_delete || chain.empty()) return;
     const tiering::RetentionRule rule{config.retention_ms, config.retention_bytes, config.held_from()};
     const Offset start =
-        tiering::expired_end(chain, log().bytes_from(chain.back().end), rule, tools_.shard.clock().wall_time());
+        tiering::expired_end(chain, log().files().bytes_from(chain.back().end), rule, tools_.shard.clock().wall_time());
     if (start <= log().log_start()) return;
     log::info("{}-{}: remote retention deletes the offsets {} to {} (retention.ms={}, retention.bytes={})",
               log().name().topic, key_.second, log().log_start(), start - 1, config.retention_ms,
               config.retention_bytes);
-    partition_->raise_log_start(start);
+    partition_->tiering.raise_log_start(start);
 }
 
 // An expired segment is still copied, because only a copy can be restored during the delay of deletions. So a short
@@ -241,10 +228,10 @@ void TieredLog::expire_uncopied() {
     const tiering::RetentionRule rule{config.retention_ms, config.retention_bytes, config.held_from()};
     const Timestamp now = tools_.shard.clock().wall_time();
     for (std::size_t count = 0; count < max_expiries_in_round; ++count) {
-        const auto segment = log().export_segment(start, log().last_stable_offset(partition_->high_watermark()), now);
+        const auto segment = partition_->tiering.export_segment(start);
         if (!segment || !*segment) break;
         const Offset end = (*segment)->state.end;
-        if (!rule.has_expired((*segment)->max_timestamp, end, log().bytes_from(end), now)) break;
+        if (!rule.has_expired((*segment)->max_timestamp, end, log().files().bytes_from(end), now)) break;
         start = end;
     }
     if (start <= log().log_start()) return;
@@ -252,7 +239,7 @@ void TieredLog::expire_uncopied() {
         fmt::format("{}-{}: retention deletes the offsets {} to {}, which could not be copied to remote storage "
                     "(retention.ms={}, retention.bytes={})",
                     log().name().topic, key_.second, log().log_start(), start - 1, rule.ms, rule.bytes));
-    partition_->raise_log_start(start);
+    partition_->tiering.raise_log_start(start);
 }
 
 Task<Result<bool>> TieredLog::delete_copies(std::vector<SegmentPtr> copies) {
@@ -285,7 +272,7 @@ Task<Result<bool>> TieredLog::delete_obsolete(LeaderEpoch epoch) {
 
 // The catalogue is not enough: this broker may see another store than the one that has the objects.
 Task<Result<bool>> TieredLog::release_copied() {
-    MOLDAU_CO_TRY(expired_end, log().locally_expired_end(tools_.shard.clock().wall_time()));
+    MOLDAU_CO_TRY(expired_end, log().tiering.locally_expired_end(tools_.shard.clock().wall_time()));
     const Offset start = log().local_start();
     const std::uint64_t truncations = log().truncations();
     std::vector<tiering::Link> links;
@@ -298,9 +285,9 @@ Task<Result<bool>> TieredLog::release_copied() {
         end = link.end;
     }
     end = std::min(end, expired_end);
-    if (end < least_end || least_end <= start || log().segment_count() == 1) {
+    if (end < least_end || least_end <= start || log().files().segment_count() == 1) {
         links.clear();
-        if (!log().has_unfinished_release()) co_return false;
+        if (!log().tiering.has_unfinished_release()) co_return false;
         end = Offset(0);
     }
     Result<> confirmed;
@@ -314,7 +301,7 @@ Task<Result<bool>> TieredLog::release_copied() {
     if (!is_active() || !is_tiered() || !snapshot_.copies || log().truncations() != truncations) co_return false;
     end = std::min(end, tiering::covered_end(committed_chain(), log().local_start()));
     is_releasing_ = true;
-    const Result<> released = co_await partition_->release_local(end);
+    const Result<> released = co_await partition_->tiering.release_local(end);
     is_releasing_ = false;
     if (!released) co_return std::unexpected(released.error());
     if (!confirmed) co_return std::unexpected(confirmed.error());
@@ -365,8 +352,9 @@ LogReport TieredLog::report() {
     report.copied_end = tiering::covered_end(committed_chain(), log().local_start());
     if (storage::has_remote_part(log().config().tiering) && !partition_->is_adopting())
         report.gap = find_gap().value_or(no_offset);
-    if (log().config().tiering == Tiering::copying && report.copied_end < log().active_segment_base())
-        report.backlog_bytes = log().bytes_from(log().segment_base(report.copied_end)) - log().active_segment_bytes();
+    if (log().config().tiering == Tiering::copying && report.copied_end < log().files().active_segment_base())
+        report.backlog_bytes = log().files().bytes_from(log().files().segment_base(report.copied_end)) -
+                               log().files().active_segment_bytes();
     return report;
 }
 

@@ -109,7 +109,7 @@ class TieredLog final : public replication::RemoteLog {
         std::size_t batch = 0;
     };
 
-    storage::Log& log() { return partition_->log(); }
+    const storage::Log& log() const { return partition_->log(); }
     bool is_active() const { return !is_closed_ && partition_->is_open(); }
     bool is_tiered() const {
         const storage::Tiering mode = partition_->log().config().tiering;
@@ -130,8 +130,6 @@ class TieredLog final : public replication::RemoteLog {
     void note_outcome(const Result<bool>& outcome);
     /// Lets the leader of a topic that is being restored go on at the end of its finished copies.
     runtime::Task<Result<bool>> adopt_copies();
-    /// Lets the first epoch begin at the log start if compaction has left no record before it.
-    Result<> extend_first_epoch();
     Result<> roll_if_idle();
     void apply_retention();
     /// Copies the next segment. If that keeps failing, it gives up the expired ones. Requires: is_copying(), and it

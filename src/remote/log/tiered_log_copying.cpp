@@ -37,15 +37,14 @@ Result<std::optional<storage::SegmentExport>> TieredLog::export_next(const std::
     const Offset next = damaged ? tiering::covered_end(intact_chain(), damaged->start)
                                 : tiering::covered_end(committed_chain(), log().local_start());
     if (damaged && (next >= damaged->end || next < log().local_start())) return std::nullopt;
-    return log().export_segment(next, log().last_stable_offset(partition_->high_watermark()),
-                                tools_.shard.clock().wall_time());
+    return partition_->tiering.export_segment(next);
 }
 
 Task<Result<bool>> TieredLog::copy_next(std::optional<tiering::Link> damaged) {
     const std::optional<LeaderEpoch> epoch = partition_->led_epoch();
     MOLDAU_ASSERT(is_copying() && (epoch || damaged));
     const auto may_copy = [&] { return is_copying() && partition_->led_epoch() == epoch; };
-    if (!damaged && copied_end() >= log().active_segment_base()) co_return false;
+    if (!damaged && copied_end() >= log().files().active_segment_base()) co_return false;
     replication::Throttle& throttle = tools_.bucket.traffic().uploads;
     while (may_copy() && tools_.uploads >= max_uploads_of_shard) co_await tools_.upload_ended.wait();
     if (!may_copy()) co_return false;

@@ -43,7 +43,7 @@ Task<Result<bool>> TieredLog::end_tiering(LeaderEpoch epoch) {
             co_return fail(Errc::would_block, "the followers do not confirm this leader");
         if (!may_end()) co_return false;
         const Offset start = log().log_start();
-        partition_->raise_log_start(lowest->second);
+        partition_->tiering.raise_log_start(lowest->second);
         if (log().log_start() > start)
             log::info("{}-{}: the end of the tiering deletes the offsets {} to {}, which are only remote",
                       log().name().topic, key_.second, start, log().log_start() - 1);

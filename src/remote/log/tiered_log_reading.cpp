@@ -137,7 +137,7 @@ Result<std::optional<RemoteRecords>> TieredLog::read_downloaded(const storage::R
 Result<std::optional<std::vector<AbortedTransaction>>> TieredLog::list_aborted(std::span<const Link> links, Offset from,
                                                                                Offset end) {
     std::vector<AbortedTransaction> found;
-    const Offset local_base = log().first_segment_base();
+    const Offset local_base = log().files().first_segment_base();
     for (Offset next = from; next < local_base; links = links.subspan(1)) {
         if (links.empty() || links.front().start > next) return missing(next);
         const Link& link = links.front();
@@ -153,7 +153,7 @@ Result<std::optional<std::vector<AbortedTransaction>>> TieredLog::list_aborted(s
         }
         if (next == link.segment->end && index->stable_end() >= end) return found;
     }
-    MOLDAU_CHECK(log().collect_aborted(from, end, found));
+    MOLDAU_CHECK(log().tiering.collect_aborted(from, end, found));
     return found;
 }
 

@@ -14,9 +14,6 @@ namespace {
 
 using protocol::ErrorCode;
 
-/// Segments that retention deletes before others have their turn on the shard.
-constexpr std::size_t deleted_in_one_turn = 32;
-
 /// Of a read: as Kafka answers it.
 ReadOutcome failed_read(const Error& error) {
     switch (error.code) {
@@ -112,51 +109,66 @@ Partition::~Partition() {
 }
 
 void Partition::lead(const Assignment& assignment) {
+    if (is_closed()) return;
     const LeaderEpoch epoch = assignment.leader_epoch;
-    if (leading_ && epoch == core_.leader_epoch()) {
-        followers_.update(assignment);
+    if (is_leading() && epoch == core_.leader_epoch()) {
+        followers().update(assignment);
         return on_followers();
     }
     // Metadata that was restored from an older copy may lead with an epoch that the records have left behind. In the
     // log epochs never go back: readers and recovery take that for damage.
-    stamped_epoch_ = std::max(epoch, log_->epochs().latest_epoch().value_or(epoch));
-    if (stamped_epoch_ != epoch)
+    const LeaderEpoch stamped_epoch = std::max(epoch, log_->epochs().latest_epoch().value_or(epoch));
+    if (stamped_epoch != epoch)
         log::warn("{}-{} is led with epoch {}, and has records of epoch {}: the metadata is older than they are",
-                  log_->name().topic, log_->name().partition, epoch, stamped_epoch_);
-    leads_copy_ = config_.access.is_foreign();
-    leads_copy_ ? log_->drop_empty_epoch() : log_->assign_epoch(stamped_epoch_, log_->log_end());
-    followers_.lead(assignment, log_->log_end(), tools_.shard.now());
+                  log_->name().topic, log_->name().partition, epoch, stamped_epoch);
+    if (config_.access.is_foreign()) {
+        role_ = role::CopyLeader();
+        log_->drop_empty_epoch();
+    } else {
+        role_ = role::Leader{{}, stamped_epoch, log_->config().foreign_end > LeaderEpoch(0)};
+        log_->assign_epoch(stamped_epoch, log_->log_end());
+    }
+    followers().lead(assignment, log_->log_end(), tools_.shard.now());
     core_.become_leader(epoch, log_->log_end(), log_->durable_end(), replicated_end());
-    if (!followers_.is_alone() || tools_.brokers->size() > 1) gaps_.on_election(log_->log_end(), tools_.shard.now());
-    leading_ = true;
+    if (!followers().is_alone() || tools_.brokers->size() > 1) gaps_.on_election(log_->log_end(), tools_.shard.now());
     timed_end_ = no_offset;
     is_cut_off_ = false;
-    followed_epoch_ = no_leader_epoch;
-    lags_ = false;
-    has_unsaved_tail_ = false;
+    copying.has_unsaved_tail_ = false;
     if (core_.wants_flush()) tools_.flusher.flush_now(*log_);
     on_progress();
-    has_foreign_transactions_ = !leads_copy_ && log_->config().foreign_end > LeaderEpoch(0);
     abort_foreign_transactions();
+}
+
+void Partition::follow(LeaderEpoch epoch) {
+    if (is_closed()) return;
+    if (is_leading()) core_.follow(core_.high_watermark());
+    role_ = role::Follower{.epoch = epoch, .lags = true};
+    is_cut_off_ = false;
+    copying.has_unsaved_tail_ = false;
+    if (config_.access.is_foreign()) log_->drop_empty_epoch();
+    guards_.clear();  // markers of the next leader end them, too
+    answer_waiters(ErrorCode::not_leader_or_follower);
+    // The leader hears nothing of this replica before all that it has is kept.
+    if (!copying.position().is_kept) tools_.flusher.flush_now(*log_);
 }
 
 Offset Partition::replicated_end() const {
-    if (followers_.is_alone()) return PartitionCore::everywhere;
-    if (!followers_.has_enough(config_.min_insync_replicas)) return core_.high_watermark();
-    return followers_.replicated_end(*tools_.brokers, log_->log_end(), tools_.shard.now(), tools_.max_replica_lag);
+    if (followers().is_alone()) return PartitionCore::everywhere;
+    if (!followers().has_enough(config_.min_insync_replicas)) return core_.high_watermark();
+    return followers().replicated_end(*tools_.brokers, log_->log_end(), tools_.shard.now(), tools_.max_replica_lag);
 }
 
 void Partition::on_followers() {
-    if (leading_ && !followers_.is_alone()) check_followers();
+    if (is_leading() && !followers().is_alone()) check_followers();
 }
 
 void Partition::check_followers() {
-    if (!leading_) return;
     abort_foreign_transactions();
+    if (!is_leading()) return;
     // A follower that was waited for may have gone since.
-    if (!followers_.is_alone()) core_.on_replicated(replicated_end());
-    auto change = followers_.take_change(*tools_.brokers, core_.high_watermark(), log_->log_end(), tools_.shard.now(),
-                                         tools_.max_replica_lag);
+    if (!followers().is_alone()) core_.on_replicated(replicated_end());
+    auto change = followers().take_change(*tools_.brokers, core_.high_watermark(), log_->log_end(), tools_.shard.now(),
+                                          tools_.max_replica_lag);
     if (change) tools_.ask_for_isr(*this, std::move(*change));
     followers_changed_.notify_all();
     on_progress();
@@ -164,12 +176,12 @@ void Partition::check_followers() {
 
 void Partition::on_follower_synced(const SyncReport& report) {
     if (check_leading(report.leader_epoch) != ErrorCode::none) return;
-    followers_.on_synced(report);
+    followers().on_synced(report);
     on_followers();
 }
 
 void Partition::on_isr_answer(const IsrAnswer& answer) {
-    followers_.on_answer(answer);
+    if (is_leading()) followers().on_answer(answer);
     on_followers();
 }
 
@@ -192,9 +204,9 @@ protocol::ValidatorConfig Partition::validator_config() const {
 }
 
 ErrorCode Partition::check_leading(LeaderEpoch current_leader_epoch) const {
-    if (closed_ != ErrorCode::none) return closed_;
+    if (const auto* closed = as<role::Closed>()) return closed->reason;
     if (log_->failure() || tools_.directory->is_offline()) return ErrorCode::kafka_storage_error;
-    if (!leading_) return ErrorCode::not_leader_or_follower;
+    if (!is_leading()) return ErrorCode::not_leader_or_follower;
     return compare_epochs(current_leader_epoch, core_.leader_epoch());
 }
 
@@ -208,12 +220,13 @@ ErrorCode Partition::check_reading(const ReadRequest& request) const {
     const bool is_client = !request.follower && request.isolation != Isolation::log_end;
     const ErrorCode error =
         is_client ? check_serving(request.current_leader_epoch) : check_leading(request.current_leader_epoch);
-    const bool follows = closed_ == ErrorCode::none && followed_epoch_ != no_leader_epoch;
+    const auto* follower = as<role::Follower>();
+    const bool follows = follower != nullptr && follower->epoch != no_leader_epoch;
     if (error != ErrorCode::not_leader_or_follower || !follows || !request.may_follow) return error;
     if (!config_.access.serves_consumers) return error;
     // This follower may be cut off from its leader.
     if (tools_.confirms_leaders && tools_.may_be_replaced()) return error;
-    return compare_epochs(request.current_leader_epoch, followed_epoch_);
+    return compare_epochs(request.current_leader_epoch, follower->epoch);
 }
 
 Offset Partition::readable_end(Isolation isolation) const {
@@ -228,7 +241,7 @@ Offset Partition::readable_end(Isolation isolation) const {
 }
 
 bool Partition::is_throttled(const ReplicaFetch& fetch) const {
-    return config_.throttled_as_leader.contains(log_->name().partition) && !followers_.is_in_sync(fetch.replica);
+    return config_.throttled_as_leader.contains(log_->name().partition) && !followers().is_in_sync(fetch.replica);
 }
 
 DeletionOutcome Partition::delete_records(Offset before) {
@@ -250,7 +263,7 @@ DeletionOutcome Partition::delete_records(Offset before) {
 
 DeletionOutcome Partition::low_watermark() const {
     if (const ErrorCode error = check_leading(no_leader_epoch); error != ErrorCode::none) return {.error = error};
-    return {.log_start = std::min(log_->log_start(), followers_.lowest_log_start(*tools_.brokers))};
+    return {.log_start = std::min(log_->log_start(), followers().lowest_log_start(*tools_.brokers))};
 }
 
 ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<FetchWaiter>& waiter) {
@@ -258,7 +271,7 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
     if (const ErrorCode error = check_reading(request); error != ErrorCode::none) return {.error = error};
     // What is not here yet may be at the leader. Consumers that were told that it is nowhere would begin anew.
     if (!request.follower && request.offset > log_->log_end() &&
-        (!leading_ || leads_copy_ || (!followers_.is_alone() && tools_.may_be_replaced())))
+        (as<role::Leader>() == nullptr || (!followers().is_alone() && tools_.may_be_replaced())))
         return {.error = ErrorCode::not_leader_or_follower};
     const Offset committed = core_.high_watermark();
     ReadOutcome outcome{.high_watermark = committed,
@@ -278,20 +291,21 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
     const bool inside = request.offset >= log_->log_start() && request.offset <= log_->log_end();
     // ListOffsets does not show where a follower's log starts.
     if (!inside)
-        return {.error = ErrorCode::offset_out_of_range, .log_start = leading_ ? no_offset : outcome.log_start};
+        return {.error = ErrorCode::offset_out_of_range, .log_start = is_leading() ? no_offset : outcome.log_start};
     if (request.follower && request.offset < log_->local_start()) {
         outcome.error = ErrorCode::offset_moved_to_tiered_storage;
         return outcome;
     }
     if (request.follower) {
-        followers_.on_fetch(*request.follower, request.offset, log_->log_end(), tools_.shard.now());
+        followers().on_fetch(*request.follower, request.offset, log_->log_end(), tools_.shard.now());
         on_followers();
+        if (!is_leading()) return {.error = check_leading(no_leader_epoch)};  // a waiter's append has failed
         outcome.high_watermark = core_.high_watermark();
-        outcome.wants_next_fetch = followers_.awaits_confirmation(request.follower->replica, confirmation_since_);
+        outcome.wants_next_fetch = followers().awaits_confirmation(request.follower->replica, confirmation_since_);
     }
     // Without a controller the followers would send the consumer back.
-    if (leading_ && !request.nearby.empty() && !tools_.may_be_replaced()) {
-        outcome.preferred_replica = followers_.most_advanced(request.nearby, request.offset);
+    if (is_leading() && !request.nearby.empty() && !tools_.may_be_replaced()) {
+        outcome.preferred_replica = followers().most_advanced(request.nearby, request.offset);
         if (outcome.preferred_replica != no_node) return outcome;
     }
     const bool is_throttled_fetch = request.follower && is_throttled(*request.follower);
@@ -302,7 +316,7 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
     if (request.offset >= end) {
         // Who reads to the end must not take an earlier one for it: what is there will be committed in a moment. With
         // followers it may take longer, and consumers wait.
-        if (leading_ && core_.is_catching_up() && followers_.is_alone())
+        if (is_leading() && core_.is_catching_up() && followers().is_alone())
             return {.error = ErrorCode::not_leader_or_follower};
         return outcome;
     }
@@ -317,7 +331,7 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
     }
     // If records are read again for the same response, only the growth counts.
     if (!request.follower && outcome.records && outcome.records->size_bytes > request.replaced_bytes)
-        traffic_.sent_bytes += outcome.records->size_bytes - request.replaced_bytes;
+        traffic.sent_bytes += outcome.records->size_bytes - request.replaced_bytes;
     if (is_throttled_fetch && outcome.records) throttle.record(outcome.records->size_bytes, tools_.shard.now());
     if (outcome.needs_check()) read_error_log().set_time(tools_.shard.now());
     // What others of the same answer hold is given back with it.
@@ -329,7 +343,7 @@ ReadOutcome Partition::read(const ReadRequest& request, const std::shared_ptr<Fe
 }
 
 Result<> Partition::read_records(const storage::ReadRequest& wanted, ReadOutcome& outcome) {
-    if (wanted.from < log_->local_start()) return read_remote_records(wanted, outcome);
+    if (wanted.from < log_->local_start()) return tiering.read_remote_records(wanted, outcome);
     MOLDAU_TRY(slice, log_->read(wanted));
     outcome.readable_bytes = slice.readable_bytes;
     outcome.later_segment_follows = slice.later_segment_follows;
@@ -351,7 +365,7 @@ OffsetOutcome Partition::find_offset(Timestamp timestamp, LeaderEpoch current_le
         case latest_query.value():
             if (core_.is_catching_up() && !for_follower) return {.error = ErrorCode::offset_not_available};
             // Consumers may ask where this epoch ends, so the log must know it.
-            if (leads_copy_)
+            if (leads_copy())
                 return {.offset = end, .leader_epoch = log_->epochs().epoch_of(end).value_or(no_leader_epoch)};
             return {.offset = end, .leader_epoch = core_.leader_epoch()};
         case earliest_query.value():
@@ -361,9 +375,9 @@ OffsetOutcome Partition::find_offset(Timestamp timestamp, LeaderEpoch current_le
         }
         case latest_tiered_query.value():
         case earliest_pending_upload_query.value():
-            return find_tiered_offset(timestamp == latest_tiered_query);
+            return tiering.find_tiered_offset(timestamp == latest_tiered_query);
         default:
-            if (searches_remote_records(timestamp)) return {.error = ErrorCode::offset_not_available};
+            if (tiering.searches_remote_records(timestamp)) return {.error = ErrorCode::offset_not_available};
             return find_local_offset(timestamp, end);
     }
 }
@@ -388,63 +402,9 @@ EpochEndOutcome Partition::epoch_end(LeaderEpoch current_leader_epoch, LeaderEpo
     if (const ErrorCode error = check_leading(current_leader_epoch); error != ErrorCode::none) return {.error = error};
     const storage::EpochEnd end = log_->end_offset_for_epoch(requested);
     // The consumer has read the source further than it is copied.
-    const bool is_ahead = leads_copy_ && requested != no_leader_epoch && end.epoch == no_leader_epoch;
+    const bool is_ahead = leads_copy() && requested != no_leader_epoch && end.epoch == no_leader_epoch;
     if (is_ahead || !config_.access.reports_epoch_ends) return {.error = ErrorCode::not_leader_or_follower};
     return {.leader_epoch = end.epoch, .end_offset = end.end_offset};
-}
-
-Result<std::optional<storage::Expiry>> Partition::find_expired() {
-    // A restore compares the log with its backup before it opens the topic.
-    if (closed_ != ErrorCode::none || is_adopting()) return std::nullopt;
-    const Timestamp now = tools_.shard.clock().wall_time();
-    log_->remove_expired_producers(now);
-    guards_.remove_expired(now, log_->config().producer_id_expiration_ms);
-    gaps_.remove_expired(tools_.shard.now());
-    auto due = log_->find_expired(now, core_.high_watermark());
-    if (due || is_shortage(due.error())) return due;
-    log::error("retention of {}-{}: {}", log_->name().topic, log_->name().partition, due.error().message);
-    if (log_->failure()) on_durable();
-    return due;
-}
-
-void Partition::let_go(const storage::Expiry& expiry) {
-    if (closed_ != ErrorCode::none) return;
-    log_->let_go(expiry);
-    follower_waiters_.fire(tools_.shard);
-    fetch_waiters_.fire(tools_.shard);      // sessions are told where it starts now
-    if (!leading_ && on_kept_) on_kept_();  // and so is the leader
-}
-
-std::vector<std::string> Partition::delete_expired() {
-    // The directory of a closed partition may be gone, or another's by now.
-    if (closed_ != ErrorCode::none) return {};
-    const std::size_t segments = log_->segment_count();
-    const std::uint64_t bytes = log_->size_bytes();
-    auto deleted = log_->delete_expired(deleted_in_one_turn);
-    tools_.shard.metrics().retention_segments.add(segments - log_->segment_count());
-    tools_.shard.metrics().retention_bytes.add(bytes - log_->size_bytes());
-    if (deleted) return std::move(*deleted);
-    log::error("retention of {}-{}: {}", log_->name().topic, log_->name().partition, deleted.error().message);
-    return {};
-}
-
-Result<std::optional<storage::Cleanable>> Partition::find_cleanable() {
-    if (closed_ != ErrorCode::none) return std::nullopt;
-    return log_->find_cleanable(tools_.shard.clock().wall_time(), core_.high_watermark());
-}
-
-std::optional<NotedOffsets> Partition::take_noted_offsets(bool again) {
-    Offset log_start = log_->log_start();
-    // A start behind what is on disk would not be believed after a power cut.
-    if (noted_.log_start != no_offset) log_start = std::min(log_start, std::max(log_->durable_end(), noted_.log_start));
-    NotedOffsets now{.recovery_point = log_->recovery_point(),
-                     .log_start = log_start,
-                     .first_dirty = log_->first_dirty(),
-                     .high_watermark = std::min(core_.high_watermark(), log_->durable_end())};
-    // The only segment may be new, and missing after a power cut.
-    if (log_->has_unsynced_truncation() && log_->size_bytes() == 0) now.recovery_point = now.high_watermark = Offset(0);
-    if (std::exchange(noted_, now) == now && !again) return std::nullopt;
-    return now;
 }
 
 runtime::Task<void> Partition::close(ErrorCode reason) {
@@ -457,14 +417,13 @@ runtime::Task<void> Partition::close(ErrorCode reason) {
 }
 
 bool Partition::stop_for_reopening(std::int32_t partition_epoch) {
-    if (closed_ != ErrorCode::none || (leading_ && followers_.is_ahead_of(partition_epoch))) return false;
+    if (is_closed() || (is_leading() && followers().is_ahead_of(partition_epoch))) return false;
     refuse_all(ErrorCode::not_leader_or_follower);
     return true;
 }
 
 void Partition::refuse_all(ErrorCode reason) {
-    closed_ = reason;
-    leading_ = false;
+    role_ = role::Closed{reason};
     is_cut_off_ = false;
     answer_waiters(reason);
 }
@@ -481,7 +440,7 @@ void Partition::answer_waiters(ErrorCode reason) {
 void Partition::on_durable() {
     core_.on_durable(log_->durable_end());
     on_progress();
-    if (on_kept_ && !leading_) on_kept_();
+    copying.on_kept();
     if (!log_->failure()) return;
     tools_.directory->set_offline(*log_->failure());
     refuse_all(ErrorCode::kafka_storage_error);
@@ -503,13 +462,41 @@ void Partition::on_progress() {
     if (told_committed_ == told_before) return;
     if (timed_end_ != no_offset && told_committed_ >= timed_end_) {
         timed_end_ = no_offset;
-        traffic_.commit_time += tools_.shard.now() - timed_since_;
-        ++traffic_.timed_commits;
+        traffic.commit_time += tools_.shard.now() - timed_since_;
+        ++traffic.timed_commits;
     }
     if (told_committed_ > last_batch_.first_offset) last_batch_ = {};
     fetch_waiters_.fire(tools_.shard);
     // Followers learn it with the next records, or at the deadline of their fetch.
-    if (leading_) follower_waiters_.publish(told_committed_);
+    if (is_leading()) follower_waiters_.publish(told_committed_);
+}
+
+bool Partition::is_open() const {
+    return !is_closed() && !log_->failure() && !tools_.directory->is_offline();
+}
+
+std::optional<LeaderEpoch> Partition::led_epoch() const {
+    if (check_leading(no_leader_epoch) != ErrorCode::none) return std::nullopt;
+    return core_.leader_epoch();
+}
+
+void Partition::restart_leadership() {
+    const Offset end = log_->log_end();
+    followers().restart(end);
+    core_.follow(std::min(core_.high_watermark(), end));
+    core_.become_leader(core_.leader_epoch(), end, log_->durable_end(), replicated_end());
+    told_committed_ = core_.high_watermark();
+    log_->on_high_watermark(told_committed_);
+    answer_waiters(ErrorCode::not_leader_or_follower);
+    if (core_.wants_flush() || log_->has_unsynced_truncation()) tools_.flusher.flush_now(*log_);
+}
+
+storage::EpochEnd Partition::end_of_epoch(LeaderEpoch epoch, Offset position) const {
+    const storage::EpochEnd end = log_->end_offset_for_epoch(epoch);
+    if (!leads_copy() || end.epoch != no_leader_epoch) return end;
+    // The log has no entry for the leader's own epoch, which would be above every epoch that a reader can name.
+    if (const auto latest = log_->epochs().latest_epoch()) return {*latest, log_->log_end()};
+    return {epoch, std::min(position, log_->log_end())};
 }
 
 }  // namespace moldau::replication

@@ -44,25 +44,22 @@ ErrorCode error_of(const Error& error) {
 }  // namespace
 
 AppendOutcome Partition::append(MutableBytes records, const AppendRequest& request) {
-    if (config_.access.writer == Access::Writer::source && leading_) return refuse_read_only();
-    if (const ErrorCode error = check_serving(no_leader_epoch); error != ErrorCode::none)
-        return refuse_for_now(records, {.error = error});
-    // The settings of a promotion arrive before its leader epoch.
-    if (leads_copy_ || !abort_foreign_transactions())
-        return refuse_for_now(records, {.error = ErrorCode::not_leader_or_follower});
-    // It was elected right after a truncation. Clients retry.
-    if (log_->has_unsynced_truncation()) return refuse_for_now(records, {.error = ErrorCode::not_leader_or_follower});
-    const Offset log_start = log_->log_start();
-    const bool may_use_reserve = is_internal_ || request.origin != protocol::AppendOrigin::client;
-    if (!tools_.directory->has_room(may_use_reserve, records.size()))
-        return refuse_for_now(records,
-                              refuse(ErrorCode::kafka_storage_error,
-                                     "the disk is full; free space, and appends go on by themselves", log_start));
-    const Timestamp now = tools_.shard.clock().wall_time();
-    const Offset first = log_->log_end();
-    const protocol::AppendContext context{.next_offset = first,
-                                          .leader_epoch = stamped_epoch_,
-                                          .now = now,
+    const bool is_client = request.origin == protocol::AppendOrigin::client;
+    const bool is_read_only = config_.access.writer == Access::Writer::source && is_leading();
+    const ErrorCode serving = check_serving(no_leader_epoch);
+    const bool may_abort = !is_read_only && serving == ErrorCode::none;
+    const AppendVerdict admission = admit_request(
+        {.is_read_only = is_read_only,
+         .serves = serving == ErrorCode::none,
+         .has_own_epoch = may_abort && abort_foreign_transactions() && as<role::Leader>() != nullptr,
+         .has_unsynced_truncation = log_->has_unsynced_truncation(),
+         .has_room = may_abort && tools_.directory->has_room(is_internal_ || !is_client, records.size())});
+    if (admission == AppendVerdict::not_serving) return refuse_for_now(records, {.error = serving});
+    if (admission != AppendVerdict::append) return refuse_request(admission, records);
+
+    const protocol::AppendContext context{.next_offset = log_->log_end(),
+                                          .leader_epoch = as<role::Leader>()->stamped_epoch,
+                                          .now = tools_.shard.clock().wall_time(),
                                           .origin = request.origin,
                                           .produce_version = request.produce_version,
                                           .allowance = request.allowance};
@@ -74,46 +71,90 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
         return {.error = static_cast<ErrorCode>(refused.error),
                 .message = std::move(refused.message),
                 .record_errors = std::move(refused.record_errors),
-                .log_start = refused.is_content ? log_start : no_offset};
+                .log_start = refused.is_content ? log_->log_start() : no_offset};
     }
     const protocol::BatchView batch = validated->batch();
-    if (const auto limit = static_cast<std::size_t>(log_->config().segment_bytes); batch.size_bytes() > limit)
-        return refuse(ErrorCode::record_list_too_large,
-                      fmt::format("the record batch has {} bytes, segment.bytes is {}", batch.size_bytes(), limit));
     const storage::ProducerCheck check = check_producer(batch, request);
-    if (check.verdict == storage::ProducerVerdict::duplicate) {
-        const Offset end = check.original.last_offset + 1;
-        // The original may have come with acks=1, and nobody has waited for the disk yet.
-        if (request.acks_all && core_.acknowledged_end() < end) tools_.flusher.flush_now(*log_);
-        return {.base_offset = check.original.first_offset(),
-                .log_append_time = check.original.timestamp,  // as Kafka answers
-                .log_start = log_start,
-                .end = end};
+    BatchFacts facts = facts_of(batch, check, request);
+    // Asking about a gap records it, so that is done only when nothing else decides.
+    if (judge_batch(facts) == AppendVerdict::gap) facts.leaves_gap = expects_gap(batch);
+    switch (const AppendVerdict verdict = judge_batch(facts)) {
+        case AppendVerdict::append:
+            return write(records, *validated, request.acks_all, context.now);
+        case AppendVerdict::duplicate:
+            return repeat_outcome(check.original, request.acks_all);
+        case AppendVerdict::too_large:
+            return refuse(ErrorCode::record_list_too_large,
+                          fmt::format("the record batch has {} bytes, segment.bytes is {}", batch.size_bytes(),
+                                      log_->config().segment_bytes));
+        case AppendVerdict::vetoed:
+            return refuse_for_now(records, *request.veto);
+        case AppendVerdict::wrong_producer:
+            return refuse_producer(check, batch, log_->log_start());
+        default:
+            return refuse_request(verdict, records);
     }
-    if (request.veto != nullptr) return refuse_for_now(records, *request.veto);
-    if (tools_.is_leaving && request.origin == protocol::AppendOrigin::client && !followers_.is_alone())
-        return refuse_for_now(records, {.error = ErrorCode::not_leader_or_follower});
-    if (config_.access.writer == Access::Writer::open_transactions && !batch.is_control()) return refuse_read_only();
-    // Not for what is here already: producers would take it as not stored, and may send it again as new records.
-    if (request.acks_all && !followers_.has_enough(config_.min_insync_replicas))
-        return refuse_for_now(records, refuse(ErrorCode::not_enough_replicas,
-                                              fmt::format("fewer replicas are in sync than min.insync.replicas={}",
-                                                          config_.min_insync_replicas),
-                                              log_start));
-    // Producers take this for the loss of records, and end. They may have sent those to the next leader.
-    const bool has_wrong_sequence = check.verdict == storage::ProducerVerdict::out_of_order_sequence ||
-                                    check.verdict == storage::ProducerVerdict::reused_sequence;
-    if (has_wrong_sequence && !followers_.is_alone() && tools_.may_be_replaced())
-        return {.error = ErrorCode::not_leader_or_follower};
-    // All clients retry this code, and do not ask for metadata before.
-    if (check.leaves_gap && expects_gap(batch))
-        return refuse(ErrorCode::not_enough_replicas, "an earlier batch of this producer must be sent again first",
-                      log_start);
-    if (check.verdict != storage::ProducerVerdict::ok) return refuse_producer(check, batch, log_start);
+}
 
-    followers_.on_append(first);
+BatchFacts Partition::facts_of(const protocol::BatchView& batch, const storage::ProducerCheck& check,
+                               const AppendRequest& request) const {
+    using storage::ProducerVerdict;
+    const bool has_wrong_sequence =
+        check.verdict == ProducerVerdict::out_of_order_sequence || check.verdict == ProducerVerdict::reused_sequence;
+    const bool is_replicated = !followers().is_alone();
+    return {.is_too_large = batch.size_bytes() > static_cast<std::size_t>(log_->config().segment_bytes),
+            .is_duplicate = check.verdict == ProducerVerdict::duplicate,
+            .is_vetoed = request.veto != nullptr,
+            .is_leaving = tools_.is_leaving && request.origin == protocol::AppendOrigin::client && is_replicated,
+            .is_frozen = config_.access.writer == Access::Writer::open_transactions && !batch.is_control(),
+            .lacks_replicas = request.acks_all && !followers().has_enough(config_.min_insync_replicas),
+            .doubts_sequence = has_wrong_sequence && is_replicated && tools_.may_be_replaced(),
+            .leaves_gap = check.leaves_gap,
+            .breaks_producer_rule = check.verdict != ProducerVerdict::ok};
+}
+
+AppendOutcome Partition::refuse_request(AppendVerdict verdict, ByteView records) {
+    const auto retry_with = [&](ErrorCode error, std::string message) {
+        return refuse_for_now(records, refuse(error, std::move(message), log_->log_start()));
+    };
+    switch (verdict) {
+        case AppendVerdict::read_only:
+            return refuse_read_only();
+        case AppendVerdict::disk_full:
+            return retry_with(ErrorCode::kafka_storage_error,
+                              "the disk is full; free space, and appends go on by themselves");
+        case AppendVerdict::too_few_replicas:
+            return retry_with(
+                ErrorCode::not_enough_replicas,
+                fmt::format("fewer replicas are in sync than min.insync.replicas={}", config_.min_insync_replicas));
+        case AppendVerdict::gap:  // All clients retry this code, and do not ask for metadata before.
+            return refuse(ErrorCode::not_enough_replicas, "an earlier batch of this producer must be sent again first",
+                          log_->log_start());
+        case AppendVerdict::doubtful_leader:
+            return {.error = ErrorCode::not_leader_or_follower};
+        default:
+            return refuse_for_now(records, {.error = ErrorCode::not_leader_or_follower});
+    }
+}
+
+AppendOutcome Partition::repeat_outcome(const storage::ProducerBatch& original, bool acks_all) {
+    const Offset end = original.last_offset + 1;
+    // The original may have come with acks=1, and nobody has waited for the disk yet.
+    if (acks_all && core_.acknowledged_end() < end) tools_.flusher.flush_now(*log_);
+    return {.base_offset = original.first_offset(),
+            .log_append_time = original.timestamp,  // as Kafka answers
+            .log_start = log_->log_start(),
+            .end = end};
+}
+
+AppendOutcome Partition::write(ByteView records, const protocol::ValidatedBatch& validated, bool acks_all,
+                               Timestamp now) {
+    const protocol::BatchView batch = validated.batch();
+    const Offset log_start = log_->log_start();
+    const Offset first = log_->log_end();
+    followers().on_append(first);
     const ByteView batches[] = {batch.bytes()};
-    const std::size_t segments = log_->segment_count();
+    const std::size_t segments = log_->files().segment_count();
     if (const auto appended = log_->append(batches, now); !appended) {
         log::warn("cannot append to {}-{}: {}", log_->name().topic, log_->name().partition, appended.error().message);
         if (log_->failure()) {
@@ -125,17 +166,17 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
     }
     if (batch.is_transactional()) guards_.on_append(batch);
     tools_.directory->note_appended(batch.size_bytes(), tools_.unreported_bytes);
-    traffic_.received_bytes += batch.size_bytes();
-    traffic_.received_records += static_cast<std::uint64_t>(batch.count());
+    traffic.received_bytes += batch.size_bytes();
+    traffic.received_records += static_cast<std::uint64_t>(batch.count());
     if (timed_end_ == no_offset) {
         timed_end_ = log_->log_end();
         timed_since_ = tools_.shard.now();
     }
     const Offset end = log_->log_end();
     // A leader that crashed stays eligible, so its disk must hold all that consumers of its successor have seen.
-    core_.on_append(first, end, request.acks_all || !followers_.is_alone());
+    core_.on_append(first, end, acks_all || !followers().is_alone());
     last_batch_ = {};
-    if (!followers_.is_alone() && batch.size_bytes() <= max_copied_batch_bytes) {
+    if (!followers().is_alone() && batch.size_bytes() <= max_copied_batch_bytes) {
         last_batch_.file = std::make_shared<CopiedBatch>(batch.bytes());
         last_batch_.size_bytes = batch.size_bytes();
         last_batch_.first_offset = first;
@@ -143,7 +184,7 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
     follower_waiters_.fire(tools_.shard);
     has_unawaited_tail_ = !core_.wants_flush();
     // As Kafka does: what is not flushed is in a segment or two, whose files stay open until then.
-    const bool rolled = log_->segment_count() > segments;
+    const bool rolled = log_->files().segment_count() > segments;
     if (core_.wants_flush() || rolled) {
         tools_.flusher.flush_now(*log_, batches);
     } else {
@@ -151,7 +192,7 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
     }
     on_progress();
     return {.base_offset = first,
-            .log_append_time = validated->log_append_time.value_or(no_timestamp),
+            .log_append_time = validated.log_append_time.value_or(no_timestamp),
             .log_start = log_start,
             .end = end};
 }
@@ -164,7 +205,7 @@ void Partition::when_acknowledged(Offset end, std::move_only_function<void(Error
 }
 
 void Partition::flush_unawaited() {
-    if (closed_ == ErrorCode::none && std::exchange(has_unawaited_tail_, false)) tools_.flusher.flush_now(*log_);
+    if (!is_closed() && std::exchange(has_unawaited_tail_, false)) tools_.flusher.flush_now(*log_);
 }
 
 runtime::Task<ErrorCode> Partition::acknowledged(Offset end) {
@@ -186,6 +227,13 @@ runtime::Task<ErrorCode> Partition::acknowledged_by(Offset end, runtime::TimePoi
     });
     if (!outcome->error) co_await outcome->changed.wait(deadline);
     co_return outcome->error.value_or(ErrorCode::request_timed_out);
+}
+
+AppendOutcome Partition::refuse_read_only() const {
+    const bool is_frozen = config_.access.writer == Access::Writer::open_transactions;
+    return {.error = ErrorCode::policy_violation,
+            .message = fmt::format("the topic is read-only, because it is {} mirror '{}'",
+                                   is_frozen ? "frozen for a switch to the source of" : "a copy in", config_.mirror)};
 }
 
 }  // namespace moldau::replication

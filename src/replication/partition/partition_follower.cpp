@@ -1,5 +1,3 @@
-// What a partition does while another replica leads it.
-
 #include <algorithm>
 #include <optional>
 #include <vector>
@@ -37,65 +35,66 @@ Bytes rest_of_placeholder(const storage::StoredBatch& stored, Offset next) {
 
 }  // namespace
 
-void Partition::follow(LeaderEpoch epoch) {
-    if (leading_) core_.follow(core_.high_watermark());
-    leading_ = false;
-    is_cut_off_ = false;
-    lags_ = true;  // until the leader tells
-    followed_epoch_ = epoch;
-    has_unsaved_tail_ = false;
-    if (config_.access.is_foreign()) log_->drop_empty_epoch();
-    guards_.clear();  // markers of the next leader end them, too
-    answer_waiters(protocol::ErrorCode::not_leader_or_follower);
-    // The leader hears nothing of this replica before all that it has is kept.
-    if (!position().is_kept) tools_.flusher.flush_now(*log_);
+FollowerPosition PartitionCopying::position() const {
+    const bool is_synced = !partition_.config_.flush_before_commit || log_.durable_end() == log_.log_end();
+    const bool may_fetch_ahead = !is_synced && !log_.failure() && !log_.has_unsynced_truncation() &&
+                                 log_.durable_end() >= log_.files().active_segment_base() &&
+                                 log_.files().unflushed_bytes() <= max_bytes_ahead_of_disk;
+    return {.next = log_.log_end(),
+            .last_epoch = log_.epochs().latest_epoch().value_or(no_leader_epoch),
+            .log_start = log_.log_start(),
+            .high_watermark = partition_.core_.high_watermark(),
+            .is_kept = is_synced && !log_.has_unsynced_truncation(),
+            .durable_end = may_fetch_ahead ? log_.durable_end() : no_offset};
 }
 
-FollowerPosition Partition::position() const {
-    const bool is_synced = !config_.flush_before_commit || log_->durable_end() == log_->log_end();
-    const bool may_fetch_ahead = !is_synced && !log_->failure() && !log_->has_unsynced_truncation() &&
-                                 log_->durable_end() >= log_->active_segment_base() &&
-                                 log_->unflushed_bytes() <= max_bytes_ahead_of_disk;
-    return {.next = log_->log_end(),
-            .last_epoch = log_->epochs().latest_epoch().value_or(no_leader_epoch),
-            .log_start = log_->log_start(),
-            .high_watermark = core_.high_watermark(),
-            .is_kept = is_synced && !log_->has_unsynced_truncation(),
-            .durable_end = may_fetch_ahead ? log_->durable_end() : no_offset};
+runtime::Duration PartitionCopying::throttle_time() const {
+    return is_throttled() ? tools_.throttles->as_follower.wait_time(tools_.shard.now()) : runtime::Duration();
 }
 
-runtime::Duration Partition::throttle_time() const {
-    if (!lags_ || !config_.throttled_as_follower.contains(log_->name().partition)) return {};
-    return tools_.throttles->as_follower.wait_time(tools_.shard.now());
+bool PartitionCopying::is_throttled() const {
+    const auto* follower = partition_.as<role::Follower>();
+    return follower != nullptr && follower->lags &&
+           partition_.config_.throttled_as_follower.contains(log_.name().partition);
 }
 
-Result<> Partition::append_fetched(ByteView records, LeaderEpoch epoch, const LeaderState& leader) {
+bool PartitionCopying::follows_in(LeaderEpoch epoch) const {
+    const auto* follower = partition_.as<role::Follower>();
+    return follower != nullptr && follower->epoch == epoch;
+}
+
+void PartitionCopying::on_kept() const {
+    if (on_kept_ && !partition_.is_leading()) on_kept_();
+}
+
+Result<> PartitionCopying::append_fetched(ByteView records, LeaderEpoch epoch, const LeaderState& leader) {
     const Result<> appended = append_copies(records, epoch);
     // On a full disk the leader may say that records are deleted.
     if (appended || appended.error().code == Errc::no_space) take_over(leader);
     return appended;
 }
 
-Result<> Partition::append_copies(ByteView records, LeaderEpoch last_allowed_epoch) {
+Result<> PartitionCopying::append_copies(ByteView records, LeaderEpoch last_allowed_epoch) {
     std::vector<ByteView> batches;  // of one epoch
     std::size_t size_bytes = 0;
-    Offset next = log_->log_end();
-    LeaderEpoch last_epoch = log_->epochs().latest_epoch().value_or(no_leader_epoch);
+    Offset next = log_.log_end();
+    LeaderEpoch last_epoch = log_.epochs().latest_epoch().value_or(no_leader_epoch);
     const Timestamp now = tools_.shard.clock().wall_time();
     const auto append = [&]() -> Result<> {
         if (batches.empty()) return {};
         const std::vector<ByteView> taken = std::exchange(batches, {});
-        auto appended = log_->append(taken, now);
-        if (log_->failure()) {
-            on_durable();
+        auto appended = log_.append(taken, now);
+        if (log_.failure()) {
+            partition_.on_durable();
         } else {
             // Also where it or what follows fails: nothing is fetched again before what was appended is kept.
             const auto at_hand = appended ? std::span(taken) : std::span<const ByteView>();
-            config_.flush_before_commit ? tools_.flusher.flush_now(*log_, at_hand) : tools_.flusher.flush_later(*log_);
+            partition_.config_.flush_before_commit ? tools_.flusher.flush_now(log_, at_hand)
+                                                   : tools_.flusher.flush_later(log_);
         }
         return appended;
     };
-    if (!tools_.directory->has_room(is_internal_, records.size()))
+    if (!tools_.directory->has_room(partition_.is_internal_, records.size()))
         return fail(Errc::no_space, "the disk is full; free space, and the replica goes on by itself");
     Bytes shortened;
     while (auto stored = take_stored_batch(records)) {
@@ -105,8 +104,8 @@ Result<> Partition::append_copies(ByteView records, LeaderEpoch last_allowed_epo
         if (batch.partition_leader_epoch() > last_allowed_epoch) break;
         if (batch.next_offset() <= next) continue;  // the leader sends whole batches
         // Records were deleted up to the midst of this batch. An empty log, which was to begin there, takes it whole.
-        if (batch.base_offset() < next && log_->size_bytes() == 0 && batches.empty()) {
-            MOLDAU_CHECK(log_->rebase_empty(batch.base_offset(), now));
+        if (batch.base_offset() < next && log_.size_bytes() == 0 && batches.empty()) {
+            MOLDAU_CHECK(log_.rebase_empty(batch.base_offset(), now));
             next = batch.base_offset();
             last_epoch = no_leader_epoch;
         }
@@ -122,7 +121,7 @@ Result<> Partition::append_copies(ByteView records, LeaderEpoch last_allowed_epo
         if (batch.partition_leader_epoch() > last_epoch) {
             if (auto appended = append(); !appended) return appended;
             last_epoch = batch.partition_leader_epoch();
-            log_->assign_epoch(last_epoch, batch.base_offset());
+            log_.assign_epoch(last_epoch, batch.base_offset());
         }
         batches.push_back(stored->bytes());
         size_bytes += stored->bytes().size();
@@ -131,52 +130,52 @@ Result<> Partition::append_copies(ByteView records, LeaderEpoch last_allowed_epo
     if (auto appended = append(); !appended) return appended;
     if (size_bytes > 0) {
         tools_.directory->note_appended(size_bytes, tools_.unreported_bytes);
-        if (lags_ && config_.throttled_as_follower.contains(log_->name().partition))
-            tools_.throttles->as_follower.record(size_bytes, tools_.shard.now());
+        if (is_throttled()) tools_.throttles->as_follower.record(size_bytes, tools_.shard.now());
     }
     return {};
 }
 
-void Partition::take_over(const LeaderState& leader) {
-    const Offset end = log_->log_end();
-    lags_ = leader.high_watermark > end;
-    core_.follow(std::clamp(leader.high_watermark, core_.high_watermark(), std::max(core_.high_watermark(), end)));
-    static_cast<void>(log_->advance_log_start(std::min(leader.log_start, end)));
-    on_progress();  // consumers may wait here, too
+void PartitionCopying::take_over(const LeaderState& leader) {
+    const Offset end = log_.log_end();
+    if (auto* follower = partition_.as<role::Follower>()) follower->lags = leader.high_watermark > end;
+    partition_.core_.follow(std::clamp(leader.high_watermark, partition_.core_.high_watermark(),
+                                       std::max(partition_.core_.high_watermark(), end)));
+    static_cast<void>(log_.advance_log_start(std::min(leader.log_start, end)));
+    partition_.on_progress();  // consumers may wait here, too
 }
 
 // As Apache Kafka's followers: several rounds may be needed, each of which ends at an older epoch.
-Offset Partition::divergence(const DivergingEpoch& leaders) const {
-    const storage::EpochEnd own = log_->end_offset_for_epoch(leaders.epoch);
+Offset PartitionCopying::divergence(const DivergingEpoch& leaders) const {
+    const storage::EpochEnd own = log_.end_offset_for_epoch(leaders.epoch);
     Offset end = leaders.end_offset;
     if (own.epoch != no_leader_epoch && own.end_offset != no_offset)
         end = own.epoch == leaders.epoch ? std::min(own.end_offset, leaders.end_offset) : own.end_offset;
-    return std::min(end, log_->log_end());
+    return std::min(end, log_.log_end());
 }
 
-std::optional<Offset> Partition::hidden_divergence(ByteView records, Offset leader_start) const {
-    const Offset end = log_->log_end();
-    if (leader_start < end || log_->size_bytes() == 0) return std::nullopt;
+std::optional<Offset> PartitionCopying::hidden_divergence(ByteView records, Offset leader_start) const {
+    const Offset end = log_.log_end();
+    if (leader_start < end || log_.size_bytes() == 0) return std::nullopt;
     const auto first = take_stored_batch(records);
     if (!first || first->view().base_offset() >= end || first->view().next_offset() <= end) return std::nullopt;
     return first->view().base_offset();
 }
 
-Result<> Partition::truncate(Offset end, LeaderEpoch epoch) {
+Result<> PartitionCopying::truncate(Offset end, LeaderEpoch epoch) {
     if (!may_truncate_in(epoch)) return {};
-    if (auto truncated = log_->begin_truncation(end, tools_.shard.clock().wall_time()); !truncated) {
-        if (log_->failure()) on_durable();
+    if (auto truncated = log_.begin_truncation(end, tools_.shard.clock().wall_time()); !truncated) {
+        if (log_.failure()) partition_.on_durable();
         return truncated;
     }
     has_unsaved_tail_ = false;
-    if (leading_) {
-        restart_leadership();
+    if (partition_.is_leading()) {
+        partition_.restart_leadership();
         return {};
     }
-    core_.follow(std::min(core_.high_watermark(), log_->log_end()));
-    told_committed_ = core_.high_watermark();
-    log_->on_high_watermark(told_committed_);  // the log has read its transactions again
-    if (!position().is_kept) tools_.flusher.flush_now(*log_);
+    partition_.core_.follow(std::min(partition_.core_.high_watermark(), log_.log_end()));
+    partition_.told_committed_ = partition_.core_.high_watermark();
+    log_.on_high_watermark(partition_.told_committed_);  // the log has read its transactions again
+    if (!position().is_kept) tools_.flusher.flush_now(log_);
     return {};
 }
 

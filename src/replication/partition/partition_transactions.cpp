@@ -1,7 +1,10 @@
 // What a partition's leader requires of producers: sequences, epochs and transactions.
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
+#include <moldau/base/log.h>
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/replication/partition.h>
 
@@ -90,7 +93,7 @@ AppendOutcome Partition::write_marker(const TransactionEnd& end, bool acks_all) 
         {.producer_id = end.producer_id, .producer_epoch = end.producer_epoch},
         {.commit = end.commit, .coordinator_epoch = end.coordinator_epoch}, tools_.shard.clock().wall_time());
     // Alone, only acks=all waits for the disk. With followers it would fail below min.insync.replicas.
-    return append(marker, {.acks_all = acks_all || followers_.is_alone(),
+    return append(marker, {.acks_all = acks_all || (is_leading() && followers().is_alone()),
                            .origin = AppendOrigin::coordinator,
                            .transaction_version = end.transaction_version});
 }
@@ -128,6 +131,30 @@ AppendOutcome Partition::refuse_producer(const storage::ProducerCheck& check, co
                            fmt::format("producer {} sent epoch {}, it is at {}", batch.producer_id(),
                                        batch.producer_epoch(), known ? known->epoch : no_producer_epoch));
     }
+}
+
+bool Partition::abort_foreign_transactions() {
+    auto* leader = as<role::Leader>();
+    if (leader == nullptr || !leader->has_foreign_transactions) return true;
+    const LeaderEpoch first_own = log_->config().foreign_end;
+    std::vector<TransactionEnd> aborts;
+    for (const auto& [id, producer] : log_->producers().producers_in_transaction()) {
+        // Foreign batches leave no sequences. Own ones may date from before the topic was attached.
+        if (producer.count > 0 && log_->epochs().epoch_of(producer.batches().back().last_offset) >= first_own) continue;
+        aborts.push_back({.producer_id = id,
+                          .producer_epoch = producer.epoch,
+                          .coordinator_epoch = std::max(producer.coordinator_epoch, 0)});
+    }
+    leader->has_foreign_transactions = false;  // lets the markers pass
+    const auto is_written = [this](const TransactionEnd& end) { return write_marker(end).error == ErrorCode::none; };
+    const bool are_written = std::ranges::all_of(aborts, is_written);
+    leader = as<role::Leader>();  // a failed write may have closed the partition
+    if (leader == nullptr) return false;
+    leader->has_foreign_transactions = !are_written;
+    if (!aborts.empty() && are_written)
+        log::info("{}-{}: aborted {} transactions that were open at the promotion", log_->name().topic,
+                  log_->name().partition, aborts.size());
+    return are_written;
 }
 
 }  // namespace moldau::replication

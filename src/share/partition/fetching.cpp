@@ -128,7 +128,7 @@ Fetched SharePartition::acquire(const replication::ReadOutcome& outcome, Offset 
     fetched.file = outcome.records->file;
     fetched.position = first->position;
     fetched.size_bytes = last->position + last->size_bytes - first->position;
-    partition_->count_sent(fetched.size_bytes);
+    partition_->traffic.sent_bytes += fetched.size_bytes;
     return fetched;
 }
 

@@ -64,7 +64,8 @@ Task<std::optional<Offset>> SharePartition::resolve_start() {
         if (settings_.reset.kind == OffsetReset::Kind::earliest) query = earliest_offset_query;
         if (settings_.reset.kind == OffsetReset::Kind::by_duration)
             query = std::max(tools_.shard.clock().wall_time() - settings_.reset.age_ms, Timestamp(0));
-        replication::OffsetOutcome found = co_await partition_->search_offset(query, leader_epoch_, isolation());
+        replication::OffsetOutcome found =
+            co_await partition_->tiering.search_offset(query, leader_epoch_, isolation());
         if (found.error == ErrorCode::none && found.offset == no_offset)  // all records are older
             found = partition_->find_offset(latest_offset_query, leader_epoch_, isolation());
         if (found.error == ErrorCode::none) co_return found.offset;

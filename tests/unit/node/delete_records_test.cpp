@@ -22,7 +22,7 @@ class DeleteRecordsTest : public PartitionManagerTest {
         put(payments, "payments");
         publish();
     }
-    storage::Log& log() { return find(payments)->log(); }
+    const storage::Log& log() { return find(payments)->log(); }
 
     /// As the API does it. Empty until the new start is on disk.
     std::shared_ptr<std::optional<Result<>>> delete_records(Offset before) {
@@ -39,12 +39,12 @@ class DeleteRecordsTest : public PartitionManagerTest {
 };
 
 TEST_F(DeleteRecordsTest, NotesTheNewStartAndRemovesTheSegmentsBelowIt) {
-    const std::size_t before = log().segment_count();
+    const std::size_t before = log().files().segment_count();
     ASSERT_GT(before, 4U);
     const auto committed = delete_records(Offset(4));
     ASSERT_TRUE(*committed && **committed);
     EXPECT_EQ(text("log-start-offset-checkpoint"), "0\n1\npayments 0 4\n");
-    EXPECT_EQ(log().segment_count(), before - 4);
+    EXPECT_EQ(log().files().segment_count(), before - 4);
     EXPECT_TRUE(disk.has("/data/payments-0/00000000000000000000.log.deleted"));
     advance(2s);
     EXPECT_FALSE(disk.has("/data/payments-0/00000000000000000000.log.deleted"));
@@ -82,10 +82,10 @@ TEST_F(DeleteRecordsTest, TopicWithoutFlushesIsFlushedBeforeItsStartIsAcknowledg
 TEST_F(DeleteRecordsTest, MakesRoomOnAFullDisk) {
     ASSERT_TRUE(disk.has("/data/.moldau-spare"));
     disk.capacity_bytes = disk.used_bytes();
-    const std::size_t before = log().segment_count();
+    const std::size_t before = log().files().segment_count();
     const auto committed = delete_records(Offset(4));
     ASSERT_TRUE(*committed && **committed);
-    EXPECT_LT(log().segment_count(), before);
+    EXPECT_LT(log().files().segment_count(), before);
 }
 
 TEST_F(DeleteRecordsTest, ClosesALargeSegmentOfWhichNothingIsLeft) {

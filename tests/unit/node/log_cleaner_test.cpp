@@ -35,7 +35,7 @@ class LogCleanerTest : public PartitionManagerTest {
     void fill(const TopicId& id = old_orders) {
         for (int i = 0; i < 30; ++i) append_keyed("key-" + std::to_string(i % 3), id);
     }
-    storage::Log& log(const TopicId& id = old_orders) { return find(id)->log(); }
+    const storage::Log& log(const TopicId& id = old_orders) { return find(id)->log(); }
     bool has_any(std::string_view suffix) {
         for (const auto& entry : *disk.list("/data/orders-0"))
             if (entry.name.ends_with(suffix)) return true;
@@ -48,19 +48,19 @@ TEST_F(LogCleanerTest, ACompactedTopicIsCompactedOnceItIsDurable) {
     fill();
     const std::uint64_t before = log().size_bytes();
     advance(14s);
-    EXPECT_EQ(log().first_dirty(), no_offset);
+    EXPECT_EQ(log().compaction.first_dirty(), no_offset);
     advance(3s);
-    EXPECT_EQ(log().first_dirty(), log().active_segment_base());
+    EXPECT_EQ(log().compaction.first_dirty(), log().files().active_segment_base());
     EXPECT_LT(log().size_bytes(), before / 3);
     EXPECT_TRUE(has_any(storage::suffix::deleted));
     advance(70s);
     EXPECT_FALSE(has_any(storage::suffix::deleted)) << "after file.delete.delay.ms";
-    EXPECT_EQ(text("cleaner-offset-checkpoint"), fmt::format("0\n1\norders 0 {}\n", log().first_dirty()));
-    const Offset noted = log().first_dirty();
+    EXPECT_EQ(text("cleaner-offset-checkpoint"), fmt::format("0\n1\norders 0 {}\n", log().compaction.first_dirty()));
+    const Offset noted = log().compaction.first_dirty();
     ASSERT_TRUE(stop());
     image = {};
     open();
-    EXPECT_EQ(log().first_dirty(), noted);
+    EXPECT_EQ(log().compaction.first_dirty(), noted);
 }
 
 TEST_F(LogCleanerTest, OthersAreLeftAlone) {
@@ -68,12 +68,12 @@ TEST_F(LogCleanerTest, OthersAreLeftAlone) {
     open();
     fill();
     advance(60s);
-    EXPECT_EQ(log().first_dirty(), no_offset);
+    EXPECT_EQ(log().compaction.first_dirty(), no_offset);
     cleaner.enabled = true;
     settings.log.cleanup_compact = false;
     log().set_config(settings.log);
     advance(60s);
-    EXPECT_EQ(log().first_dirty(), no_offset);
+    EXPECT_EQ(log().compaction.first_dirty(), no_offset);
     EXPECT_FALSE(disk.has("/data/cleaner-offset-checkpoint"));
 }
 
@@ -103,8 +103,8 @@ TEST_F(LogCleanerTest, ADamagedLogIsSetAsideAndStopsNoOther) {
     advance(10s);
     disk.content("/data/orders-0/00000000000000000000.log")[100] ^= 1;
     advance(60s);
-    EXPECT_EQ(log().first_dirty(), no_offset);
-    EXPECT_EQ(log(payments).first_dirty(), log(payments).active_segment_base());
+    EXPECT_EQ(log().compaction.first_dirty(), no_offset);
+    EXPECT_EQ(log(payments).compaction.first_dirty(), log(payments).files().active_segment_base());
     EXPECT_FALSE(has_any(storage::suffix::cleaned));
     EXPECT_EQ(offline, "");
     const std::size_t reads = disk.reads;
@@ -117,7 +117,7 @@ TEST_F(LogCleanerTest, ATopicIsDeletedAndMadeAnewWhileItIsCompacted) {
     open();
     fill();
     advance(16s);
-    ASSERT_EQ(log().first_dirty(), no_offset) << "it goes on slowly";
+    ASSERT_EQ(log().compaction.first_dirty(), no_offset) << "it goes on slowly";
     take(old_orders);
     put(new_orders, "orders");
     publish();
@@ -127,7 +127,7 @@ TEST_F(LogCleanerTest, ATopicIsDeletedAndMadeAnewWhileItIsCompacted) {
     advance(300s);
     EXPECT_FALSE(has_any(storage::suffix::cleaned));
     EXPECT_EQ(log(new_orders).log_end(), Offset(1));
-    EXPECT_EQ(log(new_orders).first_dirty(), no_offset);
+    EXPECT_EQ(log(new_orders).compaction.first_dirty(), no_offset);
     ASSERT_TRUE(stop());
 }
 
@@ -142,7 +142,7 @@ TEST_F(LogCleanerTest, ItEndsWithTheNode) {
     cleaner.bytes_per_second = 0;
     open();
     advance(20s);
-    EXPECT_EQ(log().first_dirty(), log().active_segment_base());
+    EXPECT_EQ(log().compaction.first_dirty(), log().files().active_segment_base());
 }
 
 TEST_F(LogCleanerTest, AFullDiskIsWaitedFor) {
@@ -151,10 +151,10 @@ TEST_F(LogCleanerTest, AFullDiskIsWaitedFor) {
     advance(10s);
     disk.capacity_bytes = disk.used_bytes() + 10;
     advance(20s);
-    EXPECT_EQ(log().first_dirty(), no_offset);
+    EXPECT_EQ(log().compaction.first_dirty(), no_offset);
     disk.capacity_bytes = UINT64_MAX;
     advance(20s);
-    EXPECT_NE(log().first_dirty(), no_offset);
+    EXPECT_NE(log().compaction.first_dirty(), no_offset);
     EXPECT_EQ(offline, "");
 }
 
@@ -167,12 +167,12 @@ TEST_F(LogCleanerTest, TooFewDescriptorsWhileAReplacementIsTakenBackAreWaitedFor
     };
     advance(20s);
     ASSERT_EQ(disk.max_open_files, 0U);
-    EXPECT_EQ(log().first_dirty(), no_offset);
+    EXPECT_EQ(log().compaction.first_dirty(), no_offset);
     disk.after_rename = nullptr;
     disk.max_open_files = SIZE_MAX;
     advance(60s);
     EXPECT_FALSE(has_any(storage::suffix::swap));
-    EXPECT_EQ(log().first_dirty(), log().active_segment_base());
+    EXPECT_EQ(log().compaction.first_dirty(), log().files().active_segment_base());
     EXPECT_EQ(offline, "");
 }
 
@@ -185,7 +185,7 @@ TEST_F(LogCleanerTest, AFailedSyncTakesTheDirectoryOffline) {
     EXPECT_NE(offline, "");
     disk.fail_sync = false;
     advance(30s);
-    EXPECT_EQ(log().first_dirty(), no_offset);
+    EXPECT_EQ(log().compaction.first_dirty(), no_offset);
 }
 
 }  // namespace

@@ -486,7 +486,7 @@ TEST_F(PartitionManagerTest, RetentionIsAppliedAfterTheDelayAndThenAtTheInterval
     put(payments, "payments");
     publish();
     const auto segments = [this] {
-        return manager->table().find(std::pair(payments, PartitionIndex(0)))->get()->log().segment_count();
+        return manager->table().find(std::pair(payments, PartitionIndex(0)))->get()->log().files().segment_count();
     };
     const auto fill = [this] {
         for (int i = 0; i < 8; ++i) append(payments);
@@ -525,10 +525,10 @@ class DiskThatOthersFill : public PartitionManagerTest {
         advance(filled_after);
         disk.other_bytes = disk.capacity_bytes - disk.used_bytes();
         const auto& log = find(payments)->log();
-        const std::size_t filled = log.segment_count();
+        const std::size_t filled = log.files().segment_count();
         ASSERT_GT(filled, 3U);
         advance(40s);
-        EXPECT_LT(log.segment_count(), filled);
+        EXPECT_LT(log.files().segment_count(), filled);
         EXPECT_EQ(text("log-start-offset-checkpoint"), fmt::format("0\n1\npayments 0 {}\n", log.log_start()));
         EXPECT_EQ(offline, "");
     }
@@ -552,7 +552,7 @@ TEST_F(PartitionManagerTest, ASyncThatFailsForRetentionIsNotTriedAgain) {
     publish();
     for (int i = 0; i < 8; ++i) append(payments);
     const auto& log = find(payments)->log();
-    const std::size_t filled = log.segment_count();
+    const std::size_t filled = log.files().segment_count();
     advance(9s);
     ASSERT_EQ(offline, "");
     disk.fail_sync = true;
@@ -560,7 +560,7 @@ TEST_F(PartitionManagerTest, ASyncThatFailsForRetentionIsNotTriedAgain) {
     disk.fail_sync = false;
     EXPECT_NE(offline, "");
     advance(30s);
-    EXPECT_EQ(log.segment_count(), filled);
+    EXPECT_EQ(log.files().segment_count(), filled);
 }
 
 TEST_F(PartitionManagerTest, TieredReplicaStaysOfflineUntilTieringEnds) {

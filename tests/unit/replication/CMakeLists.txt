@@ -1,5 +1,6 @@
 moldau_unit_test(replication
   SOURCES
+    append_rules_test.cpp
     followers_test.cpp
     partition_confirmation_test.cpp
     partition_core_test.cpp

@@ -36,8 +36,8 @@ TEST_F(PartitionFilesTest, RetentionOfADeletedTopicTouchesNoFileOfTheOneMadeAnew
     fill_to(60);
     const auto before = files();
     shard.advance(std::chrono::hours(1));
-    EXPECT_FALSE(*deleted->find_expired());
-    EXPECT_TRUE(deleted->delete_expired().empty());
+    EXPECT_FALSE(*deleted->upkeep.find_expired());
+    EXPECT_TRUE(deleted->upkeep.delete_expired().empty());
     EXPECT_EQ(files(), before);
     expect_all_readable();
 }
@@ -49,15 +49,15 @@ TEST_F(PartitionFilesTest, RetentionOfAPartitionThatIsThereDeletes) {
     flush(storage::FlushKind::checkpoint);
     const auto partition = lead(std::move(log));
     shard.advance(std::chrono::hours(1));
-    const auto due = *partition->find_expired();
+    const auto due = *partition->upkeep.find_expired();
     ASSERT_TRUE(due);
-    partition->let_go(*due);
+    partition->upkeep.let_go(*due);
     EXPECT_EQ(partition->log().log_start(), Offset(1000));
-    EXPECT_FALSE(partition->delete_expired().empty());
-    EXPECT_GT(partition->log().segment_count(), 1U) << "others have their turn in between";
-    while (!partition->delete_expired().empty()) {
+    EXPECT_FALSE(partition->upkeep.delete_expired().empty());
+    EXPECT_GT(partition->log().files().segment_count(), 1U) << "others have their turn in between";
+    while (!partition->upkeep.delete_expired().empty()) {
     }
-    EXPECT_EQ(partition->log().segment_count(), 1U);
+    EXPECT_EQ(partition->log().files().segment_count(), 1U);
     runtime::spawn(shard, close_partition(partition));
     settle();
 }
@@ -65,7 +65,7 @@ TEST_F(PartitionFilesTest, RetentionOfAPartitionThatIsThereDeletes) {
 TEST_F(PartitionFilesTest, AFullSegmentIsFlushedAtOnce) {
     open();
     const auto partition = lead(std::move(log));
-    while (partition->log().segment_count() == 1) {
+    while (partition->log().files().segment_count() == 1) {
         Bytes batch = storage::make_batch(Offset(0));
         ASSERT_EQ(partition->append(batch, {}).error, protocol::ErrorCode::none);
     }

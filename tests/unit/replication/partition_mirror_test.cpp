@@ -57,12 +57,12 @@ TEST_F(MirroredPartition, PositionShowsFollowerThatHasDeletedMore) {
     ASSERT_TRUE(append(3));
     lead();
     fetch_as_follower(3, no_leader_epoch);
-    EXPECT_EQ(partition->mirror_position().value().follower_start, no_offset);
+    EXPECT_EQ(partition->copying.mirror_position().value().follower_start, no_offset);
     partition->read({.offset = Offset(3),
                      .max_bytes = 4096,
                      .follower = ReplicaFetch{.replica = NodeId(2), .log_start = Offset(2)}},
                     nullptr);
-    EXPECT_EQ(partition->mirror_position().value().follower_start, Offset(2));
+    EXPECT_EQ(partition->copying.mirror_position().value().follower_start, Offset(2));
 }
 
 TEST_F(MirroredPartition, NextLeaderKeepsOwnTransactionWhoseFirstRecordIsDeleted) {
@@ -77,7 +77,7 @@ TEST_F(MirroredPartition, NextLeaderKeepsOwnTransactionWhoseFirstRecordIsDeleted
     ASSERT_TRUE(log->advance_log_start(Offset(1)));
     lead();
     EXPECT_EQ(partition->log().log_end(), Offset(2));
-    EXPECT_EQ(partition->mirror_position().value().open_transactions, 1);
+    EXPECT_EQ(partition->copying.mirror_position().value().open_transactions, 1);
 }
 
 TEST_F(MirroredPartition, NextLeaderDoesNotAbortOwnTransactionWhoseRecordsAreDeleted) {

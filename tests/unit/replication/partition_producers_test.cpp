@@ -82,8 +82,8 @@ class PartitionProducersTest : public PartitionFixture {
                                         .base_sequence = 0,
                                         .transactional = true});
         builder.append({.timestamp = Timestamp(1), .value = bytes_of("v")});
-        ASSERT_TRUE(partition->append_fetched(builder.finish(), LeaderEpoch(2),
-                                              {.high_watermark = high_watermark, .log_start = Offset(0)}));
+        ASSERT_TRUE(partition->copying.append_fetched(builder.finish(), LeaderEpoch(2),
+                                                      {.high_watermark = high_watermark, .log_start = Offset(0)}));
     }
     Offset stable() { return partition->log().last_stable_offset(partition->high_watermark()); }
 
@@ -272,7 +272,7 @@ TEST_F(PartitionProducersTest, CommittedTransactionsStayStableAfterATruncation) 
     ASSERT_EQ(end(marker(0, version_one)), ErrorCode::none);
     partition->follow(LeaderEpoch(2));
     append_fetched(Offset(2), Offset(2));
-    ASSERT_TRUE(partition->truncate(Offset(2), LeaderEpoch(2)));
+    ASSERT_TRUE(partition->copying.truncate(Offset(2), LeaderEpoch(2)));
     EXPECT_EQ(partition->high_watermark(), Offset(2));
     EXPECT_EQ(stable(), Offset(2));
 }

@@ -52,8 +52,8 @@ class PartitionReplicasTest : public PartitionFixture {
                                nullptr);
     }
     Result<> append_fetched(Offset base, Offset high_watermark) {
-        return partition->append_fetched(batch(base), leader_epoch,
-                                         {.high_watermark = high_watermark, .log_start = Offset(0)});
+        return partition->copying.append_fetched(batch(base), leader_epoch,
+                                                 {.high_watermark = high_watermark, .log_start = Offset(0)});
     }
     ReadOutcome consume(Offset offset, LeaderEpoch current = no_leader_epoch) {
         return partition->read(
@@ -98,11 +98,11 @@ TEST_F(PartitionReplicasTest, FollowerPausesWhileItLagsAndItsThrottleIsUsedUp) {
     partition->follow(leader_epoch);
     throttle(1000);
     ASSERT_TRUE(append_fetched(Offset(0), Offset(2)));
-    EXPECT_GT(partition->throttle_time(), 1s);
+    EXPECT_GT(partition->copying.throttle_time(), 1s);
     shard.advance(2s);
-    EXPECT_EQ(partition->throttle_time(), runtime::Duration{});
+    EXPECT_EQ(partition->copying.throttle_time(), runtime::Duration{});
     ASSERT_TRUE(append_fetched(Offset(1), Offset(2)));
-    EXPECT_EQ(partition->throttle_time(), runtime::Duration{}) << "it has all that is committed";
+    EXPECT_EQ(partition->copying.throttle_time(), runtime::Duration{}) << "it has all that is committed";
     settle();
 }
 
@@ -113,9 +113,10 @@ TEST_F(PartitionReplicasTest, BatchAcrossTheLogEndShowsADivergenceBeforeTheLeade
     protocol::BatchBuilder builder({.base_offset = Offset(1), .leader_epoch = leader_epoch + 1});
     for (int i = 0; i < 3; ++i) builder.append({.timestamp = Timestamp(1), .value = bytes_of("v")});
     const Bytes across = builder.finish();
-    EXPECT_EQ(partition->hidden_divergence(across, Offset(2)), Offset(1));
-    EXPECT_FALSE(partition->hidden_divergence(across, Offset(1))) << "the leader still has the epochs to compare";
-    EXPECT_FALSE(partition->hidden_divergence(batch(Offset(2)), Offset(2)));
+    EXPECT_EQ(partition->copying.hidden_divergence(across, Offset(2)), Offset(1));
+    EXPECT_FALSE(partition->copying.hidden_divergence(across, Offset(1)))
+        << "the leader still has the epochs to compare";
+    EXPECT_FALSE(partition->copying.hidden_divergence(batch(Offset(2)), Offset(2)));
     settle();
 }
 
@@ -125,8 +126,8 @@ TEST_F(PartitionReplicasTest, FollowerTakesTheRestOfAPlaceholderAcrossItsLogEnd)
     ASSERT_TRUE(append_fetched(Offset(1), Offset(0)));
     const Bytes placeholder =
         protocol::empty_batch({.base_offset = Offset(1), .leader_epoch = leader_epoch}, Offset(4), no_timestamp);
-    ASSERT_TRUE(partition->append_fetched(placeholder, leader_epoch, {Offset(0), Offset(0)}));
-    EXPECT_EQ(partition->position().next, Offset(5));
+    ASSERT_TRUE(partition->copying.append_fetched(placeholder, leader_epoch, {Offset(0), Offset(0)}));
+    EXPECT_EQ(partition->copying.position().next, Offset(5));
     ASSERT_TRUE(append_fetched(Offset(5), Offset(0)));
     settle();
     partition->check_invariants();
@@ -155,7 +156,8 @@ TEST_F(PartitionReplicasTest, FollowerWakesConsumersWhenRecordsAreCommitted) {
     int woken = 0;
     const auto waiter = std::make_shared<FetchWaiter>(shard, [&] { ++woken; });
     static_cast<void>(partition->read({.offset = Offset(0), .max_bytes = 1000, .may_follow = true}, waiter));
-    ASSERT_TRUE(partition->append_fetched({}, leader_epoch, {.high_watermark = Offset(1), .log_start = Offset(0)}));
+    ASSERT_TRUE(
+        partition->copying.append_fetched({}, leader_epoch, {.high_watermark = Offset(1), .log_start = Offset(0)}));
     EXPECT_EQ(woken, 1);
     settle();
 }
@@ -198,8 +200,9 @@ TEST_F(PartitionReplicasTest, FollowerDeletesRecordsOnAFullDiskToo) {
     settle();
     disk.capacity_bytes = 0;
     ASSERT_TRUE(directory->refresh_free_space());
-    EXPECT_FALSE(partition->append_fetched({}, leader_epoch, {.high_watermark = Offset(1), .log_start = Offset(1)}));
-    EXPECT_EQ(partition->position().log_start, Offset(1));
+    EXPECT_FALSE(
+        partition->copying.append_fetched({}, leader_epoch, {.high_watermark = Offset(1), .log_start = Offset(1)}));
+    EXPECT_EQ(partition->copying.position().log_start, Offset(1));
 }
 
 TEST_F(PartitionReplicasTest, FollowerKeepsWhatItTookBeforeAFailure) {
@@ -210,11 +213,11 @@ TEST_F(PartitionReplicasTest, FollowerKeepsWhatItTookBeforeAFailure) {
     damaged.back() ^= 1;
     records.insert(records.end(), later.begin(), later.end());
     records.insert(records.end(), damaged.begin(), damaged.end());
-    ASSERT_FALSE(
-        partition->append_fetched(records, leader_epoch, {.high_watermark = Offset(3), .log_start = Offset(0)}));
-    ASSERT_EQ(partition->position().next, Offset(1));
+    ASSERT_FALSE(partition->copying.append_fetched(records, leader_epoch,
+                                                   {.high_watermark = Offset(3), .log_start = Offset(0)}));
+    ASSERT_EQ(partition->copying.position().next, Offset(1));
     settle();
-    EXPECT_TRUE(partition->position().is_kept) << "or it is never fetched again";
+    EXPECT_TRUE(partition->copying.position().is_kept) << "or it is never fetched again";
 }
 
 TEST_F(PartitionReplicasTest, FollowerKeepsASegmentBehindWhichNothingFits) {
@@ -227,13 +230,13 @@ TEST_F(PartitionReplicasTest, FollowerKeepsASegmentBehindWhichNothingFits) {
     const Bytes second = batch(Offset(1));
     records.insert(records.end(), second.begin(), second.end());
     const Result<> appended =
-        partition->append_fetched(records, leader_epoch, {.high_watermark = Offset(2), .log_start = Offset(0)});
+        partition->copying.append_fetched(records, leader_epoch, {.high_watermark = Offset(2), .log_start = Offset(0)});
     ASSERT_FALSE(appended);
     ASSERT_EQ(appended.error().code, Errc::no_space);
-    ASSERT_EQ(partition->position().next, Offset(1));
+    ASSERT_EQ(partition->copying.position().next, Offset(1));
     disk.capacity_bytes = UINT64_MAX;
     settle();
-    EXPECT_TRUE(partition->position().is_kept) << "or it is never fetched again";
+    EXPECT_TRUE(partition->copying.position().is_kept) << "or it is never fetched again";
 }
 
 TEST_F(PartitionReplicasTest, FollowerCopiesMessagesOfOldFormats) {
@@ -249,16 +252,16 @@ TEST_F(PartitionReplicasTest, FollowerCopiesMessagesOfOldFormats) {
         // A response may end inside a message.
         for (const std::size_t size : {records.size() - 1, records.size()}) {
             const Result<> copied =
-                partition->append_fetched(ByteView(records).first(size), newest, {Offset(1000), Offset(0)});
+                partition->copying.append_fetched(ByteView(records).first(size), newest, {Offset(1000), Offset(0)});
             ASSERT_TRUE(copied) << copied.error().message;
         }
         expected.insert(expected.end(), records.begin(), records.end());
     }
     settle();
-    ASSERT_GT(partition->position().next, Offset(70));
+    ASSERT_GT(partition->copying.position().next, Offset(70));
     EXPECT_EQ(read_slice(consume(Offset(0)).records.value()), expected);
     open();
-    EXPECT_EQ(log->log_end(), partition->position().next) << "after recovery";
+    EXPECT_EQ(log->log_end(), partition->copying.position().next) << "after recovery";
 }
 
 TEST_F(PartitionReplicasTest, FollowerRejectsOldMessageWithWrongCrc) {
@@ -266,7 +269,7 @@ TEST_F(PartitionReplicasTest, FollowerRejectsOldMessageWithWrongCrc) {
     Bytes old = batch(Offset(0));
     old[16] = 1;  // the magic
     const Result<> taken =
-        partition->append_fetched(old, leader_epoch, {.high_watermark = Offset(1), .log_start = Offset(0)});
+        partition->copying.append_fetched(old, leader_epoch, {.high_watermark = Offset(1), .log_start = Offset(0)});
     ASSERT_FALSE(taken);
     EXPECT_EQ(taken.error().code, Errc::corrupt);
 }

@@ -241,12 +241,12 @@ TEST_F(PartitionTest, TruncationOfAnEarlierEpochIsIgnored) {
     settle();
     partition->follow(LeaderEpoch(4));
     partition->lead({.leader_epoch = LeaderEpoch(5)});
-    EXPECT_TRUE(partition->truncate(Offset(1), LeaderEpoch(4)));
+    EXPECT_TRUE(partition->copying.truncate(Offset(1), LeaderEpoch(4)));
     EXPECT_EQ(partition->log().log_end(), Offset(3)) << "it leads now";
     partition->follow(LeaderEpoch(6));
-    EXPECT_TRUE(partition->truncate(Offset(1), LeaderEpoch(4)));
+    EXPECT_TRUE(partition->copying.truncate(Offset(1), LeaderEpoch(4)));
     EXPECT_EQ(partition->log().log_end(), Offset(3));
-    EXPECT_TRUE(partition->truncate(Offset(1), LeaderEpoch(6)));
+    EXPECT_TRUE(partition->copying.truncate(Offset(1), LeaderEpoch(6)));
     EXPECT_EQ(partition->log().log_end(), Offset(1));
 }
 
@@ -254,8 +254,8 @@ TEST_F(PartitionTest, LeaderElectedDuringATruncationAppendsOnceItIsSynced) {
     for (std::int32_t i = 0; i < 3; ++i) ASSERT_EQ(append(i, acks_one).error, ErrorCode::none);
     partition->follow(LeaderEpoch(4));
     settle();
-    ASSERT_TRUE(partition->truncate(Offset(1), LeaderEpoch(4)));
-    EXPECT_FALSE(partition->position().is_kept);
+    ASSERT_TRUE(partition->copying.truncate(Offset(1), LeaderEpoch(4)));
+    EXPECT_FALSE(partition->copying.position().is_kept);
     partition->lead({.leader_epoch = LeaderEpoch(5)});
     EXPECT_EQ(append(1, acks_one).error, ErrorCode::not_leader_or_follower);
     settle();
@@ -265,22 +265,22 @@ TEST_F(PartitionTest, LeaderElectedDuringATruncationAppendsOnceItIsSynced) {
 TEST_F(PartitionTest, FollowerMakesItsLogDurableAtOnce) {
     ASSERT_EQ(append(0, acks_one).error, ErrorCode::none);
     partition->follow(LeaderEpoch(4));
-    EXPECT_FALSE(partition->position().is_kept);
+    EXPECT_FALSE(partition->copying.position().is_kept);
     settle();
-    EXPECT_TRUE(partition->position().is_kept);
+    EXPECT_TRUE(partition->copying.position().is_kept);
 }
 
 TEST_F(PartitionTest, FollowerTakesTheWholeBatchInWhichTheLeadersLogStarts) {
     partition->follow(LeaderEpoch(4));
-    ASSERT_TRUE(partition->truncate(Offset(11), LeaderEpoch(4)));
+    ASSERT_TRUE(partition->copying.truncate(Offset(11), LeaderEpoch(4)));
     settle();
     protocol::BatchBuilder builder({.base_offset = Offset(10), .leader_epoch = LeaderEpoch(4)});
     for (int i = 0; i < 3; ++i) builder.append({.timestamp = Timestamp(1), .value = bytes_of("v")});
     const Bytes batch = builder.finish();
-    const Result<> appended = partition->append_fetched(batch, LeaderEpoch(4), {Offset(13), Offset(11)});
+    const Result<> appended = partition->copying.append_fetched(batch, LeaderEpoch(4), {Offset(13), Offset(11)});
     ASSERT_TRUE(appended) << appended.error().message;
-    EXPECT_EQ(partition->position().next, Offset(13));
-    EXPECT_EQ(partition->position().log_start, Offset(11));
+    EXPECT_EQ(partition->copying.position().next, Offset(13));
+    EXPECT_EQ(partition->copying.position().log_start, Offset(11));
     EXPECT_EQ(partition->high_watermark(), Offset(13));
 }
 

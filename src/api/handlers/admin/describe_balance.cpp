@@ -24,10 +24,10 @@ Answer<protocol::DescribeBalanceResponse> describe_balance(Call& call, protocol:
             auto& entry = response.traffic.emplace_back();
             entry.topic = partition->log().name().topic;
             entry.partition_index = partition->log().name().partition;
-            entry.written_bytes = static_cast<std::int64_t>(partition->traffic().received_bytes);
-            entry.read_bytes = static_cast<std::int64_t>(partition->traffic().sent_bytes);
-            entry.commit_time_us = partition->traffic().commit_time / std::chrono::microseconds(1);
-            entry.timed_commits = static_cast<std::int64_t>(partition->traffic().timed_commits);
+            entry.written_bytes = static_cast<std::int64_t>(partition->traffic.received_bytes);
+            entry.read_bytes = static_cast<std::int64_t>(partition->traffic.sent_bytes);
+            entry.commit_time_us = partition->traffic.commit_time / std::chrono::microseconds(1);
+            entry.timed_commits = static_cast<std::int64_t>(partition->traffic.timed_commits);
         }
     };
     co_await runtime::by_shard(

@@ -96,7 +96,7 @@ void add_tail_reports(DescribeLogDirsResponse& response, const Result<std::vecto
     }
     response.results.emplace_back().log_dir = protocol::Text::borrow(storage::unsaved_tails_report);
     for (const auto& [key, partition] : view.partitions)
-        if (partition->has_unsaved_tail()) add(partition->log().name(), 0);
+        if (partition->copying.has_unsaved_tail()) add(partition->log().name(), 0);
 }
 
 runtime::Task<DescribeLogDirsResponse::DescribeLogDirsResult> describe_directory(Call& call,

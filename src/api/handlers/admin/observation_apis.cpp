@@ -162,8 +162,9 @@ Answer<protocol::DescribeStandingResponse> describe_standing(Call& call, protoco
                           limit = call.shard().clock().wall_time() + tolerated_lead_ms](const Partitions& partitions) {
         for (const auto& partition : partitions) {
             if (!partition->is_open() || !partition->led_epoch()) continue;
-            storage::Log& log = partition->log();
-            if (const auto next = log.find_next_to_expire().value_or(std::nullopt); next && next->timestamp > limit)
+            const storage::Log& log = partition->log();
+            if (const auto next = log.unread.find_next_to_expire().value_or(std::nullopt);
+                next && next->timestamp > limit)
                 response.future_segments.push_back(
                     {Text(log.name().topic), log.name().partition, next->timestamp, next->offset});
         }

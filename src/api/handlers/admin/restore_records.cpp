@@ -30,13 +30,14 @@ RestoreRecordsResponse restore_error(const Error& error) {
 
 runtime::Task<RestoreRecordsResponse> restore_here(replication::Partition& partition,
                                                    const protocol::RestoreRecordsRequest& request) {
-    const Result<> appended = partition.append_restored(request.records.view(), request.from, request.log_start);
+    const Result<> appended =
+        partition.copying.append_restored(request.records.view(), request.from, request.log_start);
     if (!appended) co_return restore_error(appended.error());
     const runtime::TimePoint deadline = partition.shard().now() + runtime::duration_of_ms(request.timeout_ms);
     const ErrorCode error = co_await partition.acknowledged_by(partition.log().log_end(), deadline);
     if (error != ErrorCode::none) co_return restore_error(error);
     // The log start rises only up to acknowledged records.
-    const Result<> started = partition.append_restored({}, request.from, request.log_start);
+    const Result<> started = partition.copying.append_restored({}, request.from, request.log_start);
     co_return started ? RestoreRecordsResponse() : restore_error(started.error());
 }
 

@@ -66,7 +66,8 @@ void take_outcome(OffsetOutcome outcome, std::int16_t version, const OffsetLooku
 /// Searches by time, in both tiers.
 runtime::Task<bool> search_tiered(Call& call, OffsetLookup lookup, replication::Isolation isolation) {
     const OffsetOutcome outcome = co_await runtime::run_on(call.shard(), lookup.partition->shard(), [&] {
-        return lookup.partition->search_offset(lookup.wanted->timestamp, lookup.wanted->current_leader_epoch, isolation);
+        return lookup.partition->tiering.search_offset(lookup.wanted->timestamp, lookup.wanted->current_leader_epoch,
+                                                       isolation);
     });
     take_outcome(outcome, call.version(), lookup);
     co_return true;
@@ -157,7 +158,7 @@ Answer<protocol::ListOffsetsResponse> list_offsets(Call& call, protocol::ListOff
         }
         if (call.shard().charge(searching_offsets)) co_await runtime::next_slice(call.shard());
         const bool is_answered = co_await runtime::call_on(call.shard(), shard_of(lookup), [&] {
-            if (lookup.partition->searches_remote_records(lookup.wanted->timestamp)) return false;
+            if (lookup.partition->tiering.searches_remote_records(lookup.wanted->timestamp)) return false;
             look_up({lookup});
             return true;
         });
