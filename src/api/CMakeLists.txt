@@ -37,11 +37,15 @@ moldau_module(api
     handlers/admin/update_features.cpp
     handlers/data/empty_fetch.cpp
     handlers/data/fetch.cpp
+    handlers/data/fetch_reads.cpp
+    handlers/data/fetch_response.cpp
     handlers/data/list_offsets.cpp
     handlers/data/metadata.cpp
     handlers/data/offset_for_leader_epoch.cpp
     handlers/data/partition_reads.cpp
     handlers/data/produce.cpp
+    handlers/data/produce_appends.cpp
+    handlers/data/produce_response.cpp
     handlers/data/report_synced.cpp
     handlers/data/topic_listing.cpp
     handlers/groups/consumer_group_describe.cpp
