@@ -12,18 +12,15 @@ namespace {
 
 std::vector<ConfigDef> joined_broker_tables() {
     std::vector<ConfigDef> all;
-    all.insert(all.end(), coordinator_config_table.begin(), coordinator_config_table.end());
-    all.insert(all.end(), lake_config_table.begin(), lake_config_table.end());
-    all.insert(all.end(), log_config_table.begin(), log_config_table.end());
-    all.insert(all.end(), security_config_table.begin(), security_config_table.end());
-    all.insert(all.end(), server_config_table.begin(), server_config_table.end());
+    for (const auto table : {coordinator_config_table, lake_config_table, log_config_table, security_config_table, server_config_table})
+        all.insert(all.end(), table.begin(), table.end());
     std::ranges::sort(all, {}, &ConfigDef::name);
     return all;
 }
 
 std::string_view behind(std::span<const BrokerKey> table, std::string_view key) {
-    const auto found = std::ranges::lower_bound(table, key, {}, &BrokerKey::key);
-    return found == table.end() || found->key != key ? std::string_view{} : found->broker_key;
+    const auto found = std::ranges::lower_bound(table, key, {}, &BrokerKey::name);
+    return found == table.end() || found->name != key ? std::string_view{} : found->broker_key;
 }
 
 }  // namespace

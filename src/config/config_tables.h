@@ -1,7 +1,9 @@
 #pragma once
 // The tables of settings, and the words in which their rows are written.
 
+#include <algorithm>
 #include <array>
+#include <span>
 #include <string_view>
 
 #include <moldau/config/config_def.h>
@@ -10,21 +12,27 @@ namespace moldau::metadata {
 
 /// A key of a topic or group, and the broker's key that gives its default.
 struct BrokerKey {
-    std::string_view key;
+    std::string_view name;
     std::string_view broker_key;
 };
 
-// Each in order of name.
-extern const std::array<ConfigDef, 111> coordinator_config_table;
-extern const std::array<ConfigDef, 21> lake_config_table;
-extern const std::array<ConfigDef, 128> log_config_table;
-extern const std::array<ConfigDef, 104> security_config_table;
-extern const std::array<ConfigDef, 96> server_config_table;
-extern const std::array<ConfigDef, 68> topic_config_table;
-extern const std::array<ConfigDef, 27> group_config_table;
-extern const std::array<ConfigDef, 3> client_metrics_config_table;
-extern const std::array<BrokerKey, 33> topic_broker_keys;
-extern const std::array<BrokerKey, 22> group_broker_keys;
+/// Does not compile unless the rows are in the order of their names, by which they are searched.
+template <class Row, std::size_t Count>
+consteval std::span<const Row> sorted_table(const std::array<Row, Count>& rows) {
+    if (!std::ranges::is_sorted(rows, {}, &Row::name)) throw "sort the rows by their names";
+    return rows;
+}
+
+extern const std::span<const ConfigDef> coordinator_config_table;
+extern const std::span<const ConfigDef> lake_config_table;
+extern const std::span<const ConfigDef> log_config_table;
+extern const std::span<const ConfigDef> security_config_table;
+extern const std::span<const ConfigDef> server_config_table;
+extern const std::span<const ConfigDef> topic_config_table;
+extern const std::span<const ConfigDef> group_config_table;
+extern const std::span<const ConfigDef> client_metrics_config_table;
+extern const std::span<const BrokerKey> topic_broker_keys;
+extern const std::span<const BrokerKey> group_broker_keys;
 
 namespace config_columns {
 

@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 111> coordinator_config_table{{
+constexpr auto coordinator_config_rows = std::to_array<ConfigDef>({
     {"add.partitions.to.txn.retry.backoff.max.ms", integer, "100", at_least(0), high, read_only, works,
      "Longest pause between the server's own retries of adding partitions to a transaction."},
     {"add.partitions.to.txn.retry.backoff.ms", integer, "20", at_least(1), high, read_only, works,
@@ -231,6 +231,7 @@ const std::array<ConfigDef, 111> coordinator_config_table{{
      "Prepares two-phase commit, which Apache Kafka 4.4 does not serve either."},
     {"transactional.id.expiration.ms", integer, "604800000", at_least(1), high, read_only, works,
      "An idle transactional id is forgotten after this time."},
-}};
+});
+const std::span<const ConfigDef> coordinator_config_table = sorted_table(coordinator_config_rows);
 
 }  // namespace moldau::metadata

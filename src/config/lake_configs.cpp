@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 21> lake_config_table{{
+constexpr auto lake_config_rows = std::to_array<ConfigDef>({
     {"moldau.tables.catalog.credential", password, nullptr, any, medium, read_only, works,
      "OAuth2 client of the REST catalog, as ID:SECRET."},
     {"moldau.tables.catalog.oauth2-server-uri", string, "", any, low, read_only, works,
@@ -49,6 +49,7 @@ const std::array<ConfigDef, 21> lake_config_table{{
      "Namespace of the tables. Dots separate its levels."},
     {"moldau.tables.threads", integer, "1", between(1, 64), low, read_only, works,
      "Threads that write tables. Each writes one table at a time. Up to three more replace those that hang."},
-}};
+});
+const std::span<const ConfigDef> lake_config_table = sorted_table(lake_config_rows);
 
 }  // namespace moldau::metadata

@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 128> log_config_table{{
+constexpr auto log_config_rows = std::to_array<ConfigDef>({
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
      "Level of gzip where the broker compresses itself."},
     {"compression.lz4.level", integer, "9", between(1, 17), medium, cluster_wide, works,
@@ -268,6 +268,7 @@ const std::array<ConfigDef, 128> log_config_table{{
      "Whether a replica that is not in sync may become leader if no other can. The records that it lacks are lost."},
     {"unclean.leader.election.interval.ms", long_integer, "300000", at_least(1), medium, read_only, ignored,
      "Pause between searches for partitions that need such a leader.", internal},
-}};
+});
+const std::span<const ConfigDef> log_config_table = sorted_table(log_config_rows);
 
 }  // namespace moldau::metadata

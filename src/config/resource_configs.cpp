@@ -11,7 +11,7 @@ constexpr ValidValues subject_name_strategies = one_of(
     "io.confluent.kafka.serializers.subject.RecordNameStrategy, "
     "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy");
 
-const std::array<ConfigDef, 68> topic_config_table{{
+constexpr auto topic_config_rows = std::to_array<ConfigDef>({
     {"cleanup.policy", list, "delete", elements("compact, delete"), medium, cluster_wide, works,
      "Treatment of old segments: delete, compact or both."},
     {"compression.gzip.level", integer, "-1", gzip_level, medium, cluster_wide, works,
@@ -148,9 +148,10 @@ const std::array<ConfigDef, 68> topic_config_table{{
      "Age at which a new segment begins."},
     {"unclean.leader.election.enable", boolean, "false", any, medium, cluster_wide, works,
      "Whether a replica that is not in sync may become leader if no other can. The records that it lacks are lost."},
-}};
+});
+const std::span<const ConfigDef> topic_config_table = sorted_table(topic_config_rows);
 
-const std::array<ConfigDef, 27> group_config_table{{
+constexpr auto group_config_rows = std::to_array<ConfigDef>({
     {"consumer.assignment.interval.ms", integer, "1000", at_least(0), medium, cluster_wide, works,
      "Least pause between two assignments of the consumer group."},
     {"consumer.assignor.offload.enable", boolean, "true", any, medium, cluster_wide, ignored,
@@ -205,16 +206,18 @@ const std::array<ConfigDef, 27> group_config_table{{
      "A member of the streams group that is silent for so long is removed."},
     {"streams.task.offset.interval.ms", integer, "60000", at_least(1), medium, cluster_wide, works,
      "How often members of the streams group report their tasks' offsets.", internal},
-}};
+});
+const std::span<const ConfigDef> group_config_table = sorted_table(group_config_rows);
 
-const std::array<ConfigDef, 3> client_metrics_config_table{{
+constexpr auto client_metrics_config_rows = std::to_array<ConfigDef>({
     {"interval.ms", integer, "300000", any, medium, cluster_wide, works, "How often clients push their metrics."},
     {"match", list, "", elements(), medium, cluster_wide, works, "Which clients push, as selector=pattern."},
     {"metrics", list, "", elements(), medium, cluster_wide, works,
      "Prefixes of the metrics that are pushed; * for all."},
-}};
+});
+const std::span<const ConfigDef> client_metrics_config_table = sorted_table(client_metrics_config_rows);
 
-const std::array<BrokerKey, 33> topic_broker_keys{{
+constexpr auto topic_broker_key_rows = std::to_array<BrokerKey>({
     {"cleanup.policy", "log.cleanup.policy"},
     {"compression.gzip.level", "compression.gzip.level"},
     {"compression.lz4.level", "compression.lz4.level"},
@@ -248,9 +251,10 @@ const std::array<BrokerKey, 33> topic_broker_keys{{
     {"segment.jitter.ms", "log.roll.jitter.ms"},
     {"segment.ms", "log.roll.ms"},
     {"unclean.leader.election.enable", "unclean.leader.election.enable"},
-}};
+});
+const std::span<const BrokerKey> topic_broker_keys = sorted_table(topic_broker_key_rows);
 
-const std::array<BrokerKey, 22> group_broker_keys{{
+constexpr auto group_broker_key_rows = std::to_array<BrokerKey>({
     {"consumer.assignment.interval.ms", "group.consumer.assignment.interval.ms"},
     {"consumer.assignor.offload.enable", "group.consumer.assignor.offload.enable"},
     {"consumer.heartbeat.interval.ms", "group.consumer.heartbeat.interval.ms"},
@@ -273,6 +277,7 @@ const std::array<BrokerKey, 22> group_broker_keys{{
     {"streams.rack.aware.assignment.tags", "group.streams.rack.aware.assignment.tags"},
     {"streams.session.timeout.ms", "group.streams.session.timeout.ms"},
     {"streams.task.offset.interval.ms", "group.streams.task.offset.interval.ms"},
-}};
+});
+const std::span<const BrokerKey> group_broker_keys = sorted_table(group_broker_key_rows);
 
 }  // namespace moldau::metadata

@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 104> security_config_table{{
+constexpr auto security_config_rows = std::to_array<ConfigDef>({
     {"allow.everyone.if.no.acl.found", boolean, "false", any, medium, read_only, works,
      "Whether a resource without any ACL is open to everybody.", internal},
     {"authorizer.class.name", string, "", any, low, read_only, works,
@@ -200,6 +200,7 @@ const std::array<ConfigDef, 104> security_config_table{{
      "PEM, PKCS12 or JKS; the file's content decides."},
     {"super.users", string, "", any, medium, read_only, works,
      "Principals that need no ACLs, separated by semicolons. The nodes must be among them.", internal},
-}};
+});
+const std::span<const ConfigDef> security_config_table = sorted_table(security_config_rows);
 
 }  // namespace moldau::metadata

@@ -5,7 +5,7 @@ namespace moldau::metadata {
 
 using namespace config_columns;
 
-const std::array<ConfigDef, 96> server_config_table{{
+constexpr auto server_config_rows = std::to_array<ConfigDef>({
     {"advertised.listeners", list, nullptr, non_empty_elements(), high, read_only, works,
      "Addresses that clients are told to use; the listeners themselves when not set."},
     {"alter.config.policy.class.name", class_name, nullptr, any, low, read_only, works,
@@ -192,6 +192,7 @@ const std::array<ConfigDef, 96> server_config_table{{
      "Whether unfinished versions of APIs are served.", internal},
     {"unstable.feature.versions.enable", boolean, "false", any, high, read_only, ignored,
      "Whether unfinished feature levels may be finalised.", internal},
-}};
+});
+const std::span<const ConfigDef> server_config_table = sorted_table(server_config_rows);
 
 }  // namespace moldau::metadata
